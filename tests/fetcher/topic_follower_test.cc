@@ -159,7 +159,8 @@ class FailingDiskTest : public TopicFollowerTest {
     copy_dirs_ = {copy_.path() / "a"};
     copy_io_.before_write = [this](const std::filesystem::path& path) {
       if (full_ && path.extension() == ".log") return ErrnoToStatus(ENOSPC, "open", path);
-      const bool checkpoint = path.parent_path() / "" == copy_dirs_.front() / "";
+      const bool checkpoint =
+          path.parent_path() / "" == copy_dirs_.front() / "" && path.stem() == "replication-offset-checkpoint";
       return broken_ && checkpoint ? ErrnoToStatus(EIO, "open", path) : absl::OkStatus();
     };
   }
@@ -170,7 +171,7 @@ class FailingDiskTest : public TopicFollowerTest {
     Serve();
     return topic;
   }
-  // The first directory's checkpoints say what its partitions of three records hold.
+  // The first directory's high watermarks say what its partitions of three records hold.
   bool NothingToWriteDown(const std::vector<int32_t>& partitions) const {
     const std::string written =
         ReadWholeFile(SystemFileIo(), copy_dirs_.front() / "replication-offset-checkpoint").value_or("");
@@ -179,7 +180,7 @@ class FailingDiskTest : public TopicFollowerTest {
   }
 
   std::atomic<bool> full_ = false;    // no file of records can be made
-  std::atomic<bool> broken_ = false;  // the first directory's checkpoints cannot be written
+  std::atomic<bool> broken_ = false;  // the first directory's high watermarks cannot be written
 };
 
 TEST_F(FailingDiskTest, Inv20_AFullDiskIsWaitedForAndToldOnce) {
