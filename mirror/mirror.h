@@ -171,6 +171,9 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
   // some wait still.
   asio::awaitable<bool> StoreNotes(bool all);
   asio::awaitable<void> StoreLastNotes();
+  // Returns true if no record of this leader epoch may be written before the partition's note says so. It is fetched
+  // again once it does.
+  bool AwaitsNoteOfEpoch(MirroredPartition& partition, LeaderEpoch epoch);
   void ReportNotes(bool are_available);
   bool HasToDoWithoutNotes() const;
 
@@ -218,10 +221,11 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
   PositionStore opposite_positions_;  // those of a mirror from the target to the source, which lie in the source
   bool opposite_notes_are_read_ = false;
   UncopiedRecords uncopied_;
-  std::set<std::string> told_of_uncopied_;  // what was said about these records, and is not said again
-  bool notes_are_read_ = false;             // since partitions were assigned last
-  bool is_first_start_ = true;              // no mirror between these clusters has noted anything before
-  bool note_wanted_ = false;                // a partition waits for its note
+  std::set<std::string> told_of_uncopied_;             // what was said about these records, and is not said again
+  bool notes_are_read_ = false;                        // since partitions were assigned last
+  bool is_first_start_ = true;                         // no mirror between these clusters has noted anything before
+  bool note_wanted_ = false;                           // a partition waits for its note
+  std::chrono::steady_clock::time_point note_all_at_;  // those that have moved
   std::optional<std::chrono::steady_clock::time_point> notes_lost_at_;  // nullopt: they can be read and written
   std::chrono::steady_clock::time_point read_notes_at_;                 // at the earliest
   std::shared_ptr<HeldBytes> in_memory_;                                // until the target has confirmed the records

@@ -28,13 +28,13 @@ bool Mirror::HasToDoWithoutNotes() const {
 }
 
 asio::awaitable<void> Mirror::KeepNotes() {
-  auto all_at = std::chrono::steady_clock::now() + kNoteInterval;
+  note_all_at_ = std::chrono::steady_clock::now() + kNoteInterval;
   while (!stopping_) {
     const auto now = std::chrono::steady_clock::now();
-    const bool all = now >= all_at;
-    if (all) all_at = now + kNoteInterval;
+    const bool all = now >= note_all_at_;
+    if (all) note_all_at_ = now + kNoteInterval;
     if (!all && !std::exchange(note_wanted_, false)) {
-      co_await note_pause_.For(all_at - now);
+      co_await note_pause_.For(note_all_at_ - now);
     } else if (!co_await StoreNotes(all)) {
       note_wanted_ = true;
       co_await note_pause_.For(kNoteRetry);
@@ -45,37 +45,60 @@ asio::awaitable<void> Mirror::KeepNotes() {
 asio::awaitable<bool> Mirror::StoreNotes(bool all) {
   if (membership_ && !membership_->is_heard()) co_return true;  // others may note these partitions by now
   std::vector<PositionStore::Entry> entries;
-  std::map<TopicPartition, std::pair<TopicPartition, uint64_t>> sources;  // with the number of the search
+  struct Noted {
+    TopicPartition source;
+    uint64_t searches;  // for its position, before
+    bool waited;        // for this note
+  };
+  std::vector<Noted> all_noted;
   for (const auto& [name, partition] : partitions_) {
-    const bool waits = partition->awaits_note && partition->state() == MirrorState::kFindingPosition;
+    const bool waits = partition->AwaitsNote();
     if (!partition->note || !(waits || all)) continue;
     if (partition->sender != nullptr) partition->note = partition->NoteNow();  // which keeps older pairs
     if (!waits && partition->note->next.source == partition->noted_to) continue;
     entries.push_back({partition->target, *partition->note});
-    sources[partition->target] = {name, partition->searches};
+    entries.back().note.read_epoch = std::max(partition->note->read_epoch, partition->awaited_epoch);
+    all_noted.push_back({name, partition->searches, waits});
   }
   if (entries.empty()) co_return true;
   const std::set<TopicPartition> stored = co_await positions_.Store(std::move(entries));
   ReportNotes(!stored.empty());
   bool have_all = true, has_begun = false;
-  for (const auto& [target, source] : sources) {
-    const auto found = partitions_.find(source.first);
-    if (found == partitions_.end() || found->second->searches != source.second) continue;
+  for (const Noted& noted : all_noted) {
+    const auto found = partitions_.find(noted.source);
+    if (found == partitions_.end() || found->second->searches != noted.searches) continue;
     MirroredPartition& partition = *found->second;
-    const bool waits = partition.awaits_note && partition.state() == MirrorState::kFindingPosition;
-    const bool is_stored = stored.contains(target);
+    const bool waits = noted.waited && partition.AwaitsNote(), is_running = partition.sender != nullptr;
+    const bool is_stored = stored.contains(partition.target);
     have_all = have_all && (is_stored || !waits);
-    if (waits && !is_stored)
+    if (waits && !is_stored && !is_running)
       partition.BecomeFindingPosition(absl::UnavailableError("its position cannot be noted in the target yet"));
-    if (!is_stored && !(waits && !partition.has_jumped && HasToDoWithoutNotes())) continue;
-    if (const PositionNote* const note = positions_.Find(target); note != nullptr && is_stored)
+    if (!is_stored && !(waits && (is_running || !partition.has_jumped) && HasToDoWithoutNotes())) continue;
+    if (const PositionNote* const note = positions_.Find(partition.target); note != nullptr && is_stored)
       partition.noted_to = note->next.source;
     if (!waits) continue;
-    StartSending(partition);
+    if (is_running)
+      partition.note->read_epoch = std::exchange(partition.awaited_epoch, LeaderEpoch{-1});
+    else
+      StartSending(partition);
     has_begun = true;
   }
   if (has_begun && !stopping_) UseLeaders();
   co_return have_all || stopping_;
+}
+
+bool Mirror::AwaitsNoteOfEpoch(MirroredPartition& partition, LeaderEpoch epoch) {
+  LeaderEpoch& noted = partition.note->read_epoch;
+  if (epoch <= noted) return false;
+  if (noted < LeaderEpoch{0} || HasToDoWithoutNotes()) {  // the first one, or the next mirror has to be careful
+    noted = epoch;
+    return false;
+  }
+  partition.reader->Withdraw(partition);
+  partition.awaited_epoch = epoch;
+  note_wanted_ = true;
+  note_pause_.Interrupt();
+  return true;
 }
 
 // The next mirror continues where the notes say, so they are written when nothing is on its way any more.

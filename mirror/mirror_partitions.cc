@@ -198,7 +198,7 @@ void Mirror::UseLeaders() {
 void Mirror::AssignReaders() {
   if (is_ending_copies_) return;
   for (const auto& [name, partition] : partitions_)
-    if (partition->state() == MirrorState::kRunning && !IsStuck(*partition)) readers_.Assign(*partition);
+    if (partition->MayBeFetched() && !IsStuck(*partition)) readers_.Assign(*partition);
 }
 
 bool Mirror::StopCircle(MirroredPartition& partition) {
@@ -238,6 +238,7 @@ void Mirror::StopPartition(MirroredPartition& partition, MirrorState state, absl
 // Ends fetching and sending. Batches in flight may still reach the target.
 void Mirror::Detach(MirroredPartition& partition) {
   partition.found = std::nullopt;
+  partition.awaited_epoch = LeaderEpoch{-1};
   // The note of its jump may not be stored. The next mirror would not find what is written with this epoch.
   partition.must_jump = std::exchange(partition.awaits_note, false) || partition.must_jump;
   if (partition.reader != nullptr) partition.reader->Withdraw(partition);

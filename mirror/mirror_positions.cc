@@ -11,7 +11,8 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kReadNotesAgain{10};  // while they cannot be read
+constexpr std::chrono::seconds kReadNotesAgain{10};          // while they cannot be read
+constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request has many
 
 CopyEvidence EvidenceIn(const MirrorPosition& position) {
   // Records that have expired were somebody's: only a partition that was never written to is new.
@@ -204,9 +205,13 @@ void Mirror::Begin(MirroredPartition& partition) {
     partition.note->Advance(next, position->last_epoch);
   partition.note->source_topic_id = partition.source_topic_id;
   partition.note->target_topic_id = partition.target_topic_id.value_or(Uuid{});
-  if (!is_new && !position->is_jump) return StartSending(partition);
-  partition.awaits_note = note_wanted_ = true;
+  const bool waits = is_new || position->is_jump;
+  if (waits) partition.awaits_note = note_wanted_ = true;
+  // What a killed mirror has copied was counted. If this one is killed too, the source may lack some of that.
+  if (!waits && next.source != partition.noted_to)
+    note_all_at_ = std::min(note_all_at_, std::chrono::steady_clock::now() + kNoteCountedAfter);
   note_pause_.Interrupt();
+  if (!waits) StartSending(partition);
 }
 
 void Mirror::StartSending(MirroredPartition& partition) {

@@ -38,6 +38,7 @@ void Mirror::OnFetched(MirroredPartition& partition, const PartitionData& data, 
   absl::StatusOr<OutgoingResponse> prepared =
       PrepareRecords(data, partition.fetch_offset, partition.last_epoch, memory, partition.limits);
   if (!prepared.ok()) return StopPartition(partition, MirrorState::kFailed, prepared.status());
+  if (AwaitsNoteOfEpoch(partition, prepared->last_epoch)) return;  // and fetches them again
   partition.fetch_offset = prepared->next_offset;
   partition.last_epoch = prepared->last_epoch;
   for (OutgoingRecords& records : prepared->batches) {
@@ -153,7 +154,7 @@ void Mirror::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset 
   partition.copied_epoch = has_all ? partition.last_epoch : sent.source_epoch;
   partition.NoteCopied(sent.bytes, static_cast<uint64_t>(sent.records), RecordBatchView(batch.bytes).max_timestamp());
   in_memory_->released.NotifyAll();
-  if (partition.reader == nullptr && partition.state() == MirrorState::kRunning) WantRefresh();  // it was stuck
+  if (partition.reader == nullptr && partition.MayBeFetched()) WantRefresh();  // it was stuck
   if (partition.reported_trouble.ok()) return;
   partition.reported_trouble = absl::OkStatus();
   notice_({.kind = NoticeKind::kPartition,

@@ -80,6 +80,7 @@ class MirroredPartition {
   TimePoint since() const { return since_; }
   const absl::Status& reason() const { return reason_; }  // why it is in this state; OK if all is well
   bool needs_help() const { return state_ >= MirrorState::kGap; }
+  bool MayBeFetched() const { return state_ == MirrorState::kRunning && awaited_epoch < LeaderEpoch{0}; }
   bool is_copied_here() const { return state_ != MirrorState::kElsewhere && state_ != MirrorState::kLeftOut; }
 
   void BecomeFindingPosition(absl::Status reason = absl::OkStatus()) {
@@ -141,8 +142,12 @@ class MirroredPartition {
   Offset noted_to;               // of the source; what is stored says so
   int64_t deleted_copy_of = -1;  // the producer of a copy whose topic was deleted at the target; -1: none was
   bool awaits_note = false;      // nothing is sent before it is stored
+  LeaderEpoch awaited_epoch;     // its records are not fetched before the note says so; -1: none waits
   bool must_jump = false;        // the next place needs a new epoch of the producer, whatever it follows from
   bool has_jumped = false;       // the copy has begun with one
+  bool AwaitsNote() const {
+    return awaited_epoch >= LeaderEpoch{0} || (awaits_note && state_ == MirrorState::kFindingPosition);
+  }
   // Returns the note for the present place. REQUIRES: there is one.
   PositionNote NoteNow() const {
     PositionNote now = *note;

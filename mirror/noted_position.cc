@@ -223,14 +223,20 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
   if (!source_end.ok()) co_return source_end.status();
   Offset alike_to = counted_from.source;  // if the source has lost records that were copied
   if (since.count > 0 && note.last_epoch >= LeaderEpoch{0}) {
-    const absl::StatusOr<std::optional<Offset>> epoch_end = co_await source.EndOfEpoch(from, note.last_epoch);
-    if (!epoch_end.ok()) co_return epoch_end.status();
-    if (*epoch_end && **epoch_end < note.next.source) {
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.last_epoch);
+    if (!end.ok()) co_return end.status();
+    if (*end && (*end)->end_offset < note.next.source) {
       position.question = OpenQuestion::kSourceLostRecords;
-      position.source_next = **epoch_end;
+      position.source_next = (*end)->end_offset;
       co_return position;
     }
-    if (*epoch_end) alike_to = std::clamp(**epoch_end, alike_to, std::max(alike_to, *source_end));
+    if (*end) alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
+  }
+  if (since.count > 0 && note.read_epoch > note.last_epoch) {
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.read_epoch);
+    if (!end.ok()) co_return end.status();
+    if (*end && (*end)->leader_epoch == note.read_epoch)
+      alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
   }
   if (since.count > 0) {
     const absl::StatusOr<CountedPlace> place = co_await CountCopied(source, from, counted_from.source, since.count);
@@ -245,8 +251,8 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     position.is_jump = position.is_jump || !place->is_exact;
     position.breaks_pairs = position.breaks_pairs || !place->is_exact;
     position.may_double = place->is_expired;
-    // An election may have replaced records that were copied by others, which must not be counted for them.
-    if (place->last_epoch != note.last_epoch && !place->is_exact) {
+    // A later election may have replaced records that were copied by others, which must not be counted for them.
+    if (place->next > alike_to && !place->is_exact) {
       // Where the place is not exact, equal records prove nothing. So what the last epoch lacks is copied again.
       const absl::StatusOr<Offset> first = co_await source.StartOf(from);
       if (!first.ok()) co_return first.status();
@@ -256,7 +262,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
         position.last_epoch = LeaderEpoch{-1};
         position.may_double = true;
       }
-    } else if (place->last_epoch != note.last_epoch) {
+    } else if (place->next > alike_to) {
       const absl::StatusOr<bool> is_same = co_await EndAlike(source, from, place->next, target, to, *target_end);
       if (!is_same.ok()) co_return is_same.status();
       if (!*is_same) {

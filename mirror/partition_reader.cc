@@ -151,8 +151,8 @@ asio::awaitable<PartitionReader::Offsets> PartitionReader::ReplicatedEndsOf(std:
   co_return ends;
 }
 
-asio::awaitable<absl::StatusOr<std::optional<Offset>>> PartitionReader::EndOfEpoch(TopicPartition partition,
-                                                                                   LeaderEpoch epoch) {
+asio::awaitable<absl::StatusOr<std::optional<EpochEndOffset>>> PartitionReader::EndOfEpoch(TopicPartition partition,
+                                                                                           LeaderEpoch epoch) {
   const absl::StatusOr<std::shared_ptr<LeaderEndpoint>> leader = LeaderOf(partition);
   if (!leader.ok()) co_return leader.status();
   std::vector<EpochQuery> queries;
@@ -164,7 +164,7 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> PartitionReader::EndOfEpo
   const EpochAnswer& answer = epochs->front();
   if (answer.error != KafkaError::kNone) co_return Refused(partition, answer.error);
   if (answer.end.end_offset < Offset{0}) co_return std::nullopt;
-  co_return answer.end.end_offset;
+  co_return answer.end;
 }
 
 asio::awaitable<absl::StatusOr<Offset>> PartitionReader::StartOf(TopicPartition partition) {

@@ -39,7 +39,8 @@ class PartitionReader {
   asio::awaitable<absl::StatusOr<Offset>> ReplicatedEndOf(TopicPartition partition);
 
   // Returns where a leader epoch ends in the leader's log, or the last one before it; nullopt: the leader cannot tell.
-  asio::awaitable<absl::StatusOr<std::optional<Offset>>> EndOfEpoch(TopicPartition partition, LeaderEpoch epoch);
+  asio::awaitable<absl::StatusOr<std::optional<EpochEndOffset>>> EndOfEpoch(TopicPartition partition,
+                                                                            LeaderEpoch epoch);
 
   // The same for many partitions, with one request or two to each leader.
   using Offsets = std::map<TopicPartition, absl::StatusOr<Offset>>;

@@ -1,5 +1,6 @@
 #include "mirror/position_note.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
@@ -30,6 +31,7 @@ int32_t SequenceAfter(int32_t first, int64_t count) {
 
 void PositionNote::Advance(OffsetPair to, LeaderEpoch epoch) {
   last_epoch = epoch;
+  read_epoch = std::max(read_epoch, epoch);
   if (to == next) return;
   producer.base_sequence = SequenceAfter(producer.base_sequence, to.target - next.target);
   older.insert(older.begin(), std::exchange(next, to));
@@ -54,7 +56,7 @@ void PositionNote::Jump(OffsetPair to, LeaderEpoch epoch, const ProducerStamp& w
     older.insert(older.begin(), next);
   if (older.size() > kOlderMax) older.resize(kOlderMax);
   next = to;
-  last_epoch = epoch;
+  last_epoch = read_epoch = epoch;
   producer = with;
   DropUnusable();
 }
@@ -85,6 +87,7 @@ std::string PrintPositionNote(const PositionNote& note, size_t older_max) {
                                   " ", note.next.source.value, " ", note.next.target.value, " ", note.last_epoch.value);
   absl::StrAppend(&text, " ", note.producer.producer_id, " ", note.producer.producer_epoch, " ",
                   note.producer.base_sequence);
+  if (note.read_epoch > note.last_epoch) absl::StrAppend(&text, " ", note.read_epoch.value);
   OffsetPair later = note.next;
   for (size_t i = 0; i < std::min(older_max, note.older.size()); ++i) {
     const OffsetPair& pair = note.older[i];
@@ -109,8 +112,14 @@ std::optional<PositionNote> ParsePositionNote(absl::string_view text) {
   note.source_topic_id = *source;
   note.target_topic_id = *target;
   note.producer.producer_epoch = static_cast<int16_t>(epoch);
+  note.read_epoch = note.last_epoch;
+  size_t pairs = kFields;
+  if (words.size() > pairs && !absl::StrContains(words[pairs], ':')) {
+    if (!absl::SimpleAtoi(words[pairs], &note.read_epoch.value)) return std::nullopt;
+    ++pairs;
+  }
   OffsetPair later = note.next;
-  for (size_t i = kFields; i < words.size(); ++i) {
+  for (size_t i = pairs; i < words.size(); ++i) {
     const std::pair<absl::string_view, absl::string_view> distance = absl::StrSplit(words[i], ':');
     int64_t of_source = 0, of_target = 0;
     if (!absl::SimpleAtoi(distance.first, &of_source) || !absl::SimpleAtoi(distance.second, &of_target))

@@ -28,10 +28,11 @@ struct PositionNote {
   Uuid source_topic_id, target_topic_id;  // zero: unknown
   OffsetPair next;                        // what is copied next
   LeaderEpoch last_epoch;                 // of the batch before it at the source; -1: unknown
+  LeaderEpoch read_epoch;                 // if later: no batch of a still later one was written behind it
   ProducerStamp producer;                 // who writes it, and with which sequence number
   std::vector<OffsetPair> older;          // the newest first; for a target that has lost its end
 
-  // The copy has come as far as `to`. REQUIRES: `to` is not before `next` in either log.
+  // The copy has come as far as `to`, behind a batch of this epoch. REQUIRES: `to` is not before `next` in either log.
   void Advance(OffsetPair to, LeaderEpoch epoch);
   // The copy goes on at a place that does not follow from `next`, with another producer: see ProducerForJump.
   // `breaks_pairs`: older pairs say nothing about offsets between them and `to`: see MirrorPosition.

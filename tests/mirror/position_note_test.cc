@@ -18,6 +18,10 @@ PositionNote NoteAt(int64_t source, int64_t target) {
 TEST(PositionNote, ComesBackAsItWasWritten) {
   PositionNote note = NoteAt(0, 0);
   for (int64_t i = 1; i <= 1'000'000; i *= 3) note.Advance({Offset{5 * i}, Offset{3 * i}}, LeaderEpoch{5});
+  for (const int32_t epoch : {5, 7}) {
+    note.read_epoch = LeaderEpoch{epoch};
+    EXPECT_EQ(ParsePositionNote(PrintPositionNote(note, 30))->read_epoch, note.read_epoch);
+  }
   const std::string text = PrintPositionNote(note, 30);
   const std::optional<PositionNote> read = ParsePositionNote(text);
   ASSERT_TRUE(read.has_value()) << text;

@@ -89,9 +89,8 @@ int64_t CopyCheck::CountMissing(Offset from, Offset to) const {
 }
 
 // A new producer, or epoch, may begin before the end of the copy, and double records. That is right where the mirror
-// had to count offsets that the source has removed since the last note, and then not by more than these, unless the
-// source has elected a leader meanwhile.
-void CopyCheck::OnNoted(const PositionNote& note, const ModelLog& source) {
+// had to count offsets that the source has removed since the last note, and then not by more than these.
+void CopyCheck::OnNoted(const PositionNote& note) {
   const Offset noted = std::exchange(noted_, note.next.source);
   const bool is_new = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch).second;
   if (!is_new || note.next.source >= copied_to()) return;
@@ -101,7 +100,7 @@ void CopyCheck::OnNoted(const PositionNote& note, const ModelLog& source) {
                                         [this](const Written& written) { return IsMissing(written); });
   const Offset from = std::min(noted, note.next.source);
   const int64_t missing = CountMissing(from, copied_to());
-  if (doubled > missing && !(missing > 0 && source.HasElectedBetween(from, copied_to())))
+  if (doubled > missing)
     trace_.Report("ONCE", absl::StrCat(name_, ": a note goes back to ", note.next.source.value, " from ",
                                        copied_to().value, ", though only ", missing, " offsets are missing"));
   next_ = static_cast<size_t>(next - written_.begin());

@@ -25,7 +25,7 @@ class CopyCheck {
   void OnRemoved(Offset offset);
   void OnRemovedBelow(Offset start);
   // The mirror has written down how far it is.
-  void OnNoted(const PositionNote& note, const ModelLog& source);
+  void OnNoted(const PositionNote& note);
 
   // At the target.
   void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);

@@ -159,10 +159,6 @@ std::pair<LeaderEpoch, Offset> ModelLog::EndOfEpoch(LeaderEpoch epoch) const {
   return {LeaderEpoch{-1}, Offset{-1}};
 }
 
-bool ModelLog::HasElectedBetween(Offset from, Offset to) const {
-  return std::ranges::any_of(epochs_, [&](const auto& epoch) { return epoch.second >= from && epoch.second <= to; });
-}
-
 std::optional<Offset> ModelLog::OffsetAt(Timestamp timestamp) const {
   for (const Batch& batch : batches_)
     for (const ModelRecord& record : RecordsOf(batch.bytes))

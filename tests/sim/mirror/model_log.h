@@ -61,7 +61,6 @@ class ModelLog {
             PartitionData& data) const;
   // Returns the largest epoch up to the given one, and where it ends; both -1: there is none.
   std::pair<LeaderEpoch, Offset> EndOfEpoch(LeaderEpoch epoch) const;
-  bool HasElectedBetween(Offset from, Offset to) const;
   std::optional<Offset> OffsetAt(Timestamp timestamp) const;
   // Returns the offsets of the records that are left below `end`.
   std::vector<Offset> OffsetsBelow(Offset end) const;

@@ -88,8 +88,7 @@ class Simulation {
                 [this](const std::string& group, int32_t partition, const GroupOffset& offset) {
                   trace_.Tell("group ", group, " at ", offset.offset.value, " of ", partition, " ", offset.metadata);
                   CopyCheck& check = checks_[static_cast<size_t>(partition)];
-                  if (const std::optional<PositionNote> note = ParsePositionNote(offset.metadata))
-                    check.OnNoted(*note, source_.logs()[static_cast<size_t>(partition)]);
+                  if (const std::optional<PositionNote> note = ParsePositionNote(offset.metadata)) check.OnNoted(*note);
                   if (group != kReaders) return;
                   check.OnGroupMoved(source_.offsets(kReaders)[partition].offset, offset.offset,
                                      target_.logs()[static_cast<size_t>(partition)].OffsetsBelow(offset.offset));
