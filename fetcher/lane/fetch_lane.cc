@@ -31,7 +31,7 @@ FetchLane::FetchLane(const LaneShared& shared, LeaderEndpoint& leader, LaneKind 
              queries_.StopReading();
            }),
       partitions_(config_, kind, reports_),
-      transfers_(*config_.clock, siblings, partitions_),
+      transfers_(*config_.clock, siblings, partitions_, config_.replica_id >= BrokerId{0}),
       quota_(config_, partitions_),
       responses_(config_, partitions_),
       truncator_(config_, partitions_),
@@ -190,7 +190,7 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
   }
   FetchSession& session = partitions_.session();
   FetchRequest& request = fetch.exchange.request;
-  request.max_wait_ms = session.WantsNone() ? 0 : static_cast<int32_t>(wait_max_.count());
+  request.max_wait_ms = session.WantsNone() || transfers_.Acknowledges() ? 0 : static_cast<int32_t>(wait_max_.count());
   request.min_bytes = config_.replica_fetch_min_bytes;
   request.max_bytes = partitions_.response_size().bytes();
   if (config_.rate_limit != nullptr) {

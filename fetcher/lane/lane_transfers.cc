@@ -15,6 +15,7 @@ void LaneTransfers::Insert(std::unique_ptr<FollowedPartition> partition) {
 
 std::unique_ptr<FollowedPartition> LaneTransfers::Extract(FollowedPartition& partition) {
   std::erase(leaving_, &partition);
+  if (std::exchange(partition.is_acknowledging, false)) std::erase(acknowledging_, &partition);
   if (kind_ == LaneKind::kTail) by_activity_.erase(partition.by_activity);
   return partitions_.Extract(partition);
 }
@@ -26,7 +27,11 @@ void LaneTransfers::ChooseLane(FollowedPartition& partition, const LaneEvidence&
     by_activity_.splice(by_activity_.end(), by_activity_, partition.by_activity);
   }
   const LaneKind to = LaneFor(kind_, seen);
-  if (to != kind_) Leave(partition, to);
+  if (to == kind_) return;
+  const bool would_wait =
+      is_replica_ && kind_ == LaneKind::kIdle && to == LaneKind::kTail && siblings_->TailIsFetching();
+  if (would_wait && !std::exchange(partition.is_acknowledging, true)) return awakened_.push_back(&partition);
+  Leave(partition, to);
 }
 
 void LaneTransfers::Leave(FollowedPartition& partition, LaneKind to) {
@@ -38,7 +43,18 @@ void LaneTransfers::Leave(FollowedPartition& partition, LaneKind to) {
 void LaneTransfers::OnResponseProcessed() {
   if (siblings_ == nullptr) return;
   if (kind_ == LaneKind::kTail) SendQuietToIdle();
-  if (kind_ == LaneKind::kIdle && siblings_->HasQuietPartitions()) arrivals_until_ = clock_.Now() + kArrivalsWithin;
+  if (kind_ != LaneKind::kIdle) return;
+  SendAcknowledgedToTail();
+  acknowledging_.swap(awakened_);
+  if (!Acknowledges() && siblings_->HasQuietPartitions()) arrivals_until_ = clock_.Now() + kArrivalsWithin;
+}
+
+void LaneTransfers::SendAcknowledgedToTail() {
+  for (FollowedPartition* partition : acknowledging_) {
+    partition->is_acknowledging = false;
+    if (MayLeave(*partition)) Leave(*partition, LaneKind::kTail);
+  }
+  acknowledging_.clear();
 }
 
 // While the idle lane's long poll is under way the quiet partitions stay here: there, nobody would fetch them until it
@@ -48,7 +64,7 @@ void LaneTransfers::SendQuietToIdle() {
   const TimePoint now = clock_.Now();
   for (FollowedPartition* partition : by_activity_) {
     if (now - partition->active_at < kQuietAfter) break;
-    if (MayBecomeIdle(*partition)) Leave(*partition, LaneKind::kIdle);
+    if (MayLeave(*partition)) Leave(*partition, LaneKind::kIdle);
   }
 }
 
@@ -56,12 +72,12 @@ bool LaneTransfers::HasQuietPartitions() const {
   const TimePoint quiet_since = clock_.Now() - kQuietAfter;
   for (const FollowedPartition* partition : by_activity_) {
     if (partition->active_at > quiet_since) return false;
-    if (MayBecomeIdle(*partition)) return true;
+    if (MayLeave(*partition)) return true;
   }
   return false;
 }
 
-bool LaneTransfers::MayBecomeIdle(const FollowedPartition& partition) const {
+bool LaneTransfers::MayLeave(const FollowedPartition& partition) const {
   return partition.lane == kind_ && partition.fetch.IsFetched() && partition.quota_place == QuotaPlace::kNone;
 }
 

@@ -16,14 +16,21 @@ class LaneTransfers {
   using TimePoint = LanePartitions::TimePoint;
 
   // All outlive this. `siblings`: nullptr when the lane is alone; it then keeps every partition.
-  LaneTransfers(Clock& clock, SiblingLanes* siblings, LanePartitions& partitions)
-      : clock_(clock), kind_(partitions.kind()), siblings_(siblings), partitions_(partitions) {}
+  // `is_replica`: the leader takes a fetch offset as the acknowledgement of the records before it.
+  LaneTransfers(Clock& clock, SiblingLanes* siblings, LanePartitions& partitions, bool is_replica = false)
+      : clock_(clock),
+        kind_(partitions.kind()),
+        is_replica_(is_replica),
+        siblings_(siblings),
+        partitions_(partitions) {}
 
   void Insert(std::unique_ptr<FollowedPartition> partition);
   // Takes the partition out of the lane. REQUIRES: it is excluded from fetch requests.
   std::unique_ptr<FollowedPartition> Extract(FollowedPartition& partition);
 
-  // Chooses the lane for a partition by what a response showed of it.
+  // Chooses the lane for a partition by what a response showed of it. A producer with acks=all waits for a replica's
+  // next fetch. So while the tail lane waits for the leader, the idle lane sends that fetch before the partition
+  // leaves.
   void ChooseLane(FollowedPartition& partition, const LaneEvidence& seen);
   // Lets partitions without recent records change to the idle lane. Call once a response was processed.
   void OnResponseProcessed();
@@ -32,6 +39,8 @@ class LaneTransfers {
   // Returns the partitions to transfer to their lane now. Call while no write runs; a fetch may be under way.
   std::vector<FollowedPartition*> TakeLeaving();
 
+  // True if the next fetch acknowledges records of partitions that leave after it, so the leader must respond at once.
+  bool Acknowledges() const { return !acknowledging_.empty(); }
   // See SiblingLanes.
   bool HasQuietPartitions() const;
   // True while the idle lane delays its next long poll, because quiet partitions may still arrive.
@@ -41,15 +50,19 @@ class LaneTransfers {
 
  private:
   void SendQuietToIdle();
+  void SendAcknowledgedToTail();
   bool StaysAfterAll(FollowedPartition& partition);
-  bool MayBecomeIdle(const FollowedPartition& partition) const;
+  bool MayLeave(const FollowedPartition& partition) const;
 
   Clock& clock_;
   const LaneKind kind_;
+  const bool is_replica_;
   SiblingLanes* const siblings_;
   LanePartitions& partitions_;
   std::list<FollowedPartition*> by_activity_;  // all partitions of a tail lane, the longest without records first
   std::vector<FollowedPartition*> leaving_;
+  std::vector<FollowedPartition*> awakened_;       // by the response that is being processed
+  std::vector<FollowedPartition*> acknowledging_;  // by the one before it
   TimePoint arrivals_until_;
 };
 

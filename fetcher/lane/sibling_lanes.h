@@ -15,6 +15,8 @@ class SiblingLanes {
   virtual void TransferPartition(std::unique_ptr<FollowedPartition> partition) = 0;
   // True while the idle lane has a fetch, a long poll, under way.
   virtual bool IdleIsFetching() = 0;
+  // The same for the tail lane. A partition that arrives there waits until this fetch has ended.
+  virtual bool TailIsFetching() { return false; }
   // Called by the idle lane before its next fetch. True: the tail lane has partitions without recent records. It
   // transfers them when its current fetch ends, unless the idle lane has sent its next fetch by then.
   virtual bool HasQuietPartitions() = 0;

@@ -105,6 +105,20 @@ TEST_F(LaneGroupTest, APartitionThatWakesIsFetchedByTheTail) {
   EXPECT_EQ(Leader(LaneKind::kIdle).fetches.size(), idle_fetches);
 }
 
+TEST_F(LaneGroupTest, AReplicaAcknowledgesWithoutWaitingForTheTailsPoll) {
+  config_.replica_id = BrokerId{2};
+  StartWith({kP0, kP1});
+  Serve(LaneKind::kIdle, News(kP0, 3));
+  RunUntilIn(LaneKind::kTail, kP0);
+  Serve(LaneKind::kIdle, News(kP1, 2));
+  RunUntil([&] { return End(kP1) == 2 && Leader(LaneKind::kIdle).waiting(); });
+  EXPECT_EQ(Leader(LaneKind::kIdle).Asked(kP1)->fetch_offset, Offset{2});
+  EXPECT_EQ(Leader(LaneKind::kIdle).fetches.back().request.max_wait_ms, 0);
+  Serve(LaneKind::kIdle, {});
+  Serve(LaneKind::kTail, {});
+  RunUntilIn(LaneKind::kTail, kP1);
+}
+
 TEST_F(LaneGroupTest, OneThatIsQuietForASecondIsIdleAgain) {
   StartWith({kP0, kP1});
   Serve(LaneKind::kIdle, News(kP0, 3));
