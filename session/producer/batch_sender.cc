@@ -2,24 +2,17 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/post.hpp>
-
 #include <algorithm>
 #include <random>
 #include <utility>
 
 #include "log/check.h"
 #include "session/backoff.h"
+#include "session/producer/batch_sender_state.h"
 #include "session/producer/record_fate.h"
 
 namespace slipstream {
 namespace {
-
-constexpr int16_t kProduceVersionWithNames = 12;
-// From the next version on the leader itself adds the partition to the transaction, which our coordinator's requests
-// do.
-constexpr int16_t kProduceVersionInTransactions = 11;
 
 ClientConfig PatientFor(ClientConfig client, std::chrono::milliseconds request_timeout) {
   // The leader gives up first, and its response says why.
@@ -36,84 +29,7 @@ bool MayBeForgotten(Timestamp last_record) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now - kProducerKept).count() > last_record.value;
 }
 
-// A leader names an append time in two cases: it has written that time over the records' timestamps, or it had the
-// batch already. Then the time is the batch's own largest timestamp.
-bool NamesTime(const PartitionProduceResponse& response) {
-  return response.error_code == KafkaError::kNone && response.log_append_time_ms >= Timestamp{0};
-}
-
 }  // namespace
-
-struct BatchSender::Topic {
-  std::string name;
-  Uuid id;                  // zero: unknown; requests then use names
-  uint64_t in_request = 0;  // the last request that named it,
-  size_t at = 0;            // and its place there
-};
-
-struct BatchSender::Broker {
-  Broker(asio::io_context& io, BrokerId broker_id, Endpoint at) : id(broker_id), endpoint(std::move(at)), backoff(io) {}
-
-  BrokerId id;
-  Endpoint endpoint;
-  std::shared_ptr<Connection> connection;
-  BufferPool frames{8};  // for responses
-  asio::steady_timer backoff;
-  std::deque<std::shared_ptr<Partition>> ready;
-  int in_flight = 0;  // requests
-  int failures = 0;   // of connecting, in a row
-  bool connecting = false;
-  bool pump_scheduled = false;
-};
-
-struct BatchSender::Partition : std::enable_shared_from_this<Partition> {
-  enum class State : uint8_t { kWaiting, kInFlight, kAppended };
-  struct Batch {
-    OutgoingBatch batch;
-    State state = State::kWaiting;
-    Offset base_offset;
-    int32_t failures = 0;   // while it was the first
-    bool reported = false;  // before its turn
-  };
-
-  TopicPartition name;
-  std::shared_ptr<Topic> topic;
-  void* owner = nullptr;
-  ProducerStamp producer;  // of the next batch
-  std::deque<Batch> batches;
-  uint64_t first_number = 0;  // of batches.front()
-  size_t next = 0;            // index of the first one that may be sent; those before it are in flight or appended
-  size_t in_flight = 0;
-  size_t in_flight_taken_back = 0;
-  std::shared_ptr<Broker> leader;
-  const Broker* ready_at = nullptr;  // in this broker's list
-  std::unique_ptr<asio::steady_timer> backoff;
-  uint64_t backoffs = 0;  // so far; a timer of an earlier one does nothing
-  int failures = 0;       // in a row
-  // The leader knows this producer. Before that it takes any sequence for the first one, so that a batch whose
-  // predecessor failed would be appended too early: only one batch is in flight until then.
-  bool producer_known = false;
-  Timestamp last_record;  // of the last batch that was appended
-  bool retrying = false;  // sends nothing until all batches in flight are settled and the backoff is over
-  bool removed = false;
-  std::optional<Outcome> refusal;  // sends nothing until Restart
-  absl::Status last_failure;
-};
-
-struct BatchSender::Request {
-  struct Part {
-    std::shared_ptr<Partition> partition;
-    uint64_t number = 0;  // of its batch
-    std::shared_ptr<void> memory;
-    bool may_be_appended = false;  // before this request
-    std::optional<Outcome> outcome;
-  };
-  ProduceRequest message;
-  ProduceResponse response;
-  std::vector<std::vector<Part>> topics;  // as in the message
-  bool with_ids = true;
-  uint64_t bytes = 0;
-};
 
 BatchSender::BatchSender(asio::io_context& io, ClientConfig client, BatchSenderConfig config, Events& events)
     : io_(io),
@@ -273,171 +189,6 @@ void BatchSender::MarkReady(const std::shared_ptr<Partition>& partition) {
   partition->ready_at = partition->leader.get();
   partition->leader->ready.push_back(partition);
   SchedulePump(partition->leader);
-}
-
-// Posted, so that batches that are sent one after the other share a request.
-void BatchSender::SchedulePump(const std::shared_ptr<Broker>& broker) {
-  if (std::exchange(broker->pump_scheduled, true)) return;
-  asio::post(io_, [this, closed = closed_, broker] {
-    broker->pump_scheduled = false;
-    if (!*closed) Pump(broker);
-  });
-}
-
-void BatchSender::Pump(const std::shared_ptr<Broker>& broker) {
-  // A dead broker is not connected to for partitions that have moved.
-  while (!broker->ready.empty() && broker->ready.front()->ready_at != broker.get()) broker->ready.pop_front();
-  if (broker->ready.empty() || broker->connecting) return;
-  if (broker->connection == nullptr || broker->connection->closed()) {
-    broker->connecting = true;
-    asio::co_spawn(io_, Connect(broker), RethrowException{});
-    return;
-  }
-  while (broker->in_flight < config_.max_in_flight_requests) {
-    std::unique_ptr<Request> request = Build(*broker);
-    if (request == nullptr) return;
-    ++broker->in_flight;
-    asio::co_spawn(io_, Exchange(broker, std::move(request)), RethrowException{});
-  }
-}
-
-asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker) {
-  const std::shared_ptr<bool> closed = closed_;
-  const auto wait =
-      BackoffAfter(broker->failures, client_.reconnect_backoff, client_.reconnect_backoff_max, std::random_device()());
-  if (wait.count() > 0) {
-    broker->backoff.expires_after(wait);
-    (void)co_await broker->backoff.async_wait(kAwait);
-    if (*closed) co_return;
-  }
-  broker->connection = Connection::Create(io_.get_executor(), broker->endpoint, client_);
-  broker->connection->Expect(cluster_id_, broker->id);
-  const absl::Status opened = co_await broker->connection->Open();
-  if (*closed) co_return;
-  broker->connecting = false;
-  broker->failures = opened.ok() ? 0 : broker->failures + 1;
-  if (!opened.ok()) {
-    for (const std::shared_ptr<Partition>& partition : broker->ready) partition->last_failure = opened;
-    NeedMetadata();
-  }
-  SchedulePump(broker);
-}
-
-std::unique_ptr<BatchSender::Request> BatchSender::Build(Broker& broker) {
-  auto request = std::make_unique<Request>();
-  ++requests_;
-  std::vector<std::shared_ptr<Partition>> with_more;
-  while (!broker.ready.empty()) {
-    const std::shared_ptr<Partition> partition = broker.ready.front();
-    if (partition->ready_at != &broker || partition->next >= partition->batches.size()) {  // moved, removed or emptied
-      if (partition->ready_at == &broker) partition->ready_at = nullptr;
-      broker.ready.pop_front();
-      continue;
-    }
-    Partition::Batch& batch = partition->batches[partition->next];
-    const size_t bytes = batch.batch.bytes.size();
-    if (request->bytes > 0 && request->bytes + bytes > static_cast<uint64_t>(config_.max_request_size)) break;
-    broker.ready.pop_front();
-    partition->ready_at = nullptr;
-    Topic& topic = *partition->topic;
-    if (std::exchange(topic.in_request, requests_) != requests_) {
-      topic.at = request->topics.size();
-      request->topics.emplace_back();
-      request->message.topic_data.push_back({.name = topic.name, .topic_id = topic.id});
-      request->with_ids = request->with_ids && topic.id != Uuid{};
-    }
-    PartitionProduceData& data = request->message.topic_data[topic.at].partition_data.emplace_back();
-    data.index = partition->name.partition;
-    data.records.bytes = batch.batch.bytes;
-    request->topics[topic.at].push_back({.partition = partition,
-                                         .number = partition->first_number + partition->next,
-                                         .memory = batch.batch.memory,
-                                         .may_be_appended = batch.batch.may_be_appended});
-    request->bytes += bytes;
-    batch.state = Partition::State::kInFlight;
-    ++partition->in_flight;
-    do ++partition->next;
-    while (partition->next < partition->batches.size() &&
-           partition->batches[partition->next].state == Partition::State::kAppended);
-    with_more.push_back(partition);
-  }
-  for (const std::shared_ptr<Partition>& partition : with_more) MarkReady(partition);
-  if (request->topics.empty()) return nullptr;
-  request->message.acks = config_.acks;
-  request->message.timeout_ms = static_cast<int32_t>(config_.request_timeout.count());
-  request->message.transactional_id = config_.transactional_id;
-  return request;
-}
-
-asio::awaitable<void> BatchSender::Exchange(std::shared_ptr<Broker> broker, std::unique_ptr<Request> request) {
-  const std::shared_ptr<bool> closed = closed_;
-  const std::shared_ptr<Connection> connection = broker->connection;
-  int16_t version_max = request->with_ids ? ProduceRequest::kVersionMax : kProduceVersionWithNames;
-  if (config_.transactional_id) version_max = kProduceVersionInTransactions;
-  ReceivedFrame frame;
-  absl::Status called;
-  if (config_.acks == 0)
-    called = co_await connection->SendOneWay(request->message, version_max);
-  else
-    called = co_await connection->Call(request->message, request->response, broker->frames, frame, version_max);
-  if (*closed) co_return;
-  --broker->in_flight;
-  response_wait_.Interrupt();
-  if (!called.ok() || config_.acks == 0) {
-    const KafkaError error = called.ok() ? KafkaError::kNone : KafkaError::kNetworkException;
-    for (std::vector<Request::Part>& topic : request->topics)
-      for (Request::Part& part : topic) part.outcome = {error, Offset{-1}, std::string(called.message())};
-  }
-  Settle(*request);
-  if (!*closed) SchedulePump(broker);
-}
-
-void BatchSender::Settle(Request& request) {
-  for (size_t at = 0; const TopicProduceResponse& topic : request.response.responses) {
-    // Responses come in the order of the request, but nobody promises it.
-    const auto is_named = [&](const TopicProduceData& sent) {
-      return topic.name.empty() ? sent.topic_id == topic.topic_id : sent.name == topic.name;
-    };
-    const auto& sent = request.message.topic_data;
-    if (at >= sent.size() || !is_named(sent[at]))
-      at = static_cast<size_t>(std::ranges::find_if(sent, is_named) - sent.begin());
-    if (at == sent.size()) continue;
-    const std::vector<PartitionProduceData>& batches = sent[at].partition_data;
-    std::vector<Request::Part>& parts = request.topics[at++];
-    for (size_t i = 0; const PartitionProduceResponse& partition : topic.partition_responses) {
-      const auto has_index = [&](const Request::Part& part) {
-        return part.partition->name.partition == partition.index;
-      };
-      if (i >= parts.size() || !has_index(parts[i]))
-        i = static_cast<size_t>(std::ranges::find_if(parts, has_index) - parts.begin());
-      if (i == parts.size()) continue;
-      std::string why = partition.error_message.value_or("");
-      if (why.empty() && !partition.record_errors.empty())
-        why = partition.record_errors.front().batch_index_error_message.value_or("");
-      Outcome& outcome = parts[i].outcome.emplace(partition.error_code, partition.base_offset, std::move(why));
-      const bool names_time = NamesTime(partition);
-      const bool is_new_time =
-          partition.log_append_time_ms != RecordBatchView(batches[i].records.bytes).max_timestamp();
-      if (config_.owner_finds_position && names_time && !is_new_time && !parts[i].may_be_appended)
-        outcome = {KafkaError::kOutOfOrderSequenceNumber, {}, "it has other records with these sequence numbers"};
-      if (config_.keeps_timestamps && names_time && is_new_time)
-        outcome = {KafkaError::kInvalidConfig,
-                   {},
-                   "the topic has message.timestamp.type=LogAppendTime, which overwrites the records' timestamps: "
-                   "set it to CreateTime. Records that it has stamped so do not count as copies: if source and target "
-                   "are not swapped, delete the topic at the target to copy it again"};
-      ++i;
-    }
-  }
-  const std::shared_ptr<bool> closed = closed_;
-  for (const std::vector<Request::Part>& topic : request.topics) {
-    for (const Request::Part& part : topic) {
-      SettleBatch(
-          part.partition, part.number,
-          part.outcome.value_or(Outcome{KafkaError::kNetworkException, {}, "the response lacks this partition"}));
-      if (*closed) return;
-    }
-  }
 }
 
 void BatchSender::SettleBatch(const std::shared_ptr<Partition>& partition, uint64_t number, const Outcome& outcome) {
