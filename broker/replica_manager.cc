@@ -21,7 +21,7 @@ FetcherConfig AsReplica(FetcherConfig fetcher, BrokerId self) {
 }  // namespace
 
 ReplicaManager::ReplicaManager(asio::io_context& io, const ReplicaManagerConfig& config, LogManager& logs,
-                               TopicCatalog& catalog, ControllerChannel& controller, FollowedReplicas::Notice notice)
+                               TopicCatalog& catalog, IsrDecider& controller, FollowedReplicas::Notice notice)
     : config_(config),
       logs_(logs),
       catalog_(catalog),

@@ -54,7 +54,7 @@ class ReplicaManager {
 
   // All outlive this. `notice` gets lines for the user.
   ReplicaManager(asio::io_context& io, const ReplicaManagerConfig& config, LogManager& logs, TopicCatalog& catalog,
-                 ControllerChannel& controller, FollowedReplicas::Notice notice);
+                 IsrDecider& controller, FollowedReplicas::Notice notice);
 
   // Applies one delta at a time, in the order of their arrival. Refuses those that come after StopAll or Close.
   asio::awaitable<DeltaResult> Apply(MetadataDelta delta);

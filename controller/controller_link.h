@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/controller_channel.h"
+#include "broker/isr_decider.h"
 #include "log/async_event.h"
 #include "log/clock.h"
 #include "log/uuid.h"
@@ -29,7 +29,7 @@ struct ControllerLinkConfig {
 };
 
 // Used on one thread.
-class ControllerLink final : public ControllerChannel {
+class ControllerLink final : public IsrDecider {
  public:
   // `notice` gets a line when the controller is lost, and when it is back.
   ControllerLink(asio::io_context& io, ControllerLinkConfig config, std::function<void(const std::string&)> notice);

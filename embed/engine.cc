@@ -40,10 +40,10 @@ Follower::Engine::Engine(FollowSettings settings, Listener listener)
     : settings_(std::move(settings)),
       listener_(std::move(listener)),
       remote_storage_(SystemFileIo(), settings_.remote_log_storage_dir),
-      bounds_(settings_, std::chrono::steady_clock::now()),
+      limits_(settings_, std::chrono::steady_clock::now()),
       io_(std::make_unique<asio::io_context>(1)) {
   if (!settings_.remote_log_storage_dir.empty()) settings_.follow.fetcher.remote_storage = &remote_storage_;
-  bounds_.GiveTo(settings_.follow);
+  limits_.GiveTo(settings_.follow);
 }
 
 absl::Status Follower::Engine::Start() {

@@ -15,7 +15,7 @@
 #include "embed/callback_thread.h"
 #include "fetcher/tier/local_remote_storage.h"
 #include "fetcher/topic_follower.h"
-#include "settings/follow_bounds.h"
+#include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
 #include "slipstream/follower.h"
 
@@ -60,7 +60,7 @@ class Follower::Engine {
   FollowSettings settings_;
   const Listener listener_;
   LocalRemoteStorage remote_storage_;
-  FollowBounds bounds_;
+  FollowLimits limits_;
   std::promise<absl::Status> started_;
 
   std::mutex io_mutex_;

@@ -83,10 +83,10 @@ void BrokerLease::Run() {
   io_.run();
 }
 
-void BrokerLease::SetWish(Wish wish) {
+void BrokerLease::SetWantedState(WantedState state) {
   {
     const std::lock_guard guard(mutex_);
-    if (std::exchange(wanted_.wish, wish) == wish) return;
+    if (std::exchange(wanted_.state, state) == state) return;
   }
   asio::post(io_, [this] { pause_.Interrupt(); });
 }
@@ -119,9 +119,9 @@ void BrokerLease::SetState(State state) {
 
 // Returns true if the controller has granted what is wanted.
 bool BrokerLease::IsSettled() const {
-  const Wish wish = wanted().wish;
-  if (wish == Wish::kShutDown) return state_.may_shut_down;
-  return state_.epoch >= 0 && state_.is_fenced == (wish == Wish::kFenced);
+  const WantedState state = wanted().state;
+  if (state == WantedState::kShutDown) return state_.may_shut_down;
+  return state_.epoch >= 0 && state_.is_fenced == (state == WantedState::kFenced);
 }
 
 void BrokerLease::Report(const absl::Status& result) {
@@ -145,7 +145,7 @@ asio::awaitable<void> BrokerLease::KeepRegistered() {
     Report(sent);
     if (!sent.ok()) controller_.Drop();
     // Once it may shut down, each further heartbeat would write a record to the metadata log.
-    const bool is_over = state_.may_shut_down && wanted().wish == Wish::kShutDown;
+    const bool is_over = state_.may_shut_down && wanted().state == WantedState::kShutDown;
     const std::chrono::milliseconds next = !sent.ok()    ? kRetryPause
                                            : is_refused_ ? kRetryPause
                                            : is_over     ? std::chrono::milliseconds(std::chrono::hours(1))
@@ -216,8 +216,8 @@ asio::awaitable<absl::Status> BrokerLease::SendHeartbeat() {
   request.broker_id = config_.broker;
   request.broker_epoch = state_.epoch;
   request.current_metadata_offset = wanted_now.applied.value;
-  request.want_fence = wanted_now.wish == Wish::kFenced;
-  request.want_shut_down = wanted_now.wish == Wish::kShutDown;
+  request.want_fence = wanted_now.state == WantedState::kFenced;
+  request.want_shut_down = wanted_now.state == WantedState::kShutDown;
   request.offline_log_dirs = config_.offline_log_dirs();
   BrokerHeartbeatResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(request, response));

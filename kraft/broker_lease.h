@@ -38,7 +38,7 @@ struct BrokerLeaseConfig {
 class BrokerLease {
  public:
   // What this broker wants to be for the cluster.
-  enum class Wish {
+  enum class WantedState {
     kFenced,    // registered, but neither in an ISR nor a leader
     kActive,    // a broker like any other
     kShutDown,  // about to stop: its partitions shall get other leaders first
@@ -51,15 +51,15 @@ class BrokerLease {
     absl::Status failure;  // an error that the user must mend; nothing more is sent
   };
 
-  // Registers and begins to send heartbeats, with the wish kFenced. Calls `changed` on the thread of the lease when the
-  // state is another one, and `notice` there with lines for the user.
+  // Registers and begins to send heartbeats that ask to stay fenced. Calls `changed` on the thread of the lease when
+  // the state is another one, and `notice` there with lines for the user.
   BrokerLease(BrokerLeaseConfig config, std::function<void()> changed, std::function<void(const std::string&)> notice);
   ~BrokerLease();  // ends the heartbeats: the controller fences this broker after broker.session.timeout.ms
   BrokerLease(const BrokerLease&) = delete;
   BrokerLease& operator=(const BrokerLease&) = delete;
 
   // Any thread may call these.
-  void SetWish(Wish wish);
+  void SetWantedState(WantedState state);
   // Notes how far the metadata log is applied. A broker is unfenced only once it knows of its own registration,
   // and others can stop only once all know of it.
   void SetMetadataOffset(Offset applied);
@@ -67,7 +67,7 @@ class BrokerLease {
 
  private:
   struct Wanted {
-    Wish wish = Wish::kFenced;
+    WantedState state = WantedState::kFenced;
     Offset applied;
   };
 

@@ -5,12 +5,12 @@
 #include <cstdint>
 #include <vector>
 
-#include "broker/controller_channel.h"
+#include "broker/isr_decider.h"
 #include "kraft/controller_connection.h"
 
 namespace slipstream {
 
-class IsrChannel final : public ControllerChannel {
+class IsrChannel final : public IsrDecider {
  public:
   // `registration_epoch`: of this broker. All outlive this.
   IsrChannel(ControllerConnection& controller, BrokerId self, const std::atomic<int64_t>& registration_epoch)

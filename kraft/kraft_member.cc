@@ -114,7 +114,7 @@ asio::awaitable<absl::Status> KraftMember::Join() {
     asio::co_spawn(io_, KeepCoordinatorsElsewhere(), RethrowException{});
   while (!closed_ && failure().ok()) {
     const bool is_active = config_.mode == MemberMode::kPassive || !lease_->state().is_fenced;
-    if (KnowsItself() && is_active) co_return absl::OkStatus();
+    if (SeesOwnRegistration() && is_active) co_return absl::OkStatus();
     co_await changed_.Wait();
   }
   co_return closed_ ? absl::CancelledError("closed") : failure();
@@ -163,11 +163,11 @@ void KraftMember::StartLease() {
 
 // Before that it would say that no topic exists, and know no ACLs.
 absl::Status KraftMember::MayRespond() const {
-  if (has_known_itself_) return absl::OkStatus();
+  if (has_seen_registration_) return absl::OkStatus();
   return absl::UnavailableError("the cluster's metadata is not read yet: the client has to try again");
 }
 
-bool KraftMember::KnowsItself() const {
+bool KraftMember::SeesOwnRegistration() const {
   const auto self = image_.brokers().find(config_.broker);
   return self != image_.brokers().end() && lease_ != nullptr && self->second.epoch == lease_->state().epoch;
 }
@@ -180,8 +180,9 @@ void KraftMember::UpdateWish() {
   if (epoch_.exchange(epoch) != epoch) logs_.SetBrokerEpoch(epoch);
   if (leaving_ || config_.mode == MemberMode::kPassive) return;
   const bool has_told = looked_at_directories_ == epoch && directories_.empty();
-  const bool may_lead = KnowsItself() && (has_told || !lease_->state().is_fenced);
-  lease_->SetWish(may_lead && !HandsBack() ? BrokerLease::Wish::kActive : BrokerLease::Wish::kFenced);
+  const bool may_lead = SeesOwnRegistration() && (has_told || !lease_->state().is_fenced);
+  lease_->SetWantedState(may_lead && !HandsBack() ? BrokerLease::WantedState::kActive
+                                                  : BrokerLease::WantedState::kFenced);
 }
 
 // A fenced broker loses all its leaderships at once, to other members of the ISR. Once unfenced it is a follower. A
@@ -218,7 +219,7 @@ asio::awaitable<void> KraftMember::FollowMetadata() {
       changed_.NotifyAll();
       break;
     }
-    has_known_itself_ = has_known_itself_ || KnowsItself();
+    has_seen_registration_ = has_seen_registration_ || SeesOwnRegistration();
     if (lease_ != nullptr) lease_->SetMetadataOffset(last);
     if (has_changed) {
       UpdateWish();
@@ -302,7 +303,7 @@ asio::awaitable<absl::Status> KraftMember::Request(const CoordinatorMoves& moves
 
 // Until the record of this broker's registration is applied, the metadata tells of its earlier runs.
 void KraftMember::LookAtDirectories(const ClusterChanges& changes) {
-  if (!KnowsItself()) return;
+  if (!SeesOwnRegistration()) return;
   const RegisteredBroker& self = image_.brokers().at(config_.broker);
   const AssignedPartition* lost = nullptr;  // one of them
   const auto look = [&](const AssignedPartition& partition) {
@@ -375,7 +376,7 @@ void KraftMember::SetStrayLogsAside() {
 asio::awaitable<void> KraftMember::Leave(bool for_good) {
   leaving_ = true;
   if (lease_ != nullptr && lease_->state().epoch >= 0) {
-    lease_->SetWish(BrokerLease::Wish::kShutDown);
+    lease_->SetWantedState(BrokerLease::WantedState::kShutDown);
     const auto end = std::chrono::steady_clock::now() + kShutdownMax;
     InterruptibleSleep pause(io_.get_executor());
     while (!lease_->state().may_shut_down && failure().ok() && std::chrono::steady_clock::now() < end)

@@ -57,7 +57,7 @@ class KraftMember final : public Cluster {
 
   const ClusterImage& image() const { return image_; }
   // Returns true once the metadata that was applied has the current registration of this broker.
-  bool KnowsItself() const;
+  bool SeesOwnRegistration() const;
   // Calls `changed` when brokers or partitions of the cluster have changed, and this broker's replicas with them.
   void OnClusterChanged(std::function<void()> changed) { cluster_changed_ = std::move(changed); }
   int64_t epoch() const { return epoch_; }  // of this broker's registration
@@ -104,9 +104,9 @@ class KraftMember final : public Cluster {
   std::optional<ConsumerReads> consumer_reads_;  // nullopt: before Join
   std::unique_ptr<BrokerLease> lease_;
   std::function<void()> cluster_changed_ = [] {};
-  AsyncEvent changed_;             // notified when metadata was applied, or the lease has changed
-  absl::Status failure_;           // of the metadata log
-  bool has_known_itself_ = false;  // KnowsItself() was true once: clients get answers from then on
+  AsyncEvent changed_;                  // notified when metadata was applied, or the lease has changed
+  absl::Status failure_;                // of the metadata log
+  bool has_seen_registration_ = false;  // SeesOwnRegistration() was true once: clients are served from then on
   bool stray_logs_set_aside_ = false, leaving_ = false, closed_ = false;
 };
 

@@ -16,7 +16,7 @@
 #include "fetcher/topic_follower.h"
 #include "log/status.h"
 #include "session/cluster_id.h"
-#include "settings/follow_bounds.h"
+#include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
@@ -37,7 +37,7 @@ namespace {
 // One run of the command, on the control thread.
 class FollowRun {
  public:
-  FollowRun(const FollowOptions& options, const FollowSettings& settings, FollowBounds& bounds)
+  FollowRun(const FollowOptions& options, const FollowSettings& settings, FollowLimits& limits)
       : options_(options),
         settings_(settings),
         until_caught_up_(options.until == "caught-up"),
@@ -47,7 +47,7 @@ class FollowRun {
         bytes_per_second_(settings.bytes_per_second),
         quota_(DescribeQuota(settings)),
         values_(settings.values),
-        bounds_(bounds),
+        limits_(limits),
         progress_(options.format == "json", settings.progress_partitions_max),
         signals_(io_, SIGINT, SIGTERM),
         reload_signal_(io_),
@@ -179,7 +179,7 @@ class FollowRun {
       follower_->Resize(fetchers_ = fetchers);
       TellOfSettings(absl::StrCat("num.replica.fetchers is ", fetchers, " now"));
     }
-    bounds_.Apply(settings);
+    limits_.Apply(settings);
     if (std::string quota = DescribeQuota(settings); quota != quota_) TellOfSettings(quota_ = std::move(quota));
     if (std::exchange(bytes_per_second_, settings.bytes_per_second) != settings.bytes_per_second) TellOfRate();
     follower_->SetLogDirWishes(std::move(settings.follow.log_dir_wishes));
@@ -259,7 +259,7 @@ class FollowRun {
   std::map<std::string, std::string> values_;  // as read last
   bool settings_trouble_ = false;              // the last reload failed
   bool ready_ = false;                         // systemd knows that partitions are copied
-  FollowBounds& bounds_;
+  FollowLimits& limits_;
   FollowProgress progress_;
   asio::io_context io_{1};
   asio::signal_set signals_, reload_signal_;
@@ -317,9 +317,9 @@ absl::Status RunFollow(const FollowOptions& options) {
   LocalRemoteStorage remote_storage(SystemFileIo(), settings.remote_log_storage_dir);
   if (!settings.remote_log_storage_dir.empty()) settings.follow.fetcher.remote_storage = &remote_storage;
   std::unique_ptr<LogManager> logs;  // outlives the run, after an exception too: fetcher threads use the logs
-  FollowBounds bounds(settings, std::chrono::steady_clock::now());
-  bounds.GiveTo(settings.follow);
-  FollowRun run(options, settings, bounds);
+  FollowLimits limits(settings, std::chrono::steady_clock::now());
+  limits.GiveTo(settings.follow);
+  FollowRun run(options, settings, limits);
   SLIP_RETURN_IF_ERROR(run.BindHttp());
   SLIP_ASSIGN_OR_RETURN(std::optional<std::string> cluster_id, run.FindCluster(settings.follow));
   if (!cluster_id) return run.Interrupted();

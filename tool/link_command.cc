@@ -14,7 +14,7 @@
 
 #include "link/cut_over.h"
 #include "link/link.h"
-#include "link/link_requests.h"
+#include "link/link_cluster.h"
 #include "link/lost_link.h"
 #include "log/status.h"
 #include "tool/broker_run.h"
@@ -53,14 +53,14 @@ class LinkTask final : public BrokerTask {
 
   absl::StatusOr<Cluster*> Prepare(const BrokerParts& parts) override {
     SLIP_RETURN_IF_ERROR(linked_.Open(SystemFileIo(), parts.logs.online_directories()));
-    requests_.emplace(parts.member, self_, linked_);
+    cluster_.emplace(parts.member, self_, linked_);
     parts_.emplace(parts.io, self_, parts.member, parts.catalog, parts.logs, parts.queue, linked_);
     link_.emplace(*parts_, config_, [this](const FollowNotice& notice) { progress_.Notice(notice); });
     status_.emplace(DescribeClusters("", config_.source.bootstrap, config_.target.bootstrap), parts.catalog, self_,
                     *link_);
     tick_.emplace(parts.io);
     end_.emplace(parts.io);
-    return &*requests_;
+    return &*cluster_;
   }
 
   asio::awaitable<absl::Status> Run() override {
@@ -132,7 +132,7 @@ class LinkTask final : public BrokerTask {
   MirrorProgress progress_;
   LinkedTopics linked_;
   std::optional<LinkParts> parts_;
-  std::optional<LinkRequests> requests_;
+  std::optional<LinkCluster> cluster_;
   std::optional<Link> link_;
   std::optional<LinkStatus> status_;
   std::optional<asio::steady_timer> tick_, end_;

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "broker/controller_channel.h"
+#include "broker/isr_decider.h"
 #include "session/wire/messages/alter_partition.h"
 
 namespace slipstream {

@@ -8,7 +8,7 @@
 
 namespace slipstream {
 
-IsrProposals::IsrProposals(asio::io_context& io, ControllerChannel& controller, Decide decide, Clock& clock,
+IsrProposals::IsrProposals(asio::io_context& io, IsrDecider& controller, Decide decide, Clock& clock,
                            std::chrono::milliseconds ask_again)
     : io_(io),
       controller_(controller),

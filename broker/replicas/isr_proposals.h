@@ -6,7 +6,7 @@
 #include <functional>
 #include <map>
 
-#include "broker/controller_channel.h"
+#include "broker/isr_decider.h"
 #include "log/async_event.h"
 
 namespace slipstream {
@@ -17,7 +17,7 @@ class IsrProposals {
   using Decide = std::function<bool(const IsrProposal& proposal, const IsrDecision& decision)>;
 
   // `controller` outlives this; `ask_again`: the pause before an open proposal is sent again.
-  IsrProposals(asio::io_context& io, ControllerChannel& controller, Decide decide, Clock& clock = SystemClock(),
+  IsrProposals(asio::io_context& io, IsrDecider& controller, Decide decide, Clock& clock = SystemClock(),
                std::chrono::milliseconds ask_again = std::chrono::milliseconds(200));
 
   // Replaces an older proposal for the same partition.
@@ -36,7 +36,7 @@ class IsrProposals {
   void TakeDecisions(const std::vector<IsrProposal>& asked, const absl::StatusOr<std::vector<IsrDecision>>& decisions);
 
   asio::io_context& io_;
-  ControllerChannel& controller_;
+  IsrDecider& controller_;
   const Decide decide_;
   Clock& clock_;
   const std::chrono::milliseconds ask_again_;

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "broker/controller_channel.h"
+#include "broker/isr_decider.h"
 #include "broker/metadata_delta.h"
 #include "fetcher/follow_notice.h"
 #include "log/partition_log.h"

@@ -4,14 +4,14 @@
 #include <functional>
 #include <vector>
 
-#include "broker/controller_channel.h"
+#include "broker/isr_decider.h"
 #include "embed/callback_thread.h"
 #include "embed/replicas/control_thread.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {
 
-class EmbedderChannel final : public ControllerChannel {
+class EmbedderChannel final : public IsrDecider {
  public:
   using Ask = std::function<void(const std::vector<Replicas::IsrChange>&)>;
 

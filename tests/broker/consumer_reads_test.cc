@@ -38,7 +38,7 @@ class NoFetchers final : public PartitionFetchers {
   LogManager& logs_;
 };
 
-class NoController final : public ControllerChannel {
+class NoController final : public IsrDecider {
  public:
   asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> AlterIsrs(std::vector<IsrProposal>) override {
     co_return absl::UnavailableError("there is none");

@@ -32,7 +32,7 @@ void FetchFromTheStart(HostedPartition& partition) {
 }
 
 // Makes every change that is proposed, unless a test has put other decisions in the queue.
-class FakeController final : public ControllerChannel {
+class FakeController final : public IsrDecider {
  public:
   asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> AlterIsrs(std::vector<IsrProposal> proposals) override {
     asked.push_back(proposals);

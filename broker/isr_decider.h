@@ -34,9 +34,9 @@ struct IsrDecision {
   std::vector<BrokerId> isr;
 };
 
-class ControllerChannel {
+class IsrDecider {
  public:
-  virtual ~ControllerChannel() = default;
+  virtual ~IsrDecider() = default;
 
   // Returns a decision for each proposal, in their order. An error leaves open whether the controller has made the
   // changes: the response may have been lost. Called again only after it has returned.

@@ -8,9 +8,9 @@
 namespace slipstream {
 
 // REQUIRES: outlives the follower whose config it was given to.
-class FollowBounds {
+class FollowLimits {
  public:
-  FollowBounds(const FollowSettings& settings, std::chrono::steady_clock::time_point now)
+  FollowLimits(const FollowSettings& settings, std::chrono::steady_clock::time_point now)
       : all_(settings.bytes_per_second, now),
         moves_(settings.move_bytes_per_second, now),
         throttled_(settings.follow.fetcher.replica_id, settings.quota_windows, now) {

@@ -1,4 +1,4 @@
-#include "link/link_requests.h"
+#include "link/link_cluster.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -17,22 +17,22 @@ constexpr char kWhy[] = "the topic is a copy of another cluster's, which slipstr
 
 }  // namespace
 
-const ClusterTopic* LinkRequests::FindTopic(const std::string& name, const Uuid& id) const {
+const ClusterTopic* LinkCluster::FindTopic(const std::string& name, const Uuid& id) const {
   return id.IsZero() ? member_.image().FindTopic(name) : member_.image().FindTopic(id);
 }
 
-bool LinkRequests::IsLinked(const std::string& name, const Uuid& id) const {
+bool LinkCluster::IsLinked(const std::string& name, const Uuid& id) const {
   const ClusterTopic* const topic = FindTopic(name, id);
   return linked_.Find(topic == nullptr ? name : topic->name) != nullptr;
 }
 
-BrokerId LinkRequests::NewLeaderOf(const std::string& topic, const Uuid& topic_id, int32_t partition) const {
+BrokerId LinkCluster::NewLeaderOf(const std::string& topic, const Uuid& topic_id, int32_t partition) const {
   const ClusterTopic* const found = FindTopic(topic, topic_id);
   const AssignedPartition* const assigned = found == nullptr ? nullptr : member_.image().Find(found->id, partition);
   return assigned == nullptr || assigned->leader == self_ ? BrokerId{-1} : assigned->leader;
 }
 
-void LinkRequests::ChangeRequests(RequestTable& requests) {
+void LinkCluster::ChangeRequests(RequestTable& requests) {
   member_.ChangeRequests(requests);
   requests.Precede(ApiKey::kDeleteRecords, [this](ClientRequest& from) -> asio::awaitable<absl::StatusOr<bool>> {
     co_return RefuseDeleteRecords(from);
@@ -42,7 +42,7 @@ void LinkRequests::ChangeRequests(RequestTable& requests) {
   });
 }
 
-bool LinkRequests::Refuses(const ProduceRequest& request, const ClientRights& rights, ProduceResponse& response) const {
+bool LinkCluster::Refuses(const ProduceRequest& request, const ClientRights& rights, ProduceResponse& response) const {
   const auto is_linked = [&](const TopicProduceData& topic) {
     const ClusterTopic* const known = FindTopic(topic.name, topic.topic_id);
     return IsLinked(topic.name, topic.topic_id) &&
@@ -68,7 +68,7 @@ bool LinkRequests::Refuses(const ProduceRequest& request, const ClientRights& ri
   return true;
 }
 
-absl::StatusOr<bool> LinkRequests::RefuseDeleteRecords(ClientRequest& from) const {
+absl::StatusOr<bool> LinkCluster::RefuseDeleteRecords(ClientRequest& from) const {
   DeleteRecordsRequest request;
   SLIP_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
   const auto is_linked = [&](const DeleteRecordsTopic& topic) {
@@ -92,7 +92,7 @@ absl::StatusOr<bool> LinkRequests::RefuseDeleteRecords(ClientRequest& from) cons
 
 // A transactional producer strayed here, was refused and aborts. Its coordinator asks for ever until each partition has
 // confirmed the marker. There is nothing to end.
-absl::StatusOr<bool> LinkRequests::AcceptTxnMarkers(ClientRequest& from) const {
+absl::StatusOr<bool> LinkCluster::AcceptTxnMarkers(ClientRequest& from) const {
   if (!from.rights.MayInCluster(RightFor(ApiKey::kWriteTxnMarkers))) return false;
   WriteTxnMarkersRequest request;
   SLIP_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));

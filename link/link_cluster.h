@@ -7,10 +7,10 @@
 namespace slipstream {
 
 // Used on the thread of the catalog.
-class LinkRequests final : public Cluster {
+class LinkCluster final : public Cluster {
  public:
   // Both outlive this.
-  LinkRequests(KraftMember& member, BrokerId self, const LinkedTopics& linked)
+  LinkCluster(KraftMember& member, BrokerId self, const LinkedTopics& linked)
       : member_(member), self_(self), linked_(linked) {}
 
   void ChangeRequests(RequestTable& requests) override;
