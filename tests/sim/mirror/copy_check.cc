@@ -44,7 +44,6 @@ size_t CopyCheck::SourceOf(const ModelRecord& copy) const {
 }
 
 void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
-  if (appended.error != KafkaError::kNone || appended.is_there_already || trace_.violation()) return;
   SLIP_CHECK_EQ(appended.base_offset.value, static_cast<int64_t>(copies_.size()));
   for (const ModelRecord& copy : RecordsOf(batch)) {
     const size_t source = SourceOf(copy);

@@ -28,7 +28,7 @@ class CopyCheck {
   void OnNoted(const PositionNote& note);
 
   // At the target.
-  void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);
+  void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);  // REQUIRES: it was appended
   // A group that has read the source up to `read` gets an offset of the target, before which these records are left.
   void OnGroupMoved(Offset read, Offset target, const std::vector<Offset>& left);
 

@@ -105,6 +105,7 @@ asio::awaitable<void> SimNetwork::Serve(std::shared_ptr<Wire> wire, ModelCluster
     if (has_faults_ && random_.Chance(options_.slow)) co_await Sleep(random_.WaitUpTo(options_.slow_max));
     if (has_faults_ && random_.Chance(options_.lost_request)) co_return wire->Close();
     if (!client.is_killed()) client.on_request();
+    is_request_late_ = wire->is_closed;
     std::optional<std::vector<std::byte>> response;
     for (std::chrono::milliseconds waited{0}; !(response = cluster.Answer(request, waited)); waited += kLookAgain) {
       if (wire->is_closed) co_return;

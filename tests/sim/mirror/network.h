@@ -20,6 +20,8 @@ class SimNetwork {
       : io_(io), random_(random), options_(options), clusters_(std::move(clusters)), serving_(io) {}
 
   void EndFaults() { has_faults_ = false; }
+  // True while a broker handles a request whose connection is closed.
+  bool is_request_late() const { return is_request_late_; }
   // Returns once no request is on its way. REQUIRES: all clients are closed.
   asio::awaitable<void> AwaitEnd() { return serving_.WaitForAll(); }
 
@@ -51,6 +53,7 @@ class SimNetwork {
   const std::vector<ModelCluster*> clusters_;
   TaskGroup serving_;
   bool has_faults_ = true;
+  bool is_request_late_ = false;
 };
 
 }  // namespace slipstream::mirror_sim

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <list>
+#include <map>
+#include <utility>
 
 #include "log/check.h"
 #include "log/clock.h"
@@ -56,12 +58,13 @@ class Simulation {
     tasks_.Spawn(RunAll());
     while (!is_over_) io_.run_one();
     io_.poll();  // what has just ended
-    Outcome outcome{.violation = trace_.violation(),
+    Outcome outcome{.violation = is_undecidable_ ? std::nullopt : trace_.violation(),
                     .last_events = {trace_.last_events().begin(), trace_.last_events().end()},
                     .hash = trace_.hash(),
                     .events = trace_.events(),
                     .mirrors = processes_.size(),
                     .kills = kills_,
+                    .undecidable = is_undecidable_ ? 1u : 0u,
                     .virtual_time = time_.passed()};
     for (const CopyCheck& check : checks_) {
       outcome.records += check.records();
@@ -81,8 +84,8 @@ class Simulation {
                                                                   : absl::StrCat(" at ", appended.base_offset.value),
                               appended.is_there_already ? ", already there" : "",
                               appended.is_unchecked ? ", producer unknown" : "");
-                  if (appended.error == KafkaError::kNone && !appended.is_there_already) ++writes_;
-                  checks_[static_cast<size_t>(partition)].OnProduced(batch, appended);
+                  if (appended.error == KafkaError::kNone && !appended.is_there_already)
+                    OnAppended(partition, batch, appended);
                 },
             .on_committed =
                 [this](const std::string& group, int32_t partition, const GroupOffset& offset) {
@@ -93,6 +96,16 @@ class Simulation {
                   check.OnGroupMoved(source_.offsets(kReaders)[partition].offset, offset.offset,
                                      target_.logs()[static_cast<size_t>(partition)].OffsetsBelow(offset.offset));
                 }};
+  }
+
+  // A request may reach the leader after its connection has closed. If the leader has forgotten the producer by then,
+  // or by the next request, it takes both. No mirror can prevent that, so the simulation ends there and is counted.
+  void OnAppended(int32_t partition, ByteSpan batch, const ModelLog::Appended& appended) {
+    ++writes_;
+    const bool is_late = network_.is_request_late(), was_late = std::exchange(ends_late_[partition], is_late);
+    if (trace_.violation()) return;
+    checks_[static_cast<size_t>(partition)].OnProduced(batch, appended);
+    is_undecidable_ = trace_.violation() && appended.is_unchecked && (is_late || was_late);
   }
 
   MirrorConfig ConfigFor(Network& network) {
@@ -217,13 +230,15 @@ class Simulation {
     const int64_t repeated_max = check.is_whole() ? 0 : std::max<int64_t>(0, check.CountUncopied(read, end));
     const Offset wanted = check.TargetOf(read) + -repeated_max;
     source_.offsets(kReaders)[partition].offset = read;
-    const std::optional<PositionNote> note = ParsePositionNote(target_.offsets(kNotes)[partition].metadata);
-    if (!note || !TranslateByNote(*note, std::min(read, note->next.source)).before)
-      co_return;  // it was copied before a jump
+    const auto is_before_a_jump = [&] {  // the mirror may note one meanwhile
+      const std::optional<PositionNote> note = ParsePositionNote(target_.offsets(kNotes)[partition].metadata);
+      return !note || !TranslateByNote(*note, std::min(read, note->next.source)).before;
+    };
+    if (is_before_a_jump()) co_return;
     const auto give_up_at = time_.passed() + kGroupMax;
     while (target_.offsets(kReaders)[partition].offset < wanted && time_.passed() < give_up_at)
       co_await Sleep(kLookForEnd);
-    if (const Offset moved = target_.offsets(kReaders)[partition].offset; moved < wanted)
+    if (const Offset moved = target_.offsets(kReaders)[partition].offset; moved < wanted && !is_before_a_jump())
       trace_.Report("GROUP",
                     absl::StrCat(kTopic, "-", partition, ": a group that has read the source up to ", read.value,
                                  " is at ", moved.value, " of the target, not at ", wanted.value, " or later"));
@@ -253,6 +268,8 @@ class Simulation {
   std::list<Process> processes_;
   TaskGroup tasks_;
   uint64_t writes_ = 0, kills_ = 0;
+  std::map<int32_t, bool> ends_late_;  // by partition: its last batch came over a closed connection
+  bool is_undecidable_ = false;
   bool is_over_ = false;
 };
 
@@ -267,13 +284,14 @@ void Outcome::Add(const Outcome& other) {
   doubles += other.doubles;
   mirrors += other.mirrors;
   kills += other.kills;
+  undecidable += other.undecidable;
   events += other.events;
   hash = hash * 31 + other.hash;
 }
 
 std::string Outcome::ToString() const {
-  return absl::StrCat(records, " records, ", doubles, " doubled, ", mirrors, " mirrors, ", kills, " killed, ", events,
-                      " events, hash ", absl::Hex(hash));
+  return absl::StrCat(records, " records, ", doubles, " doubled, ", mirrors, " mirrors, ", kills, " killed, ",
+                      undecidable, " undecidable, ", events, " events, hash ", absl::Hex(hash));
 }
 
 }  // namespace slipstream::mirror_sim
