@@ -1,6 +1,5 @@
 #include "mirror/group_sync.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -10,8 +9,6 @@
 #include "mirror/committed_offsets.h"
 #include "mirror/counted_place.h"
 #include "mirror/position_finder.h"
-#include "mirror/position_store.h"
-#include "session/wire/messages/list_groups.h"
 #include "session/wire/messages/offset_commit.h"
 
 namespace slipstream {
@@ -40,7 +37,7 @@ GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const Clu
       partitions_(std::move(partitions)),
       checkpoints_(checkpoints),
       notice_(notice),
-      source_brokers_(io, config.source.client, source),
+      listing_(io, config, source, target),
       coordinators_(io, config.target.client, target, "target"),
       source_records_(io, config.source.client, source, "source"),
       target_records_(io, config.target.client, target, "target"),
@@ -54,6 +51,7 @@ asio::awaitable<void> GroupSync::Run() {
     absl::Status result;
     bool is_done = true;
     wanted_groups_ = 0;
+    listing_.BeginPass();
     std::vector<BrokerId> brokers;
     for (const auto& [id, endpoint] : source_.brokers) brokers.push_back(id);
     for (const BrokerId broker : brokers) {
@@ -62,6 +60,9 @@ asio::awaitable<void> GroupSync::Run() {
       if (!synced.ok()) result = synced;
       is_done = is_done && !MayPass(synced);
     }
+    if (result.ok()) result = co_await SyncUnlistedGroups();
+    if (closed_) co_return;
+    is_done = is_done && !MayPass(result);
     if (is_done) passes_done_ = passes_begun_;
     ReportNoGroups(is_done && result.ok() && wanted_groups_ == 0);
     failure_.Note(result);
@@ -83,7 +84,7 @@ void GroupSync::BeginPassSoon() {
 
 void GroupSync::Close() {
   closed_ = true;
-  source_brokers_.Close();
+  listing_.Close();
   coordinators_.Close();
   source_records_.Close();
   target_records_.Close();
@@ -91,29 +92,26 @@ void GroupSync::Close() {
 }
 
 asio::awaitable<absl::Status> GroupSync::SyncGroupsOf(BrokerId coordinator) {
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await source_brokers_.To(coordinator);
+  absl::StatusOr<std::vector<std::string>> ids = co_await listing_.AtSource(coordinator);
+  if (!ids.ok() || ids->empty()) co_return ids.status();
+  wanted_groups_ += ids->size();
+  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await listing_.SourceBroker(coordinator);
   if (!broker.ok()) co_return Annotate(broker.status(), "source");
-  ListGroupsResponse listed;
-  const absl::Status called = co_await (*broker)->Call(ListGroupsRequest{}, listed);
-  if (!called.ok()) co_return Annotate(called, "source");
-  if (listed.error_code != KafkaError::kNone)
-    co_return absl::UnavailableError(absl::StrCat("the source lists no groups: ", KafkaErrorName(listed.error_code)));
-  std::vector<std::string> ids;
-  for (const ListedGroup& group : listed.groups) {
-    if (group.protocol_type != "consumer" && !group.protocol_type.empty()) continue;
-    if (absl::StartsWith(group.group_id, kMirrorGroups)) continue;  // each cluster has its own
-    const absl::StatusOr<bool> wanted = config_.groups.Matches(group.group_id);
-    if (!wanted.ok()) co_return wanted.status();
-    const absl::StatusOr<bool> excluded = config_.groups_exclude.Matches(group.group_id);
-    if (!excluded.ok()) co_return excluded.status();
-    if (*wanted && !*excluded) ids.push_back(group.group_id);
-  }
-  wanted_groups_ += ids.size();
-  if (ids.empty()) co_return absl::OkStatus();
-  absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups = co_await FetchCommittedOffsets(**broker, std::move(ids));
+  absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups = co_await FetchCommittedOffsets(**broker, *std::move(ids));
   if (!groups.ok()) co_return Annotate(groups.status(), "source");
+  co_return co_await SyncGroups(*std::move(groups));
+}
+
+asio::awaitable<absl::Status> GroupSync::SyncUnlistedGroups() {
+  absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups = co_await listing_.FetchUnlisted();
+  if (!groups.ok()) co_return groups.status();
+  wanted_groups_ += groups->size();
+  co_return co_await SyncGroups(*std::move(groups));
+}
+
+asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOfGroup> groups) {
   absl::Status result;
-  for (FetchedOffsetsOfGroup& group : *groups) {
+  for (FetchedOffsetsOfGroup& group : groups) {
     const std::string id = group.group_id;
     const absl::StatusOr<GroupState> state = co_await SyncGroup(std::move(group));
     if (closed_) co_return absl::CancelledError("closed");

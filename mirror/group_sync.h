@@ -14,6 +14,7 @@
 #include "mirror/broker_connections.h"
 #include "mirror/failure_notice.h"
 #include "mirror/group_coordinators.h"
+#include "mirror/group_listing.h"
 #include "mirror/mirror_config.h"
 #include "mirror/mirror_maker_topics.h"
 #include "mirror/mirrored_partition.h"
@@ -81,6 +82,8 @@ class GroupSync {
   };
 
   asio::awaitable<absl::Status> SyncGroupsOf(BrokerId coordinator);
+  asio::awaitable<absl::Status> SyncUnlistedGroups();
+  asio::awaitable<absl::Status> SyncGroups(std::vector<FetchedOffsetsOfGroup> groups);
   // Carries the offsets that can be translated, even if others cannot, and returns the error of the others.
   asio::awaitable<absl::StatusOr<GroupState>> SyncGroup(FetchedOffsetsOfGroup group);
   // Stores the offsets at the target, unless the group is ahead there or has members.
@@ -105,7 +108,7 @@ class GroupSync {
   PartitionLookup partitions_;
   MirrorMakerTopics& checkpoints_;
   const std::function<void(const FollowNotice&)>& notice_;
-  BrokerConnections source_brokers_;
+  GroupListing listing_;
   GroupCoordinators coordinators_;  // at the target
   PartitionReader source_records_, target_records_;
   InterruptibleSleep pause_;

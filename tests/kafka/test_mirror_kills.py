@@ -60,8 +60,9 @@ class MirrorThroughKillsTest(MirrorTestCase):
         self.chance, self.acts = random.Random(seed), []
         storm.create_topics(self.driver, self.target.driver)
         clients = storm.Clients(self.driver, self.seconds)
-        clients.start()
         options = ("--group", "reader-.*", "--on-gap", "continue")
+        self.mirror("storm.*", extra=options)  # records that expire before a copy has begun are no gap, and nobody would name them
+        clients.start()
         self.args = self.mirror_args("storm.*", extra=(*options, "--group-id", "copiers"))
         self.mirrors = [self.start(*self.args), self.start(*self.args)]
         self.fail_at_random()
@@ -120,6 +121,24 @@ class MirrorThroughKillsTest(MirrorTestCase):
                           for log, committed in ((here, of_source), (there, of_target))]
                 with self.subTest(group=group, partition=name, committed=of_source.get(name), carried=of_target.get(name)):
                     self.assertEqual(*unread)
+
+    def test_a_group_whose_coordinator_is_down_is_waited_for(self):
+        for cluster in (self.cluster, self.target):
+            cluster.driver.create_topic("waited", [[1]])
+        self.driver.produce("waited", 10)
+        self.driver.commit_offset("waited", "patient", 3)
+        self.mirror("waited", extra=("--group", "patient"))
+        self.driver.commit_offset("waited", "patient", 7)
+        self.driver.reassign("__consumer_offsets", [[2]])
+        self.driver.wait_for_leaders("__consumer_offsets", [2])
+        self.cluster.stop_broker(2)
+        run = self.start(*self.mirror_args("waited", extra=("--group", "patient", "--until", "caught-up")))
+        run.wait_for_output("offsets of consumer groups are not up to date.*group patient")
+        self.cluster.start_broker(2)
+        self.assertEqual(run.wait(), EXIT_DONE, str(run))
+        self.assertEqual(self.target.driver.committed_offsets("patient"), {"waited-0": 7})
+        self.driver.reassign("__consumer_offsets", [[1, 2]])
+        self.driver.wait_for_full_isr("__consumer_offsets")
 
     def test_a_topic_that_cannot_be_written_for_now_stops_no_other(self):
         for topic in ("stuck", "flowing"):
