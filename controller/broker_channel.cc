@@ -23,7 +23,8 @@ std::shared_ptr<BrokerChannel> BrokerChannel::Open(asio::io_context& io, Clock& 
 BrokerChannel::BrokerChannel(asio::io_context& io, Clock& clock, BrokerId broker, Endpoint endpoint,
                              ClientConfig client, std::function<void(const ReplicaOutcome&)> report)
     : broker_(broker),
-      connection_(io, std::move(endpoint), std::move(client)),
+      endpoint_(std::move(endpoint)),
+      connection_(io, std::move(client)),
       report_(std::move(report)),
       wanted_(io.get_executor()),
       pause_(io.get_executor(), clock) {}
@@ -76,7 +77,7 @@ template <class Request>
 asio::awaitable<void> BrokerChannel::Deliver(const Request& request, typename Request::Response& response) {
   while (!closed_) {
     response = {};
-    const absl::Status sent = co_await connection_.Call(request, response);
+    const absl::Status sent = co_await CallVia(connection_.To(endpoint_), request, response);
     if (closed_ || (sent.ok() && response.error_code != KafkaError::kStaleBrokerEpoch)) co_return;
     co_await pause_.For(kResendPause);
   }

@@ -5,10 +5,10 @@
 #include <functional>
 #include <memory>
 
-#include "controller/broker_connection.h"
 #include "controller/replica_outcome.h"
 #include "controller/request_batch.h"
 #include "log/async_event.h"
+#include "session/reopening_connection.h"
 
 namespace slipstream {
 
@@ -36,7 +36,8 @@ class BrokerChannel {
   asio::awaitable<void> DeliverAndReport(const Request& request);
 
   const BrokerId broker_;
-  BrokerConnection connection_;
+  const Endpoint endpoint_;
+  ReopeningConnection connection_;
   const std::function<void(const ReplicaOutcome&)> report_;
   std::deque<BrokerRequests> queue_;
   AsyncEvent wanted_;

@@ -33,25 +33,8 @@ ControllerLink::ControllerLink(asio::io_context& io, ControllerLinkConfig config
     : io_(io),
       config_(std::move(config)),
       notice_(std::move(notice)),
-      opened_(io.get_executor()),
+      connection_(io, config_.client),
       pause_(io.get_executor(), *config_.clock) {}
-
-asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ControllerLink::Connect() {
-  const bool is_connected = connection_ != nullptr && !connection_->closed();
-  if (!closed_ && !is_opening_ && !is_connected) {
-    is_opening_ = true;
-    const std::shared_ptr<Connection> opening =
-        Connection::Create(io_.get_executor(), config_.controller, config_.client);
-    connection_ = opening;  // not open yet, so that Close can end that too
-    open_result_ = co_await opening->Open();
-    is_opening_ = false;
-    opened_.NotifyAll();
-  }
-  while (is_opening_) co_await opened_.Wait();
-  if (closed_) co_return absl::CancelledError("closed");
-  if (!open_result_.ok()) co_return open_result_;
-  co_return connection_;
-}
 
 void ControllerLink::Report(const absl::Status& result) {
   if (closed_) return;
@@ -66,12 +49,10 @@ void ControllerLink::Report(const absl::Status& result) {
 
 asio::awaitable<absl::StatusOr<std::string>> ControllerLink::FindClusterId() {
   while (!closed_) {
-    const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
     MetadataRequest request;
     request.topics.emplace();  // none: a controller that has just started responds at once
     MetadataResponse response;
-    absl::Status asked = controller.status();
-    if (asked.ok()) asked = co_await (*controller)->Call(request, response);
+    const absl::Status asked = co_await CallVia(Connect(), request, response);
     Report(asked);
     if (asked.ok() && response.cluster_id) co_return *response.cluster_id;
     co_await pause_.For(kRetryPause);
@@ -153,7 +134,7 @@ asio::awaitable<void> ControllerLink::BeginControlledShutdown() {
 void ControllerLink::Close() {
   closed_ = true;
   pause_.Interrupt();
-  if (connection_ != nullptr) connection_->Close();
+  connection_.Close();
   for (const std::shared_ptr<Connection>& connection : std::exchange(for_clients_, {})) connection->Close();
 }
 

@@ -14,7 +14,7 @@
 #include "log/async_event.h"
 #include "log/clock.h"
 #include "log/uuid.h"
-#include "session/connection.h"
+#include "session/reopening_connection.h"
 
 namespace slipstream {
 
@@ -60,8 +60,7 @@ class ControllerLink final : public IsrDecider {
   int64_t broker_epoch() const { return epoch_; }  // of the registration; -1: not registered
 
  private:
-  // Callers that come while a connection is being opened share the result.
-  asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> Connect();
+  asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> Connect() { return connection_.To(config_.controller); }
   asio::awaitable<absl::Status> Register(const std::string& cluster_id);
   asio::awaitable<absl::Status> SendHeartbeat(bool want_shut_down);
   // Tells the user that the controller is lost, that it refuses this broker, or that all is well again; each once.
@@ -71,11 +70,8 @@ class ControllerLink final : public IsrDecider {
   const ControllerLinkConfig config_;
   const std::function<void(const std::string&)> notice_;
   const Uuid incarnation_ = Uuid::Random();
-  std::shared_ptr<Connection> connection_;
+  ReopeningConnection connection_;
   std::set<std::shared_ptr<Connection>> for_clients_;
-  bool is_opening_ = false;  // connection_
-  absl::Status open_result_;
-  AsyncEvent opened_;
   InterruptibleSleep pause_;
   int64_t epoch_ = -1;       // of the registration; -1: not registered
   int64_t last_epoch_ = -1;  // of the last registration; -1: this process never was

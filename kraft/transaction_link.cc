@@ -9,8 +9,7 @@ namespace slipstream {
 
 void TransactionLink::Close() {
   closed_ = true;
-  for (const auto& [broker, connection] : coordinators_) connection->Close();
-  for (const std::shared_ptr<Connection>& connection : opening_) connection->Close();
+  for (auto& [broker, connection] : coordinators_) connection.Close();
 }
 
 asio::awaitable<std::shared_ptr<Connection>> TransactionLink::Reach(std::string transactional_id) {
@@ -19,16 +18,9 @@ asio::awaitable<std::shared_ptr<Connection>> TransactionLink::Reach(std::string 
   const std::map<BrokerId, Endpoint> others = LiveBrokers(image_, listener_, self_);
   const auto coordinator = others.find(state->leader);
   if (coordinator == others.end()) co_return nullptr;
-  const auto known = coordinators_.find(coordinator->first);
-  if (known != coordinators_.end() && !known->second->closed() && known->second->endpoint() == coordinator->second)
-    co_return known->second;
-  const std::shared_ptr<Connection> opened = Connection::Create(io_.get_executor(), coordinator->second, client_);
-  opening_.push_back(opened);  // so that Close ends it
-  const absl::Status status = co_await opened->Open();
-  std::erase(opening_, opened);
-  if (!status.ok() || closed_) co_return nullptr;
-  coordinators_[coordinator->first] = opened;
-  co_return opened;
+  ReopeningConnection& connection = coordinators_.try_emplace(coordinator->first, io_, client_).first->second;
+  const absl::StatusOr<std::shared_ptr<Connection>> opened = co_await connection.To(coordinator->second);
+  co_return opened.value_or(nullptr);
 }
 
 asio::awaitable<std::vector<KafkaError>> TransactionLink::TakePart(TransactionalProducer producer,

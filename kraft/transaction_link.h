@@ -10,7 +10,7 @@
 #include "kraft/cluster_image.h"
 #include "log/asio.h"
 #include "session/client_config.h"
-#include "session/connection.h"
+#include "session/reopening_connection.h"
 
 namespace slipstream {
 
@@ -35,8 +35,7 @@ class TransactionLink final : public TransactionCoordinators {
   const ClusterImage& image_;
   const std::string listener_;
   const BrokerId self_;
-  std::map<BrokerId, std::shared_ptr<Connection>> coordinators_;
-  std::vector<std::shared_ptr<Connection>> opening_;
+  std::map<BrokerId, ReopeningConnection> coordinators_;
   bool closed_ = false;
 };
 
