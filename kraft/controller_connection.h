@@ -9,8 +9,8 @@
 
 #include "log/asio.h"
 #include "session/client_config.h"
-#include "session/connection.h"
 #include "session/endpoint.h"
+#include "session/reopening_connection.h"
 
 namespace slipstream {
 
@@ -27,9 +27,7 @@ class ControllerConnection {
   // Sends a request to the active controller. After an error it is looked for again.
   template <class Request>
   asio::awaitable<absl::Status> Call(const Request& request, typename Request::Response& response) {
-    const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Open();
-    if (!controller.ok()) co_return controller.status();
-    co_return co_await (*controller)->Call(request, response);
+    return CallVia(Open(), request, response);
   }
   // Call it when a response says that another controller is active now.
   void Drop();

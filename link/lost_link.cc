@@ -149,10 +149,8 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
   }
   std::map<TopicPartition, std::map<BrokerId, Offset>> ends;
   for (const auto& [broker, request] : requests) {
-    const absl::StatusOr<std::shared_ptr<Connection>> connection = co_await brokers_.To(broker);
-    if (!connection.ok()) co_return connection.status();
     ListOffsetsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*connection)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
     for (const ListOffsetsTopicResponse& topic : response.topics)
       for (const ListOffsetsPartitionResponse& partition : topic.partitions)
         if (partition.error_code == KafkaError::kNone)
@@ -179,10 +177,8 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
         .partition_indexes.push_back(orphan.partition.partition);
   }
   for (const auto& [broker, request] : requests) {
-    const absl::StatusOr<std::shared_ptr<Connection>> connection = co_await brokers_.To(broker);
-    if (!connection.ok()) co_return connection.status();
     DescribeProducersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*connection)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
     for (const DescribeProducersTopicResponse& topic : response.topics) {
       for (const DescribeProducersPartition& partition : topic.partitions) {
         const TopicPartition name{topic.name, partition.partition_index};
@@ -308,10 +304,8 @@ asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   InterruptibleSleep pause(io_.get_executor());
   while (true) {
-    const absl::StatusOr<std::shared_ptr<Connection>> leader = co_await brokers_.To(producer.in->replicas.front());
-    if (!leader.ok()) co_return leader.status();
     WriteTxnMarkersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*leader)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(producer.in->replicas.front()), request, response));
     KafkaError error = KafkaError::kNone;
     for (const WrittenTxnMarker& written : response.markers)
       for (const WrittenTxnMarkerTopic& topic : written.topics)

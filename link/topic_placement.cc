@@ -231,10 +231,8 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ChangeSet
         changed.configs.push_back({std::string(name), ConfigOperation::kSet, wanted->second});
     }
   }
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   IncrementalAlterConfigsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   for (const auto& result : response.responses) {
     if (result.error_code == KafkaError::kNone) continue;
     refused.insert(result.resource_name);
@@ -257,10 +255,8 @@ asio::awaitable<absl::Status> TopicPlacement::ClaimLeadership() {
     if (!claimed.partitions.empty()) request.topic_partitions->push_back(std::move(claimed));
   }
   if (request.topic_partitions->empty()) co_return absl::OkStatus();
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   ElectLeadersResponse response;
-  co_return co_await (*target)->Call(request, response);
+  co_return co_await CallVia(target_.AnyBroker(), request, response);
 }
 
 asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics& missing) {
@@ -308,10 +304,8 @@ asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTop
       topic.assignments->push_back({NextReplicas()});
   }
   if (request.topics.empty()) co_return absl::OkStatus();
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   CreatePartitionsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   for (const CreatePartitionsTopicResult& result : response.results)
     if (result.error_code != KafkaError::kNone)
       TellRefusal("add partitions to topic", result.name, result.error_code, result.error_message);
@@ -355,10 +349,8 @@ asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
 
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::Reassign(
     AlterPartitionReassignmentsRequest request) {
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   AlterPartitionReassignmentsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   if (response.error_code != KafkaError::kNone)
     co_return absl::UnavailableError(
         absl::StrCat("no partition can be reassigned: ", KafkaErrorName(response.error_code), " ",

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/reopening_connection.h"
 
 namespace slipstream {
 namespace {
@@ -49,11 +50,9 @@ asio::awaitable<void> AclSync::Sync(const MirroredTopics& topics) {
 }
 
 asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
-  const absl::StatusOr<std::shared_ptr<Connection>> source = co_await source_.AnyBroker();
-  if (!source.ok()) co_return source.status();
   DescribeAclsResponse described;
-  SLIP_CO_RETURN_IF_ERROR(
-      co_await (*source)->Call(DescribeAclsRequest{.resource_type_filter = AclResourceType::kTopic}, described));
+  const DescribeAclsRequest of_topics{.resource_type_filter = AclResourceType::kTopic};
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(source_.AnyBroker(), of_topics, described));
   if (described.error_code == KafkaError::kSecurityDisabled)
     co_return absl::UnimplementedError("the source has no authorizer");
   if (described.error_code != KafkaError::kNone)
@@ -62,10 +61,8 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   for (AclCreation& acl : AclsForTarget(described.resources, topics))
     if (!created_.contains(acl)) request.creations.push_back(std::move(acl));
   if (request.creations.empty()) co_return absl::OkStatus();
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   CreateAclsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   absl::Status result;
   for (size_t i = 0; i < std::min(response.results.size(), request.creations.size()); ++i) {
     const AclCreationResult& created = response.results[i];

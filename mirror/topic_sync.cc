@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/reopening_connection.h"
 #include "session/wire/messages/create_partitions.h"
 #include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/incremental_alter_configs.h"
@@ -148,11 +149,8 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::str
       if (!unknown_settings_.contains(config.name)) topic.configs.push_back({config.name, config.value});
   }
   if (create.topics.empty()) co_return false;
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   CreateTopicsResponse created;
-  const absl::Status called = co_await (*target)->Call(create, created);
-  if (!called.ok()) co_return called;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), create, created));
   bool changed = false;
   for (const CreatableTopicResult& result : created.topics) {
     if (result.error_code == KafkaError::kNone || result.error_code == KafkaError::kTopicAlreadyExists) {
@@ -260,11 +258,8 @@ asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> TopicSync
   for (const auto& [text, named] : differences.shorter)
     notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(NameSome(named), text)});
   if (alter.resources.empty()) co_return given;
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await target_.AnyBroker();
-  if (!broker.ok()) co_return broker.status();
   IncrementalAlterConfigsResponse response;
-  const absl::Status called = co_await (*broker)->Call(alter, response);
-  if (!called.ok()) co_return called;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), alter, response));
   for (const auto& result : response.responses) {
     const auto changed =
         std::ranges::find(alter.resources, result.resource_name, &IncrementalAlterConfigsResource::resource_name);
