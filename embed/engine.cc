@@ -4,18 +4,15 @@
 #include <absl/strings/str_join.h>
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <exception>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include "embed/conversions.h"
-#include "embed/read_log.h"
 #include "fetcher/partition_progress.h"
-#include "log/block_signals.h"
 #include "log/status.h"
 #include "session/cluster_id.h"
 
@@ -25,87 +22,56 @@ namespace {
 constexpr std::chrono::milliseconds kBetweenLooks{20};
 constexpr size_t kPartitionsNamedMax = 5;
 
-// Tells a waiting thread whether something was done, once the last copy has gone: also when it never will be.
-struct Outcome {
-  ~Outcome() { promise.set_value(done); }
-  std::promise<bool> promise;
-  bool done = false;
-};
-
-absl::Status Closed() { return absl::CancelledError("the follower is closed"); }
-
 }  // namespace
 
 Follower::Engine::Engine(FollowSettings settings, Listener listener)
     : settings_(std::move(settings)),
       listener_(std::move(listener)),
       remote_storage_(SystemFileIo(), settings_.remote_log_storage_dir),
-      limits_(settings_, std::chrono::steady_clock::now()),
-      io_(std::make_unique<asio::io_context>(1)) {
+      limits_(settings_, std::chrono::steady_clock::now()) {
   if (!settings_.remote_log_storage_dir.empty()) settings_.follow.fetcher.remote_storage = &remote_storage_;
   limits_.GiveTo(settings_.follow);
 }
 
 absl::Status Follower::Engine::Start() {
-  std::future<absl::Status> started = started_.get_future();
-  thread_ = std::thread([this] { Run(); });
-  return started.get();
+  return control_.Start({.open = [this] { return OpenAll(); },
+                         .close = [this](const absl::Status& why) { CloseAll(why); },
+                         .release = [this] { logs_.reset(); }});
 }
 
-void Follower::Engine::Run() {
-  BlockSignals();
-  absl::Status result;
-  try {
-    result = Follow();
-  } catch (const std::exception& thrown) {
-    result = absl::InternalError(thrown.what());
-  }
-  if (!has_started_) {
-    started_.set_value(result);
-  } else if (!ended_) {
-    OnEnded(result);
-  }
-  result_.Update(result);
+void Follower::Engine::CloseAll(const absl::Status& why) {
+  if (has_started_ && !ended_) OnEnded(why);
+  result_.Update(why);
   follower_.reset();  // and its threads: they use the logs
   if (logs_ != nullptr) result_.Update(logs_->Close());
-  std::unique_ptr<asio::io_context> io;
-  {
-    const std::lock_guard guard(io_mutex_);
-    io = std::move(io_);
-  }
-  io.reset();  // and with it what was posted last: who waits for that hears of it
-  logs_.reset();
 }
 
-absl::Status Follower::Engine::Follow() {
+absl::Status Follower::Engine::OpenAll() {
   for (const std::string& notice : settings_.notices) Tell({.text = notice});
   SLIP_ASSIGN_OR_RETURN(settings_.logs.cluster_id, FindCluster());
   SLIP_ASSIGN_OR_RETURN(logs_, LogManager::Open(SystemFileIo(), settings_.logs));
   for (const std::string& notice : logs_->LoadNotices()) Tell({.kind = Event::Kind::kLogDir, .text = notice});
   SLIP_ASSIGN_OR_RETURN(
-      follower_, TopicFollower::Create(*io_, *logs_, settings_.follow,
+      follower_, TopicFollower::Create(control_.io(), *logs_, settings_.follow,
                                        [this](NoticeKind, const FollowNotice& notice) { Tell(ToEvent(notice)); }));
-  asio::co_spawn(*io_, follower_->Run(/*until_caught_up=*/false),
+  asio::co_spawn(control_.io(), follower_->Run(/*until_caught_up=*/false),
                  [this](std::exception_ptr thrown, absl::Status status) {
                    if (thrown) std::rethrow_exception(thrown);
                    OnEnded(status);
                  });
   has_started_ = true;
-  started_.set_value(absl::OkStatus());
-  const auto until_closed = asio::make_work_guard(*io_);
-  io_->run();
   return absl::OkStatus();
 }
 
 // Must be known before a file of the copy is touched: it may be of another cluster.
 absl::StatusOr<std::string> Follower::Engine::FindCluster() {
-  ClusterClient cluster(*io_, settings_.follow.bootstrap, settings_.follow.client);
+  ClusterClient cluster(control_.io(), settings_.follow.bootstrap, settings_.follow.client);
   const auto trouble = [this](const absl::Status& why) {
     Tell({.kind = Event::Kind::kLeader,
           .severity = Event::Severity::kWarning,
           .text = absl::StrCat(why.message(), "; trying again")});
   };
-  return FindClusterId(*io_, cluster, trouble);
+  return FindClusterId(control_.io(), cluster, trouble);
 }
 
 void Follower::Engine::OnEnded(const absl::Status& result) {
@@ -114,60 +80,26 @@ void Follower::Engine::OnEnded(const absl::Status& result) {
   Tell({.kind = Event::Kind::kEnded,
         .severity = result.ok() ? Event::Severity::kInfo : Event::Severity::kError,
         .text = result.ok() ? "stopped" : absl::StrCat("stopped: ", result.message())});
-  if (closing_) io_->stop();
+  if (closing_) control_.Stop();
 }
 
 void Follower::Engine::Tell(const Event& event) {
   if (listener_) callbacks_.Post([this, event] { listener_(event); });
 }
 
-bool Follower::Engine::Post(std::function<void()> work) {
-  const std::lock_guard guard(io_mutex_);
-  if (io_ == nullptr) return false;
-  asio::post(*io_, std::move(work));
-  return true;
-}
-
 absl::Status Follower::Engine::Call(absl::FunctionRef<void()> work) {
-  auto outcome = std::make_shared<Outcome>();
-  std::future<bool> done = outcome->promise.get_future();
-  const bool posted = Post([work, outcome = std::move(outcome)] {
+  auto outcome = std::make_shared<Outcome<bool>>();
+  std::future<std::optional<bool>> done = outcome->promise.get_future();
+  control_.Post([work, outcome = std::move(outcome)] {
     work();
-    outcome->done = true;
+    outcome->value = true;
   });
-  return posted && done.get() ? absl::OkStatus() : Closed();
-}
-
-absl::Status Follower::Engine::LookAt(const TopicPartition& partition,
-                                      const std::function<void(PartitionLog& log)>& look) {
-  for (int tries = 0; tries < kReadTriesMax; ++tries) {
-    auto outcome = std::make_shared<Outcome>();
-    std::future<bool> seen = outcome->promise.get_future();
-    bool exists = false, offline = false;
-    SLIP_RETURN_IF_ERROR(Call([&] {
-      offline = logs_->IsOffline(partition);
-      exists = logs_->Find(partition) != nullptr;
-      if (offline || !exists) return;
-      LogOwner& owner = *follower_;
-      owner.LookAt(partition, [look, outcome](PartitionLog* log) {
-        if (log == nullptr) return;
-        look(*log);
-        outcome->done = true;
-      });
-    }));
-    outcome.reset();
-    if (offline) return absl::UnavailableError(absl::StrCat(partition.ToString(), ": its log dir is offline"));
-    if (!exists) return absl::NotFoundError(absl::StrCat(partition.ToString(), " is in none of the log dirs"));
-    if (seen.get()) return absl::OkStatus();
-    std::this_thread::sleep_for(kBetweenLooks);
-  }
-  return absl::UnavailableError(absl::StrCat(partition.ToString(), " changes hands: try again"));
+  return done.get().has_value() ? absl::OkStatus() : Closed();
 }
 
 absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_max,
                                     Records& records) {
-  const auto look_at = [&](const std::function<void(PartitionLog&)>& look) { return LookAt(partition, look); };
-  return ReadLog(look_at, partition, offset, bytes_max, settings_.follow.fetcher.flush_mode, records.batches,
+  return ReadLog(partition, offset, bytes_max, settings_.follow.fetcher.flush_mode, records.batches,
                  records.next_offset);
 }
 
@@ -227,23 +159,22 @@ std::vector<PartitionSnapshot> Follower::Engine::Snapshots() {
 }
 
 void Follower::Engine::Stop() {
-  Post([this] {
+  control_.Post([this] {
     if (!ended_) follower_->Stop();
   });
 }
 
 absl::Status Follower::Engine::Close() {
   if (callbacks_.IsCurrent()) return absl::FailedPreconditionError("on_event may not call Close");
-  Post([this] {
+  control_.Post([this] {
     closing_ = true;
     if (ended_) {
-      io_->stop();
+      control_.Stop();
     } else {
       follower_->Stop();
     }
   });
-  const std::lock_guard guard(close_mutex_);
-  if (thread_.joinable()) thread_.join();
+  control_.Join();
   callbacks_.Finish();
   return result_;
 }

@@ -5,14 +5,13 @@
 #include <absl/status/status.h>
 
 #include <functional>
-#include <future>
 #include <memory>
-#include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "embed/callback_thread.h"
+#include "embed/control_thread.h"
+#include "embed/log_access.h"
 #include "fetcher/tier/local_remote_storage.h"
 #include "fetcher/topic_follower.h"
 #include "settings/follow_limits.h"
@@ -23,12 +22,12 @@ namespace slipstream {
 
 // Any thread may call the public functions, also from the listener; only Close returns kFailedPrecondition there. Those
 // that wait return kCancelled after Close.
-class Follower::Engine {
+class Follower::Engine final : private LogAccess {
  public:
   using Listener = std::function<void(const Event& event)>;  // may be empty
 
   Engine(FollowSettings settings, Listener listener);
-  ~Engine() { Close().IgnoreError(); }
+  ~Engine() override { Close().IgnoreError(); }
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
@@ -40,19 +39,23 @@ class Follower::Engine {
   absl::Status Close();
 
  private:
-  void Run();  // the control thread
-  absl::Status Follow();
+  // The control thread's.
+  absl::Status OpenAll();
+  void CloseAll(const absl::Status& why);
   absl::StatusOr<std::string> FindCluster();
   void OnEnded(const absl::Status& result);
   void Tell(const Event& event);
 
-  // Runs `work` on the control thread soon. False: that has ended; `work` may also be destroyed without a call.
-  bool Post(std::function<void()> work);
-  // Runs it there and waits for its end.
+  // Runs `work` on the control thread and waits for its end.
   absl::Status Call(absl::FunctionRef<void()> work);
-  // Runs `look` on the thread that owns the partition's log, and waits for its end. What `look` writes to must be its
-  // own: after an error it may still run.
-  absl::Status LookAt(const TopicPartition& partition, const std::function<void(PartitionLog& log)>& look);
+
+  // LogAccess.
+  ControlThread& control() override { return control_; }
+  absl::Status Closed() const override { return absl::CancelledError("the follower is closed"); }
+  LogManager* open_logs() override { return logs_.get(); }
+  void PassToOwner(const TopicPartition& partition, const LogOwner::Look& look) override {
+    static_cast<LogOwner&>(*follower_).LookAt(partition, look);
+  }
 
   std::string DescribeWhatIsBehind() const;
   bool AllNamedAreFollowed() const;
@@ -61,10 +64,7 @@ class Follower::Engine {
   const Listener listener_;
   LocalRemoteStorage remote_storage_;
   FollowLimits limits_;
-  std::promise<absl::Status> started_;
-
-  std::mutex io_mutex_;
-  std::unique_ptr<asio::io_context> io_;  // changed under the mutex; nullptr once the control thread has ended
+  ControlThread control_;
 
   // The control thread's.
   std::unique_ptr<LogManager> logs_;  // outlives the follower, whose threads use them
@@ -73,8 +73,6 @@ class Follower::Engine {
   absl::Status result_;  // of the run, then of all; for others once the thread has been joined
 
   CallbackThread callbacks_;
-  std::mutex close_mutex_;
-  std::thread thread_;  // joined under close_mutex_
 };
 
 }  // namespace slipstream

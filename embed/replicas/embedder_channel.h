@@ -6,7 +6,7 @@
 
 #include "broker/isr_decider.h"
 #include "embed/callback_thread.h"
-#include "embed/replicas/control_thread.h"
+#include "embed/control_thread.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {

@@ -9,12 +9,10 @@
 #include <exception>
 #include <future>
 #include <optional>
-#include <thread>
 #include <tuple>
 #include <utility>
 
 #include "broker/requests/delete_records_handler.h"
-#include "embed/read_log.h"
 #include "embed/replicas/this_process.h"
 #include "log/io/io_ring.h"
 #include "log/record_batch.h"
@@ -22,7 +20,6 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kBetweenLooks{20};
 constexpr std::chrono::seconds kStopsWithin{10};  // after an exception
 
 }  // namespace
@@ -42,7 +39,8 @@ Replicas::Engine::Engine(ReplicasSettings settings, const Options& options)
 }
 
 absl::Status Replicas::Engine::Open() {
-  return control_.Start([this] { return OpenAll(); }, [this](const absl::Status& why) { CloseAll(why); });
+  return control_.Start(
+      {.open = [this] { return OpenAll(); }, .close = [this](const absl::Status& why) { CloseAll(why); }});
 }
 
 absl::Status Replicas::Engine::Closed() const {
@@ -315,47 +313,15 @@ asio::awaitable<Replicas::Status> Replicas::Engine::DeleteNow(TopicPartition par
   co_return ToStatus(error == KafkaError::kRequestTimedOut ? KafkaError::kNone : error, partition);
 }
 
-absl::Status Replicas::Engine::LookAt(const TopicPartition& partition,
-                                      const std::function<void(PartitionLog& log)>& look) {
-  enum class Seen { kLog, kNone, kOffline, kOnItsWay, kClosed };
-  // Reports once the last copy has gone, so also if a thread ends first.
-  struct Outcome {
-    ~Outcome() { promise.set_value(seen); }
-    std::promise<Seen> promise;
-    Seen seen = Seen::kClosed;
-  };
-  for (int tries = 0; tries < kReadTriesMax; ++tries) {
-    auto outcome = std::make_shared<Outcome>();
-    std::future<Seen> seen = outcome->promise.get_future();
-    control_.Post([this, partition, look, outcome = std::move(outcome)] {
-      if (closing_) return;
-      PartitionLog* const log = broker_->logs().Find(partition);
-      outcome->seen = log == nullptr ? Seen::kNone : Seen::kOnItsWay;
-      if (broker_->logs().IsOffline(partition)) outcome->seen = Seen::kOffline;
-      if (outcome->seen != Seen::kOnItsWay) return;
-      LogOwner::Look on_owner = [look, outcome](PartitionLog* owned) {
-        if (owned == nullptr) return;
-        look(*owned);
-        outcome->seen = Seen::kLog;
-      };
-      if (!replicas_->followed().LookAt(partition, on_owner)) on_owner(log);  // no fetcher has it: it is this thread's
-    });
-    switch (seen.get()) {
-      case Seen::kLog: return absl::OkStatus();
-      case Seen::kNone: return absl::NotFoundError(absl::StrCat(partition.ToString(), " is in none of the log dirs"));
-      case Seen::kOffline:
-        return absl::UnavailableError(absl::StrCat(partition.ToString(), ": its log dir is offline"));
-      case Seen::kClosed: return Closed();
-      case Seen::kOnItsWay: std::this_thread::sleep_for(kBetweenLooks);
-    }
-  }
-  return absl::UnavailableError(absl::StrCat(partition.ToString(), " changes hands: try again"));
+void Replicas::Engine::PassToOwner(const TopicPartition& partition, const LogOwner::Look& look) {
+  LogOwner::Look for_fetcher = look;
+  // If no fetcher has the log, it is this thread's.
+  if (!replicas_->followed().LookAt(partition, for_fetcher)) look(broker_->logs().Find(partition));
 }
 
 absl::Status Replicas::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_max,
                                     Records& records) {
-  const auto look_at = [&](const std::function<void(PartitionLog&)>& look) { return LookAt(partition, look); };
-  return ReadLog(look_at, partition, offset, bytes_max, FlushMode::kCached, records.batches, records.next_offset);
+  return ReadLog(partition, offset, bytes_max, FlushMode::kCached, records.batches, records.next_offset);
 }
 
 void Replicas::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_min, size_t bytes_max,

@@ -13,7 +13,8 @@
 
 #include "broker/broker.h"
 #include "embed/callback_thread.h"
-#include "embed/replicas/control_thread.h"
+#include "embed/control_thread.h"
+#include "embed/log_access.h"
 #include "embed/replicas/conversions.h"
 #include "embed/replicas/embedder_channel.h"
 #include "embed/replicas/settings.h"
@@ -23,7 +24,7 @@
 namespace slipstream {
 
 // Any thread may call the public functions. Close returns kFailedPrecondition in a callback.
-class Replicas::Engine final : private Cluster {
+class Replicas::Engine final : private Cluster, private LogAccess {
  public:
   using Done = std::function<void(const Status& status, int64_t offset)>;  // may be empty
 
@@ -54,8 +55,6 @@ class Replicas::Engine final : private Cluster {
   absl::Status Close();
 
  private:
-  absl::Status Closed() const;  // why nothing can be done any more
-
   // The control thread's.
   absl::Status OpenAll();
   void CloseAll(const absl::Status& why);
@@ -85,7 +84,11 @@ class Replicas::Engine final : private Cluster {
   void Notice(std::string text) { Notice(FollowNotice{.text = std::move(text)}); }
   Replica Describe(const ReplicaManager::Replica& replica, const std::map<TopicPartition, LogOffsets>& followed);
 
-  absl::Status LookAt(const TopicPartition& partition, const std::function<void(PartitionLog& log)>& look);
+  // LogAccess.
+  ControlThread& control() override { return control_; }
+  absl::Status Closed() const override;
+  LogManager* open_logs() override { return closing_ ? nullptr : &broker_->logs(); }
+  void PassToOwner(const TopicPartition& partition, const LogOwner::Look& look) override;
 
   ReplicasSettings settings_;
   const std::function<void(const std::string&)> on_notice_;
