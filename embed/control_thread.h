@@ -22,8 +22,8 @@ namespace slipstream {
 
 // Reports `value` to a waiting thread once its last owner has gone, so also if the work that would set it never runs.
 template <typename T>
-struct Outcome {
-  ~Outcome() { thrown ? promise.set_exception(thrown) : promise.set_value(std::move(value)); }
+struct PromisedValue {
+  ~PromisedValue() { thrown ? promise.set_exception(thrown) : promise.set_value(std::move(value)); }
   std::promise<std::optional<T>> promise;
   std::optional<T> value;
   std::exception_ptr thrown;
@@ -56,7 +56,7 @@ class ControlThread {
   // coroutine ends the thread, and is thrown here too. REQUIRES: the caller is another thread.
   template <typename T>
   std::optional<T> Await(std::function<asio::awaitable<T>()> work) {
-    auto answer = std::make_shared<Outcome<T>>();
+    auto answer = std::make_shared<PromisedValue<T>>();
     std::future<std::optional<T>> result = answer->promise.get_future();
     Post([this, work = std::move(work), answer = std::move(answer)]() mutable {
       asio::co_spawn(*io_, std::move(work), [answer = std::move(answer)](const std::exception_ptr& thrown, T value) {

@@ -88,7 +88,7 @@ void Follower::Engine::Tell(const Event& event) {
 }
 
 absl::Status Follower::Engine::Call(absl::FunctionRef<void()> work) {
-  auto outcome = std::make_shared<Outcome<bool>>();
+  auto outcome = std::make_shared<PromisedValue<bool>>();
   std::future<std::optional<bool>> done = outcome->promise.get_future();
   control_.Post([work, outcome = std::move(outcome)] {
     work();

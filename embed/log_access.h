@@ -47,7 +47,7 @@ inline absl::Status LogAccess::LookAt(const TopicPartition& partition,
                                       const std::function<void(PartitionLog& log)>& look) {
   enum class Seen { kLog, kNone, kOffline, kOnItsWay };
   for (int tries = 0; tries < kTriesMax; ++tries) {
-    auto outcome = std::make_shared<Outcome<Seen>>();
+    auto outcome = std::make_shared<PromisedValue<Seen>>();
     std::future<std::optional<Seen>> result = outcome->promise.get_future();
     control().Post([this, partition, look, outcome = std::move(outcome)] {
       LogManager* const logs = open_logs();
