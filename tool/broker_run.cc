@@ -12,6 +12,7 @@
 #include "tool/exit_code.h"
 #include "tool/loading_watch.h"
 #include "tool/print.h"
+#include "tool/run_to_end.h"
 #include "tool/systemd.h"
 
 namespace slipstream {
@@ -38,13 +39,7 @@ absl::Status BrokerRun::Run() {
     if (broker_ != nullptr) broker_->Close().IgnoreError();
     return WithExitCode(opened, ExitCode::kCannotStart);
   }
-  absl::Status served;
-  asio::co_spawn(io_, Main(), [&](std::exception_ptr error, absl::Status status) {
-    if (error) std::rethrow_exception(error);
-    served = std::move(status);
-    io_.stop();  // the queue's own wait would keep it running
-  });
-  io_.run();
+  const absl::Status served = RunToEnd(io_, Main());
   member_.reset();  // and the fetcher threads, which use the logs
   absl::Status closed = broker_->Close();
   return served.ok() ? closed : served;

@@ -16,6 +16,7 @@
 
 #include "tool/exit_code.h"
 #include "tool/print.h"
+#include "tool/run_to_end.h"
 #include "tool/stop_signals.h"
 #include "tool/wipe_freed_memory.h"
 
@@ -42,15 +43,9 @@ class ConsumeRun {
   }
 
   absl::Status Run() {
-    absl::Status result;
-    if (HasAll()) return result;
+    if (HasAll()) return absl::OkStatus();
     asio::co_spawn(io_, Watch(), RethrowException{});
-    asio::co_spawn(io_, reader_.Run(), [&](const std::exception_ptr& thrown, absl::Status read) {
-      if (thrown) std::rethrow_exception(thrown);
-      result = std::move(read);
-      io_.stop();
-    });
-    io_.run();
+    absl::Status result = RunToEnd(io_, reader_.Run());
     result.Update(output_error_);
     if (result.ok()) PrintTo(stderr, "Processed a total of {} messages\n", count_);  // as kafka-console-consumer does
     return result;

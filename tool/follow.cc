@@ -26,6 +26,7 @@
 #include "tool/human_bytes.h"
 #include "tool/loading_watch.h"
 #include "tool/print.h"
+#include "tool/run_to_end.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -121,14 +122,8 @@ class FollowRun {
     });
     ReloadOnSignal();
     if (bytes_per_second_ != kUnlimitedRate) TellOfRate();
-    absl::Status result;
-    asio::co_spawn(io_, follower_->Run(until_caught_up_), [&](std::exception_ptr thrown, absl::Status status) {
-      if (thrown) std::rethrow_exception(thrown);
-      result = std::move(status);
-      io_.stop();
-    });
     asio::co_spawn(io_, Watch(), RethrowException{});
-    io_.run();
+    absl::Status result = RunToEnd(io_, follower_->Run(until_caught_up_));
     if (!follower_->started() && !result.ok()) return CannotStart(result);
     const bool caught_up = until_caught_up_ && follower_->CaughtUp();
     progress_.Finish(follower_->Snapshot(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");

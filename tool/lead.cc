@@ -2,10 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <chrono>
-#include <exception>
 #include <memory>
 
 #include "broker/broker.h"
@@ -21,6 +18,7 @@
 #include "tool/loading_watch.h"
 #include "tool/log_lines.h"
 #include "tool/print.h"
+#include "tool/run_to_end.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 
@@ -69,13 +67,7 @@ absl::Status Lead::Run() {
     if (broker_ != nullptr) broker_->Close().IgnoreError();
     return WithExitCode(opened, ExitCode::kCannotStart);
   }
-  absl::Status served;
-  asio::co_spawn(io_, Main(), [&](std::exception_ptr error, absl::Status status) {
-    if (error) std::rethrow_exception(error);
-    served = std::move(status);
-    io_.stop();  // the queue's own wait would keep it running
-  });
-  io_.run();
+  const absl::Status served = RunToEnd(io_, Main());
   absl::Status closed = broker_->Close();
   return served.ok() ? closed : served;
 }

@@ -3,12 +3,8 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/strip.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <chrono>
 #include <cstdio>
-#include <exception>
-#include <functional>
 #include <memory>
 #include <utility>
 
@@ -23,6 +19,7 @@
 #include "tool/link_control.h"
 #include "tool/mirror_progress.h"
 #include "tool/print.h"
+#include "tool/run_to_end.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -139,36 +136,21 @@ class LinkTask final : public BrokerTask {
   bool stopped_ = false, is_promoting_ = false, promoted_ = false;
 };
 
-// Calls what works without a link, and without its log dir.
-absl::Status CallLostLink(const KraftMemberConfig& broker,
-                          const std::function<asio::awaitable<absl::Status>(LostLink&)>& call, LostLink::Tell tell) {
-  asio::io_context io;
-  LostLink link(io, broker, std::move(tell));
-  absl::Status result;
-  asio::co_spawn(io, call(link), [&](const std::exception_ptr& thrown, absl::Status status) {
-    if (thrown) std::rethrow_exception(thrown);
-    result = std::move(status);
-    io.stop();
-  });
-  io.run();
-  return result;
+// Reads the file of the link's broker.
+absl::StatusOr<JoinSettings> ReadTargetConfig(const std::string& path) {
+  const WipeFreedMemory wipe;
+  return ReadJoinSettings({.config = path, .properties = {}, .mode = "member", .http = {}});
 }
 
 }  // namespace
 
 absl::Status RunLink(const MirrorFlags& flags) {
   absl::Status checked = CheckFlags(flags);
-  absl::StatusOr<JoinSettings> settings = absl::InternalError("");
   LinkConfig config;
-  {
-    const WipeFreedMemory wipe;
-    if (checked.ok()) checked = ReadSourceFlags(flags, config);
-    if (checked.ok()) {
-      settings = ReadJoinSettings({.config = flags.target_config, .properties = {}, .mode = "member", .http = {}});
-      checked = settings.status();
-    }
-    if (!checked.ok()) return WithExitCode(checked, ExitCode::kUsage);
-  }
+  if (const WipeFreedMemory wipe; checked.ok()) checked = ReadSourceFlags(flags, config);
+  if (!checked.ok()) return WithExitCode(checked, ExitCode::kUsage);
+  absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
+  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   for (const std::string& notice : settings->notices) PrintTrouble(notice);
   config.gap_policy = flags.gap_policy();
   config.failback = flags.failback;
@@ -177,9 +159,9 @@ absl::Status RunLink(const MirrorFlags& flags) {
   settings->member.auto_create_topics = false;  // a client may ask for a copy before the link has created it
   const absl::StatusOr<bool> has_copies = LinkedTopics::AnyIn(SystemFileIo(), settings->logs.log_dirs);
   if (has_copies.ok() && !*has_copies) {  // else the start says what is wrong
-    checked = CallLostLink(
-        settings->member, [](LostLink& link) { return link.CheckNothingIsLost(); },
-        [](const std::string& line) { PrintTrouble(line); });
+    asio::io_context io;
+    LostLink lost(io, settings->member, [](const std::string& line) { PrintTrouble(line); });
+    checked = RunToEnd(io, lost.CheckNothingIsLost());
     if (!checked.ok()) return CannotStart(checked);
   }
   LinkTask task(std::move(config), settings->member.broker, flags.format == "json");
@@ -189,12 +171,8 @@ absl::Status RunLink(const MirrorFlags& flags) {
 }
 
 absl::Status RunPromote(const PromoteFlags& flags) {
-  absl::StatusOr<JoinSettings> settings = absl::InternalError("");
-  {
-    const WipeFreedMemory wipe;
-    settings = ReadJoinSettings({.config = flags.target_config, .properties = {}, .mode = "member", .http = {}});
-    if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
-  }
+  const absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
+  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   const std::string command =
       absl::StrCat(kPromote, flags.without_source ? kWithoutSource : "", flags.dry_run ? kDryRun : "");
   absl::Status called;
@@ -207,12 +185,12 @@ absl::Status RunPromote(const PromoteFlags& flags) {
   const absl::StatusOr<bool> has_link = LinkedTopics::AnyIn(SystemFileIo(), settings->logs.log_dirs);
   if (!has_link.ok()) return WithExitCode(has_link.status(), ExitCode::kCannotStart);
   if (!*has_link && flags.without_source) {
-    const absl::Status promoted = CallLostLink(
-        settings->member, [&flags](LostLink& link) { return link.Run(flags.dry_run); },
-        [](const std::string& line) {
-          PrintTo(stdout, "{}\n", line);
-          std::fflush(stdout);
-        });
+    asio::io_context io;
+    LostLink lost(io, settings->member, [](const std::string& line) {
+      PrintTo(stdout, "{}\n", line);
+      std::fflush(stdout);
+    });
+    const absl::Status promoted = RunToEnd(io, lost.Run(flags.dry_run));
     if (!absl::IsNotFound(promoted)) return promoted;
     called = absl::NotFoundError(absl::StrCat(called.message(), "; ", promoted.message()));
   }

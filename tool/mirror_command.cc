@@ -26,6 +26,7 @@
 #include "tool/mirror_progress.h"
 #include "tool/mirror_properties.h"
 #include "tool/print.h"
+#include "tool/run_to_end.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -151,14 +152,7 @@ class MirrorRun {
 
   absl::Status PrintPlan() {
     for (const NamedMirror& each : mirrors_) {
-      absl::StatusOr<std::vector<PlannedTopic>> plan = std::vector<PlannedTopic>();
-      asio::co_spawn(io_, each.mirror->Plan(),
-                     [&](const std::exception_ptr& thrown, absl::StatusOr<std::vector<PlannedTopic>> planned) {
-                       if (thrown) std::rethrow_exception(thrown);
-                       plan = std::move(planned);
-                       io_.stop();
-                     });
-      io_.run();
+      const absl::StatusOr<std::vector<PlannedTopic>> plan = RunToEnd(io_, each.mirror->Plan());
       io_.restart();
       if (!plan.ok()) return WithMirrorExitCode(plan.status(), false);
       for (const PlannedTopic& topic : *plan) Print(each.name, topic);

@@ -3,8 +3,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <algorithm>
 #include <deque>
 #include <iterator>
@@ -16,6 +14,7 @@
 #include "session/cluster_client.h"
 #include "tool/exit_code.h"
 #include "tool/partition_choice.h"
+#include "tool/run_to_end.h"
 
 namespace slipstream {
 namespace {
@@ -253,15 +252,7 @@ absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int6
   PartitionReader read_a(io, clusters.client_a, a.metadata(), "first cluster"),
       read_b(io, clusters.client_b, b.metadata(), "second cluster");
   RecordComparison comparison(read_a, read_b, lag_max, report);
-  absl::Status result;
-  asio::co_spawn(io, Compare(clusters, a, b, comparison, report),
-                 [&](const std::exception_ptr& thrown, const absl::Status& compared) {
-                   if (thrown) std::rethrow_exception(thrown);
-                   result = compared;
-                   io.stop();
-                 });
-  io.run();
-  return result;
+  return RunToEnd(io, Compare(clusters, a, b, comparison, report));
 }
 
 }  // namespace slipstream

@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -11,6 +10,7 @@
 #include <utility>
 
 #include "tool/http/http_message.h"
+#include "tool/run_to_end.h"
 
 namespace slipstream {
 namespace {
@@ -51,13 +51,7 @@ absl::StatusOr<HttpResponse> CallHttp(const Endpoint& server, const std::string&
                                       std::chrono::milliseconds time_max) {
   asio::io_context io(1);
   HttpResponse response;
-  boost::system::error_code error;
-  asio::co_spawn(io, Exchange(server, path, json, time_max, response),
-                 [&](const std::exception_ptr& thrown, boost::system::error_code ended) {
-                   if (thrown) std::rethrow_exception(thrown);
-                   error = ended;
-                 });
-  io.run();
+  const boost::system::error_code error = RunToEnd(io, Exchange(server, path, json, time_max, response));
   if (!error) return response;
   const std::string why = error == boost::beast::error::timeout
                               ? absl::StrCat("no response within ", time_max.count() / 1000, " s")
