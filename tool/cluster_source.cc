@@ -5,8 +5,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
 
-#include <future>
-
 #include "log/status.h"
 #include "tool/exit_code.h"
 
@@ -92,8 +90,8 @@ class ClusterSource::Stream final : public BatchStream {
   }
 
   void StartFetch() {
-    arriving_ =
-        asio::co_spawn(source_.io_, source_.Fetch(partition_, next_, source_.fetched_[fetching_]), asio::use_future);
+    arriving_ = source_.Start(
+        [this, from = next_, into = fetching_] { return source_.TryFetch(partition_, from, source_.fetched_[into]); });
   }
 
   ClusterSource& source_;
@@ -115,14 +113,11 @@ ClusterSource::ClusterSource(std::vector<Endpoint> bootstrap, const ClientConfig
       thread_([this] { io_.run(); }) {}
 
 ClusterSource::~ClusterSource() {
-  (void)asio::co_spawn(io_, CloseAll(), asio::use_future).get();
+  asio::post(io_, [this] {
+    for (const auto& [broker, leader] : leaders_) leader->Close();
+    cluster_.Close();
+  });
   keep_running_.reset();
-}
-
-asio::awaitable<absl::Status> ClusterSource::CloseAll() {
-  for (const auto& [broker, leader] : leaders_) leader->Close();
-  cluster_.Close();
-  co_return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<BatchSource>> ClusterSource::Open(std::vector<Endpoint> bootstrap,
@@ -144,7 +139,13 @@ absl::StatusOr<std::unique_ptr<BatchStream>> ClusterSource::Open(const TopicPart
 }
 
 absl::StatusOr<Offset> ClusterSource::Ask(const TopicPartition& partition, Timestamp timestamp) {
-  return asio::co_spawn(io_, ListOffset(partition, timestamp), asio::use_future).get();
+  Offset offset;
+  SLIP_RETURN_IF_ERROR(Start([&] { return TryListOffset(partition, timestamp, offset); }).get());
+  return offset;
+}
+
+std::future<absl::Status> ClusterSource::Start(Attempt attempt) {
+  return asio::co_spawn(io_, Retry(std::move(attempt)), asio::use_future);
 }
 
 absl::Status ClusterSource::StillThere(const TopicPartition& partition) {
@@ -174,29 +175,22 @@ absl::StatusOr<ClusterSource::Leader> ClusterSource::LeaderOf(const TopicPartiti
   return Leader{endpoint.get(), known->leader_epoch};
 }
 
-asio::awaitable<bool> ClusterSource::MayRetry(absl::Status status) {
-  if (!(absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status))) co_return false;
-  const auto now = std::chrono::steady_clock::now();
-  if (now > wait_until_ + kPatientAgainAfter) wait_until_ = now + kLeaderPatience;
-  if (now > wait_until_) co_return false;
+asio::awaitable<absl::Status> ClusterSource::Retry(Attempt attempt) {
   InterruptibleSleep pause(io_.get_executor());
-  co_await pause.For(kRetryPause);
-  online_ = (co_await cluster_.Refresh()).ok();
-  co_return true;
-}
-
-// After a retry that helped, the next trouble has all the time again.
-asio::awaitable<absl::StatusOr<Offset>> ClusterSource::ListOffset(TopicPartition partition, Timestamp timestamp) {
   for (bool retried = false;; retried = true) {
-    absl::StatusOr<Offset> offset = co_await TryListOffset(partition, timestamp);
-    if (offset.ok() && retried) wait_until_ = {};
-    if (offset.ok()) co_return offset;
-    const bool again = co_await MayRetry(offset.status());
-    if (!again) co_return offset;
+    const absl::Status status = co_await attempt();
+    if (status.ok() && retried) wait_until_ = {};  // the next trouble has all the time again
+    if (!absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status)) co_return status;
+    const auto now = std::chrono::steady_clock::now();
+    if (now > wait_until_ + kPatientAgainAfter) wait_until_ = now + kLeaderPatience;
+    if (now > wait_until_) co_return status;
+    co_await pause.For(kRetryPause);
+    online_ = (co_await cluster_.Refresh()).ok();
   }
 }
 
-asio::awaitable<absl::StatusOr<Offset>> ClusterSource::TryListOffset(TopicPartition partition, Timestamp timestamp) {
+asio::awaitable<absl::Status> ClusterSource::TryListOffset(TopicPartition partition, Timestamp timestamp,
+                                                           Offset& offset) {
   const absl::StatusOr<Leader> leader = LeaderOf(partition);
   if (!leader.ok()) co_return leader.status();
   const absl::StatusOr<std::optional<OffsetAnswer>> listed =
@@ -207,17 +201,8 @@ asio::awaitable<absl::StatusOr<Offset>> ClusterSource::TryListOffset(TopicPartit
                                                ": the ListOffsets response lacks ", partition.ToString()));
   if ((*listed)->error != KafkaError::kNone)
     co_return ErrorToStatus((*listed)->error, "ListOffsets", leader->endpoint->endpoint());
-  co_return (*listed)->offset;
-}
-
-asio::awaitable<absl::Status> ClusterSource::Fetch(TopicPartition partition, Offset from, FetchedRecords& fetched) {
-  for (bool retried = false;; retried = true) {
-    const absl::Status status = co_await TryFetch(partition, from, fetched);
-    if (status.ok() && retried) wait_until_ = {};
-    if (status.ok()) co_return status;
-    const bool again = co_await MayRetry(status);
-    if (!again) co_return status;
-  }
+  offset = (*listed)->offset;
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> ClusterSource::TryFetch(TopicPartition partition, Offset from, FetchedRecords& fetched) {
@@ -229,14 +214,11 @@ asio::awaitable<absl::Status> ClusterSource::TryFetch(TopicPartition partition, 
   request.max_wait_ms = kFetchWaitMaxMs;
   request.min_bytes = 1;
   request.max_bytes = kFetchBytesMax;
-  request.topics.resize(1);
-  request.topics[0].topic = partition.topic;
-  request.topics[0].partitions.resize(1);
-  FetchPartition& asked = request.topics[0].partitions[0];
-  asked.partition = partition.partition;
-  asked.current_leader_epoch = leader->epoch;
-  asked.fetch_offset = from;
-  asked.partition_max_bytes = kFetchBytesMax;
+  const FetchPartition asked{.partition = partition.partition,
+                             .current_leader_epoch = leader->epoch,
+                             .fetch_offset = from,
+                             .partition_max_bytes = kFetchBytesMax};
+  request.topics = {{.topic = partition.topic, .topic_id = {}, .partitions = {asked}}};
   const absl::Status called = co_await leader->endpoint->Fetch(exchange, kFetchVersionByName);
   if (!called.ok()) co_return called;
   const Endpoint& broker = leader->endpoint->endpoint();

@@ -6,6 +6,8 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <functional>
+#include <future>
 #include <map>
 #include <thread>
 
@@ -49,17 +51,17 @@ class ClusterSource final : public BatchSource {
 
   // Returns the partition's earliest or latest offset. Blocking. REQUIRES: no fetch is under way.
   absl::StatusOr<Offset> Ask(const TopicPartition& partition, Timestamp timestamp);
+  // Begins a request on the network thread.
+  using Attempt = std::function<asio::awaitable<absl::Status>()>;
+  std::future<absl::Status> Start(Attempt attempt);
 
   // These run on the network thread. The ones named Try return kUnavailable or kDeadlineExceeded if a retry may help.
-  asio::awaitable<absl::Status> Fetch(TopicPartition partition, Offset from, FetchedRecords& fetched);
+  // Retry repeats them then, after a pause and a metadata refresh.
+  asio::awaitable<absl::Status> Retry(Attempt attempt);
   asio::awaitable<absl::Status> TryFetch(TopicPartition partition, Offset from, FetchedRecords& fetched);
-  asio::awaitable<absl::StatusOr<Offset>> ListOffset(TopicPartition partition, Timestamp timestamp);
-  asio::awaitable<absl::StatusOr<Offset>> TryListOffset(TopicPartition partition, Timestamp timestamp);
-  // Returns true after a pause and a metadata refresh, if a retry may help; false: `status` is final.
-  asio::awaitable<bool> MayRetry(absl::Status status);
+  asio::awaitable<absl::Status> TryListOffset(TopicPartition partition, Timestamp timestamp, Offset& offset);
   asio::awaitable<absl::Status> LookAgain(TopicPartition partition);
   absl::StatusOr<Leader> LeaderOf(const TopicPartition& partition);
-  asio::awaitable<absl::Status> CloseAll();
 
   const std::string name_;
   const ClientConfig config_;
