@@ -60,18 +60,9 @@ void AddSourceAndTarget(PropertyTable& table, FollowSettings& settings) {
 
 void AddFetching(PropertyTable& table, FollowSettings& settings) {
   FetcherConfig& fetcher = settings.follow.fetcher;
-  table.AddInt32("num.replica.fetchers", "fetcher threads per leader", fetcher.num_replica_fetchers);
-  table.AddBytes("replica.fetch.min.bytes", "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
-  table.AddDuration("replica.fetch.wait.max.ms", "how long the leader waits for replica.fetch.min.bytes",
-                    fetcher.replica_fetch_wait_max);
-  table.AddBytes("replica.fetch.max.bytes", "maximum bytes of one partition in a fetch response",
-                 fetcher.replica_fetch_max_bytes);
-  table.AddBytes("replica.fetch.response.max.bytes", "maximum bytes of a fetch response",
-                 fetcher.replica_fetch_response_max_bytes);
+  AddFetchProperties(table, fetcher);
   table.AddInt32("fetch.version.max", "highest version of Fetch requests, for leaders that fail with later ones",
                  settings.follow.fetch_version_max);
-  table.AddDuration("replica.fetch.backoff.ms", "pause before a partition is fetched again after an error",
-                    fetcher.replica_fetch_backoff);
   table.AddDuration("failed.partition.backoff.max.ms",
                     "longest pause before a partition that keeps failing is tried again",
                     fetcher.failed_partition_backoff_max);
@@ -299,6 +290,19 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
                     client.reconnect_backoff);
   table.AddDuration("reconnect.backoff.max.ms", "longest pause between two attempts to connect to a broker",
                     client.reconnect_backoff_max);
+}
+
+void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
+  table.AddInt32("num.replica.fetchers", "fetcher threads per leader", fetcher.num_replica_fetchers);
+  table.AddBytes("replica.fetch.min.bytes", "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
+  table.AddDuration("replica.fetch.wait.max.ms", "how long the leader waits for replica.fetch.min.bytes",
+                    fetcher.replica_fetch_wait_max);
+  table.AddBytes("replica.fetch.max.bytes", "maximum bytes of one partition in a fetch response",
+                 fetcher.replica_fetch_max_bytes);
+  table.AddBytes("replica.fetch.response.max.bytes", "maximum bytes of a fetch response",
+                 fetcher.replica_fetch_response_max_bytes);
+  table.AddDuration("replica.fetch.backoff.ms", "pause before a partition is fetched again after an error",
+                    fetcher.replica_fetch_backoff);
 }
 
 // By default the copy keeps what the source keeps.

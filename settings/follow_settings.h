@@ -58,6 +58,8 @@ absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& 
 std::vector<std::string> HeldUntilRestart(const FollowSettings& running, const FollowSettings& read);
 // Adds the settings of connections that every client has. REQUIRES: `client` outlives the table.
 void AddConnectionProperties(PropertyTable& table, ClientConfig& client);
+// Adds the settings of fetches that `join` has too. REQUIRES: `fetcher` outlives the table.
+void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher);
 // For docs/settings.md.
 std::vector<SettingDescription> DescribeFollowSettings();
 

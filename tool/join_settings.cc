@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "settings/follow_settings.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
 #include "tool/connection_settings.h"
@@ -94,16 +95,7 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
   table.AddDuration("replica.lag.time.max.ms", "a follower that is behind for longer leaves the ISR",
                     member.replicas.replica_lag_max);
   FetcherConfig& fetcher = member.replicas.fetcher;
-  table.AddInt32("num.replica.fetchers", "fetcher threads per leader", fetcher.num_replica_fetchers);
-  table.AddBytes("replica.fetch.min.bytes", "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
-  table.AddDuration("replica.fetch.wait.max.ms", "how long the leader waits for replica.fetch.min.bytes",
-                    fetcher.replica_fetch_wait_max);
-  table.AddBytes("replica.fetch.max.bytes", "maximum bytes of one partition in a fetch response",
-                 fetcher.replica_fetch_max_bytes);
-  table.AddDuration("replica.fetch.backoff.ms", "pause before a partition is fetched again after an error",
-                    fetcher.replica_fetch_backoff);
-  table.AddBytes("replica.fetch.response.max.bytes", "maximum bytes of a fetch response",
-                 fetcher.replica_fetch_response_max_bytes);
+  AddFetchProperties(table, fetcher);
   AddInterval(table, "log.retention.check.interval.ms", "time between two checks for segments to delete",
               fetcher.retention_check_interval);
   table.AddDuration("replica.socket.timeout.ms", "how long to wait for a response of another broker",
