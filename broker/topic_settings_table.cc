@@ -104,16 +104,9 @@ std::string ShowCleanupPolicy(const TopicConfig& config) {
   return absl::StrJoin(words, ",");
 }
 
-// An empty list keeps everything, as in Kafka from 4.2 on.
 absl::Status SetTopicCleanupPolicy(absl::string_view value, TopicConfig& config) {
-  config.log.cleanup_compact = config.log.cleanup_delete = false;
-  for (const absl::string_view item : absl::StrSplit(value, ',', absl::SkipWhitespace())) {
-    const absl::string_view word = absl::StripAsciiWhitespace(item);
-    if (word != "compact" && word != "delete")
-      return absl::InvalidArgumentError("must be delete, compact or compact,delete");
-    (word == "compact" ? config.log.cleanup_compact : config.log.cleanup_delete) = true;
-  }
-  return absl::OkStatus();
+  if (SetCleanupPolicy(value, config.log)) return absl::OkStatus();
+  return absl::InvalidArgumentError("must be delete, compact or compact,delete");
 }
 
 // Java also reads 0.5d and 0.5f. It takes NaN for a ratio that no log exceeds.

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <absl/status/status.h>
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 #include <absl/strings/string_view.h>
 
 #include <functional>
@@ -39,6 +41,20 @@ struct TopicSetting {
   bool changes_something = true;
   Substitute substitute = kKeepRecords;
 };
+
+// Sets cleanup.policy. Returns false, and changes nothing, if the list has other words than "delete" and "compact". An
+// empty list keeps everything, as in Kafka from 4.2 on. Inline, because settings/ uses it without linking this folder.
+inline bool SetCleanupPolicy(absl::string_view list, LogConfig& log) {
+  bool has_delete = false, has_compact = false;
+  for (const absl::string_view item : absl::StrSplit(list, ',', absl::SkipWhitespace())) {
+    const absl::string_view word = absl::StripAsciiWhitespace(item);
+    if (word != "compact" && word != "delete") return false;
+    (word == "compact" ? has_compact : has_delete) = true;
+  }
+  log.cleanup_delete = has_delete;
+  log.cleanup_compact = has_compact;
+  return true;
+}
 
 // Sorted by name.
 const std::vector<TopicSetting>& TopicSettingsTable();

@@ -3,31 +3,16 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "broker/topic_settings_table.h"
 #include "log/status.h"
 #include "settings/units.h"
 
 namespace slipstream {
 namespace {
-
-// Like Kafka, an empty list keeps everything.
-absl::Status SetCleanupPolicy(absl::string_view value, LogConfig& log) {
-  bool has_delete = false, has_compact = false;
-  for (absl::string_view word : absl::StrSplit(value, ',', absl::SkipWhitespace())) {
-    word = absl::StripAsciiWhitespace(word);
-    const bool compacts = absl::EqualsIgnoreCase(word, "compact");
-    if (!compacts && !absl::EqualsIgnoreCase(word, "delete"))
-      return absl::InvalidArgumentError("is none of delete, compact and compact,delete");
-    (compacts ? has_compact : has_delete) = true;
-  }
-  log.cleanup_delete = has_delete;
-  log.cleanup_compact = has_compact;
-  return absl::OkStatus();
-}
 
 // The names of these settings in a broker's file, where they are the defaults for topics without own settings.
 void AddBrokerAliases(PropertyTable& table) {
@@ -62,7 +47,10 @@ void AddLogProperties(PropertyTable& table, LogConfig& log) {
   table.Add(
       "cleanup.policy",
       "delete: old segments are deleted; compact: the newest record of each key is kept; compact,delete: both",
-      [&log](absl::string_view value) { return SetCleanupPolicy(value, log); },
+      [&log](absl::string_view value) {
+        if (SetCleanupPolicy(absl::AsciiStrToLower(value), log)) return absl::OkStatus();
+        return absl::InvalidArgumentError("is none of delete, compact and compact,delete");
+      },
       [&log] {
         if (log.cleanup_compact) return log.cleanup_delete ? "compact,delete" : "compact";
         return log.cleanup_delete ? "delete" : "";
