@@ -95,6 +95,8 @@ class ControllerService {
   // Both return the replicas of each new partition. Empty: `error` says why.
   std::vector<std::vector<BrokerId>> Assign(const CreatableTopic& topic, ApiError& error) const;
   std::vector<std::vector<BrokerId>> Assign(const CreatePartitionsTopic& topic, ApiError& error) const;
+  template <class Request>
+  void ConfigureAll(const Request& request, typename Request::Response& response);
   // Both change the state and add the requests for the brokers; the caller calls StoreAndSend.
   template <class Resource>
   ApiError Configure(const Resource& resource, bool validate_only, std::vector<Controller::Requests>& to_send);

@@ -42,6 +42,15 @@ void FailIfNotStored(std::vector<Answer>& answers, const ApiError& stored) {
     if (answer.error_code == KafkaError::kNone) Fill(answer, stored);
 }
 
+// kafka-reassign-partitions --verify deletes the throttles that --throttle would have set.
+bool ChangesNothing(const IncrementalAlterConfigsResource& resource) {
+  return resource.resource_type == ConfigResourceType::kBroker &&
+         std::ranges::all_of(resource.configs, [](const IncrementalAlterableConfig& config) {
+           return config.config_operation == ConfigOperation::kDelete;
+         });
+}
+bool ChangesNothing(const AlterConfigsResource&) { return false; }
+
 TopicSettings SettingsOf(const CreatableTopic& topic) {
   TopicSettings settings;
   for (const CreatableTopicConfig& config : topic.configs) settings[config.name] = config.value.value_or("");
@@ -151,16 +160,18 @@ ApiError ControllerService::Configure(const Resource& resource, bool validate_on
   return {};
 }
 
-void ControllerService::Handle(const AlterConfigsRequest& request, AlterConfigsResponse& response) {
+template <class Request>
+void ControllerService::ConfigureAll(const Request& request, typename Request::Response& response) {
   const ApiError waiting = StoreWhatWaits();
   std::vector<Controller::Requests> to_send;
   const std::vector<size_t> times_named = CountNamed(request.resources, ResourceKey);
   for (size_t i = 0; i < request.resources.size(); ++i) {
-    const AlterConfigsResource& resource = request.resources[i];
+    const auto& resource = request.resources[i];
     if (times_named[i] == 0) continue;  // the response has it already
     AlterConfigsResourceResponse& answer = response.responses.emplace_back();
     answer.resource_type = resource.resource_type;
     answer.resource_name = resource.resource_name;
+    if (ChangesNothing(resource)) continue;
     Fill(answer, times_named[i] > 1 ? kNamedTwice
                  : waiting.ok()     ? Configure(resource, request.validate_only, to_send)
                                     : waiting);
@@ -168,28 +179,13 @@ void ControllerService::Handle(const AlterConfigsRequest& request, AlterConfigsR
   FailIfNotStored(response.responses, StoreAndSend(std::move(to_send)));
 }
 
+void ControllerService::Handle(const AlterConfigsRequest& request, AlterConfigsResponse& response) {
+  ConfigureAll(request, response);
+}
+
 void ControllerService::Handle(const IncrementalAlterConfigsRequest& request,
                                IncrementalAlterConfigsResponse& response) {
-  const ApiError waiting = StoreWhatWaits();
-  std::vector<Controller::Requests> to_send;
-  const std::vector<size_t> times_named = CountNamed(request.resources, ResourceKey);
-  for (size_t i = 0; i < request.resources.size(); ++i) {
-    const IncrementalAlterConfigsResource& resource = request.resources[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    AlterConfigsResourceResponse& answer = response.responses.emplace_back();
-    answer.resource_type = resource.resource_type;
-    answer.resource_name = resource.resource_name;
-    // kafka-reassign-partitions --verify deletes the throttles that --throttle would have set.
-    const bool is_nothing = resource.resource_type == ConfigResourceType::kBroker &&
-                            std::ranges::all_of(resource.configs, [](const IncrementalAlterableConfig& config) {
-                              return config.config_operation == ConfigOperation::kDelete;
-                            });
-    if (is_nothing) continue;
-    Fill(answer, times_named[i] > 1 ? kNamedTwice
-                 : waiting.ok()     ? Configure(resource, request.validate_only, to_send)
-                                    : waiting);
-  }
-  FailIfNotStored(response.responses, StoreAndSend(std::move(to_send)));
+  ConfigureAll(request, response);
 }
 
 ApiError ControllerService::ElectPreferred(const TopicPartition& partition,
