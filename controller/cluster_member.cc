@@ -20,18 +20,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kClusterCheckInterval{20}, kClusterWaitMax{15'000};
 
-// Responds for a controller that does not: the client tries again.
-template <class Request>
-void RefuseForNow(const Request& request, typename Request::Response& response) {
-  for (const auto& resource : request.resources) {
-    AlterConfigsResourceResponse& answer = response.responses.emplace_back();
-    answer.error_code = KafkaError::kNotController;
-    answer.error_message = "the controller does not respond";
-    answer.resource_type = resource.resource_type;
-    answer.resource_name = resource.resource_name;
-  }
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_context& io, FileIo& files,
@@ -215,7 +203,10 @@ asio::awaitable<void> ClusterMember::Configure(const Request& request, typename 
   }
   absl::Status asked = absl::UnavailableError("not joined yet");
   if (link_ != nullptr) asked = co_await link_->Ask(request, response);
-  if (!asked.ok()) RefuseForNow(request, response);
+  if (asked.ok()) co_return;
+  RespondWithError(request, KafkaError::kNotController, response);  // the client tries again
+  for (AlterConfigsResourceResponse& refused : response.responses)
+    refused.error_message = "the controller does not respond";
 }
 
 // A request to an earlier process of this broker does not count: that one may have had records that this one lacks. Nor

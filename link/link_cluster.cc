@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/requests/error_responses.h"
 #include "log/status.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/delete_records.h"
@@ -71,20 +72,16 @@ bool LinkCluster::Refuses(const ProduceRequest& request, const ClientRights& rig
 absl::StatusOr<bool> LinkCluster::RefuseDeleteRecords(ClientRequest& from) const {
   DeleteRecordsRequest request;
   SLIP_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
-  const auto is_linked = [&](const DeleteRecordsTopic& topic) {
+  const auto is_linked = [&](const auto& topic) {
     return linked_.Find(topic.name) != nullptr && from.rights.May(RightFor(ApiKey::kDeleteRecords), topic.name);
   };
   if (std::ranges::none_of(request.topics, is_linked)) return false;
   DeleteRecordsResponse response;
-  for (const DeleteRecordsTopic& topic : request.topics) {
-    DeleteRecordsTopicResult& refused = response.topics.emplace_back();
-    refused.name = topic.name;
-    for (const DeleteRecordsPartition& partition : topic.partitions) {
-      DeleteRecordsPartitionResult& result = refused.partitions.emplace_back();
-      result.partition_index = partition.partition_index;
-      result.error_code = is_linked(topic) ? KafkaError::kPolicyViolation : KafkaError::kNotLeaderOrFollower;
-    }
-  }
+  RespondWithError(request, KafkaError::kNotLeaderOrFollower, response);
+  for (DeleteRecordsTopicResult& topic : response.topics)
+    if (is_linked(topic))
+      for (DeleteRecordsPartitionResult& partition : topic.partitions)
+        partition.error_code = KafkaError::kPolicyViolation;
   SLIP_RETURN_IF_ERROR(
       EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame));
   return true;
@@ -96,22 +93,16 @@ absl::StatusOr<bool> LinkCluster::AcceptTxnMarkers(ClientRequest& from) const {
   if (!from.rights.MayInCluster(RightFor(ApiKey::kWriteTxnMarkers))) return false;
   WriteTxnMarkersRequest request;
   SLIP_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
-  const auto is_linked = [this](const WritableTxnMarkerTopic& topic) { return linked_.Find(topic.name) != nullptr; };
+  const auto is_linked = [this](const auto& topic) { return linked_.Find(topic.name) != nullptr; };
   const bool names_linked = std::ranges::any_of(
       request.markers, [&](const WritableTxnMarker& marker) { return std::ranges::any_of(marker.topics, is_linked); });
   if (!names_linked) return false;
   WriteTxnMarkersResponse response;
-  for (const WritableTxnMarker& marker : request.markers) {
-    WrittenTxnMarker& written = response.markers.emplace_back();
-    written.producer_id = marker.producer_id;
-    for (const WritableTxnMarkerTopic& topic : marker.topics) {
-      WrittenTxnMarkerTopic& partitions = written.topics.emplace_back();
-      partitions.name = topic.name;
-      for (const int32_t index : topic.partition_indexes)
-        partitions.partitions.push_back(
-            {index, is_linked(topic) ? KafkaError::kNone : KafkaError::kNotLeaderOrFollower});
-    }
-  }
+  RespondWithError(request, KafkaError::kNotLeaderOrFollower, response);
+  for (WrittenTxnMarker& marker : response.markers)
+    for (WrittenTxnMarkerTopic& topic : marker.topics)
+      if (is_linked(topic))
+        for (WrittenTxnMarkerPartition& partition : topic.partitions) partition.error_code = KafkaError::kNone;
   SLIP_RETURN_IF_ERROR(
       EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame));
   return true;
