@@ -230,20 +230,6 @@ void MemberRequests::HandleDescribeConfigs(const DescribeConfigsRequest& request
   slipstream::HandleDescribeConfigs(request, config_.topic_defaults, find, response);
 }
 
-asio::awaitable<absl::Status> MemberRequests::AskController(ClientRequest& from) {
-  SLIP_CO_RETURN_IF_ERROR(CheckSize(from));
-  const absl::Status asked = co_await controller_.Forward(from.header, from.body, from.client.identity(),
-                                                          catalog_.cluster_id(), from.response.frame);
-  co_return asked;
-}
-
-asio::awaitable<absl::Status> MemberRequests::AskAnyBroker(ClientRequest& from) {
-  SLIP_CO_RETURN_IF_ERROR(CheckSize(from));
-  if (!MayAskOthers(from.header.api_key, from.rights)) co_return OnlyKafkaResponds(from.header.api_key);
-  const absl::Status asked = co_await relay_.Forward(from.header, from.body, from.response.frame);
-  co_return asked;
-}
-
 void MemberRequests::AddTo(RequestTable& requests) {
   // What the cluster's metadata tells.
   requests.Serve<MetadataRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
@@ -279,13 +265,21 @@ void MemberRequests::AddTo(RequestTable& requests) {
   requests.Serve<ShareAcknowledgeRequest>(
       [](const auto& request, auto& response) { ShareRequests::Handle(request, response); });
 
-  for (const ApiVersion& api : kForController)
-    requests.Serve(api, [this](ClientRequest& from) { return AskController(from); });
+  const auto ask_controller = [this](ClientRequest& from) -> asio::awaitable<absl::Status> {
+    SLIP_CO_RETURN_IF_ERROR(CheckSize(from));
+    co_return co_await controller_.Forward(from.header, from.body, from.client.identity(), catalog_.cluster_id(),
+                                           from.response.frame);
+  };
+  for (const ApiVersion& api : kForController) requests.Serve(api, ask_controller);
   requests.Precede(ApiKey::kAlterConfigs,
                    [this](ClientRequest& from) { return RefusesSettings<AlterConfigsRequest>(from); });
   requests.Precede(ApiKey::kIncrementalAlterConfigs,
                    [this](ClientRequest& from) { return RefusesSettings<IncrementalAlterConfigsRequest>(from); });
-  const auto ask_any_broker = [this](ClientRequest& from) { return AskAnyBroker(from); };
+  const auto ask_any_broker = [this](ClientRequest& from) -> asio::awaitable<absl::Status> {
+    SLIP_CO_RETURN_IF_ERROR(CheckSize(from));
+    if (!MayAskOthers(from.header.api_key, from.rights)) co_return OnlyKafkaResponds(from.header.api_key);
+    co_return co_await relay_.Forward(from.header, from.body, from.response.frame);
+  };
   for (const ApiVersion& api : kForTransactionCoordinators) requests.Serve(api, ask_any_broker);
   for (const ApiVersion& api : kForAnyBroker) requests.Serve(api, ask_any_broker);
   if (authorizer_ == nullptr) requests.Serve(kDescribeTopicPartitions, ask_any_broker);  // others use Metadata instead

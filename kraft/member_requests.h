@@ -71,8 +71,6 @@ class MemberRequests {
   // Checks settings of brokers, which the controller does not. Returns true if it has refused the request, in `frame`.
   template <class Request>
   asio::awaitable<absl::StatusOr<bool>> RefusesSettings(ClientRequest& from);
-  asio::awaitable<absl::Status> AskController(ClientRequest& from);
-  asio::awaitable<absl::Status> AskAnyBroker(ClientRequest& from);
   // Names the coordinators; lets another broker create their topic if there is none yet.
   asio::awaitable<void> HandleFindCoordinator(const FindCoordinatorRequest& request, FindCoordinatorResponse& response,
                                               const ClientRequest& from);
