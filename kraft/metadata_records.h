@@ -148,8 +148,9 @@ struct PartitionChangeRecord {
   }
 };
 
-struct FenceBrokerRecord {
-  static constexpr uint32_t kType = 7;
+template <uint32_t Type>
+struct FencingRecord {
+  static constexpr uint32_t kType = Type;
   static constexpr int16_t kVersionMax = 0;
 
   BrokerId broker_id;
@@ -160,19 +161,8 @@ struct FenceBrokerRecord {
     visitor.Field("Epoch", m.broker_epoch);
   }
 };
-
-struct UnfenceBrokerRecord {
-  static constexpr uint32_t kType = 8;
-  static constexpr int16_t kVersionMax = 0;
-
-  BrokerId broker_id;
-  int64_t broker_epoch = 0;
-
-  static void Describe(auto& visitor, auto& m) {
-    visitor.Field("Id", m.broker_id);
-    visitor.Field("Epoch", m.broker_epoch);
-  }
-};
+using FenceBrokerRecord = FencingRecord<7>;
+using UnfenceBrokerRecord = FencingRecord<8>;
 
 struct RemoveTopicRecord {
   static constexpr uint32_t kType = 9;
