@@ -2,6 +2,7 @@
 // the changes in KRaft's metadata have the same form.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -25,6 +26,8 @@ struct AssignedPartition {
   int32_t partition_epoch = 0;
   // The id of the log dir that holds this broker's replica, as the controller knows it. nullopt: it keeps no such ids.
   std::optional<Uuid> directory = std::nullopt;
+
+  bool HasReplica(BrokerId broker) const { return std::ranges::find(replicas, broker) != replicas.end(); }
 };
 
 // A partition that this broker must neither lead nor follow any more.

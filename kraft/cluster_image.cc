@@ -274,8 +274,7 @@ MetadataDelta DeltaFor(BrokerId self, const ClusterImage& image, const ClusterCh
     for (const auto& [id, broker] : image.brokers())
       if (const BrokerListener* const found = broker.Find(listener)) delta.brokers[id] = {found->host, found->port};
   for (const AssignedPartition& removed : changes.removed)
-    if (absl::c_linear_search(removed.replicas, self))
-      delta.stopped.push_back({removed.partition, LeaderEpoch{-1}, true});
+    if (removed.HasReplica(self)) delta.stopped.push_back({removed.partition, LeaderEpoch{-1}, true});
   for (const auto& [name, replicas_before] : changes.partitions) {
     const AssignedPartition* const partition = image.Find(name.first, name.second);
     if (partition == nullptr) continue;

@@ -41,8 +41,7 @@ CoordinatorMoves MoveCoordinators(const ClusterImage& image, BrokerId self) {
     ReassignableTopic reassigned{.name = topic.name, .partitions = {}};
     ElectLeadersTopic elected{.topic = topic.name, .partitions = {}};
     for (const auto& [number, partition] : topic.partitions) {
-      const bool is_replica = std::ranges::find(partition.replicas, self) != partition.replicas.end();
-      if (!is_replica || topic.IsReassigned(number)) continue;
+      if (!partition.HasReplica(self) || topic.IsReassigned(number)) continue;
       if (std::vector<BrokerId> wanted = WithOthersFirst(partition, self, image, others); wanted != partition.replicas)
         reassigned.partitions.push_back({number, std::move(wanted)});
       else if (partition.leader == self && CanLead(partition, partition.replicas.front(), image))

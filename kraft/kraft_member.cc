@@ -243,8 +243,7 @@ asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
   if (changes.brokers) {  // first: a fetch from now on is one of a restarted broker's new process
     replicas_->OnBrokersChanged();
     std::vector<Endpoint> others;
-    for (const auto& [id, endpoint] : LiveBrokers(image_, config_.inter_broker_listener, config_.broker))
-      others.push_back(endpoint);
+    for (const auto& [id, endpoint] : OtherBrokers()) others.push_back(endpoint);
     requests_.SetBrokers(std::move(others));
   }
   MetadataDelta delta = DeltaFor(config_.broker, image_, changes, config_.inter_broker_listener);
@@ -307,7 +306,7 @@ void KraftMember::LookAtDirectories(const ClusterChanges& changes) {
   const RegisteredBroker& self = image_.brokers().at(config_.broker);
   const AssignedPartition* lost = nullptr;  // one of them
   const auto look = [&](const AssignedPartition& partition) {
-    if (std::ranges::find(partition.replicas, config_.broker) == partition.replicas.end()) return;
+    if (!partition.HasReplica(config_.broker)) return;
     directories_.Look(partition, logs_.directory_id(partition.partition), self.fenced);
     if (directories_.IsLost(partition)) lost = &partition;
   };
@@ -362,9 +361,7 @@ void KraftMember::SetStrayLogsAside() {
     const ClusterTopic* const topic = image_.FindTopic(partition.topic);
     const AssignedPartition* const assigned = topic == nullptr ? nullptr : image_.Find(topic->id, partition.partition);
     const Uuid id = logs_.Find(partition)->topic_id().value_or(Uuid());
-    const bool is_own = assigned != nullptr &&
-                        std::ranges::find(assigned->replicas, config_.broker) != assigned->replicas.end() &&
-                        (id.IsZero() || id == topic->id);
+    const bool is_own = assigned != nullptr && assigned->HasReplica(config_.broker) && (id.IsZero() || id == topic->id);
     if (is_own) continue;
     const absl::StatusOr<std::filesystem::path> aside = logs_.SetAside(partition);
     notice_(aside.ok() ? absl::StrCat(partition.ToString(),
@@ -389,7 +386,7 @@ asio::awaitable<void> KraftMember::Leave(bool for_good) {
 asio::awaitable<void> KraftMember::Unregister() {
   for (const auto& [id, topic] : image_.topics()) {
     for (const auto& [number, partition] : topic.partitions) {
-      if (std::ranges::find(partition.replicas, config_.broker) == partition.replicas.end()) continue;
+      if (!partition.HasReplica(config_.broker)) continue;
       notice_(absl::StrCat("broker ", config_.broker.value, " stays registered: it is still a replica of ",
                            partition.partition.ToString(), "; move that with kafka-reassign-partitions.sh, then use ",
                            "kafka-cluster.sh unregister"));

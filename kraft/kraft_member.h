@@ -56,6 +56,10 @@ class KraftMember final : public Cluster {
   bool HasPartition(const std::string& topic, const Uuid& topic_id, int32_t partition) const override;
 
   const ClusterImage& image() const { return image_; }
+  // Returns where the other live brokers are reached.
+  std::map<BrokerId, Endpoint> OtherBrokers() const {
+    return LiveBrokers(image_, config_.inter_broker_listener, config_.broker);
+  }
   // Returns true once the metadata that was applied has the current registration of this broker.
   bool SeesOwnRegistration() const;
   // Calls `changed` when brokers or partitions of the cluster have changed, and this broker's replicas with them.

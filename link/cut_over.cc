@@ -52,13 +52,10 @@ absl::Status CutOver::CheckLogDirs() const {
   for (const Uuid& offline : parts_.logs.offline_directory_ids()) std::erase(online, offline);
   const ReplicaDirectories directories(parts_.self, std::move(online));
   const std::optional<TopicPartition> lost = FirstWithout([&](const ClusterTopic&, const AssignedPartition& partition) {
-    return partition.leader >= BrokerId{0} ||
-           std::ranges::find(partition.replicas, parts_.self) == partition.replicas.end() ||
-           !directories.IsLost(partition);
+    return partition.leader >= BrokerId{0} || !partition.HasReplica(parts_.self) || !directories.IsLost(partition);
   });
   if (!lost) return absl::OkStatus();
-  const std::map<BrokerId, Endpoint> others =
-      LiveBrokers(parts_.member.image(), parts_.member.config().inter_broker_listener, parts_.self);
+  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   return absl::FailedPreconditionError(absl::StrCat(
       "nobody can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. If ",
       "its disk is not mounted, stop the link, mount it and start the link again. If the disk is lost, let another ",
@@ -320,8 +317,8 @@ std::optional<TopicPartition> CutOver::FirstWithout(
 // Skips partitions that this broker is no replica of, and those that are losing a replica: they were given away.
 std::optional<TopicPartition> CutOver::FirstNotLed() const {
   return FirstWithout([this](const ClusterTopic& topic, const AssignedPartition& partition) {
-    return std::ranges::find(partition.replicas, parts_.self) == partition.replicas.end() ||
-           topic.removing.contains(partition.partition.partition) || link_.Led(partition.partition) != nullptr;
+    return !partition.HasReplica(parts_.self) || topic.removing.contains(partition.partition.partition) ||
+           link_.Led(partition.partition) != nullptr;
   });
 }
 
@@ -375,8 +372,7 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtController(parts_.member.epoch(), highest));
   // Each broker still has a block of lower ids, this one too.
   parts_.member.BeginProducerIdsAt(highest + 1);
-  const std::map<BrokerId, Endpoint> others =
-      LiveBrokers(parts_.member.image(), parts_.member.config().inter_broker_listener, parts_.self);
+  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   for (const auto& [id, endpoint] : others)
     SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtBroker(id, endpoint, highest));
   tell_(absl::StrCat("new producers at the target get ids above ", highest));
@@ -388,8 +384,7 @@ asio::awaitable<absl::Status> CutOver::RestoreSettings() {
   if (without_source_ || !link_.has_source()) co_return absl::UnavailableError("the source does not respond");
   const absl::StatusOr<std::shared_ptr<Connection>> source = co_await link_.source().AnyBroker();
   if (!source.ok()) co_return source.status();
-  const std::map<BrokerId, Endpoint> others =
-      LiveBrokers(parts_.member.image(), parts_.member.config().inter_broker_listener, parts_.self);
+  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   if (others.empty()) co_return absl::UnavailableError("no other broker is alive");
   const std::shared_ptr<Connection> target =
       Connection::Create(parts_.io.get_executor(), others.begin()->second, parts_.member.config().replicas.client);

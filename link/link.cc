@@ -105,9 +105,7 @@ void Link::Stop() {
 
 asio::awaitable<absl::Status> Link::FindTarget() {
   std::vector<Endpoint> others;
-  for (const auto& [id, endpoint] :
-       LiveBrokers(parts_.member.image(), parts_.member.config().inter_broker_listener, parts_.self))
-    others.push_back(endpoint);
+  for (const auto& [id, endpoint] : parts_.member.OtherBrokers()) others.push_back(endpoint);
   if (others.empty()) co_return absl::UnavailableError("target: no other broker is alive");
   target_.emplace(parts_.io, std::move(others), config_.target.client);
   const absl::Status found = co_await target_->Bootstrap();

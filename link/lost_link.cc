@@ -283,7 +283,7 @@ bool LostLink::HaveLeaders() const {
   return std::ranges::all_of(orphans_, [this](const Orphan& orphan) {
     const AssignedPartition* const now = image_.Find(orphan.partition);
     if (now == nullptr) return true;  // deleted
-    return now->leader >= BrokerId{0} && std::ranges::find(now->replicas, config_.broker) == now->replicas.end();
+    return now->leader >= BrokerId{0} && !now->HasReplica(config_.broker);
   });
 }
 
@@ -322,7 +322,7 @@ asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
 asio::awaitable<void> LostLink::Unregister() {
   for (const auto& [id, topic] : image_.topics())
     for (const auto& [number, partition] : topic.partitions)
-      if (std::ranges::find(partition.replicas, config_.broker) != partition.replicas.end()) co_return;
+      if (partition.HasReplica(config_.broker)) co_return;
   ControllerConnection controller(io_, config_.controllers, config_.controller_client);
   UnregisterBrokerResponse response;
   const absl::Status called = co_await controller.Call(UnregisterBrokerRequest{.broker_id = config_.broker}, response);

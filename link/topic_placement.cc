@@ -322,7 +322,7 @@ asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
     if (is_copy && !copies_too) continue;
     ReassignableTopic moved{.name = topic.name, .partitions = {}};
     for (const auto& [number, partition] : topic.partitions) {
-      if (!absl::c_linear_search(partition.replicas, self_)) continue;
+      if (!partition.HasReplica(self_)) continue;
       // While a partition is on its way, its replicas are those of both places.
       const auto known = given_away_to_.find(partition.partition);
       const bool replace = !is_copy && !given_back_.contains(topic.name);
