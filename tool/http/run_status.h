@@ -66,7 +66,6 @@ class StatusSource {
   virtual RunStatus Status() = 0;
   // Far cheaper than Status. nullopt: it copies nothing.
   virtual std::optional<CopyState> Copied() const { return std::nullopt; }
-  virtual bool can_pause() const { return false; }
   // Pauses the partitions of these topics, or resumes them. Returns how many there are, whatever their state was.
   virtual absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) {
     (void)topics;
