@@ -73,8 +73,7 @@ asio::awaitable<void> ControllerLink::Run(std::string cluster_id) {
 }
 
 asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluster_id) {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   BrokerRegistrationRequest request;
   request.broker_id = config_.broker;
   request.cluster_id = cluster_id;
@@ -83,7 +82,7 @@ asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluste
   request.listeners.push_back(
       {.name = "PLAINTEXT", .host = config_.advertised.host, .port = config_.advertised.port, .security_protocol = 0});
   BrokerRegistrationResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code == KafkaError::kCoordinatorLoadInProgress) co_return absl::OkStatus();  // it has just begun
   if (response.error_code != KafkaError::kNone) co_return Refused("registration", response.error_code);
   epoch_ = last_epoch_ = response.broker_epoch;
@@ -91,14 +90,13 @@ asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluste
 }
 
 asio::awaitable<absl::Status> ControllerLink::SendHeartbeat(bool want_shut_down) {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   BrokerHeartbeatRequest request;
   request.broker_id = config_.broker;
   request.broker_epoch = epoch_;
   request.want_shut_down = want_shut_down;
   BrokerHeartbeatResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code == KafkaError::kStaleBrokerEpoch) {
     epoch_ = -1;
     co_return absl::UnavailableError("the controller took this broker for dead, or has restarted");
@@ -109,14 +107,13 @@ asio::awaitable<absl::Status> ControllerLink::SendHeartbeat(bool want_shut_down)
 
 asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> ControllerLink::AlterIsrs(
     std::vector<IsrProposal> proposals) {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   AlterPartitionRequest request;
   request.broker_id = config_.broker;
   request.broker_epoch = epoch_;
   request.topics = ToAlterPartition(proposals);
   AlterPartitionResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code != KafkaError::kNone) co_return Refused("in-sync replicas", response.error_code);
   co_return DecisionsIn(response, proposals);
 }

@@ -1,4 +1,5 @@
 #include "kraft/broker_relay.h"
+#include "log/status.h"
 
 #include <algorithm>
 #include <utility>
@@ -46,11 +47,10 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::Borrow
 }
 
 asio::awaitable<absl::Status> BrokerRelay::Forward(RequestHeader header, ByteSpan body, EncodedFrame& frame) {
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await BorrowConnection();
-  if (!broker.ok()) co_return broker.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await BorrowConnection());
   if (closed_) co_return absl::CancelledError("closed");
-  const absl::Status forwarded = co_await (*broker)->Forward(header, body, frame);
-  if (forwarded.ok()) GiveBack(*broker);
+  const absl::Status forwarded = co_await broker->Forward(header, body, frame);
+  if (forwarded.ok()) GiveBack(broker);
   co_return forwarded;
 }
 

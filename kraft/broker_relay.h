@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "log/asio.h"
+#include "log/status.h"
 #include "session/client_config.h"
 #include "session/connection.h"
 #include "session/endpoint.h"
@@ -30,11 +31,10 @@ class BrokerRelay {
   // The same with a request of this broker's own.
   template <class Request>
   asio::awaitable<absl::Status> Call(const Request& request, typename Request::Response& response) {
-    const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await BorrowConnection();
-    if (!broker.ok()) co_return broker.status();
+    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await BorrowConnection());
     if (closed_) co_return absl::CancelledError("closed");
-    const absl::Status called = co_await (*broker)->Call(request, response);
-    if (called.ok()) GiveBack(*broker);
+    const absl::Status called = co_await broker->Call(request, response);
+    if (called.ok()) GiveBack(broker);
     co_return called;
   }
   void Close();

@@ -99,8 +99,7 @@ absl::StatusOr<bool> MetadataLog::TakeCommitted(CommittedMetadata& taken) {
 }
 
 asio::awaitable<absl::Status> MetadataLog::Fetch() {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await controller_.Open();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await controller_.Open());
   FetchRequest request;
   request.cluster_id = controller_.cluster_id();
   request.replica_id = request.replica_state.replica_id = broker_;
@@ -119,7 +118,7 @@ asio::awaitable<absl::Status> MetadataLog::Fetch() {
   asked.high_watermark = high_watermark_;
   FetchResponse response;
   ReceivedFrame frame;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response, frames_, frame));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response, frames_, frame));
   if (response.error_code != KafkaError::kNone || response.responses.empty() ||
       response.responses.front().partitions.empty())
     co_return absl::UnavailableError(
@@ -183,8 +182,7 @@ asio::awaitable<absl::Status> MetadataLog::FetchSnapshot(SnapshotId id) {
   std::vector<std::byte> content;
   int64_t size = 1;
   while (static_cast<int64_t>(content.size()) < size) {
-    const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await controller_.Open();
-    if (!controller.ok()) co_return controller.status();
+    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await controller_.Open());
     FetchSnapshotRequest request;
     request.cluster_id = controller_.cluster_id();
     request.replica_id = broker_;
@@ -198,7 +196,7 @@ asio::awaitable<absl::Status> MetadataLog::FetchSnapshot(SnapshotId id) {
                                 .replica_directory_id = log_dir_});
     FetchSnapshotResponse response;
     ReceivedFrame frame;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response, frames_, frame));
+    SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response, frames_, frame));
     KafkaError error = response.error_code;
     const bool has_piece = !response.topics.empty() && !response.topics.front().partitions.empty();
     if (has_piece && error == KafkaError::kNone) error = response.topics.front().partitions.front().error_code;

@@ -130,13 +130,11 @@ void CutOver::TellWhatMayBeLost() const {
 asio::awaitable<absl::Status> CutOver::Plan() {
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
   if (!without_source_) {
-    const absl::StatusOr<bool> all = co_await link_.HasEverything(/*producers_have_stopped=*/false);
-    if (!all.ok()) co_return all.status();
+    SLIP_CO_ASSIGN_OR_RETURN(const bool all, co_await link_.HasEverything(/*producers_have_stopped=*/false));
   }
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   SLIP_CO_RETURN_IF_ERROR(CheckBrokers());
-  const absl::StatusOr<TransactionsByProducer> transactions = co_await ListTransactions();
-  if (!transactions.ok()) co_return transactions.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
   int64_t lag = 0;
   for (const auto& [name, partition] : link_.partitions())
     if (link_.IsLinked(*partition)) lag += partition->lag();
@@ -150,11 +148,11 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   else
     tell_(absl::StrCat(lag, " records are still to be copied; the source's producers must have stopped by then"));
   const auto to_abort = std::ranges::count_if(OpenTransactions(), [&](const OpenTransaction& open) {
-    const auto known = transactions->find(open.producer_id);
-    return known == transactions->end() || !IsEnding(known->second);
+    const auto known = transactions.find(open.producer_id);
+    return known == transactions.end() || !IsEnding(known->second);
   });
   tell_(absl::StrCat(to_abort, " open transactions would be aborted"));
-  TellOfUnknown(*transactions);
+  TellOfUnknown(transactions);
   if (const int64_t highest = HighestProducerId(); highest >= 0)
     tell_(absl::StrCat("new producers at the target would get ids above ", highest));
   tell_(absl::StrCat("broker ", parts_.self.value, " would leave the cluster"));
@@ -212,13 +210,12 @@ void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {
 
 asio::awaitable<absl::StatusOr<bool>> CutOver::HasEverything() {
   // Before the records are compared: these then include the ends of all transactions that have ended here.
-  const absl::StatusOr<TransactionsByProducer> transactions = co_await ListTransactions();
-  if (!transactions.ok()) co_return transactions.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
   const absl::StatusOr<bool> all = co_await link_.HasEverything(/*producers_have_stopped=*/true);
   if (!all.ok() || !*all) co_return all;
   for (const OpenTransaction& open : OpenTransactions()) {
-    const auto known = transactions->find(open.producer_id);
-    if (known == transactions->end()) co_return false;  // its records have just come
+    const auto known = transactions.find(open.producer_id);
+    if (known == transactions.end()) co_return false;  // its records have just come
     if (IsEnding(known->second))
       co_return absl::UnavailableError(absl::StrCat("the source has not yet ended transaction ",
                                                     known->second.transactional_id, " in all partitions"));
@@ -250,13 +247,11 @@ asio::awaitable<absl::Status> CutOver::Prepare() {
     const absl::Status refreshed = co_await link_.source().Refresh();  // there may be new topics and partitions
     if (!refreshed.ok()) co_return Annotate(refreshed, "source");
     SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
-    const absl::StatusOr<bool> all = co_await HasEverything();
-    if (!all.ok()) co_return all.status();
-    if (!*all)
+    SLIP_CO_ASSIGN_OR_RETURN(const bool all, co_await HasEverything());
+    if (!all)
       co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
-    const absl::StatusOr<TransactionsByProducer> transactions = co_await ListTransactions();
-    if (!transactions.ok()) co_return transactions.status();
-    TellOfUnknown(*transactions);
+    SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
+    TellOfUnknown(transactions);
     SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());  // the last records may have brought new ones
   }
   SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
@@ -357,8 +352,7 @@ asio::awaitable<absl::Status> CutOver::AbortTransactions() {
                                    .transaction_result = false,
                                    .topics = {},
                                    .coordinator_epoch = transaction.coordinator_epoch};
-    const absl::StatusOr<Offset> appended = co_await AppendTxnMarker(*hosted, marker, parts_.queue);
-    if (!appended.ok()) co_return appended.status();
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset appended, co_await AppendTxnMarker(*hosted, marker, parts_.queue));
   }
   if (!open.empty()) tell_(absl::StrCat("aborted ", open.size(), " open transactions"));
   co_return absl::OkStatus();
@@ -382,8 +376,7 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
 
 asio::awaitable<absl::Status> CutOver::RestoreSettings() {
   if (without_source_ || !link_.has_source()) co_return absl::UnavailableError("the source does not respond");
-  const absl::StatusOr<std::shared_ptr<Connection>> source = co_await link_.source().AnyBroker();
-  if (!source.ok()) co_return source.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> source, co_await link_.source().AnyBroker());
   const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
   if (others.empty()) co_return absl::UnavailableError("no other broker is alive");
   const std::shared_ptr<Connection> target =
@@ -397,7 +390,7 @@ asio::awaitable<absl::Status> CutOver::RestoreSettings() {
     else
       deleted = name;
   }
-  const absl::Status given = co_await GiveSourceSettings(**source, *target, std::move(topics));
+  const absl::Status given = co_await GiveSourceSettings(*source, *target, std::move(topics));
   target->Close();
   if (given.ok() && !deleted.empty())
     co_return absl::NotFoundError(absl::StrCat("the source has no topic for ", deleted, " any more"));

@@ -243,14 +243,12 @@ asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
 
 asio::awaitable<absl::Status> Link::CompareLogs(LinkedPartition& partition) {
   // Before the partition is used: a change of its leader waits for the end of each use.
-  const absl::StatusOr<Offset> start = co_await source_partitions_.StartOf(partition.source);
-  if (!start.ok()) co_return start.status();
-  const absl::StatusOr<Offset> end = co_await source_partitions_.EndOf(partition.source);
-  if (!end.ok()) co_return end.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_partitions_.StartOf(partition.source));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_partitions_.EndOf(partition.source));
   HostedPartition* const hosted = Led(partition.target);
   if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);
-  co_return co_await SetPosition(partition, *hosted, *start, *end);
+  co_return co_await SetPosition(partition, *hosted, start, end);
 }
 
 asio::awaitable<absl::Status> Link::SetPosition(LinkedPartition& partition, HostedPartition& hosted, Offset start,

@@ -16,10 +16,9 @@ namespace {
 
 asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(Connection& cluster,
                                                                                      std::vector<std::string> topics) {
-  const absl::StatusOr<DescribeConfigsResponse> response = co_await DescribeTopics(cluster, std::move(topics));
-  if (!response.ok()) co_return response.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse response, co_await DescribeTopics(cluster, std::move(topics)));
   std::map<std::string, DescribedSettings> described;
-  for (const DescribeConfigsResult& result : response->results) {
+  for (const DescribeConfigsResult& result : response.results) {
     if (result.error_code != KafkaError::kNone)
       co_return absl::FailedPreconditionError(
           absl::StrCat("topic ", result.resource_name, ": ", KafkaErrorName(result.error_code)));

@@ -175,13 +175,11 @@ absl::Status TopicPlacement::GiveBack(const std::string& topic) {
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ReplaceSettings(const MirroredTopics& topics) {
   std::vector<std::string> names;
   for (const auto& [from, to] : topics) names.push_back(to);
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
-  const absl::StatusOr<DescribeConfigsResponse> described = co_await DescribeTopics(**target, std::move(names));
-  if (!described.ok()) co_return described.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await DescribeTopics(*target, std::move(names)));
   std::set<std::string> refused;
   std::map<std::string, TopicSettings> own, of_copies;
-  for (const DescribeConfigsResult& result : described->results) {
+  for (const DescribeConfigsResult& result : described.results) {
     if (result.error_code != KafkaError::kNone) {
       refused.insert(result.resource_name);
       TellRefusal("describe topic", result.resource_name, result.error_code, result.error_message);
@@ -263,8 +261,7 @@ asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics&
   if (missing.empty()) co_return absl::OkStatus();
   // First: from its creation on, nobody else may write to it.
   SLIP_CO_RETURN_IF_ERROR(linked_.Add(LinksTo(missing)));
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
   std::vector<std::string> names;
   for (const auto& [from, to] : missing) names.push_back(from);
   for (const std::vector<std::string>& some : DivideAmongRequests(names, source_.metadata())) {
@@ -279,7 +276,7 @@ asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics&
         topic.assignments.push_back({number, NextReplicas()});
     }
     CreateTopicsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await target->Call(request, response));
     for (const CreatableTopicResult& result : response.topics) {
       if (result.error_code == KafkaError::kNone)
         notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});

@@ -1,5 +1,6 @@
 #include "mirror/copy_end.h"
 
+#include "log/status.h"
 #include "mirror/noted_position.h"
 #include "mirror/position_finder.h"
 #include "mirror/same_offsets.h"
@@ -51,10 +52,9 @@ asio::awaitable<absl::StatusOr<CopyEnd>> FindCopyEnd(PartitionReader& source, To
     end = *found;
   }
   if (end && IsSure(*end)) co_return *end;
-  const absl::StatusOr<MirrorPosition> compared = co_await CompareLogs(source, from, target, to);
-  if (!compared.ok()) co_return compared.status();
-  if (end && !IsBetter(*compared, *end)) co_return *end;
-  co_return CopyEnd{.position = *compared};
+  SLIP_CO_ASSIGN_OR_RETURN(const MirrorPosition compared, co_await CompareLogs(source, from, target, to));
+  if (end && !IsBetter(compared, *end)) co_return *end;
+  co_return CopyEnd{.position = compared};
 }
 
 }  // namespace slipstream

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "log/status.h"
 #include "mirror/committed_batches.h"
 
 namespace slipstream {
@@ -13,20 +14,18 @@ constexpr int64_t kCountedMax = 100'000;  // offsets: pairs lie the nearer to ea
 asio::awaitable<absl::StatusOr<std::optional<int64_t>>> CountRecords(PartitionReader& reader, TopicPartition partition,
                                                                      Offset start, Offset end) {
   if (start < end) {
-    const absl::StatusOr<Offset> log_start = co_await reader.StartOf(partition);
-    if (!log_start.ok()) co_return log_start.status();
-    if (*log_start > start) co_return std::nullopt;
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset log_start, co_await reader.StartOf(partition));
+    if (log_start > start) co_return std::nullopt;
   }
   int64_t count = 0;
   CommittedBatches batches(reader, std::move(partition), start);
   for (Offset at = start; at < end;) {
-    const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
-    if (!next.ok()) co_return next.status();
-    if (*next == nullptr) co_return std::nullopt;
-    const RecordBatchView batch = (*next)->view;
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) co_return std::nullopt;
+    const RecordBatchView batch = next->view;
     if (batch.base_offset() > at) co_return std::nullopt;
     const Offset to = std::min(batch.next_offset(), end);
-    if ((*next)->is_visible) {
+    if (next->is_visible) {
       if (batch.record_count() <= batch.last_offset_delta()) co_return std::nullopt;
       count += to - at;
     }

@@ -127,9 +127,8 @@ bool Membership::is_heard() const {
 }
 
 asio::awaitable<absl::Status> Membership::FindCoordinator() {
-  const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await coordinators_.Of(group_id_);
-  if (!coordinator.ok()) co_return coordinator.status();
-  coordinator_ = *coordinator;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await coordinators_.Of(group_id_));
+  coordinator_ = coordinator;
   coordinator_->NotAfter(std::chrono::steady_clock::time_point::max());  // a heartbeat has set its own end
   co_return absl::OkStatus();
 }

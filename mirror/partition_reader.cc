@@ -90,10 +90,9 @@ asio::awaitable<absl::StatusOr<OffsetAnswer>> PartitionReader::Ask(TopicPartitio
 
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> PartitionReader::OffsetAt(TopicPartition partition,
                                                                                  Timestamp timestamp) {
-  const absl::StatusOr<OffsetAnswer> found = co_await Ask(std::move(partition), timestamp);
-  if (!found.ok()) co_return found.status();
-  if (found->offset.value < 0) co_return std::nullopt;
-  co_return found->offset;
+  SLIP_CO_ASSIGN_OR_RETURN(const OffsetAnswer found, co_await Ask(std::move(partition), timestamp));
+  if (found.offset.value < 0) co_return std::nullopt;
+  co_return found.offset;
 }
 
 asio::awaitable<PartitionReader::Offsets> PartitionReader::StartsOf(std::vector<TopicPartition> partitions) {

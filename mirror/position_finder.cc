@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "log/status.h"
 #include "mirror/committed_batches.h"
 #include "mirror/noted_position.h"
 #include "mirror/record_fingerprint.h"
@@ -34,9 +35,8 @@ asio::awaitable<absl::StatusOr<std::optional<RecordFingerprint>>> ReadNextRecord
   std::optional<RecordFingerprint> found;
   CommittedBatches batches(reader, std::move(partition), offset, kFirstReadBytes);
   while (!found) {
-    const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
-    if (!next.ok()) co_return next.status();
-    if (*next == nullptr) break;
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) break;
     const absl::Status visited = batches.VisitRecords([&](const Record& record) {
       if (!found) found = RecordFingerprint::Of(record);
     });
@@ -60,13 +60,11 @@ asio::awaitable<absl::StatusOr<Beginning>> FindBeginning(PartitionReader& reader
   for (const std::chrono::milliseconds back : kStepsBack) {
     if (timestamp < Timestamp{0}) break;  // a record without one, which no search by time finds
     const Timestamp from{std::max<int64_t>(0, timestamp.value - back.count())};
-    const absl::StatusOr<std::optional<Offset>> found = co_await reader.OffsetAt(partition, from);
-    if (!found.ok()) co_return found.status();
-    if (*found) co_return Beginning{**found, back.count() == 0};
+    SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> found, co_await reader.OffsetAt(partition, from));
+    if (found) co_return Beginning{*found, back.count() == 0};
   }
-  const absl::StatusOr<Offset> start = co_await reader.StartOf(partition);
-  if (!start.ok()) co_return start.status();
-  co_return Beginning{*start, false};
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
+  co_return Beginning{start, false};
 }
 
 struct Search {
@@ -84,19 +82,17 @@ struct Search {
 asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, TopicPartition partition,
                                                     const std::vector<RecordFingerprint>& records, size_t places_max) {
   const Timestamp oldest = std::ranges::min(records, {}, &RecordFingerprint::timestamp).timestamp;
-  const absl::StatusOr<Beginning> beginning = co_await FindBeginning(reader, partition, oldest);
-  if (!beginning.ok()) co_return beginning.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const Beginning beginning, co_await FindBeginning(reader, partition, oldest));
   Search search;
-  if (beginning->is_exact) search.from = beginning->offset;
+  if (beginning.is_exact) search.from = beginning.offset;
   RecordRowFinder finder(records);
   absl::flat_hash_map<RecordFingerprint, size_t> places;
   for (size_t i = 0; i < records.size(); ++i) places[records[i]] = i;
   size_t last_place = 0, in_order = 0;
-  CommittedBatches batches(reader, std::move(partition), beginning->offset, kFirstReadBytes);
-  for (Offset at = beginning->offset; search.after_row.size() < places_max;) {
-    const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
-    if (!next.ok()) co_return next.status();
-    if (*next == nullptr) break;
+  CommittedBatches batches(reader, std::move(partition), beginning.offset, kFirstReadBytes);
+  for (Offset at = beginning.offset; search.after_row.size() < places_max;) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) break;
     const absl::Status visited = batches.VisitRecords([&](const Record& record) {
       const RecordFingerprint print = RecordFingerprint::Of(record);
       if (finder.Add(print) && search.after_row.size() < places_max) search.after_row.push_back(record.offset + 1);
@@ -108,7 +104,7 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
       search.after_last = record.offset + 1;
     });
     if (!visited.ok()) co_return visited;
-    const RecordBatchView batch = (*next)->view;
+    const RecordBatchView batch = next->view;
     search.has_batches = true;
     search.has_holes =
         search.has_holes || batch.base_offset() > at || batch.record_count() <= batch.last_offset_delta();
@@ -122,39 +118,33 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
 asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& source, TopicPartition from,
                                                             PartitionReader& target, TopicPartition to) {
   MirrorPosition position{.last_epoch = {}};
-  const absl::StatusOr<Offset> target_start = co_await target.StartOf(to);
-  if (!target_start.ok()) co_return target_start.status();
-  const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
-  if (!target_end.ok()) co_return target_end.status();
-  position.target_end = *target_end;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
+  position.target_end = target_end;
   std::optional<Search> search;
   for (const int64_t count : kComparedOffsets) {
-    const Offset from_offset = std::max(*target_start, position.target_end + -count);
-    const absl::StatusOr<Stretch> tail = co_await ReadRecords(target, to, from_offset, position.target_end);
-    if (!tail.ok()) co_return tail.status();
-    position.producer = tail->next_producer;
-    const bool is_last = from_offset == *target_start || count == kComparedOffsets.back();
-    if (!is_last && !HaveTwoTimestamps(tail->records)) continue;
-    if (tail->records.empty()) break;
+    const Offset from_offset = std::max(target_start, position.target_end + -count);
+    SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail, co_await ReadRecords(target, to, from_offset, position.target_end));
+    position.producer = tail.next_producer;
+    const bool is_last = from_offset == target_start || count == kComparedOffsets.back();
+    if (!is_last && !HaveTwoTimestamps(tail.records)) continue;
+    if (tail.records.empty()) break;
 
     // Fails while a new leader's high watermark lags: the records that are looked for may lie above it.
-    const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
-    if (!source_end.ok()) co_return source_end.status();
-    absl::StatusOr<Search> found = co_await FindRecords(source, from, tail->records, kPlacesMax);
-    if (!found.ok()) co_return found.status();
-    search = *std::move(found);
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset source_end, co_await source.EndOf(from));
+    SLIP_CO_ASSIGN_OR_RETURN(Search found, co_await FindRecords(source, from, tail.records, kPlacesMax));
+    search = std::move(found);
     // The records were written several times, so a longer row may be there only once.
     if (search->after_row.size() > 1 && !is_last) continue;
-    const bool target_has_holes = std::ssize(tail->records) < position.target_end - from_offset;
+    const bool target_has_holes = std::ssize(tail.records) < position.target_end - from_offset;
     if (search->has_holes || (target_has_holes && search->has_all && search->has_last)) {
       // Of records that came again, compaction leaves only the last ones. What is behind them is new, but what is
       // before them may be new too. A copy never has more offsets than its source, so it does not reach beyond its own
       // end.
       const std::optional<Offset> after = search->after_row.empty() ? search->after_last : search->after_row.front();
       if (!after && !is_last) continue;
-      const absl::StatusOr<Offset> start = co_await source.StartOf(from);
-      if (!start.ok()) co_return start.status();
-      position.source_next = std::max(*start, std::min(after.value_or(*start), position.target_end));
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
+      position.source_next = std::max(start, std::min(after.value_or(start), position.target_end));
       position.is_jump = true;
       co_return position;
     }
@@ -165,15 +155,14 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
     if (is_last) break;
   }
   // Read after the search, because the source deletes records at any time.
-  const absl::StatusOr<Offset> source_start = co_await source.StartOf(from);
-  if (!source_start.ok()) co_return source_start.status();
-  position.source_next = *source_start;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
+  position.source_next = source_start;
   position.is_empty = !search;
   if (position.is_empty) co_return position;
   if (!search->after_row.empty()) {
     // If both logs are whole, the copy has as many records as its end says.
     position.question = OpenQuestion::kNoPlace;
-    if (*source_start > Offset{0}) co_return position;
+    if (source_start > Offset{0}) co_return position;
     const absl::StatusOr<CountedPlace> place = co_await CountCopied(source, from, Offset{0}, position.target_end.value);
     if (!place.ok() && !absl::IsOutOfRange(place.status())) co_return place.status();
     if (!place.ok() || !std::ranges::binary_search(search->after_row, place->next)) co_return position;
@@ -181,12 +170,12 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
     position.question = OpenQuestion::kNone;
     co_return position;
   }
-  const bool all_is_newer = search->from ? *search->from <= *source_start : !search->has_batches;
+  const bool all_is_newer = search->from ? *search->from <= source_start : !search->has_batches;
   if (all_is_newer && search->has_last) {  // the source has deleted only older ones of the compared records
     position.source_next = *search->after_last;
-  } else if (!all_is_newer || *source_start == Offset{0}) {
+  } else if (!all_is_newer || source_start == Offset{0}) {
     position.question = OpenQuestion::kNoPlace;
-  } else if (position.target_end != *source_start) {
+  } else if (position.target_end != source_start) {
     // A copy never has more offsets than its source. So only one that ends at the source's start is known to lack
     // nothing.
     position.has_gap = true;
@@ -197,15 +186,12 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
 asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source, TopicPartition from, Offset offset,
                                                          PartitionReader& target, TopicPartition to,
                                                          std::optional<Offset> lowest) {
-  const absl::StatusOr<Offset> start = co_await source.StartOf(from);
-  if (!start.ok()) co_return start.status();
-  const absl::StatusOr<Offset> target_start = co_await target.StartOf(to);
-  if (!target_start.ok()) co_return target_start.status();
-  if (lowest) lowest = std::max(*lowest, *target_start);
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  if (lowest) lowest = std::max(*lowest, target_start);
   // Before the source is read: records that come later are new to the consumer.
-  const absl::StatusOr<Offset> target_end = co_await target.EndOf(to);
-  if (!target_end.ok()) co_return target_end.status();
-  if (*target_start == *target_end) co_return *target_end;  // the copy begins later, or its records have expired
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.EndOf(to));
+  if (target_start == target_end) co_return target_end;  // the copy begins later, or its records have expired
   std::vector<RecordFingerprint> before;
   bool has_holes = false;
   // Rows may repeat. The first place that has them is not too late only if none was removed from the place itself, or
@@ -213,45 +199,42 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
   const auto must_have = [&](const Search& search, size_t records) {
     if (has_holes || search.has_holes || search.after_row.empty()) return false;
     const auto count = static_cast<int64_t>(records);
-    const bool is_at_beginning = *target_start == Offset{0} && search.after_row.front() == Offset{count};
-    return is_at_beginning || *lowest + -count >= *target_start;
+    const bool is_at_beginning = target_start == Offset{0} && search.after_row.front() == Offset{count};
+    return is_at_beginning || *lowest + -count >= target_start;
   };
   for (const int64_t count : kComparedOffsets) {
-    const Offset row_start = std::max(*start, offset + -count);
-    absl::StatusOr<Stretch> row = co_await ReadRecords(source, from, row_start, offset);
-    if (!row.ok()) co_return row.status();
-    before = std::move(row->records);
-    has_holes = row->has_holes;
-    if (row_start == *start || HaveTwoTimestamps(before)) break;
+    const Offset row_start = std::max(start, offset + -count);
+    SLIP_CO_ASSIGN_OR_RETURN(Stretch row, co_await ReadRecords(source, from, row_start, offset));
+    before = std::move(row.records);
+    has_holes = row.has_holes;
+    if (row_start == start || HaveTwoTimestamps(before)) break;
   }
   if (!before.empty()) {
-    const absl::StatusOr<Search> search = co_await FindRecords(target, to, before, 1);
-    if (!search.ok()) co_return search.status();
-    if (lowest && !must_have(*search, before.size())) co_return *lowest;
+    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, before, 1));
+    if (lowest && !must_have(search, before.size())) co_return *lowest;
     // The consumer may read records again, but leaves none out.
-    if (!search->after_row.empty()) co_return search->after_row.front();
-    if (search->after_last) co_return *search->after_last;
-    if (search->from == *target_start) co_return *target_start;  // the copy begins later
+    if (!search.after_row.empty()) co_return search.after_row.front();
+    if (search.after_last) co_return *search.after_last;
+    if (search.from == target_start) co_return target_start;  // the copy begins later
     co_return absl::NotFoundError("its records are not at the target");
   }
   // The source has no older records left, so the next one is looked for.
-  Offset next_place = *target_end;  // if nothing is left to read
+  Offset next_place = target_end;  // if nothing is left to read
   const absl::StatusOr<std::optional<RecordFingerprint>> next =
-      co_await ReadNextRecord(source, from, std::max(*start, offset));
+      co_await ReadNextRecord(source, from, std::max(start, offset));
   if (!next.ok()) co_return next.status();
   if (*next) {
     const std::vector<RecordFingerprint> row = {**next};
-    const absl::StatusOr<Search> search = co_await FindRecords(target, to, row, 1);
-    if (!search.ok()) co_return search.status();
-    if (lowest && !must_have(*search, 0)) co_return *lowest;
-    if (!search->after_row.empty())
-      next_place = search->after_row.front() + -1;
-    else if (search->from)
-      next_place = *search->from;  // the target has deleted it
+    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, row, 1));
+    if (lowest && !must_have(search, 0)) co_return *lowest;
+    if (!search.after_row.empty())
+      next_place = search.after_row.front() + -1;
+    else if (search.from)
+      next_place = *search.from;  // the target has deleted it
   }
   // The target may still have records that the source has deleted before the consumer read them.
-  const int64_t deleted = std::max<int64_t>(0, *start - offset);
-  co_return std::max(*target_start, next_place + -deleted);
+  const int64_t deleted = std::max<int64_t>(0, start - offset);
+  co_return std::max(target_start, next_place + -deleted);
 }
 
 }  // namespace slipstream

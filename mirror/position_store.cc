@@ -82,8 +82,7 @@ asio::awaitable<std::set<TopicPartition>> PositionStore::Store(std::vector<Entry
 
 asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entries, std::set<TopicPartition>& stored) {
   const std::string group = GroupId();
-  const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await coordinators_.Of(group);
-  if (!coordinator.ok()) co_return coordinator.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await coordinators_.Of(group));
   OffsetCommitRequest request;
   request.group_id = group;
   request.retention_time_ms = kNotesKept.count();
@@ -103,10 +102,9 @@ asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entri
   BufferPool frames{1};
   ReceivedFrame frame;
   const bool knows_retention =
-      (*coordinator)->VersionFor(ApiKey::kOffsetCommit, OffsetCommitRequest::kVersionMin, kVersionWithRetention).ok();
-  const absl::Status called = co_await (*coordinator)
-                                  ->Call(request, response, frames, frame,
-                                         knows_retention ? kVersionWithRetention : OffsetCommitRequest::kVersionMax);
+      coordinator->VersionFor(ApiKey::kOffsetCommit, OffsetCommitRequest::kVersionMin, kVersionWithRetention).ok();
+  const absl::Status called = co_await coordinator->Call(
+      request, response, frames, frame, knows_retention ? kVersionWithRetention : OffsetCommitRequest::kVersionMax);
   if (!called.ok()) co_return called;
   absl::Status refused;
   bool has_large_notes = false, is_large = false;

@@ -10,13 +10,12 @@ asio::awaitable<absl::StatusOr<Stretch>> ReadRecords(PartitionReader& reader, To
   Stretch read;
   CommittedBatches batches(reader, std::move(partition), start, kFirstReadBytes);
   for (Offset at = start; at < end;) {
-    const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
-    if (!next.ok()) co_return next.status();
-    if (*next == nullptr) {  // what is left has been compacted away
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) {  // what is left has been compacted away
       SLIP_CO_RETURN_IF_ERROR(batches.CheckNoneIsOpenBelow(end));
       break;
     }
-    const RecordBatchView batch = (*next)->view;
+    const RecordBatchView batch = next->view;
     SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords([&](const Record& record) {
       if (record.offset < end) read.records.push_back(RecordFingerprint::Of(record));
     }));

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "log/status.h"
 #include "mirror/committed_batches.h"
 #include "mirror/way_back.h"
 
@@ -43,10 +44,9 @@ class BatchRow {
   // Returns the next batch; nullptr: there is none.
   asio::awaitable<absl::StatusOr<const BatchPrint*>> First() {
     if (first_) co_return &*first_;
-    const absl::StatusOr<const CommittedBatch*> next = co_await batches_.Next();
-    if (!next.ok()) co_return next.status();
-    if (*next == nullptr) co_return nullptr;
-    const RecordBatchView batch = (*next)->view;
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches_.Next());
+    if (next == nullptr) co_return nullptr;
+    const RecordBatchView batch = next->view;
     const bool has_lost_records = batch.record_count() <= batch.last_offset_delta() || batch.has_delete_horizon();
     first_ = BatchPrint{batch.base_offset(), batch.next_offset(),
                         batch.crc(),         {batch.producer_id(), batch.producer_epoch(), batch.base_sequence()},
@@ -67,20 +67,18 @@ class BatchRow {
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> SameTo(BatchRow source, BatchRow target) {
   std::optional<Offset> same_to;
   for (;;) {
-    const absl::StatusOr<const BatchPrint*> here = co_await source.First();
-    if (!here.ok()) co_return here.status();
-    const absl::StatusOr<const BatchPrint*> there = co_await target.First();
-    if (!there.ok()) co_return there.status();
-    if (*here == nullptr || *there == nullptr) co_return same_to;
+    SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const here, co_await source.First());
+    SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const there, co_await target.First());
+    if (here == nullptr || there == nullptr) co_return same_to;
     // One of the logs may have been compacted.
-    if ((*here)->next <= (*there)->base) {
+    if (here->next <= there->base) {
       source.Pop();
-    } else if ((*there)->next <= (*here)->base) {
+    } else if (there->next <= here->base) {
       target.Pop();
     } else {
-      const Likeness likeness = Compare(**here, **there);
+      const Likeness likeness = Compare(*here, *there);
       if (likeness == Likeness::kDifferent) co_return same_to;
-      if (likeness == Likeness::kSame) same_to = (*here)->next;
+      if (likeness == Likeness::kSame) same_to = here->next;
       source.Pop();
       target.Pop();
     }
@@ -93,15 +91,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
                                                                              TopicPartition from,
                                                                              PartitionReader& target,
                                                                              TopicPartition to) {
-  const absl::StatusOr<Offset> source_start = co_await source.StartOf(from);
-  if (!source_start.ok()) co_return source_start.status();
-  const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
-  if (!source_end.ok()) co_return source_end.status();
-  const absl::StatusOr<Offset> target_start = co_await target.StartOf(to);
-  if (!target_start.ok()) co_return target_start.status();
-  const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
-  if (!target_end.ok()) co_return target_end.status();
-  const Offset start = std::max(*source_start, *target_start), end = std::min(*source_end, *target_end);
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_end, co_await source.EndOf(from));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
+  const Offset start = std::max(source_start, target_start), end = std::min(source_end, target_end);
   std::optional<Offset> same_to;
   // What only one of them has is mostly short, so look near the end first.
   for (int64_t back = 1; !same_to && start < end; back *= 8) {
@@ -113,11 +107,10 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
     if (at == start) break;
   }
   if (!same_to) co_return std::nullopt;
-  MirrorPosition position{.source_next = *same_to, .last_epoch = {}, .target_end = *target_end, .producer = {}};
+  MirrorPosition position{.source_next = *same_to, .last_epoch = {}, .target_end = target_end, .producer = {}};
   position.is_jump = true;
-  const absl::StatusOr<bool> has_more = co_await HasRecords(target, to, *same_to, *target_end);
-  if (!has_more.ok()) co_return has_more.status();
-  if (*has_more) {
+  SLIP_CO_ASSIGN_OR_RETURN(const bool has_more, co_await HasRecords(target, to, *same_to, target_end));
+  if (has_more) {
     position.question = OpenQuestion::kAhead;
     position.ahead_from = *same_to;
   }

@@ -97,9 +97,8 @@ void TopicOrigins::Close() {
 
 asio::awaitable<void> TopicOrigins::Look() {
   const Attempt read = [this]() -> asio::awaitable<absl::Status> {
-    absl::StatusOr<NotesByTopic> found = co_await Read(source_groups_);
-    if (!found.ok()) co_return found.status();
-    at_source_ = *std::move(found);
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await Read(source_groups_));
+    at_source_ = std::move(found);
     co_return absl::OkStatus();
   };
   const absl::Status looked = co_await Try(read, has_looked_);
@@ -131,9 +130,8 @@ Circle TopicOrigins::Watch(const std::string& topic, const TopicNote& note, std:
 asio::awaitable<void> TopicOrigins::LookAtTarget() {
   if (knows_target_) co_return;
   const Attempt read = [this]() -> asio::awaitable<absl::Status> {
-    absl::StatusOr<NotesByTopic> found = co_await Read(target_groups_);
-    if (!found.ok()) co_return found.status();
-    at_target_ = *std::move(found);
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await Read(target_groups_));
+    at_target_ = std::move(found);
     knows_target_ = true;
     co_return absl::OkStatus();
   };
@@ -188,11 +186,10 @@ void TopicOrigins::Report(const absl::Status& result) {
 }
 
 asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(GroupCoordinators& cluster) {
-  const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await cluster.Of(kOriginsGroup);
-  if (!coordinator.ok()) co_return coordinator.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await cluster.Of(kOriginsGroup));
   std::vector<std::string> one = {kOriginsGroup};
   const absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups =
-      co_await FetchCommittedOffsets(**coordinator, std::move(one));
+      co_await FetchCommittedOffsets(*coordinator, std::move(one));
   if (!groups.ok()) co_return groups.status();
   NotesByTopic all;
   for (const FetchedOffsetsOfGroup& group : *groups) {
@@ -230,14 +227,12 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   }
   if (changed.empty()) co_return absl::OkStatus();
   // Other mirrors may write to the same topics.
-  absl::StatusOr<NotesByTopic> at_target = co_await Read(target_groups_);
-  if (!at_target.ok()) co_return at_target.status();
-  const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await target_groups_.Of(kOriginsGroup);
-  if (!coordinator.ok()) co_return coordinator.status();
+  SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic at_target, co_await Read(target_groups_));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await target_groups_.Of(kOriginsGroup));
   OffsetCommitRequest request;
   request.group_id = kOriginsGroup;
   for (const std::string& topic : changed) {
-    TopicNote& merged = (*at_target)[topic];
+    TopicNote& merged = at_target[topic];
     Merge(wanted[topic].origins, merged.origins);
     merged.stopped = wanted[topic].stopped;
     if (has_ended)
@@ -253,13 +248,13 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
              {.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = PrintNote(merged)}}});
   }
   OffsetCommitResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*coordinator)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await coordinator->Call(request, response));
   for (const CommittedOffsetsOfTopic& topic : response.topics)
     for (const CommittedOffset& partition : topic.partitions)
       if (partition.error_code != KafkaError::kNone)
         co_return target_groups_.Refused(kOriginsGroup, absl::StrCat("writing group ", kOriginsGroup),
                                          partition.error_code);
-  at_target_ = *std::move(at_target);
+  at_target_ = std::move(at_target);
   knows_target_ = true;
   stored_ = std::move(wanted);
   if (all_are_due) store_at_ = now + kStoreInterval;

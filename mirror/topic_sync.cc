@@ -96,9 +96,8 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
     if (!target_.metadata().topics.contains(to)) missing.push_back(from);
   bool changed = false;
   for (std::vector<std::string>& some : DivideAmongRequests(missing, source_.metadata())) {
-    const absl::StatusOr<bool> created = co_await CreateSome(std::move(some), topics);
-    if (!created.ok()) co_return created.status();
-    changed = changed || *created;
+    SLIP_CO_ASSIGN_OR_RETURN(const bool created, co_await CreateSome(std::move(some), topics));
+    changed = changed || created;
   }
   co_return changed;
 }
@@ -113,20 +112,18 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
   }
   bool changed = false;
   for (std::vector<std::string>& some : DivideAmongRequests(grown, source_.metadata())) {
-    const absl::StatusOr<bool> added = co_await AddToSome(std::move(some), topics);
-    if (!added.ok()) co_return added.status();
-    changed = changed || *added;
+    SLIP_CO_ASSIGN_OR_RETURN(const bool added, co_await AddToSome(std::move(some), topics));
+    changed = changed || added;
   }
   co_return changed;
 }
 
 asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::string> missing,
                                                             const MirroredTopics& topics) {
-  const absl::StatusOr<DescribeConfigsResponse> described = co_await Describe(source_, std::move(missing));
-  if (!described.ok()) co_return described.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await Describe(source_, std::move(missing)));
   CreateTopicsRequest create;
   create.timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
-  for (const DescribeConfigsResult& result : described->results) {
+  for (const DescribeConfigsResult& result : described.results) {
     const auto found = source_.metadata().topics.find(result.resource_name);
     if (found == source_.metadata().topics.end()) continue;
     if (result.error_code != KafkaError::kNone) {
@@ -173,8 +170,7 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::str
 
 asio::awaitable<absl::StatusOr<bool>> TopicSync::AddToSome(std::vector<std::string> grown,
                                                            const MirroredTopics& topics) {
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
   CreatePartitionsRequest request;
   request.timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
   for (const std::string& name : grown) {
@@ -183,7 +179,7 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddToSome(std::vector<std::stri
     topic.count = static_cast<int32_t>(source_.metadata().topics.at(name).partitions.size());
   }
   CreatePartitionsResponse response;
-  const absl::Status called = co_await (*target)->Call(request, response);
+  const absl::Status called = co_await target->Call(request, response);
   if (!called.ok()) co_return called;
   bool changed = false;
   for (const CreatePartitionsTopicResult& result : response.results) {
@@ -200,9 +196,8 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddToSome(std::vector<std::stri
 
 asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> TopicSync::Describe(ClusterClient& cluster,
                                                                              std::vector<std::string> topics) {
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await cluster.AnyBroker();
-  if (!broker.ok()) co_return broker.status();
-  co_return co_await DescribeTopics(**broker, std::move(topics));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
+  co_return co_await DescribeTopics(*broker, std::move(topics));
 }
 
 asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> DescribeTopics(Connection& broker,
@@ -218,10 +213,9 @@ asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> DescribeTopics(Connecti
 
 asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> TopicSync::SettingsOf(
     ClusterClient& cluster, std::vector<std::string> topics) {
-  const absl::StatusOr<DescribeConfigsResponse> described = co_await Describe(cluster, std::move(topics));
-  if (!described.ok()) co_return described.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await Describe(cluster, std::move(topics)));
   std::map<std::string, DescribedSettings> settings;
-  for (const DescribeConfigsResult& result : described->results)
+  for (const DescribeConfigsResult& result : described.results)
     if (result.error_code == KafkaError::kNone) settings[result.resource_name] = ReadSettings(result);
   co_return settings;
 }

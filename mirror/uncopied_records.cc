@@ -164,9 +164,8 @@ asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::KeepInOrder(Partit
     const absl::StatusOr<PartitionLog*> log = (*logs)->GetOrCreate(range.partition, range.topic_id);
     if (!log.ok()) co_return absl::FailedPreconditionError(log.status().message());
     RangeWriter writer(**logs, **log, queue_, range);
-    const absl::StatusOr<std::optional<int64_t>> records = co_await writer.Write(reader);
-    if (!records.ok()) co_return records.status();
-    if (*records) co_return KeptRecords{log_dir, **records};
+    SLIP_CO_ASSIGN_OR_RETURN(const std::optional<int64_t> records, co_await writer.Write(reader));
+    if (records) co_return KeptRecords{log_dir, *records};
   }
 }
 

@@ -38,31 +38,27 @@ class RecordStream {
   RecordStream(PartitionReader& reader, TopicPartition partition) : reader_(reader), partition_(std::move(partition)) {}
 
   asio::awaitable<absl::Status> Begin() {
-    const absl::StatusOr<Offset> start = co_await reader_.StartOf(partition_);
-    if (!start.ok()) co_return start.status();
-    start_ = at_ = *start;
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader_.StartOf(partition_));
+    start_ = at_ = start;
     co_return co_await ReadNewer();
   }
   // Makes the records available that were committed since.
   asio::awaitable<absl::Status> ReadNewer() {
-    const absl::StatusOr<Offset> end = co_await reader_.EndOf(partition_);
-    if (!end.ok()) co_return end.status();
-    end_ = *end;
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader_.EndOf(partition_));
+    end_ = end;
     held_back_ = 0;
     co_return co_await Fill(1);
   }
   // Makes at least `count` records available, or as many as there are.
   asio::awaitable<absl::Status> Fill(size_t count) {
     while (records_.size() < count && at_ < end_) {
-      const absl::StatusOr<const PartitionData*> data = co_await reader_.Read(partition_, at_, exchange_);
-      if (!data.ok()) co_return data.status();
-      const absl::Status visited = ForEachCopiedRecord(**data, at_, [&](const Record& record) {
+      SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await reader_.Read(partition_, at_, exchange_));
+      const absl::Status visited = ForEachCopiedRecord(*data, at_, [&](const Record& record) {
         if (record.offset < end_) records_.push_back({record.offset, RecordFingerprint::Of(record), BytesOf(record)});
       });
       if (!visited.ok()) co_return Annotate(visited, partition_.ToString());
       const Offset before = at_;
-      for (BatchWalker walker((*data)->records.bytes); walker.Next();)
-        at_ = std::min(walker.batch().next_offset(), end_);
+      for (BatchWalker walker(data->records.bytes); walker.Next();) at_ = std::min(walker.batch().next_offset(), end_);
       if (at_ > before) continue;
       held_back_ = end_ - at_;
       end_ = at_;

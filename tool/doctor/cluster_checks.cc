@@ -38,19 +38,18 @@ class TopicSearch {
     }
     SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> misses, patterns.FindMisses(names.offered));
     SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> explained, patterns.ExplainMisses(names));
-    const absl::StatusOr<std::vector<std::string>> hidden = co_await FindHidden(cluster, misses);
-    if (!hidden.ok()) co_return hidden.status();
+    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHidden(cluster, misses));
     for (size_t i = 0; i < misses.size(); ++i)
-      if (std::ranges::find(*hidden, misses[i]) == hidden->end())
+      if (std::ranges::find(hidden, misses[i]) == hidden.end())
         checkup_.Report({.check = "topics",
                          .health = Health::kWarning,
                          .text = absl::StrCat(explained[i], "; topics that this client may not describe do not show: ",
                                               HowToAllow(checkup_.address(), checkup_.security(), {"TOPIC"}))});
-    if (!hidden->empty())
+    if (!hidden.empty())
       checkup_.Report({.check = "describe",
                        .health = Health::kFailed,
-                       .text = absl::StrCat("this client may not describe ", ListTopics(*hidden), ": ",
-                                            HowToAllow(checkup_.address(), checkup_.security(), *hidden))});
+                       .text = absl::StrCat("this client may not describe ", ListTopics(hidden), ": ",
+                                            HowToAllow(checkup_.address(), checkup_.security(), hidden))});
     co_return absl::OkStatus();
   }
 
@@ -64,9 +63,8 @@ class TopicSearch {
     std::ranges::copy_if(patterns, std::inserter(names, names.end()), IsTopicName);
     std::vector<std::string> hidden;
     if (names.empty()) co_return hidden;
-    const absl::StatusOr<ClusterMetadata> found = co_await cluster.LookUp(names);
-    if (!found.ok()) co_return found.status();
-    for (const auto& [name, topic] : found->topics)
+    SLIP_CO_ASSIGN_OR_RETURN(const ClusterMetadata found, co_await cluster.LookUp(names));
+    for (const auto& [name, topic] : found.topics)
       if (topic.error == KafkaError::kTopicAuthorizationFailed) hidden.push_back(name);
     co_return hidden;
   }

@@ -34,8 +34,7 @@ void Take(const MetadataResponseTopic& topic, const std::vector<AclOperation>& o
 
 asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::vector<std::string>& topics,
                                            std::vector<AclOperation> operations, TopicRights& rights) {
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await cluster.AnyBroker();
-  if (!broker.ok()) co_return broker.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
   for (size_t begin = 0; begin < topics.size(); begin += kTopicsPerRequest) {
     MetadataRequest request;
     request.allow_auto_topic_creation = false;
@@ -44,7 +43,7 @@ asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::ve
     for (size_t i = begin; i < std::min(begin + kTopicsPerRequest, topics.size()); ++i)
       request.topics->push_back({.topic_id = {}, .name = topics[i]});
     MetadataResponse response;
-    const absl::Status called = co_await (*broker)->Call(request, response);
+    const absl::Status called = co_await broker->Call(request, response);
     if (!called.ok()) co_return called;
     for (const MetadataResponseTopic& topic : response.topics) Take(topic, operations, rights);
   }
@@ -53,15 +52,14 @@ asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::ve
 
 asio::awaitable<absl::Status> TryToCreate(ClusterClient& cluster, const std::vector<CreatableTopic>& topics,
                                           std::vector<CreatableTopicResult>& refused) {
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await cluster.AnyBroker();
-  if (!broker.ok()) co_return broker.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
   for (size_t begin = 0; begin < topics.size(); begin += kTopicsPerRequest) {
     CreateTopicsRequest request;
     request.validate_only = true;
     const size_t end = std::min(begin + kTopicsPerRequest, topics.size());
     request.topics.assign(topics.begin() + static_cast<ptrdiff_t>(begin), topics.begin() + static_cast<ptrdiff_t>(end));
     CreateTopicsResponse response;
-    const absl::Status called = co_await (*broker)->Call(request, response);
+    const absl::Status called = co_await broker->Call(request, response);
     if (!called.ok()) co_return called;
     for (CreatableTopicResult& topic : response.topics)
       if (topic.error_code != KafkaError::kNone && topic.error_code != KafkaError::kTopicAlreadyExists)
@@ -74,15 +72,14 @@ asio::awaitable<absl::Status> TryToCreate(ClusterClient& cluster, const std::vec
 // look the coordinator up would create the topic of offsets in a new cluster.
 asio::awaitable<absl::Status> AskForGroups(ClusterClient& cluster, const std::vector<std::string>& groups,
                                            bool describe, std::vector<std::string>& refused) {
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await cluster.AnyBroker();
-  if (!broker.ok()) co_return broker.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
   for (const std::string& group : groups) {
     KafkaError error = KafkaError::kNone;
     if (describe) {
       DescribeGroupsRequest request;
       request.groups = {group};
       DescribeGroupsResponse response;
-      const absl::Status called = co_await (*broker)->Call(request, response);
+      const absl::Status called = co_await broker->Call(request, response);
       if (!called.ok()) co_return called;
       if (!response.groups.empty()) error = response.groups.front().error_code;
     } else {
@@ -91,7 +88,7 @@ asio::awaitable<absl::Status> AskForGroups(ClusterClient& cluster, const std::ve
       request.generation_id = -1;
       request.member_id = "slipstream-doctor";
       HeartbeatResponse response;
-      const absl::Status called = co_await (*broker)->Call(request, response);
+      const absl::Status called = co_await broker->Call(request, response);
       if (!called.ok()) co_return called;
       error = response.error_code;
     }
