@@ -12,7 +12,7 @@
 #include "tool/exit_code.h"
 #include "tool/loading_watch.h"
 #include "tool/print.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 #include "tool/systemd.h"
 
 namespace slipstream {
@@ -39,7 +39,7 @@ absl::Status BrokerRun::Run() {
     if (broker_ != nullptr) broker_->Close().IgnoreError();
     return WithExitCode(opened, ExitCode::kCannotStart);
   }
-  const absl::Status served = RunToEnd(io_, Main());
+  const absl::Status served = RunMain(io_, Main());
   member_.reset();  // and the fetcher threads, which use the logs
   absl::Status closed = broker_->Close();
   return served.ok() ? closed : served;

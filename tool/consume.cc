@@ -16,7 +16,7 @@
 
 #include "tool/exit_code.h"
 #include "tool/print.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 #include "tool/stop_signals.h"
 #include "tool/wipe_freed_memory.h"
 
@@ -45,7 +45,7 @@ class ConsumeRun {
   absl::Status Run() {
     if (HasAll()) return absl::OkStatus();
     asio::co_spawn(io_, Watch(), RethrowException{});
-    absl::Status result = RunToEnd(io_, reader_.Run());
+    absl::Status result = RunMain(io_, reader_.Run());
     result.Update(output_error_);
     if (result.ok()) PrintTo(stderr, "Processed a total of {} messages\n", count_);  // as kafka-console-consumer does
     return result;

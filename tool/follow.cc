@@ -26,7 +26,7 @@
 #include "tool/human_bytes.h"
 #include "tool/loading_watch.h"
 #include "tool/print.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -123,7 +123,7 @@ class FollowRun {
     ReloadOnSignal();
     if (bytes_per_second_ != kUnlimitedRate) TellOfRate();
     asio::co_spawn(io_, Watch(), RethrowException{});
-    absl::Status result = RunToEnd(io_, follower_->Run(until_caught_up_));
+    absl::Status result = RunMain(io_, follower_->Run(until_caught_up_));
     if (!follower_->started() && !result.ok()) return CannotStart(result);
     const bool caught_up = until_caught_up_ && follower_->CaughtUp();
     progress_.Finish(follower_->Snapshot(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");

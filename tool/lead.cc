@@ -18,7 +18,7 @@
 #include "tool/loading_watch.h"
 #include "tool/log_lines.h"
 #include "tool/print.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 
@@ -67,7 +67,7 @@ absl::Status Lead::Run() {
     if (broker_ != nullptr) broker_->Close().IgnoreError();
     return WithExitCode(opened, ExitCode::kCannotStart);
   }
-  const absl::Status served = RunToEnd(io_, Main());
+  const absl::Status served = RunMain(io_, Main());
   absl::Status closed = broker_->Close();
   return served.ok() ? closed : served;
 }

@@ -19,7 +19,7 @@
 #include "tool/link_control.h"
 #include "tool/mirror_progress.h"
 #include "tool/print.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -161,7 +161,7 @@ absl::Status RunLink(const MirrorFlags& flags) {
   if (has_copies.ok() && !*has_copies) {  // else the start says what is wrong
     asio::io_context io;
     LostLink lost(io, settings->member, [](const std::string& line) { PrintTrouble(line); });
-    checked = RunToEnd(io, lost.CheckNothingIsLost());
+    checked = RunMain(io, lost.CheckNothingIsLost());
     if (!checked.ok()) return CannotStart(checked);
   }
   LinkTask task(std::move(config), settings->member.broker, flags.format == "json");
@@ -190,7 +190,7 @@ absl::Status RunPromote(const PromoteFlags& flags) {
       PrintTo(stdout, "{}\n", line);
       std::fflush(stdout);
     });
-    const absl::Status promoted = RunToEnd(io, lost.Run(flags.dry_run));
+    const absl::Status promoted = RunMain(io, lost.Run(flags.dry_run));
     if (!absl::IsNotFound(promoted)) return promoted;
     called = absl::NotFoundError(absl::StrCat(called.message(), "; ", promoted.message()));
   }

@@ -26,7 +26,7 @@
 #include "tool/mirror_progress.h"
 #include "tool/mirror_properties.h"
 #include "tool/print.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -152,7 +152,7 @@ class MirrorRun {
 
   absl::Status PrintPlan() {
     for (const NamedMirror& each : mirrors_) {
-      const absl::StatusOr<std::vector<PlannedTopic>> plan = RunToEnd(io_, each.mirror->Plan());
+      const absl::StatusOr<std::vector<PlannedTopic>> plan = RunMain(io_, each.mirror->Plan());
       io_.restart();
       if (!plan.ok()) return WithMirrorExitCode(plan.status(), false);
       for (const PlannedTopic& topic : *plan) Print(each.name, topic);

@@ -14,7 +14,7 @@
 #include "session/cluster_client.h"
 #include "tool/exit_code.h"
 #include "tool/partition_choice.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 
 namespace slipstream {
 namespace {
@@ -248,7 +248,7 @@ absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int6
   PartitionReader read_a(io, clusters.client_a, a.metadata(), "first cluster"),
       read_b(io, clusters.client_b, b.metadata(), "second cluster");
   RecordComparison comparison(read_a, read_b, lag_max, report);
-  return RunToEnd(io, Compare(clusters, a, b, comparison, report));
+  return RunMain(io, Compare(clusters, a, b, comparison, report));
 }
 
 }  // namespace slipstream

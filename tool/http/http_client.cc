@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "tool/http/http_message.h"
-#include "tool/run_to_end.h"
+#include "tool/run_main.h"
 
 namespace slipstream {
 namespace {
@@ -51,7 +51,7 @@ absl::StatusOr<HttpResponse> CallHttp(const Endpoint& server, const std::string&
                                       std::chrono::milliseconds time_max) {
   asio::io_context io(1);
   HttpResponse response;
-  const boost::system::error_code error = RunToEnd(io, Exchange(server, path, json, time_max, response));
+  const boost::system::error_code error = RunMain(io, Exchange(server, path, json, time_max, response));
   if (!error) return response;
   const std::string why = error == boost::beast::error::timeout
                               ? absl::StrCat("no response within ", time_max.count() / 1000, " s")

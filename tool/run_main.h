@@ -13,7 +13,7 @@ namespace slipstream {
 // Runs `io` on this thread until `work` has ended, and returns its result. Then stops `io`: timers and an IoQueue would
 // keep it running. Throws what `work` throws.
 template <class Result>
-Result RunToEnd(asio::io_context& io, asio::awaitable<Result> work) {
+Result RunMain(asio::io_context& io, asio::awaitable<Result> work) {
   Result result{};
   asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& thrown, Result ended) {
     if (thrown) std::rethrow_exception(thrown);
