@@ -45,9 +45,9 @@ bool MayUse(const Item& item, const ClientRights& rights, const ApiRight& right)
 // without a list of resources, groups or topics.
 template <class Request>
 void Withhold(Request& request, const ClientRights& rights, Request& refused) {
-  static constexpr ApiRight kRight = RightFor(Request::kApiKey);
   const auto withhold = [&rights](auto& items, auto& withheld) {
     std::erase_if(items, [&](auto& item) {
+      constexpr ApiRight kRight = RightFor(Request::kApiKey);
       if (MayUse(item, rights, kRight)) return false;
       withheld.push_back(std::move(item));
       return true;
