@@ -131,7 +131,8 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
     if (tail.records.empty()) break;
 
     // Fails while a new leader's high watermark lags: the records that are looked for may lie above it.
-    SLIP_CO_ASSIGN_OR_RETURN(const Offset source_end, co_await source.EndOf(from));
+    const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
+    if (!source_end.ok()) co_return source_end.status();
     SLIP_CO_ASSIGN_OR_RETURN(Search found, co_await FindRecords(source, from, tail.records, kPlacesMax));
     search = std::move(found);
     // The records were written several times, so a longer row may be there only once.
