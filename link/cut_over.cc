@@ -130,7 +130,8 @@ void CutOver::TellWhatMayBeLost() const {
 asio::awaitable<absl::Status> CutOver::Plan() {
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
   if (!without_source_) {
-    SLIP_CO_ASSIGN_OR_RETURN(const bool all, co_await link_.HasEverything(/*producers_have_stopped=*/false));
+    const absl::StatusOr<bool> all = co_await link_.HasEverything(/*producers_have_stopped=*/false);
+    if (!all.ok()) co_return all.status();
   }
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   SLIP_CO_RETURN_IF_ERROR(CheckBrokers());
@@ -352,7 +353,8 @@ asio::awaitable<absl::Status> CutOver::AbortTransactions() {
                                    .transaction_result = false,
                                    .topics = {},
                                    .coordinator_epoch = transaction.coordinator_epoch};
-    SLIP_CO_ASSIGN_OR_RETURN(const Offset appended, co_await AppendTxnMarker(*hosted, marker, parts_.queue));
+    const absl::StatusOr<Offset> appended = co_await AppendTxnMarker(*hosted, marker, parts_.queue);
+    if (!appended.ok()) co_return appended.status();
   }
   if (!open.empty()) tell_(absl::StrCat("aborted ", open.size(), " open transactions"));
   co_return absl::OkStatus();
