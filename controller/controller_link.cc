@@ -33,25 +33,8 @@ ControllerLink::ControllerLink(asio::io_context& io, ControllerLinkConfig config
     : io_(io),
       config_(std::move(config)),
       notice_(std::move(notice)),
-      opened_(io.get_executor()),
+      connection_(io, config_.client),
       pause_(io.get_executor(), *config_.clock) {}
-
-asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ControllerLink::Connect() {
-  const bool is_connected = connection_ != nullptr && !connection_->closed();
-  if (!closed_ && !is_opening_ && !is_connected) {
-    is_opening_ = true;
-    const std::shared_ptr<Connection> opening =
-        Connection::Create(io_.get_executor(), config_.controller, config_.client);
-    connection_ = opening;  // not open yet, so that Close can end that too
-    open_result_ = co_await opening->Open();
-    is_opening_ = false;
-    opened_.NotifyAll();
-  }
-  while (is_opening_) co_await opened_.Wait();
-  if (closed_) co_return absl::CancelledError("closed");
-  if (!open_result_.ok()) co_return open_result_;
-  co_return connection_;
-}
 
 void ControllerLink::Report(const absl::Status& result) {
   if (closed_) return;
@@ -66,12 +49,10 @@ void ControllerLink::Report(const absl::Status& result) {
 
 asio::awaitable<absl::StatusOr<std::string>> ControllerLink::FindClusterId() {
   while (!closed_) {
-    const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
     MetadataRequest request;
     request.topics.emplace();  // none: a controller that has just started responds at once
     MetadataResponse response;
-    absl::Status asked = controller.status();
-    if (asked.ok()) asked = co_await (*controller)->Call(request, response);
+    const absl::Status asked = co_await CallVia(Connect(), request, response);
     Report(asked);
     if (asked.ok() && response.cluster_id) co_return *response.cluster_id;
     co_await pause_.For(kRetryPause);
@@ -92,8 +73,7 @@ asio::awaitable<void> ControllerLink::Run(std::string cluster_id) {
 }
 
 asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluster_id) {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   BrokerRegistrationRequest request;
   request.broker_id = config_.broker;
   request.cluster_id = cluster_id;
@@ -102,7 +82,7 @@ asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluste
   request.listeners.push_back(
       {.name = "PLAINTEXT", .host = config_.advertised.host, .port = config_.advertised.port, .security_protocol = 0});
   BrokerRegistrationResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code == KafkaError::kCoordinatorLoadInProgress) co_return absl::OkStatus();  // it has just begun
   if (response.error_code != KafkaError::kNone) co_return Refused("registration", response.error_code);
   epoch_ = last_epoch_ = response.broker_epoch;
@@ -110,14 +90,13 @@ asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluste
 }
 
 asio::awaitable<absl::Status> ControllerLink::SendHeartbeat(bool want_shut_down) {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   BrokerHeartbeatRequest request;
   request.broker_id = config_.broker;
   request.broker_epoch = epoch_;
   request.want_shut_down = want_shut_down;
   BrokerHeartbeatResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code == KafkaError::kStaleBrokerEpoch) {
     epoch_ = -1;
     co_return absl::UnavailableError("the controller took this broker for dead, or has restarted");
@@ -128,14 +107,13 @@ asio::awaitable<absl::Status> ControllerLink::SendHeartbeat(bool want_shut_down)
 
 asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> ControllerLink::AlterIsrs(
     std::vector<IsrProposal> proposals) {
-  const absl::StatusOr<std::shared_ptr<Connection>> controller = co_await Connect();
-  if (!controller.ok()) co_return controller.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   AlterPartitionRequest request;
   request.broker_id = config_.broker;
   request.broker_epoch = epoch_;
   request.topics = ToAlterPartition(proposals);
   AlterPartitionResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*controller)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
   if (response.error_code != KafkaError::kNone) co_return Refused("in-sync replicas", response.error_code);
   co_return DecisionsIn(response, proposals);
 }
@@ -153,7 +131,7 @@ asio::awaitable<void> ControllerLink::BeginControlledShutdown() {
 void ControllerLink::Close() {
   closed_ = true;
   pause_.Interrupt();
-  if (connection_ != nullptr) connection_->Close();
+  connection_.Close();
   for (const std::shared_ptr<Connection>& connection : std::exchange(for_clients_, {})) connection->Close();
 }
 

@@ -149,10 +149,8 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
   }
   std::map<TopicPartition, std::map<BrokerId, Offset>> ends;
   for (const auto& [broker, request] : requests) {
-    const absl::StatusOr<std::shared_ptr<Connection>> connection = co_await brokers_.To(broker);
-    if (!connection.ok()) co_return connection.status();
     ListOffsetsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*connection)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
     for (const ListOffsetsTopicResponse& topic : response.topics)
       for (const ListOffsetsPartitionResponse& partition : topic.partitions)
         if (partition.error_code == KafkaError::kNone)
@@ -179,10 +177,8 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
         .partition_indexes.push_back(orphan.partition.partition);
   }
   for (const auto& [broker, request] : requests) {
-    const absl::StatusOr<std::shared_ptr<Connection>> connection = co_await brokers_.To(broker);
-    if (!connection.ok()) co_return connection.status();
     DescribeProducersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*connection)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
     for (const DescribeProducersTopicResponse& topic : response.topics) {
       for (const DescribeProducersPartition& partition : topic.partitions) {
         const TopicPartition name{topic.name, partition.partition_index};
@@ -287,7 +283,7 @@ bool LostLink::HaveLeaders() const {
   return std::ranges::all_of(orphans_, [this](const Orphan& orphan) {
     const AssignedPartition* const now = image_.Find(orphan.partition);
     if (now == nullptr) return true;  // deleted
-    return now->leader >= BrokerId{0} && std::ranges::find(now->replicas, config_.broker) == now->replicas.end();
+    return now->leader >= BrokerId{0} && !now->HasReplica(config_.broker);
   });
 }
 
@@ -308,10 +304,8 @@ asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   InterruptibleSleep pause(io_.get_executor());
   while (true) {
-    const absl::StatusOr<std::shared_ptr<Connection>> leader = co_await brokers_.To(producer.in->replicas.front());
-    if (!leader.ok()) co_return leader.status();
     WriteTxnMarkersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*leader)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(producer.in->replicas.front()), request, response));
     KafkaError error = KafkaError::kNone;
     for (const WrittenTxnMarker& written : response.markers)
       for (const WrittenTxnMarkerTopic& topic : written.topics)
@@ -328,7 +322,7 @@ asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
 asio::awaitable<void> LostLink::Unregister() {
   for (const auto& [id, topic] : image_.topics())
     for (const auto& [number, partition] : topic.partitions)
-      if (std::ranges::find(partition.replicas, config_.broker) != partition.replicas.end()) co_return;
+      if (partition.HasReplica(config_.broker)) co_return;
   ControllerConnection controller(io_, config_.controllers, config_.controller_client);
   UnregisterBrokerResponse response;
   const absl::Status called = co_await controller.Call(UnregisterBrokerRequest{.broker_id = config_.broker}, response);

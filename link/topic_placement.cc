@@ -175,13 +175,11 @@ absl::Status TopicPlacement::GiveBack(const std::string& topic) {
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ReplaceSettings(const MirroredTopics& topics) {
   std::vector<std::string> names;
   for (const auto& [from, to] : topics) names.push_back(to);
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
-  const absl::StatusOr<DescribeConfigsResponse> described = co_await DescribeTopics(**target, std::move(names));
-  if (!described.ok()) co_return described.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await DescribeTopics(*target, std::move(names)));
   std::set<std::string> refused;
   std::map<std::string, TopicSettings> own, of_copies;
-  for (const DescribeConfigsResult& result : described->results) {
+  for (const DescribeConfigsResult& result : described.results) {
     if (result.error_code != KafkaError::kNone) {
       refused.insert(result.resource_name);
       TellRefusal("describe topic", result.resource_name, result.error_code, result.error_message);
@@ -231,10 +229,8 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ChangeSet
         changed.configs.push_back({std::string(name), ConfigOperation::kSet, wanted->second});
     }
   }
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   IncrementalAlterConfigsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   for (const auto& result : response.responses) {
     if (result.error_code == KafkaError::kNone) continue;
     refused.insert(result.resource_name);
@@ -257,18 +253,15 @@ asio::awaitable<absl::Status> TopicPlacement::ClaimLeadership() {
     if (!claimed.partitions.empty()) request.topic_partitions->push_back(std::move(claimed));
   }
   if (request.topic_partitions->empty()) co_return absl::OkStatus();
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   ElectLeadersResponse response;
-  co_return co_await (*target)->Call(request, response);
+  co_return co_await CallVia(target_.AnyBroker(), request, response);
 }
 
 asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics& missing) {
   if (missing.empty()) co_return absl::OkStatus();
   // First: from its creation on, nobody else may write to it.
   SLIP_CO_RETURN_IF_ERROR(linked_.Add(LinksTo(missing)));
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
   std::vector<std::string> names;
   for (const auto& [from, to] : missing) names.push_back(from);
   for (const std::vector<std::string>& some : DivideAmongRequests(names, source_.metadata())) {
@@ -283,7 +276,7 @@ asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics&
         topic.assignments.push_back({number, NextReplicas()});
     }
     CreateTopicsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await target->Call(request, response));
     for (const CreatableTopicResult& result : response.topics) {
       if (result.error_code == KafkaError::kNone)
         notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
@@ -308,10 +301,8 @@ asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTop
       topic.assignments->push_back({NextReplicas()});
   }
   if (request.topics.empty()) co_return absl::OkStatus();
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   CreatePartitionsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   for (const CreatePartitionsTopicResult& result : response.results)
     if (result.error_code != KafkaError::kNone)
       TellRefusal("add partitions to topic", result.name, result.error_code, result.error_message);
@@ -328,7 +319,7 @@ asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
     if (is_copy && !copies_too) continue;
     ReassignableTopic moved{.name = topic.name, .partitions = {}};
     for (const auto& [number, partition] : topic.partitions) {
-      if (!absl::c_linear_search(partition.replicas, self_)) continue;
+      if (!partition.HasReplica(self_)) continue;
       // While a partition is on its way, its replicas are those of both places.
       const auto known = given_away_to_.find(partition.partition);
       const bool replace = !is_copy && !given_back_.contains(topic.name);
@@ -355,10 +346,8 @@ asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
 
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::Reassign(
     AlterPartitionReassignmentsRequest request) {
-  const absl::StatusOr<std::shared_ptr<Connection>> target = co_await target_.AnyBroker();
-  if (!target.ok()) co_return target.status();
   AlterPartitionReassignmentsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*target)->Call(request, response));
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
   if (response.error_code != KafkaError::kNone)
     co_return absl::UnavailableError(
         absl::StrCat("no partition can be reassigned: ", KafkaErrorName(response.error_code), " ",
