@@ -16,7 +16,7 @@ Broker::Broker(asio::io_context& io, IoQueue& queue, const BrokerConfig& config,
       notice_(std::move(notice)),
       pause_(io.get_executor(), *config.logs.clock),
       run_ended_(io.get_executor()),
-      ends_without_a_log_dir_(config.ends_without_a_log_dir) {}
+      ends_if_a_log_dir_fails_(config.ends_if_a_log_dir_fails) {}
 
 absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(asio::io_context& io, FileIo& files, IoQueue& queue,
                                                      const BrokerConfig& config, Notice notice) {
@@ -72,7 +72,7 @@ asio::awaitable<absl::Status> Broker::Maintain() {
     if (cluster_ != nullptr) cluster_->OnMaintained();
     if (cluster_ != nullptr) SLIP_CO_RETURN_IF_ERROR(cluster_->failure());
     const std::vector<LogManager::OfflineDirectory> offline = logs_->offline_directories();
-    if (ends_without_a_log_dir_ && !offline.empty()) co_return offline.front().cause;
+    if (ends_if_a_log_dir_fails_ && !offline.empty()) co_return offline.front().cause;
   }
   co_return absl::OkStatus();
 }

@@ -29,7 +29,7 @@ struct BrokerConfig {
   LogManagerConfig logs;
   CompactionLimits compaction;
   std::chrono::milliseconds checkpoint_interval{5'000};  // replica.high.watermark.checkpoint.interval.ms
-  bool ends_without_a_log_dir = true;                    // Run returns an error once a log dir is offline
+  bool ends_if_a_log_dir_fails = true;                   // Run returns an error once a log dir is offline
 };
 
 // Used on the thread of its io_context.
@@ -77,7 +77,7 @@ class Broker {
   Cluster* cluster_ = nullptr;                    // nullptr: this broker is alone
   InterruptibleSleep pause_;
   AsyncEvent run_ended_;
-  const bool ends_without_a_log_dir_;
+  const bool ends_if_a_log_dir_fails_;
   bool is_running_ = false, run_ends_ = false;
 };
 

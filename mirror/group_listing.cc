@@ -11,6 +11,11 @@
 #include "session/wire/messages/list_groups.h"
 
 namespace slipstream {
+namespace {
+
+constexpr char kOffsetsOfGroups[] = "__consumer_offsets";
+
+}  // namespace
 
 GroupListing::GroupListing(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
                            const ClusterMetadata& target)
@@ -69,26 +74,35 @@ asio::awaitable<absl::StatusOr<std::vector<std::string>>> GroupListing::AtSource
   co_return ids;
 }
 
-asio::awaitable<absl::Status> GroupListing::ExpectThoseOfTarget() {
+// Brokers that do not respond are asked again in the next pass, and hold nothing up: the groups may not need them.
+asio::awaitable<void> GroupListing::ExpectThoseOfTarget() {
   std::vector<BrokerId> brokers;
   for (const auto& [id, endpoint] : target_.brokers) brokers.push_back(id);
+  has_asked_target_ = true;
   for (const BrokerId broker : brokers) {
     const absl::StatusOr<std::vector<std::string>> ids = co_await List(target_brokers_, broker, "target");
-    if (MayPass(ids.status())) co_return ids.status();
+    if (MayPass(ids.status())) has_asked_target_ = false;
     if (!ids.ok()) continue;
     for (const std::string& id : *ids)
       if (expected_.insert(id).second) unlisted_.insert(id);
   }
-  has_asked_target_ = true;
-  co_return absl::OkStatus();
+}
+
+absl::Status GroupListing::CheckCoordinators() const {
+  const auto offsets = source_.topics.find(kOffsetsOfGroups);
+  if (offsets == source_.topics.end()) return absl::OkStatus();
+  for (const auto& [number, partition] : offsets->second.partitions)
+    if (partition.leader < BrokerId{0})
+      return absl::UnavailableError(absl::StrCat(kOffsetsOfGroups, "-", number,
+                                                 " of the source has no leader, so its groups have no coordinator"));
+  return absl::OkStatus();
 }
 
 asio::awaitable<absl::StatusOr<std::vector<FetchedOffsetsOfGroup>>> GroupListing::FetchUnlisted() {
+  SLIP_CO_RETURN_IF_ERROR(CheckCoordinators());
   // Asking for a coordinator would make a source without groups create this topic.
-  if (!has_asked_target_ && config_.commit_group_offsets && source_.topics.contains("__consumer_offsets")) {
-    const absl::Status asked = co_await ExpectThoseOfTarget();
-    if (!asked.ok()) co_return asked;
-  }
+  if (!has_asked_target_ && config_.commit_group_offsets && source_.topics.contains(kOffsetsOfGroups))
+    co_await ExpectThoseOfTarget();
   std::vector<FetchedOffsetsOfGroup> groups;
   for (const std::string& id : unlisted_) {
     absl::StatusOr<FetchedOffsetsOfGroup> group = co_await FetchByName(id);

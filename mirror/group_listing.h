@@ -2,7 +2,8 @@
 //
 // A broker lists only the groups that it coordinates at that moment. While a coordinator is down or changes, nobody
 // lists its groups, and nobody reports an error. So a group that was listed before, or that the target has, is asked
-// for by name until its coordinator says that it is gone.
+// for by name until its coordinator says that it is gone. Other groups may be missing while a partition of
+// __consumer_offsets has no leader.
 #pragma once
 
 #include <set>
@@ -36,7 +37,8 @@ class GroupListing {
   absl::StatusOr<bool> IsWanted(const std::string& group) const;
   asio::awaitable<absl::StatusOr<std::vector<std::string>>> List(BrokerConnections& brokers, BrokerId broker,
                                                                  std::string cluster);
-  asio::awaitable<absl::Status> ExpectThoseOfTarget();
+  asio::awaitable<void> ExpectThoseOfTarget();
+  absl::Status CheckCoordinators() const;
   asio::awaitable<absl::StatusOr<FetchedOffsetsOfGroup>> FetchByName(std::string group);
 
   const MirrorConfig& config_;

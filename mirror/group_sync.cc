@@ -60,9 +60,12 @@ asio::awaitable<void> GroupSync::Run() {
       if (!synced.ok()) result = synced;
       is_done = is_done && !MayPass(synced);
     }
-    if (result.ok()) result = co_await SyncUnlistedGroups();
-    if (closed_) co_return;
-    is_done = is_done && !MayPass(result);
+    if (is_done) {
+      const absl::Status synced = co_await SyncUnlistedGroups();
+      if (closed_) co_return;
+      result.Update(synced);
+      is_done = !MayPass(synced);
+    }
     if (is_done) passes_done_ = passes_begun_;
     ReportNoGroups(is_done && result.ok() && wanted_groups_ == 0);
     failure_.Note(result);

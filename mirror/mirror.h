@@ -66,8 +66,7 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
 
   bool is_ending() const { return ending_; }
   MirrorTotals Totals() const;
-  // Returns why source or target cannot be looked at now, so that nothing else that is known of them is new; "": they
-  // can.
+  // Returns why the metadata of source or target cannot be read now; "": it can. All other figures may be old then.
   const std::string& cluster_trouble() const { return refresh_failure_; }
   const std::map<TopicPartition, std::unique_ptr<MirroredPartition>>& partitions() const { return partitions_; }
   // Returns false while mirrors that share the partitions have not agreed who copies which.

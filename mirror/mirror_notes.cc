@@ -43,7 +43,7 @@ asio::awaitable<void> Mirror::KeepNotes() {
 }
 
 asio::awaitable<bool> Mirror::StoreNotes(bool all) {
-  if (membership_ && !membership_->is_heard()) co_return true;  // others may note these partitions by now
+  if (membership_ && !membership_->is_heard()) co_return stopping_;  // others may note these partitions by now
   std::vector<PositionStore::Entry> entries;
   struct Noted {
     TopicPartition source;
@@ -90,11 +90,13 @@ asio::awaitable<bool> Mirror::StoreNotes(bool all) {
 bool Mirror::AwaitsNoteOfEpoch(MirroredPartition& partition, LeaderEpoch epoch) {
   LeaderEpoch& noted = partition.note->read_epoch;
   if (epoch <= noted) return false;
-  if (noted < LeaderEpoch{0} || HasToDoWithoutNotes()) {  // the first one, or the next mirror has to be careful
+  // The first epoch does not wait, and none does while notes cannot be stored. A restart may then copy records again.
+  if (noted < LeaderEpoch{0} || HasToDoWithoutNotes()) {
     noted = epoch;
     return false;
   }
   partition.reader->Withdraw(partition);
+  partition.ForgetSourceEnd();
   partition.awaited_epoch = epoch;
   note_wanted_ = true;
   note_pause_.Interrupt();

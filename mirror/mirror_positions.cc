@@ -12,7 +12,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kReadNotesAgain{10};          // while they cannot be read
-constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request has many
+constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request covers many partitions
 
 CopyEvidence EvidenceIn(const MirrorPosition& position) {
   // Records that have expired were somebody's: only a partition that was never written to is new.
@@ -207,7 +207,7 @@ void Mirror::Begin(MirroredPartition& partition) {
   partition.note->target_topic_id = partition.target_topic_id.value_or(Uuid{});
   const bool waits = is_new || position->is_jump;
   if (waits) partition.awaits_note = note_wanted_ = true;
-  // What a killed mirror has copied was counted. If this one is killed too, the source may lack some of that.
+  // Stores a counted position soon, before the source deletes the records that are needed to count again.
   if (!waits && next.source != partition.noted_to)
     note_all_at_ = std::min(note_all_at_, std::chrono::steady_clock::now() + kNoteCountedAfter);
   note_pause_.Interrupt();

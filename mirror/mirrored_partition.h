@@ -139,7 +139,7 @@ class MirroredPartition {
   // What is written down about its place, or was last; nullopt: this mirror has not copied it yet, or another one has
   // since.
   std::optional<PositionNote> note;
-  Offset noted_to;               // of the source; what is stored says so
+  Offset noted_to;               // the source offset in the stored note
   int64_t deleted_copy_of = -1;  // the producer of a copy whose topic was deleted at the target; -1: none was
   bool awaits_note = false;      // nothing is sent before it is stored
   LeaderEpoch awaited_epoch;     // its records are not fetched before the note says so; -1: none waits

@@ -251,13 +251,13 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     position.is_jump = position.is_jump || !place->is_exact;
     position.breaks_pairs = position.breaks_pairs || !place->is_exact;
     position.may_double = place->is_expired;
-    // A later election may have replaced records that were copied by others, which must not be counted for them.
+    // A later election may have replaced copied records. The replacements must not count as copied.
     if (place->next > alike_to && !place->is_exact) {
       // Where the place is not exact, equal records prove nothing. So what the last epoch lacks is copied again.
       const absl::StatusOr<Offset> first = co_await source.StartOf(from);
       if (!first.ok()) co_return first.status();
       const Offset certain = std::max(alike_to, *first);
-      if (note.last_epoch >= LeaderEpoch{0} && certain < place->next) {
+      if (note.read_epoch >= LeaderEpoch{0} && certain < place->next) {
         position.source_next = certain;
         position.last_epoch = LeaderEpoch{-1};
         position.may_double = true;

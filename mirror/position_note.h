@@ -28,7 +28,7 @@ struct PositionNote {
   Uuid source_topic_id, target_topic_id;  // zero: unknown
   OffsetPair next;                        // what is copied next
   LeaderEpoch last_epoch;                 // of the batch before it at the source; -1: unknown
-  LeaderEpoch read_epoch;                 // if later: no batch of a still later one was written behind it
+  LeaderEpoch read_epoch;                 // the newest one of the source whose records the mirror may have sent
   ProducerStamp producer;                 // who writes it, and with which sequence number
   std::vector<OffsetPair> older;          // the newest first; for a target that has lost its end
 

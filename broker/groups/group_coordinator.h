@@ -107,7 +107,7 @@ class GroupCoordinator {
   std::unique_ptr<GroupOffsets> offsets_;  // opened at the first need
   std::chrono::milliseconds offsets_retention_ = std::chrono::hours(24 * 7);
   Clock::TimePoint forget_expired_at_;
-  bool told_ = false;
+  absl::Status reported_;  // the last failure
 };
 
 }  // namespace slipstream

@@ -48,7 +48,8 @@ bool GroupCoordinator::HasMembers(const std::string& name) {
 }
 
 void GroupCoordinator::TellOnce(const absl::Status& failure) {
-  if (!std::exchange(told_, true) && notice_) notice_(absl::StrCat("offsets of consumer groups: ", failure.message()));
+  if (std::exchange(reported_, failure) != failure && notice_)
+    notice_(absl::StrCat("offsets of consumer groups: ", failure.message()));
 }
 
 void GroupCoordinator::OnTopicDeleted(const std::string& topic) {
@@ -61,7 +62,7 @@ void GroupCoordinator::OnTopicDeleted(const std::string& topic) {
 }
 
 asio::awaitable<void> GroupCoordinator::TidyUp(IoQueue& queue) {
-  if (offsets_ == nullptr || !offsets_->HasManyOldLines()) co_return;
+  if (offsets_ == nullptr || !offsets_->IsMostlyObsolete()) co_return;
   const absl::Status shrunk = co_await offsets_->Shrink(queue);
   if (!shrunk.ok()) TellOnce(shrunk);
 }

@@ -58,8 +58,8 @@ class GroupOffsets {
   // which groups have members, so make one every minute.
   absl::Status ForgetExpired(std::chrono::milliseconds retention,
                              absl::FunctionRef<bool(const std::string& group)> has_members);
-  // Returns true if most of the file counts no more. Then call Shrink.
-  bool HasManyOldLines() const { return backend_->HasLargeFile(); }
+  // Returns true if most entries of the file are obsolete. Then call Shrink.
+  bool IsMostlyObsolete() const { return backend_->HasLargeFile(); }
   // Replaces the file by a small one, without blocking the thread. Offsets may be committed meanwhile.
   asio::awaitable<absl::Status> Shrink(IoQueue& queue) { return backend_->ShrinkFile(queue); }
 

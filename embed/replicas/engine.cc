@@ -56,7 +56,7 @@ absl::Status Replicas::Engine::OpenAll() {
                             .is_member = true,
                             .logs = settings_.logs,
                             .compaction = settings_.compaction,
-                            .ends_without_a_log_dir = false};
+                            .ends_if_a_log_dir_fails = false};
   SLIP_ASSIGN_OR_RETURN(
       broker_, Broker::Open(io, SystemFileIo(), *queue_, config, [this](const std::string& line) { Notice(line); }));
   broker_->catalog().ReleaseAll();  // the embedder says what this broker leads

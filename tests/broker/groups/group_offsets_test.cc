@@ -107,7 +107,7 @@ TEST_F(GroupCoordinatorTest, TheFileOfTheOffsetsStaysSmall) {
   BlockingIoQueue queue;
   for (int64_t offset = 0; offset < 25'000; ++offset) {
     ASSERT_TRUE(commit(offset));
-    if (!(*offsets)->HasManyOldLines()) continue;
+    if (!(*offsets)->IsMostlyObsolete()) continue;
     ASSERT_TRUE(RunToEnd((*offsets)->Shrink(queue)).ok());
   }
   EXPECT_LT(std::filesystem::file_size(file), 400'000u);
