@@ -1,0 +1,100 @@
+"""Starts the brokers that a suite expects: processes of `slipstream lead`, or Kafka's."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import pathlib
+import subprocess
+from collections.abc import Mapping
+
+from kafka_cluster import kafka_script
+from program_runs import Slipstream
+
+KAFKA_CONTROLLER_PORT = 9000
+
+
+@dataclasses.dataclass(frozen=True)
+class Brokers:
+    ports: tuple[int, ...] = (9092,)  # where clients reach brokers 1, 2, ... on localhost
+    behind_proxies: bool = False  # proxies have these ports
+    auto_create: bool = True
+    properties: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    # Further ports, by security protocol. Kafka's broker 1 listens there. `lead` has one listener, so each port gets a process of its own,
+    # with other topics.
+    secured: Mapping[str, int] = dataclasses.field(default_factory=dict)
+    users: Mapping[str, str] = dataclasses.field(default_factory=dict)  # passwords by name
+
+    def listen_address(self, port: int) -> str:
+        return f"127.0.0.1:{port - 10000 if self.behind_proxies else port}"
+
+    def start(self, work: pathlib.Path, is_kafka: bool) -> None:
+        """Returns once all brokers serve. They end with this process."""
+        if self.secured:
+            make_certificate(work)
+        if is_kafka:
+            self.start_kafka(work)
+        else:
+            self.start_leads(work)
+
+    def start_leads(self, work: pathlib.Path) -> None:
+        auto_create = ["--auto-create"] * self.auto_create
+        for broker, port in enumerate(self.ports, 1):
+            if broker == 1:
+                role = ["--controller"] * (len(self.ports) > 1) + auto_create
+            else:
+                role = ["--join", self.listen_address(self.ports[0]), "--broker-id", str(broker)]
+            lead = self.start_lead(work, self.listen_address(port), port, role)
+            (work / f"lead{broker}.json").write_text(json.dumps({"pid": lead.process.pid, "command": lead.args}))  # for stand_ins/docker
+        for protocol, port in self.secured.items():
+            settings = {"ssl.keystore.location": str(work / "server.pem")} if "SSL" in protocol else {}
+            if "SASL" in protocol:
+                settings |= {"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.jaas.config": self.jaas_config()}
+            file = work / f"{protocol}.properties"
+            file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+            self.start_lead(work, f"{protocol}://127.0.0.1:{port}", port, ["--config", str(file), *auto_create])
+
+    def start_lead(self, work: pathlib.Path, listen: str, port: int, flags: list[str]) -> Slipstream:
+        lead = Slipstream(work, "lead", "--log-dir", work / f"log-{port}", "--listen", listen, "--advertise", f"localhost:{port}", *flags,
+                          *property_flags(self.properties))
+        lead.wait_for_output("listening on")
+        return lead
+
+    def start_kafka(self, work: pathlib.Path) -> None:
+        for broker, port in enumerate(self.ports, 1):
+            secured = self.secured if broker == 1 else {}
+            listeners = [f"PLAINTEXT://{self.listen_address(port)}", *(f"{name}://127.0.0.1:{at}" for name, at in secured.items())]
+            advertised = [f"{name}://localhost:{at}" for name, at in {"PLAINTEXT": port, **secured}.items()]
+            settings = {
+                "listeners": ",".join(listeners + [f"CONTROLLER://127.0.0.1:{KAFKA_CONTROLLER_PORT}"] * (broker == 1)),
+                "advertised.listeners": ",".join(advertised),
+                "listener.security.protocol.map": ",".join(["CONTROLLER:PLAINTEXT", *(f"{name}:{name}" for name in ("PLAINTEXT", *secured))]),
+                "auto.create.topics.enable": str(self.auto_create).lower(),
+                "default.replication.factor": str(min(len(self.ports), 3)),  # as with `lead`
+                **self.properties,
+            }
+            for name in secured:
+                if "SSL" in name:
+                    settings |= {"ssl.keystore.type": "PEM", "ssl.keystore.location": str(work / "server.pem")}
+                if "SASL" in name:  # only PLAIN: Kafka takes no SCRAM users from a file
+                    settings |= {"sasl.enabled.mechanisms": "PLAIN", f"listener.name.{name.lower()}.plain.sasl.jaas.config": self.jaas_config()}
+            command = ["start", work / "kafka", KAFKA_CONTROLLER_PORT] if broker == 1 else ["add", work / "kafka"]
+            # The second compiler would take the cores from the tests.
+            kafka_script(*command, *["--java-option", "-XX:TieredStopAtLevel=1"] * (broker == 1), *property_flags(settings))
+
+    def jaas_config(self) -> str:
+        users = " ".join(f'user_{name}="{password}"' for name, password in self.users.items())
+        return f"org.apache.kafka.common.security.plain.PlainLoginModule required {users};"
+
+
+def property_flags(properties: Mapping[str, str]) -> list[str]:
+    return [word for key, value in properties.items() for word in ("--property", f"{key}={value}")]
+
+
+def make_certificate(work: pathlib.Path) -> None:
+    """Writes server.pem, with key and certificate. Clients get the same under the names that aiokafka's tests use."""
+    key, certificate = work / "client.key", work / "client.crt"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=localhost", "-keyout", key,
+                    "-out", certificate], check=True, capture_output=True)
+    (work / "ca.crt").write_text(certificate.read_text())
+    (work / "server.pem").write_text(key.read_text() + certificate.read_text())
