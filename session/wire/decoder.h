@@ -40,7 +40,7 @@ size_t MinimalSize(int16_t version, bool flexible) {
   } else if constexpr (std::same_as<T, Uuid>) {
     return sizeof(Uuid);
   } else if constexpr (kIsOptional<T>) {
-    return MinimalSize<typename T::value_type>(version, flexible);
+    return Described<typename T::value_type> ? 1 : MinimalSize<typename T::value_type>(version, flexible);
   } else if constexpr (std::same_as<T, std::string>) {
     return flexible ? 1 : 2;
   } else if constexpr (kIsVector<T> || std::same_as<T, Records>) {
@@ -172,6 +172,13 @@ class Decoder {
     if constexpr (sizeof(I) == 2) field = FromWire<T>(static_cast<I>(cursor_.Int16()));
     if constexpr (sizeof(I) == 4) field = FromWire<T>(static_cast<I>(cursor_.Int32()));
     if constexpr (sizeof(I) == 8) field = FromWire<T>(static_cast<I>(cursor_.Int64()));
+  }
+
+  // A struct that may be null begins with one byte, which is negative for null.
+  template <Described T>
+  void ReadNullable(std::optional<T>& field, const FieldOptions&) {
+    field.reset();
+    if (cursor_.Int8() >= 0 && !cursor_.failed()) Struct(field.emplace());
   }
 
   template <class T>

@@ -102,7 +102,10 @@ class Encoder {
   template <class T>
   void Nullable(const std::optional<T>& field, const FieldOptions& options) {
     constexpr int kLengthBytes = kIsVector<T> ? 4 : 2;
-    if (field) {
+    if constexpr (Described<T>) {
+      Put(static_cast<int8_t>(field ? 1 : -1));
+      if (field) Struct(*field);
+    } else if (field) {
       Value(*field, options);
     } else {
       PutLength(version_ < options.null_from ? 0 : -1, kLengthBytes);

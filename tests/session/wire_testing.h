@@ -36,6 +36,7 @@
 #include "session/wire/messages/describe_groups.h"
 #include "session/wire/messages/describe_log_dirs.h"
 #include "session/wire/messages/describe_producers.h"
+#include "session/wire/messages/describe_topic_partitions.h"
 #include "session/wire/messages/elect_leaders.h"
 #include "session/wire/messages/end_txn.h"
 #include "session/wire/messages/envelope.h"
@@ -48,6 +49,7 @@
 #include "session/wire/messages/join_group.h"
 #include "session/wire/messages/leader_and_isr.h"
 #include "session/wire/messages/leave_group.h"
+#include "session/wire/messages/list_config_resources.h"
 #include "session/wire/messages/list_groups.h"
 #include "session/wire/messages/list_offsets.h"
 #include "session/wire/messages/list_partition_reassignments.h"
@@ -71,20 +73,19 @@
 
 namespace slipstream::testing_wire {
 
-using AllRequests =
-    std::tuple<ApiVersionsRequest, CreateTopicsRequest, DeleteRecordsRequest, DescribeConfigsRequest, FetchRequest,
-               FindCoordinatorRequest, InitProducerIdRequest, ListOffsetsRequest, MetadataRequest,
-               OffsetForLeaderEpochRequest, ProduceRequest, DeleteTopicsRequest, CreatePartitionsRequest,
-               AlterConfigsRequest, IncrementalAlterConfigsRequest, ListGroupsRequest, OffsetFetchRequest,
-               OffsetCommitRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest, LeaveGroupRequest,
-               SaslHandshakeRequest, SaslAuthenticateRequest, AddPartitionsToTxnRequest, EndTxnRequest,
-               DescribeAclsRequest, CreateAclsRequest, LeaderAndIsrRequest, StopReplicaRequest, UpdateMetadataRequest,
-               AlterPartitionRequest, BrokerRegistrationRequest, BrokerHeartbeatRequest,
-               AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest, ElectLeadersRequest,
-               DescribeClusterRequest, DescribeGroupsRequest, FetchSnapshotRequest, AllocateProducerIdsRequest,
-               UnregisterBrokerRequest, WriteTxnMarkersRequest, BrokerAddPartitionsToTxnRequest, DescribeLogDirsRequest,
-               DeleteGroupsRequest, OffsetDeleteRequest, EnvelopeRequest, ListTransactionsRequest,
-               AssignReplicasToDirsRequest, ShareFetchRequest, ShareAcknowledgeRequest, DescribeProducersRequest>;
+using AllRequests = std::tuple<
+    ApiVersionsRequest, CreateTopicsRequest, DeleteRecordsRequest, DescribeConfigsRequest, FetchRequest,
+    FindCoordinatorRequest, InitProducerIdRequest, ListOffsetsRequest, MetadataRequest, OffsetForLeaderEpochRequest,
+    ProduceRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest, IncrementalAlterConfigsRequest,
+    ListGroupsRequest, OffsetFetchRequest, OffsetCommitRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
+    LeaveGroupRequest, SaslHandshakeRequest, SaslAuthenticateRequest, AddPartitionsToTxnRequest, EndTxnRequest,
+    DescribeAclsRequest, CreateAclsRequest, LeaderAndIsrRequest, StopReplicaRequest, UpdateMetadataRequest,
+    AlterPartitionRequest, BrokerRegistrationRequest, BrokerHeartbeatRequest, AlterPartitionReassignmentsRequest,
+    ListPartitionReassignmentsRequest, ElectLeadersRequest, DescribeClusterRequest, DescribeGroupsRequest,
+    FetchSnapshotRequest, AllocateProducerIdsRequest, UnregisterBrokerRequest, WriteTxnMarkersRequest,
+    BrokerAddPartitionsToTxnRequest, DescribeLogDirsRequest, DeleteGroupsRequest, OffsetDeleteRequest, EnvelopeRequest,
+    ListTransactionsRequest, AssignReplicasToDirsRequest, ShareFetchRequest, ShareAcknowledgeRequest,
+    DescribeProducersRequest, DescribeTopicPartitionsRequest, ListConfigResourcesRequest>;
 
 inline constexpr int32_t kCorrelationId = 7;
 
