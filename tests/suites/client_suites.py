@@ -63,7 +63,8 @@ SUITES: Mapping[str, Suite] = {
     "aiokafka": PytestSuite(
         package="aiokafka 0.14.0",
         # The tests take the broker's version from the name of the image.
-        arguments=("-p", "aiokafka_fixtures", "--docker-image=none:2.13_4.1.0", "tests"),
+        # A test that fails leaves clients open, and the warning would fail a later test.
+        arguments=("-p", "aiokafka_fixtures", "--docker-image=none:2.13_4.1.0", "-Wignore::pytest.PytestUnraisableExceptionWarning", "tests"),
         brokers=Brokers(properties={"num.partitions": "2"}, secured={"SSL": 9093, "SASL_PLAINTEXT": 9094},
                         users={"admin": "admin", "test": "test", "test2": "test2"}),
         seconds=1800,
@@ -73,7 +74,8 @@ SUITES: Mapping[str, Suite] = {
     ),
     "kafkajs": JestSuite(
         package="kafkajs 2.2.4",
-        brokers=Brokers(ports=(9092, 9095, 9098), properties={"num.partitions": "2"}, secured={"SSL": 9093, "SASL_SSL": 9094},
+        brokers=Brokers(ports=(9092, 9095, 9098), lead_ids=(1, 0, 2),
+                        properties={"num.partitions": "2"}, secured={"SSL": 9093, "SASL_SSL": 9094},
                         users={"test": "testtest", "testscram": "testtestscram=256"}),
         seconds=1800,
         requirements=("jest@25", "jest-circus@25", "jest-extended@0.11", "execa@2", "glob@7", "jsonwebtoken@9", "mockdate@2", "semver@6", "uuid@3"),
@@ -81,7 +83,7 @@ SUITES: Mapping[str, Suite] = {
     ),
     "librdkafka": LibrdkafkaSuite(
         package="librdkafka 2.15.0",
-        brokers=Brokers(ports=(9092, 9093, 9094), properties={"num.partitions": "4"}),
+        brokers=Brokers(ports=(9092, 9093, 9094), properties={"num.partitions": "4", "group.min.session.timeout.ms": "1000"}),
         seconds=2400,
         environment={"TEST_KAFKA_VERSION": "4.1.0", "CI": "true"},  # with CI set, tests only warn of slow responses
     ),

@@ -17,6 +17,7 @@ KAFKA_CONTROLLER_PORT = 9000
 @dataclasses.dataclass(frozen=True)
 class Brokers:
     ports: tuple[int, ...] = (9092,)  # where clients reach brokers 1, 2, ... on localhost
+    lead_ids: tuple[int, ...] = ()  # instead of 1, 2, ...; the first one must be 1. Kafka's brokers keep their ids.
     behind_proxies: bool = False  # proxies have these ports
     auto_create: bool = True
     properties: Mapping[str, str] = dataclasses.field(default_factory=dict)
@@ -39,7 +40,7 @@ class Brokers:
 
     def start_leads(self, work: pathlib.Path) -> None:
         auto_create = ["--auto-create"] * self.auto_create
-        for broker, port in enumerate(self.ports, 1):
+        for broker, port in zip(self.lead_ids or range(1, len(self.ports) + 1), self.ports):
             if broker == 1:
                 role = ["--controller"] * (len(self.ports) > 1) + auto_create
             else:

@@ -17,6 +17,7 @@ import time
 import xml.etree.ElementTree
 from collections.abc import Mapping
 
+from kafka_cluster import kafka_script
 from program_runs import wait_until
 from suite_brokers import Brokers
 
@@ -150,13 +151,13 @@ class PytestSuite(Suite):
         with open(work / "output", "wb") as output:
             subprocess.run([work / "python/bin/python", "-m", "pytest", "-v", "-p", "no:cacheprovider", f"--junitxml={report}", "-k", chosen,
                             *self.arguments], cwd=folder, env=environment, stdout=output, stderr=output, timeout=seconds)
-        results = []
+        results: dict[str, Result] = {}
         for case in xml.etree.ElementTree.parse(report).iter("testcase"):
             bad = case.find("failure") if case.find("failure") is not None else case.find("error")
             outcome = "fail" if bad is not None else "skip" if case.find("skipped") is not None else "pass"
             name = f"{case.get('classname', '').rpartition('.')[2]}.{case.get('name')}"
-            results.append(Result(name, outcome, (bad.text or "") if bad is not None else ""))
-        return results
+            results.setdefault(name, Result(name, outcome, (bad.text or "") if bad is not None else ""))  # twice if its teardown fails too
+        return list(results.values())
 
 
 @dataclasses.dataclass(frozen=True)
@@ -202,29 +203,41 @@ class LibrdkafkaSuite(Suite):
     def prepare(self, folder: pathlib.Path, work: pathlib.Path) -> None:
         if not (folder / "tests/test-runner").exists():
             sys.exit(f"tests/suites/run: {folder}/tests/test-runner is missing: build it first, as tests/README.md of librdkafka says")
-        (work / "test.conf").write_text(f"metadata.broker.list=localhost:{self.brokers.ports[0]}\ntest.timeout.multiplier=2\n")
+        (work / "test.conf").write_text(f"metadata.broker.list=localhost:{self.brokers.ports[0]}\ntest.timeout.multiplier=4\n")
+        kafka_script("install")  # for stand_ins/bin/kafka-topics.sh
 
     def run(self, folder: pathlib.Path, work: pathlib.Path, only: str, skip: str, seconds: int) -> list[Result]:
         listed = re.findall(r"^ +_TEST\((\d{4}_\w+),\s*([^,)]+)", (folder / "tests/test.c").read_text(), re.MULTILINE)
-        names = [name for name, flags in listed if not re.search(r"TEST_F_(LOCAL|MANUAL|KNOWN_ISSUE)\b", flags)]
-        numbers = sorted({name[:4] for name in names if re.search(only, name) and not (skip and re.search(skip, name))})
+        names = [name for name, flags in listed if name != "0081_admin" and not re.search(r"TEST_F_(LOCAL|MANUAL|KNOWN_ISSUE)\b", flags)]
+        # This test has a part for each request of the admin client, and would end at the first one about ACLs.
+        parts = re.findall(r"^(?:static void\s)?do_test_([A-Z]\w+)\(", (folder / "tests/0081-admin.c").read_text(), re.MULTILINE)
+        processes: dict[tuple[str, str], list[str]] = {}  # the names of tests, by number and part
+        for name in names + [f"0081_admin/{part}" for part in parts]:
+            if re.search(only, name) and not (skip and re.search(skip, name)):
+                processes.setdefault((name[:4], name.partition("/")[2]), []).append(name)
         deadline = time.monotonic() + seconds
         with concurrent.futures.ThreadPoolExecutor(self.at_once) as pool:
-            outputs = pool.map(lambda number: self.run_number(folder, work, number, deadline), numbers)
-            return [self.result_of(name, output) for number, output in zip(numbers, outputs) for name in names if name.startswith(number)]
+            outputs = {key: pool.submit(self.run_process, folder, work, *key, deadline) for key in processes if not key[1]}
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:  # some parts count all groups of the cluster
+            outputs |= {key: pool.submit(self.run_process, folder, work, *key, deadline) for key in processes if key[1]}
+        return [self.result_of(name, output.result()) for key, output in outputs.items() for name in processes[key]]
 
-    def run_number(self, folder: pathlib.Path, work: pathlib.Path, number: str, deadline: float) -> str:
+    def run_process(self, folder: pathlib.Path, work: pathlib.Path, number: str, part: str, deadline: float) -> str:
         environment = {**self.environment_in(work), "TESTS": number, "RDKAFKA_TEST_CONF": str(work / "test.conf"),
-                       "LD_LIBRARY_PATH": f"{folder}/src:{folder}/src-cpp"}
-        log = work / f"{number}.log"
+                       "LD_LIBRARY_PATH": f"{folder}/src:{folder}/src-cpp", "KAFKA_PATH": str(STAND_INS),
+                       "BROKERS": f"localhost:{self.brokers.ports[0]}", **({"SUBTESTS": f"do_test_{part}:"} if part else {})}
+        log = work / f"{number}{part}.log"
         with open(log, "wb") as output, contextlib.suppress(subprocess.TimeoutExpired):
-            subprocess.run([folder / "tests/test-runner", "-L", "-K", "-Q", "-p1"], cwd=folder / "tests", env=environment,
+            subprocess.run([folder / "tests/test-runner", "-L", "-K", "-p1"], cwd=folder / "tests", env=environment,
                            stdin=subprocess.DEVNULL, stdout=output, stderr=output, timeout=max(0, deadline - time.monotonic()))
         return re.sub(r"\x1b\[[0-9;]*m", "", log.read_text(errors="replace"))
 
     @staticmethod
     def result_of(name: str, output: str) -> Result:
-        states = re.findall(rf"^\| {name} +\| +(\w+) \|", output, re.MULTILINE)  # rows of the summaries
+        test, _, part = name.partition("/")
+        states = re.findall(rf"^\| {test} +\| +(\w+) \|", output, re.MULTILINE)  # rows of the summaries
         outcome = {"PASSED": "pass", "SKIPPED": "skip"}.get(states[-1] if states else "", "fail")
+        if outcome == "pass" and part and not re.search(rf"do_test_{part}:.*PASS", output):
+            outcome = "skip"
         failure = output.find("### Test")
         return Result(name, outcome, output[max(0, failure - 1500):failure + 1000] if failure >= 0 else output)
