@@ -7,10 +7,13 @@
 #include <iterator>
 #include <random>
 
+#include "broker/requests/authorized_operations.h"
 #include "broker/requests/configs_handler.h"
 #include "broker/requests/create_topics_handler.h"
 #include "broker/requests/delete_records_handler.h"
 #include "broker/requests/delete_topics_handler.h"
+#include "broker/requests/describe_handler.h"
+#include "broker/requests/describe_producers.h"
 #include "broker/requests/exchange.h"
 #include "broker/requests/log_dirs_handler.h"
 #include "broker/requests/offsets_handler.h"
@@ -131,6 +134,7 @@ void LeaderService::JoinCluster(Cluster& cluster) {
       return HandleWriteTxnMarkers(request, catalog_, queue_, delayed_, from.client, response);
     });
   }
+  RemoveDescriptions(requests_);  // the catalog has only what this broker leads
   cluster.ChangeRequests(requests_);
 }
 
@@ -150,6 +154,8 @@ void LeaderService::ServeRecords() {
   requests_.Serve<DescribeLogDirsRequest>([this](const auto& request, auto& response) {
     return HandleDescribeLogDirs(request, catalog_.logs(), response);
   });
+  requests_.Serve<DescribeProducersRequest>(
+      [this](const auto& request, auto& response) { DescribeProducers(catalog_, request, response); });
   requests_.Serve<InitProducerIdRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
     HandleInitProducerId(request, from.rights, producer_ids_, response);
   });
@@ -161,7 +167,10 @@ void LeaderService::ServeTopics() {
   requests_.Serve(Served<ApiVersionsRequest>(),
                   [this](ClientRequest& from) -> asio::awaitable<absl::Status> { co_return HandleApiVersions(from); });
   requests_.Serve<MetadataRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
-    return HandleMetadata(request, from.header.version, config_, from.rights, catalog_, queue_, response);
+    return Describe(request, from.header.version, from.rights, response);
+  });
+  ServeDescriptions(requests_, [this](const auto& request, const ClientRights& rights, auto& response) {
+    return Describe(request, MetadataRequest::kVersionMax, rights, response);
   });
   requests_.Serve<CreateTopicsRequest>(
       [this](const auto& request, auto& response, const ClientRequest& from) -> asio::awaitable<void> {
@@ -177,8 +186,10 @@ void LeaderService::ServeTopics() {
   requests_.Serve<CreatePartitionsRequest>([this](const auto& request, auto& response) {
     return HandleCreatePartitions(request, catalog_, queue_, response);
   });
-  requests_.Serve<DescribeConfigsRequest>(
-      [this](const auto& request, auto& response) { HandleDescribeConfigs(request, catalog_, response); });
+  requests_.Serve<DescribeConfigsRequest>([this](const auto& request, auto& response) {
+    HandleDescribeConfigs(request, catalog_, response);
+    DescribeBrokerSettings(config_.broker, broker_settings_, request, response);
+  });
   requests_.Serve<AlterConfigsRequest>([this](const auto& request, auto& response) -> asio::awaitable<void> {
     co_await HandleAlterConfigs(request, catalog_, queue_, response);
     UpdateThrottledReplicas();
@@ -210,6 +221,7 @@ void LeaderService::ServeGroups() {
   requests_.Serve<DescribeGroupsRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
     if (!CoordinatesGroups()) return RefuseGroup(request, response);
     groups_.Handle(request, from.header.version, response);
+    AddAuthorizedOperations(request, from.rights, response);
   });
   requests_.Serve<OffsetCommitRequest>(
       [this](const auto& request, auto& response, const ClientRequest& from) -> asio::awaitable<void> {
@@ -257,6 +269,13 @@ std::optional<GroupHost> LeaderService::FindGroupHost() const {
 bool LeaderService::CoordinatesGroups() const {
   const std::optional<GroupHost> host = FindGroupHost();
   return host && host->broker == config_.broker;
+}
+
+asio::awaitable<absl::Status> LeaderService::Describe(const MetadataRequest& request, int16_t version,
+                                                      const ClientRights& rights, MetadataResponse& response) {
+  co_await HandleMetadata(request, version, config_, rights, catalog_, queue_, response);
+  AddAuthorizedOperations(request, rights, response);
+  co_return absl::OkStatus();
 }
 
 absl::Status LeaderService::HandleApiVersions(ClientRequest& from) {

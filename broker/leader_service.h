@@ -6,12 +6,15 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "broker/cluster.h"
 #include "broker/groups/group_coordinator.h"
 #include "broker/partition/delayed_operation.h"
 #include "broker/partition/producer_ids.h"
 #include "broker/request_table.h"
+#include "broker/requests/broker_settings.h"
 #include "broker/requests/coordinator_handler.h"
 #include "broker/requests/fetch_handler.h"
 #include "broker/requests/metadata_handler.h"
@@ -51,6 +54,9 @@ class LeaderService final : public RequestHandler {
   // Sets the address that metadata responses name. It is known once the server listens.
   void SetAdvertised(const Endpoint& advertised) { config_.advertised = advertised; }
   void SetOffsetsRetention(std::chrono::milliseconds retention) { groups_.SetOffsetsRetention(retention); }
+  void SetGroupTimeouts(const GroupTimeouts& timeouts) { groups_.SetTimeouts(timeouts); }
+  // Sets what DescribeConfigs shows of this broker.
+  void SetBrokerSettings(std::vector<BrokerSetting> settings) { broker_settings_ = std::move(settings); }
 
  private:
   // The rows of a broker that is alone.
@@ -61,6 +67,8 @@ class LeaderService final : public RequestHandler {
   template <class Request>
   void ServeGroup();
   asio::awaitable<absl::Status> HandleProduce(ClientRequest& from);
+  asio::awaitable<absl::Status> Describe(const MetadataRequest& request, int16_t version, const ClientRights& rights,
+                                         MetadataResponse& response);
   absl::Status HandleApiVersions(ClientRequest& from);
   bool HasPartition(const std::string& topic, int32_t partition) const;
   bool CoordinatesGroups() const;
@@ -71,6 +79,7 @@ class LeaderService final : public RequestHandler {
   TopicCatalog& catalog_;
   IoQueue& queue_;
   MetadataConfig config_;
+  std::vector<BrokerSetting> broker_settings_;
   FetchSessionCache sessions_;
   DelayedOperations delayed_;
   ThrottledReplicas throttled_by_default_;

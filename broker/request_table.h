@@ -44,6 +44,7 @@ class RequestTable {
           [handle = std::move(handle)](ClientRequest& from) { return Respond<Request>(handle, from); });
   }
 
+  void Remove(ApiKey api) { rows_.erase(api); }
   // Removes all other rows.
   void KeepOnly(const std::set<ApiKey>& apis) {
     std::erase_if(rows_, [&](const auto& row) { return !apis.contains(row.first); });

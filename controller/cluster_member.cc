@@ -9,7 +9,9 @@
 #include <set>
 #include <utility>
 
+#include "broker/requests/authorized_operations.h"
 #include "broker/requests/configs_handler.h"
+#include "broker/requests/describe_handler.h"
 #include "controller/controller_messages.h"
 #include "session/wire/messages/alter_configs.h"
 #include "session/wire/messages/create_partitions.h"
@@ -19,6 +21,10 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kClusterCheckInterval{20}, kClusterWaitMax{15'000};
+// A response about a changed topic waits until all brokers know of the change, since clients ask any of them next. A
+// silent broker delays it by no more than this.
+constexpr std::chrono::milliseconds kChangeWaitMax{2'000};
+constexpr std::chrono::milliseconds kCreationCheckInterval{5}, kCreationWaitMax{500};
 
 // Responds for a controller that does not: the client tries again.
 template <class Request>
@@ -136,7 +142,15 @@ void ClusterMember::ChangeRequests(RequestTable& requests) {
       return view_.HasTopic(topic) ? &view_.SettingsOf(topic) : nullptr;
     };
     HandleDescribeConfigs(request, defaults_, find, response);
+    DescribeBrokerSettings(config_.broker, broker_settings_, request, response);
   });
+  ServeDescriptions(requests,
+                    [this](const MetadataRequest& request, const ClientRights&,
+                           MetadataResponse& response) -> asio::awaitable<absl::Status> {
+                      SLIP_CO_RETURN_IF_ERROR(co_await KnowCluster());
+                      view_.Describe(request, MetadataRequest::kVersionMax, catalog_.cluster_id(), response);
+                      co_return absl::OkStatus();
+                    });
   requests.Serve<AlterConfigsRequest>(
       [this](const auto& request, auto& response) { return Configure(request, response); });
   requests.Serve<IncrementalAlterConfigsRequest>(
@@ -150,19 +164,21 @@ void ClusterMember::ChangeRequests(RequestTable& requests) {
 
 template <class Request>
 void ClusterMember::ServeAsController(RequestTable& requests) {
-  requests.Serve<Request>([this](const Request& request, auto& response) {
+  requests.Serve<Request>([this](const Request& request, auto& response) -> asio::awaitable<void> {
     if constexpr (std::same_as<Request, BrokerRegistrationRequest>) {
       // Its partitions are unknown here, and would vanish for its clients.
       if (controller_ != nullptr && request.cluster_id != catalog_.cluster_id()) {
         response.error_code = KafkaError::kInconsistentClusterId;
-        return;
+        co_return;
       }
     }
-    if (controller_ == nullptr) return RespondWithError(request, KafkaError::kNotController, response);
+    if (controller_ == nullptr) co_return RespondWithError(request, KafkaError::kNotController, response);
     controller_->Handle(request, response);
     if constexpr (std::same_as<Request, DeleteTopicsRequest>)
       for (const DeletableTopicResult& topic : response.responses)
         if (topic.error_code == KafkaError::kNone && topic.name) topic_deleted_(*topic.name);
+    if constexpr (std::same_as<Request, DeleteTopicsRequest> || std::same_as<Request, CreatePartitionsRequest>)
+      co_await controller_->WaitForResponses(kChangeWaitMax);
   });
 }
 
@@ -172,8 +188,13 @@ asio::awaitable<absl::Status> ClusterMember::Describe(const MetadataRequest& req
   const bool names_no_topics = version > 0 && request.topics && request.topics->empty();
   // Without brokers or topics in the response some clients would give up. When the connection closes, they ask others.
   if (!view_.knows_cluster() && !names_no_topics) SLIP_CO_RETURN_IF_ERROR(co_await KnowCluster());
-  CreateMissing(request);
+  const std::set<std::string> created = co_await CreateMissing(request);
   view_.Describe(request, version, catalog_.cluster_id(), response);
+  // Some clients, such as KafkaJS, do not ask again for an unknown topic.
+  for (MetadataResponseTopic& topic : response.topics)
+    if (topic.error_code == KafkaError::kUnknownTopicOrPartition && created.contains(*topic.name))
+      topic.error_code = KafkaError::kLeaderNotAvailable;
+  AddAuthorizedOperations(request, ClientRights(), response);  // there are no ACLs
   co_return absl::OkStatus();
 }
 
@@ -211,6 +232,7 @@ template <class Request>
 asio::awaitable<void> ClusterMember::Configure(const Request& request, typename Request::Response& response) {
   if (controller_ != nullptr) {
     controller_->Handle(request, response);
+    co_await controller_->WaitForResponses(kChangeWaitMax);
     co_return;
   }
   absl::Status asked = absl::UnavailableError("not joined yet");
@@ -229,33 +251,53 @@ TopicConfig ClusterMember::ConfigOf(const std::string& topic) {
   return topic_config_.Read(absl::StrCat("topic ", topic), view_.SettingsOf(topic), defaults_);
 }
 
-// The response to this request still says that the topic is unknown; clients retry and find it.
-void ClusterMember::CreateMissing(const MetadataRequest& request) {
-  if (!request.topics || !request.allow_auto_topic_creation) return;
+asio::awaitable<std::set<std::string>> ClusterMember::CreateMissing(const MetadataRequest& request) {
   std::set<std::string> missing;
+  if (!request.topics || !request.allow_auto_topic_creation) co_return missing;
   for (const MetadataRequestTopic& topic : *request.topics)
     if (topic.name && !view_.HasTopic(*topic.name) && ValidateTopicName(*topic.name).ok()) missing.insert(*topic.name);
-  if (missing.empty()) return;
+  if (missing.empty()) co_return missing;
   if (controller_ == nullptr) {
-    MetadataRequest asked;
-    asked.topics.emplace();
-    for (const std::string& name : missing) asked.topics->push_back({.name = name});
-    asked.allow_auto_topic_creation = true;
-    // Beside the response, which a silent controller must not hold up.
-    if (link_ != nullptr && !std::exchange(is_asking_to_create_, true))
-      asio::co_spawn(io_, AskToCreate(std::move(asked)), RethrowException{});
-  } else if (config_.auto_create) {
-    CreateTopicsRequest create;
-    for (const std::string& name : missing)
-      create.topics.push_back({.name = name, .num_partitions = -1, .replication_factor = -1});
-    CreateTopicsResponse created;
-    controller_->Handle(create, created);
+    std::set<std::string> created = co_await AskToCreate(missing);
+    co_return created;
   }
+  if (!config_.auto_create) co_return std::set<std::string>();
+  CreateTopicsRequest create;
+  for (const std::string& name : missing)
+    create.topics.push_back({.name = name, .num_partitions = -1, .replication_factor = -1});
+  CreateTopicsResponse created;
+  controller_->Handle(create, created);
+  for (const CreatableTopicResult& topic : created.topics)
+    if (topic.error_code != KafkaError::kNone && topic.error_code != KafkaError::kTopicAlreadyExists)
+      missing.erase(topic.name);
+  co_return missing;
 }
 
-asio::awaitable<void> ClusterMember::AskToCreate(MetadataRequest request) {
-  MetadataResponse response;
-  (void)co_await link_->Ask(request, response);  // if this fails, the client's next request asks again
+asio::awaitable<std::set<std::string>> ClusterMember::AskToCreate(const std::set<std::string>& missing) {
+  Clock& clock = catalog_.clock();
+  InterruptibleSleep pause(io_.get_executor(), clock);
+  const Clock::TimePoint end = clock.Now() + kCreationWaitMax;
+  // One request at a time goes to the controller.
+  while (is_asking_to_create_ && !is_leaving_ && clock.Now() < end) co_await pause.For(kCreationCheckInterval);
+  std::set<std::string> created;
+  if (link_ == nullptr || std::exchange(is_asking_to_create_, true)) co_return created;
+  MetadataRequest request;
+  request.topics.emplace();
+  for (const std::string& name : missing) request.topics->push_back({.name = name});
+  request.allow_auto_topic_creation = true;
+  const auto response = std::make_shared<MetadataResponse>();
+  asio::co_spawn(io_, SendToController(std::move(request), response), RethrowException{});
+  while (is_asking_to_create_ && response->topics.empty() && !is_leaving_ && clock.Now() < end)
+    co_await pause.For(kCreationCheckInterval);
+  for (const MetadataResponseTopic& topic : response->topics)
+    if (topic.name && (topic.error_code == KafkaError::kNone || topic.error_code == KafkaError::kLeaderNotAvailable))
+      created.insert(*topic.name);
+  co_return created;
+}
+
+asio::awaitable<void> ClusterMember::SendToController(MetadataRequest request,
+                                                      std::shared_ptr<MetadataResponse> response) {
+  (void)co_await link_->Ask(request, *response);  // if this fails, the client's next request asks again
   is_asking_to_create_ = false;
 }
 
@@ -266,6 +308,7 @@ asio::awaitable<void> ClusterMember::CreateTopics(const CreateTopicsRequest& req
   }
   co_await controller_->WaitForDeletions(request);
   controller_->Handle(request, response);
+  co_await controller_->WaitForResponses(kChangeWaitMax);
 }
 
 }  // namespace slipstream

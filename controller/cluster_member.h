@@ -4,11 +4,13 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "broker/cluster.h"
 #include "broker/replica_manager.h"
+#include "broker/requests/broker_settings.h"
 #include "broker/topic_catalog.h"
 #include "controller/cluster_view.h"
 #include "controller/controller_link.h"
@@ -45,6 +47,8 @@ class ClusterMember final : public Cluster {
   // Hands over the partitions that this broker leads, then stops following the others.
   asio::awaitable<void> Leave();
   void Close();  // ends Join, Leave and everything else at once
+  // Sets what DescribeConfigs shows of this broker.
+  void SetBrokerSettings(std::vector<BrokerSetting> settings) { broker_settings_ = std::move(settings); }
 
   void ChangeRequests(RequestTable& requests) override;
   std::optional<GroupHost> FindGroupHost() const override { return view_.controller(); }
@@ -82,9 +86,12 @@ class ClusterMember final : public Cluster {
   // leaves.
   asio::awaitable<absl::Status> KnowCluster();
   TopicConfig ConfigOf(const std::string& topic);
-  // Creates the topics that the request names and that are missing, or asks the controller to do it.
-  void CreateMissing(const MetadataRequest& request);
-  asio::awaitable<void> AskToCreate(MetadataRequest request);
+  // Creates the topics that the request names and that are missing, or asks the controller to do it. Returns those that
+  // the controller has now.
+  asio::awaitable<std::set<std::string>> CreateMissing(const MetadataRequest& request);
+  // The part of it for a broker that is not the controller. Waits only 500 ms for a silent controller.
+  asio::awaitable<std::set<std::string>> AskToCreate(const std::set<std::string>& missing);
+  asio::awaitable<void> SendToController(MetadataRequest request, std::shared_ptr<MetadataResponse> response);
   asio::awaitable<void> CreateTopics(const CreateTopicsRequest& request, CreateTopicsResponse& response);
   asio::awaitable<absl::Status> Describe(const MetadataRequest& request, int16_t version, MetadataResponse& response);
   // Adds the row of a request that the controller responds to. Other brokers refuse it.
@@ -98,6 +105,7 @@ class ClusterMember final : public Cluster {
   const std::function<void(const std::string&)> notice_;
   TopicConfig defaults_;  // of topics without settings
   TopicConfigReader topic_config_;
+  std::vector<BrokerSetting> broker_settings_;
   ClusterView view_;
   std::function<void(const std::string& topic)> topic_deleted_ = [](const std::string&) {};
   std::unique_ptr<ControllerService> controller_;

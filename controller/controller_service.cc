@@ -232,8 +232,8 @@ asio::awaitable<void> ControllerService::WaitForDeletions(const CreateTopicsRequ
     co_await pause.For(kResponseCheckInterval);
 }
 
-asio::awaitable<void> ControllerService::WaitForResponses() {
-  const auto end = config_.clock->Now() + config_.session_timeout;
+asio::awaitable<void> ControllerService::WaitForResponses(std::chrono::milliseconds wait_max) {
+  const auto end = config_.clock->Now() + std::min(config_.session_timeout, wait_max);
   const auto is_idle = [](const auto& channel) { return channel.second->is_idle(); };
   InterruptibleSleep pause(io_.get_executor(), *config_.clock);
   while (!closed_ && !std::ranges::all_of(channels_, is_idle) && config_.clock->Now() < end)

@@ -70,8 +70,8 @@ class ControllerService {
   // Declares a broker dead when it has sent no heartbeat for `session_timeout`. Runs until Close.
   asio::awaitable<void> WatchBrokers();
   // Returns once the brokers have responded to all requests, at most after `session_timeout`: a broker that needs
-  // longer counts as dead.
-  asio::awaitable<void> WaitForResponses();
+  // longer counts as dead. `wait_max` shortens that time.
+  asio::awaitable<void> WaitForResponses(std::chrono::milliseconds wait_max = std::chrono::milliseconds::max());
   // Returns once none of these topics is being deleted any more, at most after the time that the request gives, or 15
   // s. Their names are free only then, and clients delete a topic and create it again at once.
   asio::awaitable<void> WaitForDeletions(const CreateTopicsRequest& request);

@@ -10,7 +10,6 @@
 #include "broker/requests/configs_handler.h"
 #include "kraft/client_requests.h"
 #include "kraft/controller_connection.h"
-#include "kraft/describe_producers.h"
 #include "log/status.h"
 #include "session/wire/messages/allocate_producer_ids.h"
 #include "session/wire/messages/alter_configs.h"
@@ -267,8 +266,6 @@ void MemberRequests::AddTo(RequestTable& requests) {
   // What each broker knows of itself. Clients put the lists of all brokers together.
   requests.Serve<ListGroupsRequest>([](const auto&, auto&) {});
   requests.Serve<ListTransactionsRequest>([](const auto&, auto&) {});
-  requests.Serve<DescribeProducersRequest>(
-      [this](const auto& request, auto& response) { DescribeProducers(catalog_, request, response); });
 
   requests.Serve<InitProducerIdRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
     return HandleInitProducerId(from.rights, request, response);

@@ -18,6 +18,7 @@
 #include "tool/exit_code.h"
 #include "tool/http/lead_status.h"
 #include "tool/http/status_server.h"
+#include "tool/lead_broker_settings.h"
 #include "tool/loading_watch.h"
 #include "tool/log_lines.h"
 #include "tool/print.h"
@@ -99,6 +100,7 @@ absl::Status Lead::OpenBroker() {
   broker_->catalog().SetDeleteTopicEnable(options_.delete_topic_enable);
   broker_->catalog().SetNumPartitions(options_.num_partitions);
   broker_->service().SetOffsetsRetention(std::chrono::minutes(options_.cluster.offsets_retention_minutes));
+  broker_->service().SetGroupTimeouts(options_.groups);
   SLIP_ASSIGN_OR_RETURN(ThrottledReplicas throttled,
                         ParseThrottledTopics(options_.throttled_topics, options_.broker()));
   broker_->service().Throttle(options_.quota_bytes_per_second, std::move(throttled));
@@ -113,6 +115,9 @@ absl::Status Lead::OpenBroker() {
   // Before any records are generated, so that a port in use is noticed at once.
   SLIP_RETURN_IF_ERROR(broker_->Listen(options_.listen, std::move(server)));
   broker_->service().SetAdvertised(advertised());
+  const std::vector<BrokerSetting> settings = BrokerSettingsOf(options_, broker_->endpoint());
+  broker_->service().SetBrokerSettings(settings);
+  if (member_ != nullptr) member_->SetBrokerSettings(settings);
   return absl::OkStatus();
 }
 

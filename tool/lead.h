@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/groups/group_timeouts.h"
 #include "broker/hosted_partition.h"
 #include "broker/record_generator.h"
 #include "log/compaction/compaction_limits.h"
@@ -25,7 +26,7 @@ namespace slipstream {
 struct LeadClusterOptions {
   bool is_controller = false;
   std::optional<Endpoint> join;  // the controller's address; neither this nor is_controller: a cluster of one
-  int32_t broker_id = 0;         // 0: not given
+  int32_t broker_id = -1;        // -1: not given
   int32_t min_insync_replicas = 1;
   std::chrono::milliseconds replica_lag_time_max{30'000};
   std::chrono::milliseconds broker_session_timeout{3'000};
@@ -55,6 +56,7 @@ struct LeadOptions {
   std::string throttled_topics;                     // leader.replication.throttled.replicas, as ParseThrottledTopics
   std::string http;                                 // "" or HOST:PORT of the status page
   LeadClusterOptions cluster;
+  GroupTimeouts groups{.session_timeout_min = std::chrono::seconds(6)};
   bool delete_topic_enable = true;     // false: clients may not delete topics
   int32_t num_partitions = 1;          // of a new topic, if the client does not say how many
   bool auto_create = false;            // create a topic that a client asks for, if the client allows it

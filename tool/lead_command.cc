@@ -4,6 +4,8 @@
 
 #include <boost/asio/ip/address.hpp>
 
+#include <limits>
+
 #include "broker/requests/create_topics_handler.h"
 #include "log/asio.h"
 #include "log/in_range.h"
@@ -44,6 +46,12 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
   table.AddInt32("offsets.retention.minutes",
                  "how long a consumer group without members keeps its committed offsets; a commit may say otherwise",
                  cluster.offsets_retention_minutes);
+  table.AddDuration("group.min.session.timeout.ms", "consumers with a shorter session.timeout.ms cannot join a group",
+                    options.groups.session_timeout_min);
+  table.AddDuration("group.max.session.timeout.ms", "consumers with a longer session.timeout.ms cannot join a group",
+                    options.groups.session_timeout_max);
+  table.AddDuration("group.initial.rebalance.delay.ms", "how long the first member of a group waits for others",
+                    options.groups.initial_rebalance_delay);
   table.AddByteRate("leader.replication.throttled.rate",
                     "rate limit, such as 50MB/s, for the replicas in leader.replication.throttled.replicas; those in "
                     "sync are never held back",
@@ -100,8 +108,9 @@ absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
   const auto refuse = [](const char* text) { return absl::InvalidArgumentError(text); };
   if (cluster.is_controller && cluster.join)
     return refuse("--controller and --join exclude each other: a cluster has one controller, and the others join it");
-  if (cluster.join.has_value() != (cluster.broker_id != 0))
+  if (cluster.join.has_value() != (cluster.broker_id != -1))
     return refuse("--join and --broker-id go together: --join HOST:PORT --broker-id 2");
+  if (cluster.broker_id == 1) return refuse("--broker-id: 1 is the id of the process with --controller");
   if (cluster.is_controller) cluster.broker_id = 1;
   if (!cluster.has_several()) return absl::OkStatus();
   if (!flags.generate.empty() || !flags.cut.empty())
@@ -110,10 +119,19 @@ absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
   return absl::OkStatus();
 }
 
+absl::Status ValidateGroupTimeouts(const GroupTimeouts& groups) {
+  constexpr int64_t kLongestMs = std::numeric_limits<int32_t>::max();  // as in Kafka
+  const int64_t min = groups.session_timeout_min.count(), max = groups.session_timeout_max.count();
+  SLIP_RETURN_IF_ERROR(CheckInRange("group.min.session.timeout.ms", min, 0, kLongestMs));
+  SLIP_RETURN_IF_ERROR(CheckInRange("group.max.session.timeout.ms", max, min, kLongestMs));
+  return CheckInRange("group.initial.rebalance.delay.ms", groups.initial_rebalance_delay.count(), 0, kLongestMs);
+}
+
 // Checks the settings that depend on no flag.
 absl::Status Validate(const LeadOptions& options) {
   SLIP_RETURN_IF_ERROR(CheckInRange("num.partitions", options.num_partitions, 1, kNewPartitionsMax));
   SLIP_RETURN_IF_ERROR(options.cluster.Validate());
+  SLIP_RETURN_IF_ERROR(ValidateGroupTimeouts(options.groups));
   SLIP_RETURN_IF_ERROR(options.connections.Validate());
   SLIP_RETURN_IF_ERROR(options.compaction.Validate());
   return options.log.Validate();
@@ -221,7 +239,7 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
       ->check(NotEmpty());
   command
       .add_option("--broker-id", options.cluster.broker_id, "with --join: the id of this broker, unique in the cluster")
-      ->check(CLI::Range(2, 1'000'000));
+      ->check(CLI::Range(0, 1'000'000));
   AddHttpFlag(command, options.http);
   command.add_flag("--auto-create", options.auto_create, "create topics that clients ask for");
 }

@@ -5,15 +5,15 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <utility>
 
+#include "log/bytes.h"
 #include "log/uuid.h"
 
 namespace slipstream {
 namespace {
 
-// As Kafka's group.max.session.timeout.ms: a dead member holds its partitions for so long.
-constexpr std::chrono::milliseconds kSessionTimeoutMax = std::chrono::minutes(30);
 constexpr size_t kPendingMembersMax = 10'000;  // clients that never came back are then forgotten
 
 size_t BytesOf(const std::vector<JoinGroupProtocol>& protocols) {
@@ -32,7 +32,29 @@ std::vector<JoinGroupProtocol> WithoutRepeated(const std::vector<JoinGroupProtoc
   return once;
 }
 
+// Begins with the client's name, as in Kafka: assignors sort members by their ids, and users look for them in tools.
+std::string NewMemberId(const std::string& name) {
+  constexpr size_t kNameBytesMax = 128;  // a group keeps the ids of clients that never come back
+  return absl::StrCat(name.size() <= kNameBytesMax ? name : "member", "-", Uuid::Random().ToString());
+}
+
+// Adds the topics of a consumer's subscription. Returns false if it cannot be read. All its versions begin alike.
+bool AddSubscribedTopics(const std::vector<int8_t>& subscription, std::set<std::string>& topics) {
+  ByteCursor cursor(std::as_bytes(std::span(subscription)));
+  cursor.Int16();  // the version
+  for (int32_t left = cursor.Int32(); left > 0 && !cursor.failed(); --left) topics.emplace(cursor.Text(cursor.Int16()));
+  return !cursor.failed();
+}
+
 }  // namespace
+
+std::optional<std::set<std::string>> ConsumerGroup::SubscribedTopics() const {
+  std::set<std::string> topics;
+  for (const auto& [id, member] : members_)
+    for (const JoinGroupProtocol& protocol : member.protocols)
+      if (!AddSubscribedTopics(protocol.metadata, topics)) return std::nullopt;
+  return topics;
+}
 
 void ConsumerGroup::Enter(const std::string& member_id, const GroupMember& member) {
   for (const JoinGroupProtocol& protocol : member.protocols) ++known_protocols_[protocol.name];
@@ -55,7 +77,7 @@ void ConsumerGroup::SetBytes(size_t bytes) {
 }
 
 KafkaError ConsumerGroup::Join(const JoinGroupRequest& request, bool at_once, std::string& member_id,
-                               Clock::TimePoint now) {
+                               Clock::TimePoint now, const std::string& client_id) {
   const std::vector<JoinGroupProtocol> protocols = WithoutRepeated(request.protocols);
   const std::string replaced = FindInstance(request.group_instance_id);
   if (protocols.empty()) return KafkaError::kInconsistentGroupProtocol;
@@ -64,7 +86,7 @@ KafkaError ConsumerGroup::Join(const JoinGroupRequest& request, bool at_once, st
     return KafkaError::kInconsistentGroupProtocol;
   if (!memory_.HasRoomFor(BytesOf(protocols))) return KafkaError::kGroupMaxSizeReached;
   if (member_id.empty()) {
-    member_id = absl::StrCat("member-", Uuid::Random().ToString());
+    member_id = NewMemberId(request.group_instance_id.value_or(client_id));
     if (!request.group_instance_id && !at_once) {
       if (pending_members_.size() >= kPendingMembersMax) pending_members_.clear();
       pending_members_.insert(member_id);
@@ -87,7 +109,7 @@ KafkaError ConsumerGroup::Join(const JoinGroupRequest& request, bool at_once, st
   const bool changes_nothing = !is_restart && !is_new && member.protocols == protocols && member_id != leader_;
   if (!is_new) Exit(member);
   member.instance_id = request.group_instance_id;
-  member.session_timeout = std::min(std::chrono::milliseconds(request.session_timeout_ms), kSessionTimeoutMax);
+  member.session_timeout = std::chrono::milliseconds(request.session_timeout_ms);
   member.rebalance_timeout = std::chrono::milliseconds(request.rebalance_timeout_ms);
   member.protocols = protocols;
   member.last_heartbeat = now;

@@ -56,7 +56,8 @@ class ConsumerGroup {
   // that was restarted in a stable group gets one too, and keeps what was assigned to it: the others notice nothing.
   // kMemberIdRequired: it must join again with that id. Old clients (`at_once`) and static members join at once.
   // kGroupMaxSizeReached: there is no memory for its protocols.
-  KafkaError Join(const JoinGroupRequest& request, bool at_once, std::string& member_id, Clock::TimePoint now);
+  KafkaError Join(const JoinGroupRequest& request, bool at_once, std::string& member_id, Clock::TimePoint now,
+                  const std::string& client_id = "");
   bool AllHaveJoined() const;
   // Ends the joining: those who have joined are the members of the next generation.
   void EndRebalance();
@@ -76,6 +77,9 @@ class ConsumerGroup {
   // Returns the id of the member with this instance id; empty: there is none.
   std::string FindInstance(const std::optional<std::string>& instance_id) const;
   std::chrono::milliseconds rebalance_timeout() const;  // the longest of all members
+  // Returns the topics that the members have subscribed to; nullopt: a subscription cannot be read. REQUIRES: the
+  // protocol type is "consumer".
+  std::optional<std::set<std::string>> SubscribedTopics() const;
 
   State state() const { return state_; }
   int32_t generation() const { return generation_; }

@@ -11,8 +11,7 @@
 namespace slipstream {
 namespace {
 
-// Of a group that has just begun: consumers that start together then need one rebalance.
-constexpr std::chrono::milliseconds kFirstRebalance{500};
+constexpr KafkaError kInvalidSessionTimeout{26};
 
 // With more groups, those without members are forgotten; their offsets are not. Their names may be long.
 constexpr size_t kGroupsBeforeSweep = 1'000;
@@ -74,7 +73,8 @@ GroupCoordinator::Group& GroupCoordinator::GetOrCreate(const std::string& name) 
 }
 
 void GroupCoordinator::BeginRebalance(Group& group, bool is_first) {
-  group.rebalance_ends = delayed_.clock().Now() + (is_first ? kFirstRebalance : group.members.rebalance_timeout());
+  group.rebalance_ends =
+      delayed_.clock().Now() + (is_first ? timeouts_.initial_rebalance_delay : group.members.rebalance_timeout());
   group.is_first_rebalance = is_first;
   Wake(group);
 }
@@ -112,12 +112,17 @@ asio::awaitable<void> GroupCoordinator::Handle(const JoinGroupRequest& request, 
     response.error_code = KafkaError::kInvalidGroupId;
     co_return;
   }
+  const std::chrono::milliseconds session_timeout(request.session_timeout_ms);
+  if (session_timeout < timeouts_.session_timeout_min || session_timeout > timeouts_.session_timeout_max) {
+    response.error_code = kInvalidSessionTimeout;
+    co_return;
+  }
   Group& group = GetOrCreate(request.group_id);
   ConsumerGroup& members = group.members;
   const ConsumerGroup::State before = members.state();
   const std::string leader_before = members.leader();
-  response.error_code =
-      members.Join(request, /*at_once=*/header.version < 4, response.member_id, delayed_.clock().Now());
+  response.error_code = members.Join(request, /*at_once=*/header.version < 4, response.member_id,
+                                     delayed_.clock().Now(), header.client_id.value_or(""));
   if (response.error_code != KafkaError::kNone) co_return;
   const std::string member_id = response.member_id;
   const bool keeps_assignment = members.state() == ConsumerGroup::State::kStable;
@@ -275,11 +280,12 @@ void GroupCoordinator::Handle(const DescribeGroupsRequest& request, int16_t vers
     const ConsumerGroup& group = found->members;
     described.group_state = StateName(group.state());
     described.protocol_type = group.protocol_type();
-    if (group.state() != ConsumerGroup::State::kStable) continue;
-    described.protocol_data = group.protocol();
+    const bool is_stable = group.state() == ConsumerGroup::State::kStable;
+    if (is_stable) described.protocol_data = group.protocol();
     for (const auto& [id, member] : group.members())
-      described.members.push_back(
-          {id, member.instance_id, member.client_id, member.host, member.metadata, member.assignment});
+      described.members.push_back({id, member.instance_id, member.client_id, member.host,
+                                   is_stable ? member.metadata : std::vector<int8_t>(),
+                                   is_stable ? member.assignment : std::vector<int8_t>()});
   }
 }
 

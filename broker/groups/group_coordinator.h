@@ -11,6 +11,7 @@
 
 #include "broker/groups/consumer_group.h"
 #include "broker/groups/group_offsets.h"
+#include "broker/groups/group_timeouts.h"
 #include "broker/partition/delayed_operation.h"
 #include "session/authorizer.h"
 #include "session/wire/messages/delete_groups.h"
@@ -54,6 +55,7 @@ class GroupCoordinator {
   asio::awaitable<void> TidyUp(IoQueue& queue);
   // offsets.retention.minutes: how long a group without members keeps its offsets, unless a commit says otherwise.
   void SetOffsetsRetention(std::chrono::milliseconds retention) { offsets_retention_ = retention; }
+  void SetTimeouts(const GroupTimeouts& timeouts) { timeouts_ = timeouts; }
   // Forgets the offsets that groups have committed for a topic: they mean nothing in a new one of the same name.
   void OnTopicDeleted(const std::string& topic);
 
@@ -106,6 +108,7 @@ class GroupCoordinator {
   size_t groups_before_sweep_;             // with more, those without members are forgotten
   std::unique_ptr<GroupOffsets> offsets_;  // opened at the first need
   std::chrono::milliseconds offsets_retention_ = std::chrono::hours(24 * 7);
+  GroupTimeouts timeouts_;
   Clock::TimePoint forget_expired_at_;
   bool told_ = false;
 };

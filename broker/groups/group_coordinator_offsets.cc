@@ -99,11 +99,13 @@ void GroupCoordinator::Handle(const DeleteGroupsRequest& request, DeleteGroupsRe
 }
 
 void GroupCoordinator::Handle(const OffsetDeleteRequest& request, OffsetDeleteResponse& response) {
-  KafkaError of_partitions = KafkaError::kNone;
+  std::optional<std::set<std::string>> subscribed = std::set<std::string>();  // nullopt: members may read any topic
   response.error_code = CheckIsEmpty(request.group_id);
-  if (response.error_code == KafkaError::kNonEmptyGroup) {  // its members may read any of these topics
+  if (response.error_code == KafkaError::kNonEmptyGroup) {
+    const ConsumerGroup& group = Find(request.group_id)->members;
+    if (group.protocol_type() != "consumer") return;
     response.error_code = KafkaError::kNone;
-    of_partitions = KafkaError::kGroupSubscribedToTopic;
+    subscribed = group.SubscribedTopics();
   }
   if (response.error_code != KafkaError::kNone) return;
   std::set<TopicPartition> named;
@@ -111,11 +113,14 @@ void GroupCoordinator::Handle(const OffsetDeleteRequest& request, OffsetDeleteRe
     DeletedOffsetsOfTopic& answer = response.topics.emplace_back();
     answer.name = topic.name;
     for (const OffsetDeletePartition& partition : topic.partitions) {
-      named.insert({topic.name, partition.partition_index});
-      answer.partitions.push_back({partition.partition_index, of_partitions});
+      KafkaError error = KafkaError::kNone;
+      if (!subscribed || subscribed->contains(topic.name)) error = KafkaError::kGroupSubscribedToTopic;
+      if (!has_partition_(topic.name, partition.partition_index)) error = KafkaError::kUnknownTopicOrPartition;
+      if (error == KafkaError::kNone) named.insert({topic.name, partition.partition_index});
+      answer.partitions.push_back({partition.partition_index, error});
     }
   }
-  if (of_partitions != KafkaError::kNone) return;
+  if (named.empty()) return;
   const absl::Status forgotten =
       offsets_->Forget({request.group_id}, [&](const TopicPartition& partition) { return named.contains(partition); });
   if (forgotten.ok()) return;

@@ -98,7 +98,7 @@ absl::Status GroupOffsets::Check() const {
 absl::Status GroupOffsets::Commit(const std::string& group, const OfGroup& offsets, bool has_members) {
   StateBatch batch;
   for (const auto& [partition, wanted] : offsets) {
-    if (wanted.offset < Offset{0}) {
+    if (wanted.offset == Offset{-1}) {  // other negative ones are kept: KafkaJS commits -2 for "earliest"
       states_.offsets.Delete(batch, cluster_, group, partition);
       continue;
     }

@@ -64,7 +64,11 @@ TEST_F(LeaderServiceTest, AdvertisesWhatItServes) {
                                               {ApiKey::kCreatePartitions, 0, 3},
                                               {ApiKey::kDeleteGroups, 0, 2},
                                               {ApiKey::kIncrementalAlterConfigs, 0, 1},
-                                              {ApiKey::kOffsetDelete, 0, 0}};
+                                              {ApiKey::kOffsetDelete, 0, 0},
+                                              {ApiKey::kDescribeCluster, 0, 2},
+                                              {ApiKey::kDescribeProducers, 0, 0},
+                                              {ApiKey::kListConfigResources, 0, 1},
+                                              {ApiKey::kDescribeTopicPartitions, 0, 0}};
     EXPECT_EQ(response->api_keys, expected);
   }
 }

@@ -1,4 +1,4 @@
-#include "kraft/describe_producers.h"
+#include "broker/requests/describe_producers.h"
 
 #include <set>
 

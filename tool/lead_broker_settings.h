@@ -1,0 +1,15 @@
+// The settings of `slipstream lead` as admin clients get them with DescribeConfigs.
+#pragma once
+
+#include <vector>
+
+#include "broker/requests/broker_settings.h"
+#include "session/endpoint.h"
+#include "tool/lead.h"
+
+namespace slipstream {
+
+// Returns them sorted by name, without those of TLS and SASL. `listening`: the address with the port that was bound.
+std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const Endpoint& listening);
+
+}  // namespace slipstream
