@@ -10,6 +10,12 @@ from suite_runners import GoSuite, JestSuite, LibrdkafkaSuite, PytestSuite, Sara
 BROKER = "localhost:9092"
 
 TRANSACTIONS = "lead has no transactions"
+ACLS = "lead has no ACLs"
+SCRAM_USERS = "lead has the SCRAM users of its file, each with one password"
+BROKER_SETTINGS = "a broker's settings are the flags of its process: clients cannot change them"
+NO_OFFSETS_TOPIC = "lead keeps the offsets of consumer groups in a file, not in the topic __consumer_offsets"
+ONE_LISTENER = "it writes with TLS and reads without, or the reverse: lead has one listener"
+BROKER_0 = "it wants a broker with the id 0"
 ONE_REPLICA = "a lead that is alone has one replica of a partition"
 
 SUITES: Mapping[str, Suite] = {
@@ -17,14 +23,13 @@ SUITES: Mapping[str, Suite] = {
         package="github.com/twmb/franz-go@v1.22.4",
         tests="pkg/kgo",
         environment={"KGO_SEEDS": BROKER, "KGO_TEST_RF": "1", "KGO_TEST_RECORDS": "20000", "KGO_LOG_LEVEL": "none"},
-        fails_on_lead={"TestConsumeRegex": "lead keeps the offsets of consumer groups in a file, not in the topic __consumer_offsets"},
+        fails_on_lead={"TestConsumeRegex": NO_OFFSETS_TOPIC},
         hangs_on_lead="^TestTxnEtl$",
     ),
     "kafka-go": GoSuite(
         package="github.com/segmentio/kafka-go@v0.4.51",
         fails_on_lead={
             "TestConn/test_delete_topics*": "lead describes a topic in the response to the request that creates it, Kafka in the next one",
-            "TestConn/test_join_group_with_an_invalid_*Timeout": "lead accepts every session timeout",
             "TestClientFindCoordinator": TRANSACTIONS,
         },
         fails_everywhere={"TestReaderConsumerGroup/consumer_group_rebalance": "it reads more records than a reader's partitions have"},
@@ -38,19 +43,15 @@ SUITES: Mapping[str, Suite] = {
         environment={"KAFKA_URI": f"kafka://{BROKER}", "KAFKA_VERSION": "4.1.0", "KAFKA_ROOT": "/"},
         fails_on_lead={
             "*.test_transactional_producer_*": TRANSACTIONS,
-            "*.test_create_describe_delete_acls": "lead has no ACLs",
-            "*.test_describe_configs_broker_*": "lead does not show all settings of a broker",
-            "*.test_describe_configs_mixed_*": "lead does not show all settings of a broker",
+            "*.test_create_describe_delete_acls": ACLS,
             "*.test_elect_leaders": ONE_REPLICA,
             "*.test_alter_partition_reassignments": ONE_REPLICA,
             "*.test_list_partition_reassignments": ONE_REPLICA,
-            "*.test_alter_replica_log_dirs": "lead has one log dir",
+            "*.test_alter_replica_log_dirs": "it moves a replica between log dirs, a part of reassigning: lead has one log dir",
             "*.test_describe_metadata_quorum": "lead belongs to no KRaft quorum",
-            "*.test_describe_topic_partitions*": "lead lacks DescribeTopicPartitions",
-            "*.test_list_config_resources": "lead lacks ListConfigResources",
-            "*.test_kafka_version_infer": "lead has requests of Kafka 4.2 too",
+            "*.test_kafka_version_infer": "it expects the client to find Kafka 4.1, and lead has requests of 4.2 too",
         },
-        fails_everywhere={"*.test_create_partitions": "it wants a broker with the id 0"},
+        fails_everywhere={"*.test_create_partitions": BROKER_0},
         never_run="ssl_integration|sasl_integration",  # they start brokers of their own
     ),
     "sarama": SaramaSuite(
@@ -59,6 +60,17 @@ SUITES: Mapping[str, Suite] = {
         brokers=Brokers(ports=(29091, 29092, 29093, 29094, 29095), behind_proxies=True, auto_create=False),
         seconds=1800,
         environment={"TOXIPROXY_ADDR": "http://127.0.0.1:8474", "KAFKA_VERSION": "4.1.0"},
+        fails_on_lead={
+            "TestFunc*Transactions": TRANSACTIONS,
+            "TestFuncInitProducerId3": TRANSACTIONS,
+            "TestFuncAdminQuotas": "lead has no quotas for clients",
+            "TestFuncAdminIncrementalAlterConfigs": BROKER_SETTINGS,
+            "TestFuncAdminUpdateFeatures": "lead has no feature levels, such as metadata.version: they belong to KRaft",
+        },
+        fails_everywhere={
+            "TestFuncAdminListConsumerGroupOffsets": "it stops the coordinator: lead has only one, and our Kafka one replica of the offsets",
+        },
+        hangs_on_lead="^TestFuncTxn",
     ),
     "aiokafka": PytestSuite(
         package="aiokafka 0.14.0",
@@ -70,21 +82,63 @@ SUITES: Mapping[str, Suite] = {
         seconds=1800,
         requirements=("pytest==9.0.2", "pytest-asyncio==1.3.0", "pytest-mock", "docker", "async-timeout", "typing_extensions", "cramjam"),
         environment={"AIOKAFKA_NO_EXTENSIONS": "1"},
+        fails_on_lead={
+            "*_transactional_*": TRANSACTIONS,
+            "*.test_consumer_several_transactions": TRANSACTIONS,
+            "*.test_consumer_simple_read_only_control_record": TRANSACTIONS,
+            "*.test_sender_maybe_wait_for_pid_on_failure": TRANSACTIONS,
+            "*.test_exclude_internal_topics": NO_OFFSETS_TOPIC,
+            "*.test_ssl_consume": ONE_LISTENER,
+            "*.test_producer_ssl": ONE_LISTENER,
+        },
+        fails_everywhere={
+            "*.test_sasl_deny_*": "it adds ACLs with a tool that needs ZooKeeper; " + ACLS,
+            "*.test_sender__handler_base_do": BROKER_0,
+        },
         never_run="gssapi",  # they need a Kerberos server
     ),
     "kafkajs": JestSuite(
         package="kafkajs 2.2.4",
-        brokers=Brokers(ports=(9092, 9095, 9098), lead_ids=(1, 0, 2),
+        brokers=Brokers(ports=(9092, 9095, 9098), lead_ids=(0, 1, 2),
                         properties={"num.partitions": "2"}, secured={"SSL": 9093, "SASL_SSL": 9094},
                         users={"test": "testtest", "testscram": "testtestscram=256"}),
         seconds=1800,
         requirements=("jest@25", "jest-circus@25", "jest-extended@0.11", "execa@2", "glob@7", "jsonwebtoken@9", "mockdate@2", "semver@6", "uuid@3"),
         environment={"KAFKA_VERSION": "2.4", "NODE_ENV": "test", "KAFKAJS_NO_PARTITIONER_WARNING": "1", "KAFKAJS_DEBUG_PROTOCOL_BUFFERS": "1"},
+        fails_on_lead={
+            "*[tT]ransaction*": TRANSACTIONS,
+            "*[tT]xn*": TRANSACTIONS,
+            "*control batches*": TRANSACTIONS,
+            "consumer/consumeMessages: *aborted messages*": TRANSACTIONS,
+            "producer/index: supports sending offsets": TRANSACTIONS,
+            "*Acls: *": ACLS,
+            "* SCRAM 512 *": SCRAM_USERS,
+            "broker/connect: returns * when connected and authenticated *": SCRAM_USERS,
+            "broker/connect: returns * when the session lifetime *": SCRAM_USERS,
+            "admin/alterConfigs: alter broker configs": BROKER_SETTINGS,
+            "broker/describeConfigs: request": "by default lead deletes no record by age, and it shows this default as a synonym too",
+            "consumer/instrumentationEvents: emits request timeout events": "it fails if the broker responds within 1 ms",
+        },
+        fails_everywhere={
+            "broker/describeConfigs: returns all config entries": "it expects the settings of Kafka 2.4",
+            "broker/listOffsets: request": "it sends version 0 of ListOffsets, which Kafka 4 has dropped",
+            "network/connection: rejects the Promise in case of errors": "it needs a DNS server",
+        },
     ),
     "librdkafka": LibrdkafkaSuite(
         package="librdkafka 2.15.0",
         brokers=Brokers(ports=(9092, 9093, 9094), properties={"num.partitions": "4", "group.min.session.timeout.ms": "1000"}),
         seconds=2400,
         environment={"TEST_KAFKA_VERSION": "4.1.0", "CI": "true"},  # with CI set, tests only warn of slow responses
+        fails_on_lead={
+            "0061_consumer_lag": TRANSACTIONS,
+            "0103_transactions": TRANSACTIONS,
+            "0129_fetch_aborted_msgs": TRANSACTIONS,
+            "0137_barrier_batch_consume": TRANSACTIONS,
+            "0081_admin/*AlterConfigs": BROKER_SETTINGS,
+            "0081_admin/UserScramCredentials": SCRAM_USERS,
+        },
+        fails_everywhere=dict.fromkeys(("0081_admin/*Acls", "0109_auto_create_topics", "0115_producer_auth", "0119_consumer_auth"),
+                                       ACLS + ", and our Kafka has no authorizer"),
     ),
 }

@@ -17,7 +17,7 @@ KAFKA_CONTROLLER_PORT = 9000
 @dataclasses.dataclass(frozen=True)
 class Brokers:
     ports: tuple[int, ...] = (9092,)  # where clients reach brokers 1, 2, ... on localhost
-    lead_ids: tuple[int, ...] = ()  # instead of 1, 2, ...; the first one must be 1. Kafka's brokers keep their ids.
+    lead_ids: tuple[int, ...] = ()  # instead of 1, 2, ...; 1 is the controller. Kafka's brokers keep their ids.
     behind_proxies: bool = False  # proxies have these ports
     auto_create: bool = True
     properties: Mapping[str, str] = dataclasses.field(default_factory=dict)
@@ -40,13 +40,14 @@ class Brokers:
 
     def start_leads(self, work: pathlib.Path) -> None:
         auto_create = ["--auto-create"] * self.auto_create
-        for broker, port in zip(self.lead_ids or range(1, len(self.ports) + 1), self.ports):
+        ports = dict(zip(self.lead_ids or range(1, len(self.ports) + 1), self.ports))
+        for broker, port in {1: ports[1], **ports}.items():  # the controller first
             if broker == 1:
                 role = ["--controller"] * (len(self.ports) > 1) + auto_create
             else:
-                role = ["--join", self.listen_address(self.ports[0]), "--broker-id", str(broker)]
+                role = ["--join", self.listen_address(ports[1]), "--broker-id", str(broker)]
             lead = self.start_lead(work, self.listen_address(port), port, role)
-            (work / f"lead{broker}.json").write_text(json.dumps({"pid": lead.process.pid, "command": lead.args}))  # for stand_ins/docker
+            (work / f"lead{broker}.json").write_text(json.dumps({"pid": lead.process.pid, "port": port, "command": lead.args}))  # for docker
         for protocol, port in self.secured.items():
             settings = {"ssl.keystore.location": str(work / "server.pem")} if "SSL" in protocol else {}
             if "SASL" in protocol:
