@@ -8,6 +8,7 @@
 #include "log/status.h"
 #include "mirror/committed_offsets.h"
 #include "mirror/counted_place.h"
+#include "mirror/next_record.h"
 #include "mirror/position_finder.h"
 #include "session/wire/messages/offset_commit.h"
 
@@ -204,8 +205,15 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
   }
   const absl::StatusOr<Offset> found = co_await FindTargetOffset(source_records_, here, source, target_records_, there,
                                                                  noted ? std::optional(noted->lowest) : std::nullopt);
-  if (noted && (found.ok() || absl::IsNotFound(found.status())))
-    co_return to(std::clamp(found.value_or(noted->lowest), noted->lowest, noted->highest));
+  if (noted && (found.ok() || absl::IsNotFound(found.status()))) {
+    Offset place = found.value_or(noted->lowest);
+    if (place < noted->highest) {  // neither search skips a record, so the later result is the better one
+      SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> next,
+                               co_await FindNextRecord(source_records_, here, source, target_records_, there, *noted));
+      place = std::max(place, next.value_or(place));
+    }
+    co_return to(std::clamp(place, noted->lowest, noted->highest));
+  }
   if (!found.ok()) co_return found.status();
   co_return to(*found);
 }
