@@ -14,7 +14,7 @@ ACLS = "lead has no ACLs"
 SCRAM_USERS = "lead has the SCRAM users of its file, each with one password"
 BROKER_SETTINGS = "a broker's settings are the flags of its process: clients cannot change them"
 NO_OFFSETS_TOPIC = "lead keeps the offsets of consumer groups in a file, not in the topic __consumer_offsets"
-ONE_LISTENER = "it writes with TLS and reads without, or the reverse: lead has one listener"
+ONE_LISTENER = "it uses one topic with and without TLS or SASL: lead has one listener"
 BROKER_0 = "it wants a broker with the id 0"
 ONE_REPLICA = "a lead that is alone has one replica of a partition"
 
@@ -31,6 +31,7 @@ SUITES: Mapping[str, Suite] = {
         fails_on_lead={
             "TestConn/test_delete_topics*": "lead describes a topic in the response to the request that creates it, Kafka in the next one",
             "TestClientFindCoordinator": TRANSACTIONS,
+            "TestWriter/writing_a_message_with_SASL_Plain_authentication": ONE_LISTENER,
         },
         fails_everywhere={"TestReaderConsumerGroup/consumer_group_rebalance": "it reads more records than a reader's partitions have"},
         never_run="^TestUnsupportedSASLMechanism$|^TestReaderConsumerGroup$/commits_on_close|^TestReaderConsumerGroup$/verify_offset",
@@ -38,7 +39,7 @@ SUITES: Mapping[str, Suite] = {
     "kafka-python": PytestSuite(
         package="kafka-python 3.0.12",
         arguments=("test/integration",),
-        brokers=Brokers(properties={"num.partitions": "4"}),
+        brokers=Brokers(properties={"num.partitions": "4", "group.min.session.timeout.ms": "1000"}),
         requirements=("pytest", "py", "pytest-timeout", "crc32c", "lz4", "zstandard", "python-snappy"),
         environment={"KAFKA_URI": f"kafka://{BROKER}", "KAFKA_VERSION": "4.1.0", "KAFKA_ROOT": "/"},
         fails_on_lead={
