@@ -58,7 +58,8 @@ SUITES: Mapping[str, Suite] = {
     "sarama": SaramaSuite(
         package="github.com/IBM/sarama@v1.62.0",
         tags="functional",
-        brokers=Brokers(ports=(29091, 29092, 29093, 29094, 29095), behind_proxies=True, auto_create=False),
+        brokers=Brokers(ports=(29091, 29092, 29093, 29094, 29095), behind_proxies=True, auto_create=False,
+                        properties={"broker.session.timeout.ms": "18000"}),  # a busy machine must not cause elections
         seconds=1800,
         environment={"TOXIPROXY_ADDR": "http://127.0.0.1:8474", "KAFKA_VERSION": "4.1.0"},
         fails_on_lead={
@@ -68,10 +69,9 @@ SUITES: Mapping[str, Suite] = {
             "TestFuncAdminIncrementalAlterConfigs": BROKER_SETTINGS,
             "TestFuncAdminUpdateFeatures": "lead has no feature levels, such as metadata.version: they belong to KRaft",
         },
-        fails_everywhere={
-            "TestFuncAdminListConsumerGroupOffsets": "it stops the coordinator: lead has only one, and our Kafka one replica of the offsets",
-        },
         hangs_on_lead="^TestFuncTxn",
+        # It stops the group coordinator and expects another one. lead has only one, and our Kafka has one replica of the offsets.
+        never_run="^TestFuncAdminListConsumerGroupOffsets$",
     ),
     "aiokafka": PytestSuite(
         package="aiokafka 0.14.0",
