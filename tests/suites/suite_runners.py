@@ -162,7 +162,7 @@ class PytestSuite(Suite):
 
 @dataclasses.dataclass(frozen=True)
 class JestSuite(Suite):
-    """Runs the files of tests that use a broker. A test is named "FILE: TITLE"; `only` chooses files, `skip` titles."""
+    """Runs the files of tests that use a broker. A test is named "FILE: TITLES"; `only` chooses files, `skip` titles."""
 
     requirements: tuple[str, ...] = ()
 
@@ -190,7 +190,7 @@ class JestSuite(Suite):
                 results.append(Result(name, "fail", file["message"]))
             for test in file["assertionResults"]:
                 outcome = {"passed": "pass", "failed": "fail"}.get(test["status"], "skip")
-                results.append(Result(f"{name}: {test['title']}", outcome, "\n".join(test["failureMessages"])))
+                results.append(Result(f"{name}: {test['fullName']}", outcome, "\n".join(test["failureMessages"])))
         return results
 
 
