@@ -14,7 +14,7 @@ ACLS = "lead has no ACLs"
 SCRAM_USERS = "lead has the SCRAM users of its file, each with one password"
 BROKER_SETTINGS = "a broker's settings are the flags of its process: clients cannot change them"
 NO_OFFSETS_TOPIC = "lead keeps the offsets of consumer groups in a file, not in the topic __consumer_offsets"
-ONE_LISTENER = "it writes with TLS and reads without, or the reverse: lead has one listener"
+ONE_LISTENER = "it uses one topic with and without TLS or SASL: lead has one listener"
 BROKER_0 = "it wants a broker with the id 0"
 ONE_REPLICA = "a lead that is alone has one replica of a partition"
 
@@ -31,6 +31,7 @@ SUITES: Mapping[str, Suite] = {
         fails_on_lead={
             "TestConn/test_delete_topics*": "lead describes a topic in the response to the request that creates it, Kafka in the next one",
             "TestClientFindCoordinator": TRANSACTIONS,
+            "TestWriter/writing_a_message_with_SASL_Plain_authentication": ONE_LISTENER,
         },
         fails_everywhere={"TestReaderConsumerGroup/consumer_group_rebalance": "it reads more records than a reader's partitions have"},
         never_run="^TestUnsupportedSASLMechanism$|^TestReaderConsumerGroup$/commits_on_close|^TestReaderConsumerGroup$/verify_offset",
@@ -38,7 +39,7 @@ SUITES: Mapping[str, Suite] = {
     "kafka-python": PytestSuite(
         package="kafka-python 3.0.12",
         arguments=("test/integration",),
-        brokers=Brokers(properties={"num.partitions": "4"}),
+        brokers=Brokers(properties={"num.partitions": "4", "group.min.session.timeout.ms": "1000"}),
         requirements=("pytest", "py", "pytest-timeout", "crc32c", "lz4", "zstandard", "python-snappy"),
         environment={"KAFKA_URI": f"kafka://{BROKER}", "KAFKA_VERSION": "4.1.0", "KAFKA_ROOT": "/"},
         fails_on_lead={
@@ -57,7 +58,8 @@ SUITES: Mapping[str, Suite] = {
     "sarama": SaramaSuite(
         package="github.com/IBM/sarama@v1.62.0",
         tags="functional",
-        brokers=Brokers(ports=(29091, 29092, 29093, 29094, 29095), behind_proxies=True, auto_create=False),
+        brokers=Brokers(ports=(29091, 29092, 29093, 29094, 29095), behind_proxies=True, auto_create=False,
+                        properties={"broker.session.timeout.ms": "18000"}),  # a busy machine must not cause elections
         seconds=1800,
         environment={"TOXIPROXY_ADDR": "http://127.0.0.1:8474", "KAFKA_VERSION": "4.1.0"},
         fails_on_lead={
@@ -67,10 +69,9 @@ SUITES: Mapping[str, Suite] = {
             "TestFuncAdminIncrementalAlterConfigs": BROKER_SETTINGS,
             "TestFuncAdminUpdateFeatures": "lead has no feature levels, such as metadata.version: they belong to KRaft",
         },
-        fails_everywhere={
-            "TestFuncAdminListConsumerGroupOffsets": "it stops the coordinator: lead has only one, and our Kafka one replica of the offsets",
-        },
         hangs_on_lead="^TestFuncTxn",
+        # It stops the group coordinator and expects another one. lead has only one, and our Kafka has one replica of the offsets.
+        never_run="^TestFuncAdminListConsumerGroupOffsets$",
     ),
     "aiokafka": PytestSuite(
         package="aiokafka 0.14.0",
@@ -106,23 +107,34 @@ SUITES: Mapping[str, Suite] = {
         requirements=("jest@25", "jest-circus@25", "jest-extended@0.11", "execa@2", "glob@7", "jsonwebtoken@9", "mockdate@2", "semver@6", "uuid@3"),
         environment={"KAFKA_VERSION": "2.4", "NODE_ENV": "test", "KAFKAJS_NO_PARTITIONER_WARNING": "1", "KAFKAJS_DEBUG_PROTOCOL_BUFFERS": "1"},
         fails_on_lead={
-            "*[tT]ransaction*": TRANSACTIONS,
-            "*[tT]xn*": TRANSACTIONS,
-            "*control batches*": TRANSACTIONS,
-            "consumer/consumeMessages: *aborted messages*": TRANSACTIONS,
-            "producer/index: supports sending offsets": TRANSACTIONS,
-            "*Acls: *": ACLS,
-            "* SCRAM 512 *": SCRAM_USERS,
-            "broker/connect: returns * when connected and authenticated *": SCRAM_USERS,
-            "broker/connect: returns * when the session lifetime *": SCRAM_USERS,
-            "admin/alterConfigs: alter broker configs": BROKER_SETTINGS,
-            "broker/describeConfigs: request": "by default lead deletes no record by age, and it shows this default as a synonym too",
-            "consumer/instrumentationEvents: emits request timeout events": "it fails if the broker responds within 1 ms",
+            "broker/*[tT]xn*": TRANSACTIONS,
+            "broker/initProducerId: *": TRANSACTIONS,
+            "broker/fetch: * transactional messages *": TRANSACTIONS,
+            "cluster/findGroupCoordinator: * if transactional": TRANSACTIONS,
+            "consumer/consumeMessages: * committed transaction*": TRANSACTIONS,
+            "consumer/consumeMessages: * aborted *": TRANSACTIONS,
+            "consumer/controlBatches: *": TRANSACTIONS,
+            "consumer/instrumentationEvents: * control batches": TRANSACTIONS,
+            "producer/concurrentTransaction: *": TRANSACTIONS,
+            "producer/index: *transaction*": TRANSACTIONS,
+            "broker/*Acls: *": ACLS,
+            "admin/createAcls: * checks topic access": ACLS,
+            "admin/createAcls: * can produce to allowed topic *": ACLS,
+            "admin/deleteAcls: * applies and deletes acl": ACLS,
+            "admin/describeAcls: * creates and queries acl": ACLS,
+            "* SASL SCRAM 512 connections": SCRAM_USERS,
+            "* authenticate* with SASL SCRAM 512 *": SCRAM_USERS,
+            "broker/connect: * true when connected and authenticated * SCRAM 512": SCRAM_USERS,
+            "broker/connect: * when the session lifetime *": SCRAM_USERS + "; of three tests with this name, that with SCRAM-SHA-512 fails",
+            "admin/alterConfigs: * alter broker configs": BROKER_SETTINGS,
+            "broker/listPartitionReassignments: *": "it fails if reassigning an empty partition is complete before its next request",
+            "consumer/instrumentationEvents: * emits request timeout events": "it fails if the broker responds within 1 ms",
         },
         fails_everywhere={
-            "broker/describeConfigs: returns all config entries": "it expects the settings of Kafka 2.4",
-            "broker/listOffsets: request": "it sends version 0 of ListOffsets, which Kafka 4 has dropped",
-            "network/connection: rejects the Promise in case of errors": "it needs a DNS server",
+            "broker/describeConfigs: * request": "it expects the exact response of Kafka 2.4",
+            "broker/describeConfigs: * returns all config entries": "it expects the settings of Kafka 2.4",
+            "broker/listOffsets: * v0 request": "it sends version 0 of ListOffsets, which Kafka 4 has dropped",
+            "network/connection: * PLAINTEXT rejects the Promise in case of errors": "it needs a DNS server",
         },
     ),
     "librdkafka": LibrdkafkaSuite(
