@@ -84,7 +84,8 @@ SUITES: Mapping[str, Suite] = {
         requirements=("pytest==9.0.2", "pytest-asyncio==1.3.0", "pytest-mock", "docker", "async-timeout", "typing_extensions", "cramjam"),
         environment={"AIOKAFKA_NO_EXTENSIONS": "1"},
         fails_on_lead={
-            "*_transactional_*": TRANSACTIONS,
+            "*.test_producer_transactional_*": TRANSACTIONS,
+            "*.test_consumer_transactional_*": TRANSACTIONS,
             "*.test_consumer_several_transactions": TRANSACTIONS,
             "*.test_consumer_simple_read_only_control_record": TRANSACTIONS,
             "*.test_sender_maybe_wait_for_pid_on_failure": TRANSACTIONS,
