@@ -41,7 +41,7 @@ TEST_F(LeaderDescribeTest, DescribeClusterNamesThisBroker) {
   const DescribeClusterResponse response = Call(DescribeClusterRequest{}, 2).value();
   EXPECT_EQ(response.cluster_id, catalog_->cluster_id());
   EXPECT_EQ(response.controller_id, kLeaderBrokerId);
-  EXPECT_THAT(response.brokers, ElementsAre(DescribeClusterBroker{kLeaderBrokerId, "127.0.0.1", 9092}));
+  EXPECT_THAT(response.brokers, ElementsAre(DescribeClusterBroker{kLeaderBrokerId, "127.0.0.1", 9092, std::nullopt}));
   EXPECT_EQ(Call(DescribeClusterRequest{.endpoint_type = EndpointType::kControllers}, 2)->error_code,
             KafkaError::kMismatchedEndpointType);
 }

@@ -45,7 +45,8 @@ TEST_F(LeaderGroupsTest, OffsetsOfTopicsThatNoMemberReadsCanBeDeleted) {
   Create("b");
   OffsetCommitRequest commit;
   commit.group_id = "readers";
-  commit.topics = {{"a", {{0, Offset{5}}}}, {"b", {{0, Offset{5}}}}};
+  commit.topics = {{"a", {{0, Offset{5}, LeaderEpoch{-1}, std::nullopt}}},
+                   {"b", {{0, Offset{5}, LeaderEpoch{-1}, std::nullopt}}}};
   ASSERT_TRUE(Call(commit, 8));
   ASSERT_EQ(Join().error_code, KafkaError::kNone);
   EXPECT_EQ(DeleteOffset("a").topics.at(0).partitions.at(0).error_code, KafkaError::kGroupSubscribedToTopic);
@@ -63,7 +64,7 @@ TEST_F(LeaderGroupsTest, ANegativeOffsetIsKept) {
   Create("a");
   OffsetCommitRequest commit;
   commit.group_id = "readers";
-  commit.topics = {{"a", {{0, Offset{-2}}}}};
+  commit.topics = {{"a", {{0, Offset{-2}, LeaderEpoch{-1}, std::nullopt}}}};
   ASSERT_TRUE(Call(commit, 8));
   Reopen();
   OffsetFetchRequest fetch;
