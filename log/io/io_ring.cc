@@ -62,11 +62,9 @@ IoRing::~IoRing() {
 }
 
 absl::StatusOr<std::unique_ptr<IoRing>> IoRing::Create(asio::io_context& io, unsigned operations_max) {
-  absl::StatusOr<std::unique_ptr<IoRing>> ring =
-      CreateWith(io, operations_max, IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN);
-  // Linux 5.11 to 6.0 have rings, but not these flags.
-  if (absl::IsInvalidArgument(ring.status())) ring = CreateWith(io, operations_max, /*setup_flags=*/0);
-  return ring;
+  // Not IORING_SETUP_DEFER_TASKRUN. With it Linux 7.3 sometimes holds completions back without writing the eventfd,
+  // and the thread then waits for ever: see DurableCopyTest in tests/disk.
+  return CreateWith(io, operations_max, /*setup_flags=*/0);
 }
 
 absl::StatusOr<std::unique_ptr<IoRing>> IoRing::CreateWith(asio::io_context& io, unsigned operations_max,
@@ -211,7 +209,7 @@ asio::awaitable<void> IoRing::DrainCompletions(std::shared_ptr<const bool> alive
 }
 
 void IoRing::ResumeCompleted() {
-  io_uring_get_events(&ring_);  // DEFER_TASKRUN: completions are posted only when this thread asks
+  if ((ring_.flags & IORING_SETUP_DEFER_TASKRUN) != 0) io_uring_get_events(&ring_);  // or nothing is posted
   completed_.clear();
   io_uring_cqe* completion = nullptr;
   while (io_uring_peek_cqe(&ring_, &completion) == 0) {
