@@ -5,6 +5,21 @@
 #include "log/check.h"
 
 namespace slipstream {
+namespace {
+
+// A response repeats the names in its request, so a request of long names takes five times its size. 100,000 topics
+// with the longest valid name take 25 MB.
+constexpr size_t kNamesBytesMax = 32 << 20;
+
+// Returns true for requests with records or assignments, and for those of a controller.
+bool MayBeLarge(ApiKey api) {
+  return api == ApiKey::kProduce || api == ApiKey::kJoinGroup || api == ApiKey::kSyncGroup ||
+         api == ApiKey::kLeaderAndIsr || api == ApiKey::kStopReplica || api == ApiKey::kUpdateMetadata;
+}
+
+asio::awaitable<absl::Status> CloseConnection(absl::Status why) { co_return why; }
+
+}  // namespace
 
 void RequestTable::Precede(ApiKey api,
                            std::function<asio::awaitable<absl::StatusOr<bool>>(ClientRequest& from)> first) {
@@ -21,11 +36,14 @@ void RequestTable::Precede(ApiKey api,
 }
 
 asio::awaitable<absl::Status> RequestTable::Handle(ClientRequest& from) const {
-  const auto row = rows_.find(from.header.api_key);
-  if (row != rows_.end() && row->second.handler != nullptr) return row->second.handler(from);
-  return [](ApiKey api) -> asio::awaitable<absl::Status> {
-    co_return absl::UnimplementedError(absl::StrCat(ApiKeyName(api), " is not served"));
-  }(from.header.api_key);
+  const ApiKey api = from.header.api_key;
+  const auto row = rows_.find(api);
+  if (row == rows_.end() || row->second.handler == nullptr)
+    return CloseConnection(absl::UnimplementedError(absl::StrCat(ApiKeyName(api), " is not served")));
+  if (from.body.size() > kNamesBytesMax && !MayBeLarge(api))
+    return CloseConnection(absl::ResourceExhaustedError(absl::StrCat(
+        ApiKeyName(api), " request of ", from.body.size(), " bytes; at most ", kNamesBytesMax, " are allowed")));
+  return row->second.handler(from);
 }
 
 std::vector<ApiVersion> RequestTable::apis() const {

@@ -11,7 +11,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))  # for all modules here
 
 from costly_requests import PASSWORD, USER, authenticate, handshake, refuses_the_login
-from kafka_wire import API_VERSIONS, WireClient, request
+from kafka_wire import API_VERSIONS, METADATA, WireClient, array, request, string
 from limits_checks import MEMORY_MB, LimitsChecks, peak_memory_mb
 from program_runs import ROOT, ProgramTestCase
 
@@ -58,6 +58,16 @@ class LimitsTest(LimitsChecks, ProgramTestCase):
             self.assertIsNone(third.call(request(API_VERSIONS, 0)))
             self.assertIsNone(second.call(request(API_VERSIONS, 0, bytes(1000))))
         lead.wait_for_output("request of .* bytes, 8 to 1000 allowed")
+
+    def test_long_names_take_bounded_memory(self):
+        lead = self.start("lead", "--log-dir", self.work / "names", "--listen", "127.0.0.1:0")
+        address = lead.wait_for_output(r"listening on (\S+)")[1]
+        for count, gets_response in (1000, True), (3000, False):  # 32 and 96 MB
+            names = array([string(str(number).ljust(32_000, "x")) for number in range(count)])
+            with self.subTest(count=count), WireClient(address, 60) as client:
+                self.assertEqual(client.call(request(METADATA, 1, names)) is not None, gets_response)
+                self.assertLess(peak_memory_mb(lead.process), MEMORY_MB)
+        lead.wait_for_output("Metadata request of .* bytes; at most 33554432")
 
     def test_wrong_passwords_are_refused_after_a_while(self):
         with WireClient(self.address(True)) as client:
