@@ -96,7 +96,7 @@ public class KafkaDriver {
     String topic = c.path("topic").asText();
     return switch (c.get("do").asText()) {
       case "create_topic" -> createTopic(c);
-      case "delete_topic" -> admin.deleteTopics(List.of(topic)).all().get();
+      case "delete_topic" -> deleteTopic(topic);
       case "describe" -> describe(topic);
       case "offsets" -> Map.of("start", offsets(topic, OffsetSpec.earliest()), "end", offsets(topic, OffsetSpec.latest()));
       case "alter_config" -> alterConfig(c);
@@ -159,6 +159,16 @@ public class KafkaDriver {
     // Each question may reach another broker, and they learn of a topic one after the other.
     for (int complete = 0; complete < 5; Thread.sleep(20)) {
       complete = describePartitions(topic).stream().allMatch(p -> p.leader() != null) ? complete + 1 : 0;
+    }
+    return null;
+  }
+
+  private Object deleteTopic(String topic) throws Exception {
+    admin.deleteTopics(List.of(topic)).all().get();
+    // As for a new topic. A mirror may create it again at once, so the wait has an end.
+    long deadline = System.nanoTime() + Duration.ofSeconds(3).toNanos();
+    for (int gone = 0; gone < 5 && System.nanoTime() < deadline; Thread.sleep(20)) {
+      gone = admin.listTopics().names().get().contains(topic) ? 0 : gone + 1;
     }
     return null;
   }

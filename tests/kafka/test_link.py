@@ -125,7 +125,11 @@ class LinkTest(LinkTestCase):
     def delete_copies(self):
         """The next test has another log dir, and a link does not begin if copies are missing there that nobody else has whole."""
         for topic in self.target.driver.topics():
-            self.target.driver.delete_topic(topic)
+            try:
+                self.target.driver.delete_topic(topic)
+            except RuntimeError as error:  # the broker that listed it may not have heard of an earlier deletion yet
+                if "UnknownTopicOrPartition" not in str(error):
+                    raise
 
     def test_copies_every_byte_and_offset(self):
         self.driver.create_topic("plain", [[1]] * 3)
