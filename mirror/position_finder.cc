@@ -77,12 +77,16 @@ struct Search {
   bool has_holes = false;            // the log has been compacted
 };
 
-// Looks for the records in another log, from the oldest timestamp among them on. Stops at the end of the log, or once
-// it has found them in `places_max` places. REQUIRES: there are records.
+// Looks for the records in another log, from `start` on; nullopt: from the oldest timestamp among them. Stops at the
+// end of the log, or once it has found them in `places_max` places. REQUIRES: there are records.
 asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, TopicPartition partition,
-                                                    const std::vector<RecordFingerprint>& records, size_t places_max) {
-  const Timestamp oldest = std::ranges::min(records, {}, &RecordFingerprint::timestamp).timestamp;
-  SLIP_CO_ASSIGN_OR_RETURN(const Beginning beginning, co_await FindBeginning(reader, partition, oldest));
+                                                    const std::vector<RecordFingerprint>& records, size_t places_max,
+                                                    std::optional<Offset> start = std::nullopt) {
+  Beginning beginning{start.value_or(Offset{0})};
+  if (!start) {
+    const Timestamp oldest = std::ranges::min(records, {}, &RecordFingerprint::timestamp).timestamp;
+    SLIP_CO_ASSIGN_OR_RETURN(beginning, co_await FindBeginning(reader, partition, oldest));
+  }
   Search search;
   if (beginning.is_exact) search.from = beginning.offset;
   RecordRowFinder finder(records);
@@ -203,6 +207,11 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
     const bool is_at_beginning = target_start == Offset{0} && search.after_row.front() == Offset{count};
     return is_at_beginning || *lowest + -count >= target_start;
   };
+  // A search by time would pass over the holes where compaction has removed the row.
+  const auto start_of = [&](size_t records) -> std::optional<Offset> {
+    if (!lowest) return std::nullopt;
+    return std::max(target_start, *lowest + -static_cast<int64_t>(records));
+  };
   for (const int64_t count : kComparedOffsets) {
     const Offset row_start = std::max(start, offset + -count);
     SLIP_CO_ASSIGN_OR_RETURN(Stretch row, co_await ReadRecords(source, from, row_start, offset));
@@ -211,7 +220,7 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
     if (row_start == start || HaveTwoTimestamps(before)) break;
   }
   if (!before.empty()) {
-    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, before, 1));
+    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, before, 1, start_of(before.size())));
     if (lowest && !must_have(search, before.size())) co_return *lowest;
     // The consumer may read records again, but leaves none out.
     if (!search.after_row.empty()) co_return search.after_row.front();
@@ -226,7 +235,7 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
   if (!next.ok()) co_return next.status();
   if (*next) {
     const std::vector<RecordFingerprint> row = {**next};
-    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, row, 1));
+    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, row, 1, start_of(0)));
     if (lowest && !must_have(search, 0)) co_return *lowest;
     if (!search.after_row.empty())
       next_place = search.after_row.front() + -1;

@@ -15,5 +15,13 @@ TEST(MirrorSimulation, Inv28_TheSameSeedGivesTheSameHash) {
   }
 }
 
+// Compaction has removed the group's rows from the target, and equal ones follow.
+TEST(MirrorSimulation, AGroupSkipsNothingWhereRowsRepeat) {
+  constexpr uint64_t kSeed = 3684;
+  const MirrorOptions options = MirrorOptions::Draw(kSeed);
+  ASSERT_GT(options.repeated_rows, 0);
+  EXPECT_FALSE(SimulateMirrors(kSeed, options).violation.has_value());
+}
+
 }  // namespace
 }  // namespace slipstream::mirror_sim
