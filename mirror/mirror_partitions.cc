@@ -240,7 +240,7 @@ void Mirror::Detach(MirroredPartition& partition) {
   partition.found = std::nullopt;
   partition.awaited_epoch = LeaderEpoch{-1};
   // The note of its jump may not be stored. The next mirror would not find what is written with this epoch.
-  partition.must_jump = std::exchange(partition.awaits_note, false) || partition.must_jump;
+  partition.has_unstored_note = std::exchange(partition.awaits_note, false) || partition.has_unstored_note;
   if (partition.reader != nullptr) partition.reader->Withdraw(partition);
   if (partition.sender != nullptr) {
     partition.note = partition.NoteNow();

@@ -186,13 +186,18 @@ void Mirror::Begin(MirroredPartition& partition) {
   std::optional<MirrorPosition> position = std::exchange(partition.found, std::nullopt);
   if (position->is_jump) partition.in_doubt.clear();  // the place does not tell which of them arrived
   partition.SettleDoubts(position->source_next);
-  position->is_jump = std::exchange(partition.must_jump, false) || position->is_jump;
   const OffsetPair next{position->source_next, position->target_end};
+  // The same place gets the same note again. The first one may still arrive, and must not undo a later epoch.
+  const bool was_unstored = std::exchange(partition.has_unstored_note, false);
+  const bool notes_again = was_unstored && partition.note && partition.note->next == next &&
+                           partition.note->producer.producer_id == position->producer.producer_id &&
+                           partition.note->producer.producer_epoch == position->producer.producer_epoch;
+  position->is_jump = std::exchange(partition.must_jump, false) || position->is_jump || (was_unstored && !notes_again);
   partition.fetch_offset = partition.copied_to = next.source;
   partition.last_epoch = partition.copied_epoch = position->last_epoch;
   partition.target_end = next.target;
   partition.offsets.Begin(next.source, next.target);
-  partition.has_jumped = position->is_jump;
+  partition.has_jumped = position->is_jump || (notes_again && partition.has_jumped);
   const bool is_new = position->producer.producer_id < 0;
   const ProducerStamp producer =
       is_new || position->is_jump ? ProducerForJump(position->producer, new_producer_) : position->producer;
@@ -205,7 +210,7 @@ void Mirror::Begin(MirroredPartition& partition) {
     partition.note->Advance(next, position->last_epoch);
   partition.note->source_topic_id = partition.source_topic_id;
   partition.note->target_topic_id = partition.target_topic_id.value_or(Uuid{});
-  const bool waits = is_new || position->is_jump;
+  const bool waits = is_new || position->is_jump || notes_again;
   if (waits) partition.awaits_note = note_wanted_ = true;
   // Stores a counted position soon, before the source deletes the records that are needed to count again.
   if (!waits && next.source != partition.noted_to)

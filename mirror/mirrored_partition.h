@@ -139,12 +139,13 @@ class MirroredPartition {
   // What is written down about its place, or was last; nullopt: this mirror has not copied it yet, or another one has
   // since.
   std::optional<PositionNote> note;
-  Offset noted_to;               // the source offset in the stored note
-  int64_t deleted_copy_of = -1;  // the producer of a copy whose topic was deleted at the target; -1: none was
-  bool awaits_note = false;      // nothing is sent before it is stored
-  LeaderEpoch awaited_epoch;     // its records are not fetched before the note says so; -1: none waits
-  bool must_jump = false;        // the next place needs a new epoch of the producer, whatever it follows from
-  bool has_jumped = false;       // the copy has begun with one
+  Offset noted_to;                 // the source offset in the stored note
+  int64_t deleted_copy_of = -1;    // the producer of a copy whose topic was deleted at the target; -1: none was
+  bool awaits_note = false;        // nothing is sent before it is stored
+  LeaderEpoch awaited_epoch;       // its records are not fetched before the note says so; -1: none waits
+  bool must_jump = false;          // the next place needs a new epoch of the producer, whatever it follows from
+  bool has_unstored_note = false;  // it was detached while it awaited its note
+  bool has_jumped = false;         // the copy has begun with one
   bool AwaitsNote() const {
     return awaited_epoch >= LeaderEpoch{0} || (awaits_note && state_ == MirrorState::kFindingPosition);
   }

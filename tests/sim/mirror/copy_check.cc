@@ -89,9 +89,13 @@ int64_t CopyCheck::CountMissing(Offset from, Offset to) const {
 
 // A new producer, or epoch, may begin before the end of the copy, and double records. That is right where the mirror
 // had to count offsets that the source has removed since the last note, and then not by more than these.
-void CopyCheck::OnNoted(const PositionNote& note) {
-  const Offset noted = std::exchange(noted_, note.next.source);
-  const bool is_new = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch).second;
+void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
+  // The next mirror may have read the notes before a late one arrives.
+  const Offset noted = std::exchange(noted_, is_late ? std::min(noted_, note.next.source) : note.next.source);
+  // A note of an older epoch may arrive late. The next mirror sees that it no longer counts.
+  const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
+  const auto later = std::next(producer);
+  const bool is_new = is_unknown && (later == producers_.end() || later->first != producer->first);
   if (!is_new || note.next.source >= copied_to()) return;
   const auto next =
       std::ranges::find_if(written_, [&](const Written& written) { return written.record.offset >= note.next.source; });

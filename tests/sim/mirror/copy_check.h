@@ -25,7 +25,7 @@ class CopyCheck {
   void OnRemoved(Offset offset);
   void OnRemovedBelow(Offset start);
   // The mirror has written down how far it is.
-  void OnNoted(const PositionNote& note);
+  void OnNoted(const PositionNote& note, bool is_late);  // is_late: it came over a closed connection
 
   // At the target.
   void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);  // REQUIRES: it was appended

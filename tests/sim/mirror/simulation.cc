@@ -91,7 +91,8 @@ class Simulation {
                 [this](const std::string& group, int32_t partition, const GroupOffset& offset) {
                   trace_.Tell("group ", group, " at ", offset.offset.value, " of ", partition, " ", offset.metadata);
                   CopyCheck& check = checks_[static_cast<size_t>(partition)];
-                  if (const std::optional<PositionNote> note = ParsePositionNote(offset.metadata)) check.OnNoted(*note);
+                  if (const std::optional<PositionNote> note = ParsePositionNote(offset.metadata))
+                    check.OnNoted(*note, network_.is_request_late());
                   if (group != kReaders) return;
                   check.OnGroupMoved(source_.offsets(kReaders)[partition].offset, offset.offset,
                                      target_.logs()[static_cast<size_t>(partition)].OffsetsBelow(offset.offset));
@@ -212,6 +213,7 @@ class Simulation {
       co_await CheckGroup(partition, Offset{random_.Between(read.value, end.value)});
       co_await CheckGroup(partition, end);
     }
+    co_await Sleep(kIdle);  // the target may have had all, while the mirror has yet to copy some records again
     co_await StopCleanly(last);
     const uint64_t writes = writes_;
     Process& idle = Start();
