@@ -58,7 +58,9 @@ class Broker {
   LogManager& logs() { return *logs_; }
   TopicCatalog& catalog() { return *catalog_; }
   LeaderService& service() { return *service_; }
-  const Endpoint& endpoint() const { return servers_.front()->endpoint(); }  // REQUIRES: Listen was called
+  LedLogMaintenance& maintenance() { return *maintenance_; }
+  // Returns the address that a call of Listen has bound: 0 is the first.
+  const Endpoint& endpoint(size_t listener = 0) const { return servers_.at(listener)->endpoint(); }
 
  private:
   Broker(asio::io_context& io, IoQueue& queue, const BrokerConfig& config, Notice notice);

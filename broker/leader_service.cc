@@ -167,10 +167,10 @@ void LeaderService::ServeTopics() {
   requests_.Serve(Served<ApiVersionsRequest>(),
                   [this](ClientRequest& from) -> asio::awaitable<absl::Status> { co_return HandleApiVersions(from); });
   requests_.Serve<MetadataRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
-    return Describe(request, from.header.version, from.rights, response);
+    return Describe(request, from.header.version, from, response);
   });
-  ServeDescriptions(requests_, [this](const auto& request, const ClientRights& rights, auto& response) {
-    return Describe(request, MetadataRequest::kVersionMax, rights, response);
+  ServeDescriptions(requests_, [this](const auto& request, const ClientRequest& from, auto& response) {
+    return Describe(request, MetadataRequest::kVersionMax, from, response);
   });
   requests_.Serve<CreateTopicsRequest>(
       [this](const auto& request, auto& response, const ClientRequest& from) -> asio::awaitable<void> {
@@ -188,21 +188,26 @@ void LeaderService::ServeTopics() {
   });
   requests_.Serve<DescribeConfigsRequest>([this](const auto& request, auto& response) {
     HandleDescribeConfigs(request, catalog_, response);
-    DescribeBrokerSettings(config_.broker, broker_settings_, request, response);
+    broker_settings_.Describe(request, response);
   });
-  requests_.Serve<AlterConfigsRequest>([this](const auto& request, auto& response) -> asio::awaitable<void> {
-    co_await HandleAlterConfigs(request, catalog_, queue_, response);
-    UpdateThrottledReplicas();
-  });
-  requests_.Serve<IncrementalAlterConfigsRequest>([this](const auto& request, auto& response) -> asio::awaitable<void> {
-    co_await HandleIncrementalAlterConfigs(request, catalog_, queue_, response);
+  ServeAlterConfigs<AlterConfigsRequest>(HandleAlterConfigs);
+  ServeAlterConfigs<IncrementalAlterConfigsRequest>(HandleIncrementalAlterConfigs);
+}
+
+template <class Request>
+void LeaderService::ServeAlterConfigs(auto alter_topics) {
+  requests_.Serve<Request>([this, alter_topics](const Request& request, auto& response) -> asio::awaitable<void> {
+    const auto alter = [&](const Request& rest, auto& into) { return alter_topics(rest, catalog_, queue_, into); };
+    co_await broker_settings_.Alter(request, response, alter);
     UpdateThrottledReplicas();
   });
 }
 
 void LeaderService::ServeGroups() {
   requests_.Serve<FindCoordinatorRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
-    coordinators_.Handle(request, from.header.version, FindGroupHost(), from.rights, response);
+    const std::optional<GroupHost> host =
+        cluster_ != nullptr ? cluster_->FindGroupHost() : GroupHost{config_.broker, AdvertisedTo(from)};
+    coordinators_.Handle(request, from.header.version, host, from.rights, response);
   });
   requests_.Serve<JoinGroupRequest>(
       [this](const auto& request, auto& response, ClientRequest& from) -> asio::awaitable<void> {
@@ -261,20 +266,23 @@ asio::awaitable<absl::Status> LeaderService::Handle(RequestHeader header, std::s
   co_return handled;
 }
 
-std::optional<GroupHost> LeaderService::FindGroupHost() const {
-  if (cluster_ != nullptr) return cluster_->FindGroupHost();
-  return GroupHost{config_.broker, config_.advertised};
+const Endpoint& LeaderService::AdvertisedTo(const ClientRequest& from) const {
+  const auto own = advertised_.find(from.client.identity().listener);
+  return own != advertised_.end() ? own->second : config_.advertised;
 }
 
 bool LeaderService::CoordinatesGroups() const {
-  const std::optional<GroupHost> host = FindGroupHost();
+  if (cluster_ == nullptr) return true;
+  const std::optional<GroupHost> host = cluster_->FindGroupHost();
   return host && host->broker == config_.broker;
 }
 
 asio::awaitable<absl::Status> LeaderService::Describe(const MetadataRequest& request, int16_t version,
-                                                      const ClientRights& rights, MetadataResponse& response) {
-  co_await HandleMetadata(request, version, config_, rights, catalog_, queue_, response);
-  AddAuthorizedOperations(request, rights, response);
+                                                      const ClientRequest& from, MetadataResponse& response) {
+  MetadataConfig config = config_;
+  config.advertised = AdvertisedTo(from);
+  co_await HandleMetadata(request, version, config, from.rights, catalog_, queue_, response);
+  AddAuthorizedOperations(request, from.rights, response);
   co_return absl::OkStatus();
 }
 

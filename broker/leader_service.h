@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -53,10 +54,12 @@ class LeaderService final : public RequestHandler {
 
   // Sets the address that metadata responses name. It is known once the server listens.
   void SetAdvertised(const Endpoint& advertised) { config_.advertised = advertised; }
+  // Sets another one for the clients of this listener.
+  void SetAdvertised(const std::string& listener, const Endpoint& advertised) { advertised_[listener] = advertised; }
   void SetOffsetsRetention(std::chrono::milliseconds retention) { groups_.SetOffsetsRetention(retention); }
   void SetGroupTimeouts(const GroupTimeouts& timeouts) { groups_.SetTimeouts(timeouts); }
-  // Sets what DescribeConfigs shows of this broker.
-  void SetBrokerSettings(std::vector<BrokerSetting> settings) { broker_settings_ = std::move(settings); }
+  void SetThrottleRate(int64_t bytes_per_second) { throttle_.quota().set_bound(bytes_per_second); }
+  BrokerSettings& broker_settings() { return broker_settings_; }
 
  private:
   // The rows of a broker that is alone.
@@ -66,20 +69,24 @@ class LeaderService final : public RequestHandler {
   // Adds the row of a request about consumer groups, which another broker may coordinate.
   template <class Request>
   void ServeGroup();
+  // Adds the row of AlterConfigs or IncrementalAlterConfigs. `alter_topics` is its handler for topics.
+  template <class Request>
+  void ServeAlterConfigs(auto alter_topics);
   asio::awaitable<absl::Status> HandleProduce(ClientRequest& from);
-  asio::awaitable<absl::Status> Describe(const MetadataRequest& request, int16_t version, const ClientRights& rights,
+  asio::awaitable<absl::Status> Describe(const MetadataRequest& request, int16_t version, const ClientRequest& from,
                                          MetadataResponse& response);
+  const Endpoint& AdvertisedTo(const ClientRequest& from) const;
   absl::Status HandleApiVersions(ClientRequest& from);
   bool HasPartition(const std::string& topic, int32_t partition) const;
   bool CoordinatesGroups() const;
-  std::optional<GroupHost> FindGroupHost() const;
 
   void UpdateThrottledReplicas();  // call it when topics may have other settings
 
   TopicCatalog& catalog_;
   IoQueue& queue_;
   MetadataConfig config_;
-  std::vector<BrokerSetting> broker_settings_;
+  std::map<std::string, Endpoint> advertised_;  // by listener
+  BrokerSettings broker_settings_;
   FetchSessionCache sessions_;
   DelayedOperations delayed_;
   ThrottledReplicas throttled_by_default_;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/replica_manager.h"
@@ -28,6 +29,10 @@ class LedLogMaintenance {
 
   // Compacts logs that are due until Stop.
   asio::awaitable<void> Compact();
+  // Sets log.cleaner.backoff.ms. It counts from now on.
+  void SetCompactionPause(std::chrono::milliseconds pause) {
+    if (std::exchange(compaction_pause_, pause) != pause) pause_.Interrupt();
+  }
   // Returns once nothing is compacted or removed any more.
   asio::awaitable<void> Stop();
 
@@ -43,7 +48,7 @@ class LedLogMaintenance {
   IoQueue& queue_;
   LogManager& logs_;
   TopicCatalog& catalog_;
-  const std::chrono::milliseconds compaction_pause_;
+  std::chrono::milliseconds compaction_pause_;
   const std::function<void(const std::string&)> notice_;
   LogCleaner cleaner_;                           // compacts one log at a time
   const HostedPartition* removing_ = nullptr;    // the partition whose deleted files are being removed

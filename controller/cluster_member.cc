@@ -130,19 +130,20 @@ void ClusterMember::ChangeRequests(RequestTable& requests) {
       return view_.HasTopic(topic) ? &view_.SettingsOf(topic) : nullptr;
     };
     HandleDescribeConfigs(request, defaults_, find, response);
-    DescribeBrokerSettings(config_.broker, broker_settings_, request, response);
+    broker_settings_.Describe(request, response);
   });
   ServeDescriptions(requests,
-                    [this](const MetadataRequest& request, const ClientRights&,
+                    [this](const MetadataRequest& request, const ClientRequest&,
                            MetadataResponse& response) -> asio::awaitable<absl::Status> {
                       SLIP_CO_RETURN_IF_ERROR(co_await KnowCluster());
                       view_.Describe(request, MetadataRequest::kVersionMax, catalog_.cluster_id(), response);
                       co_return absl::OkStatus();
                     });
-  requests.Serve<AlterConfigsRequest>(
-      [this](const auto& request, auto& response) { return Configure(request, response); });
-  requests.Serve<IncrementalAlterConfigsRequest>(
-      [this](const auto& request, auto& response) { return Configure(request, response); });
+  const auto alter = [this](const auto& request, auto& response) {
+    return broker_settings_.Alter(request, response, [this](const auto& rest, auto& into) { return Configure(rest, into); });
+  };
+  requests.Serve<AlterConfigsRequest>(alter);
+  requests.Serve<IncrementalAlterConfigsRequest>(alter);
   // Only then is it known who coordinates the groups.
   requests.Precede(ApiKey::kListGroups, [this](ClientRequest&) -> asio::awaitable<absl::StatusOr<bool>> {
     SLIP_CO_RETURN_IF_ERROR(co_await KnowCluster());

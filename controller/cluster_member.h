@@ -47,8 +47,7 @@ class ClusterMember final : public Cluster {
   // Hands over the partitions that this broker leads, then stops following the others.
   asio::awaitable<void> Leave();
   void Close();  // ends Join, Leave and everything else at once
-  // Sets what DescribeConfigs shows of this broker.
-  void SetBrokerSettings(std::vector<BrokerSetting> settings) { broker_settings_ = std::move(settings); }
+  BrokerSettings& broker_settings() { return broker_settings_; }
 
   void ChangeRequests(RequestTable& requests) override;
   std::optional<GroupHost> FindGroupHost() const override { return view_.controller(); }
@@ -105,7 +104,7 @@ class ClusterMember final : public Cluster {
   const std::function<void(const std::string&)> notice_;
   TopicConfig defaults_;  // of topics without settings
   TopicConfigReader topic_config_;
-  std::vector<BrokerSetting> broker_settings_;
+  BrokerSettings broker_settings_;
   ClusterView view_;
   std::function<void(const std::string& topic)> topic_deleted_ = [](const std::string&) {};
   std::unique_ptr<ControllerService> controller_;

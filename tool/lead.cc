@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 
@@ -26,6 +27,8 @@
 namespace slipstream {
 namespace {
 
+constexpr std::chrono::milliseconds kCompactionPauseMax = std::chrono::years(100);  // a clock can still add it
+
 // Everything that one run of the command owns, in the order of its creation. Runs on the thread of `io_`.
 class Lead {
  public:
@@ -40,18 +43,21 @@ class Lead {
  private:
   absl::Status OpenBroker();
   absl::Status OpenMember();
+  absl::Status Listen();
+  absl::Status OpenSettings();
   asio::awaitable<absl::Status> Main();
   asio::awaitable<absl::Status> Prepare();
   absl::Status CheckFlags();
   absl::Status CheckpointForCut(const CutSpec& spec);
   void PrintCut(const CutPartition& cut);
   asio::awaitable<absl::Status> ServeUntilStopped();
-  Endpoint advertised() const { return options_.advertise.value_or(broker_->endpoint()); }
+  Endpoint advertised() const { return options_.listeners.front().advertise.value_or(listening_.front()); }
 
   const LeadOptions& options_;
   asio::io_context io_;
   std::unique_ptr<IoQueue> queue_;
   std::unique_ptr<Broker> broker_;
+  std::vector<Endpoint> listening_;  // one for each listener
   std::unique_ptr<ClusterMember> member_;  // nullptr: a cluster of one
   std::unique_ptr<LeadStatus> status_;     // nullptr: no --http
   std::unique_ptr<StatusServer> http_;
@@ -97,20 +103,40 @@ absl::Status Lead::OpenBroker() {
                         ParseThrottledTopics(options_.throttled_topics, options_.broker()));
   broker_->service().Throttle(options_.quota_bytes_per_second, std::move(throttled));
   if (options_.cluster.has_several()) SLIP_RETURN_IF_ERROR(OpenMember());
-  ServerConfig server;
-  server.listener = options_.listener_name;
-  server.on_error = [](const absl::Status& status) { PrintTrouble(status.message()); };
-  server.tls = options_.tls;
-  server.tls_role = options_.tls_role;
-  server.sasl = options_.sasl;
-  LimitConnections(options_.connections, options_.listener_name, MakeConnectionTable(options_.connections), server);
-  // Before any records are generated, so that a port in use is noticed at once.
-  SLIP_RETURN_IF_ERROR(broker_->Listen(options_.listen, std::move(server)));
+  SLIP_RETURN_IF_ERROR(Listen());  // before any records are generated, so that a port in use is noticed at once
+  return OpenSettings();
+}
+
+absl::Status Lead::Listen() {
+  const std::shared_ptr<ConnectionTable> connections = MakeConnectionTable(options_.connections);
+  for (const LeadListener& listener : options_.listeners) {
+    ServerConfig server;
+    server.listener = listener.name;
+    server.on_error = [](const absl::Status& status) { PrintTrouble(status.message()); };
+    if (listener.uses_tls) server.tls = options_.tls;
+    server.tls_role = options_.tls_role;
+    if (listener.uses_sasl) server.sasl = options_.sasl;
+    LimitConnections(options_.connections, listener.name, connections, server);
+    SLIP_RETURN_IF_ERROR(broker_->Listen(listener.listen, std::move(server)));
+    listening_.push_back(broker_->endpoint(listening_.size()));
+    broker_->service().SetAdvertised(listener.name, listener.advertise.value_or(listening_.back()));
+  }
   broker_->service().SetAdvertised(advertised());
-  const std::vector<BrokerSetting> settings = BrokerSettingsOf(options_, broker_->endpoint());
-  broker_->service().SetBrokerSettings(settings);
-  if (member_ != nullptr) member_->SetBrokerSettings(settings);
   return absl::OkStatus();
+}
+
+absl::Status Lead::OpenSettings() {
+  std::vector<BrokerSetting> settings = BrokerSettingsOf(options_, listening_);
+  for (BrokerSetting& setting : settings) {
+    if (setting.name == "leader.replication.throttled.rate")
+      setting.apply = [this](int64_t rate) { broker_->service().SetThrottleRate(rate); };
+    if (setting.name == "log.cleaner.backoff.ms")
+      setting.apply = [this](int64_t ms) {
+        broker_->maintenance().SetCompactionPause(std::min(std::chrono::milliseconds(ms), kCompactionPauseMax));
+      };
+  }
+  BrokerSettings& shown = member_ != nullptr ? member_->broker_settings() : broker_->service().broker_settings();
+  return shown.Open(options_.broker(), std::move(settings), SystemFileIo(), *queue_, options_.log_dir);
 }
 
 absl::Status Lead::OpenMember() {
@@ -193,7 +219,7 @@ asio::awaitable<absl::Status> Lead::ServeUntilStopped() {
     const absl::Status joined = co_await member_->Join(advertised());
     if (!joined.ok()) co_return signals_.stopped() ? absl::OkStatus() : joined;
   }
-  PrintTo(stdout, "listening on {}\n", broker_->endpoint().ToString());
+  for (const Endpoint& address : listening_) PrintTo(stdout, "listening on {}\n", address.ToString());
   std::fflush(stdout);
   TellSystemd("READY=1");
   const absl::Status status = co_await broker_->Run();

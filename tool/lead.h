@@ -37,19 +37,23 @@ struct LeadClusterOptions {
   absl::Status Validate() const;
 };
 
+struct LeadListener {
+  std::string name = "PLAINTEXT";      // in front of the address in --listen
+  Endpoint listen{"127.0.0.1", 9092};  // port 0: any free one
+  // The address that its clients connect to; nullopt: `listen`. Every client gets it, so it must not be a wildcard.
+  std::optional<Endpoint> advertise;
+  bool uses_tls = false, uses_sasl = false;
+};
+
 struct LeadOptions {
   LeadOptions() { log.retention_ms = std::chrono::milliseconds(-1); }  // by default no record is deleted by age
 
   std::filesystem::path log_dir;
-  Endpoint listen{"127.0.0.1", 9092};  // port 0: any free one
-  // The address that clients are told to connect to; nullopt: `listen`. Every client gets it, so it must not be a
-  // wildcard.
-  std::optional<Endpoint> advertise;
-  std::optional<TlsConfig> tls;  // nullopt: without TLS
+  std::vector<LeadListener> listeners = {{}};  // a member of a cluster has one
+  std::optional<TlsConfig> tls;  // nullopt: no listener uses TLS
   TlsRole tls_role = TlsRole::kServer;
   SaslServerConfig sasl;
   ConnectionSettings connections;
-  std::string listener_name = "PLAINTEXT";  // in front of the address in --listen
   LogConfig log;
   CompactionLimits compaction;
   int64_t quota_bytes_per_second = kUnlimitedRate;  // leader.replication.throttled.rate
@@ -67,8 +71,8 @@ struct LeadOptions {
   BrokerId broker() const { return cluster.has_several() ? BrokerId{cluster.broker_id} : kLeaderBrokerId; }
 };
 
-// Serves until SIGINT or SIGTERM, then closes the logs cleanly. Prints "listening on HOST:PORT" on stdout once it is
-// ready.
+// Serves until SIGINT or SIGTERM, then closes the logs cleanly. Once it is ready it prints "listening on HOST:PORT" on
+// stdout, a line for each listener.
 absl::Status RunLead(const LeadOptions& options);
 
 }  // namespace slipstream

@@ -1,6 +1,7 @@
 #include "tool/lead_broker_settings.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <utility>
@@ -54,6 +55,7 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
       number("group.initial.rebalance.delay.ms", kInt, options.groups.initial_rebalance_delay.count()),
       number("group.max.session.timeout.ms", kInt, options.groups.session_timeout_max.count()),
       number("group.min.session.timeout.ms", kInt, options.groups.session_timeout_min.count()),
+      number("leader.replication.throttled.rate", kLong, options.quota_bytes_per_second),
       number("log.cleaner.backoff.ms", kLong, options.compaction.backoff.count()),
       number("log.cleaner.dedupe.buffer.size", kLong, options.compaction.dedupe_buffer_bytes),
       number("num.partitions", kInt, options.num_partitions),
@@ -69,7 +71,7 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
 
 }  // namespace
 
-std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const Endpoint& listening) {
+std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const std::vector<Endpoint>& listening) {
   std::vector<BrokerSetting> settings = SettingsWithDefaults(options);
   const std::vector<BrokerSetting> defaults = SettingsWithDefaults(LeadOptions());
   const std::vector<SettingDescription> descriptions = DescribeLeadSettings();
@@ -80,9 +82,14 @@ std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const En
       if (description.name == setting.name || std::ranges::count(description.aliases, setting.name) > 0)
         setting.documentation = description.help;
   }
-  const auto listener = [&](const Endpoint& at) { return absl::StrCat(options.listener_name, "://", at.ToString()); };
-  settings.push_back({"advertised.listeners", ConfigType::kList, listener(options.advertise.value_or(listening))});
-  settings.push_back({"listeners", ConfigType::kList, listener(listening)});
+  std::vector<std::string> advertised, listeners;
+  for (size_t i = 0; i < listening.size(); ++i) {
+    const LeadListener& listener = options.listeners.at(i);
+    advertised.push_back(absl::StrCat(listener.name, "://", listener.advertise.value_or(listening[i]).ToString()));
+    listeners.push_back(absl::StrCat(listener.name, "://", listening[i].ToString()));
+  }
+  settings.push_back({"advertised.listeners", ConfigType::kList, absl::StrJoin(advertised, ",")});
+  settings.push_back({"listeners", ConfigType::kList, absl::StrJoin(listeners, ",")});
   settings.push_back({"log.dirs", ConfigType::kList, options.log_dir.native()});
   for (const char* name : {"broker.id", "node.id"})
     settings.push_back({name, ConfigType::kInt, absl::StrCat(options.broker().value)});

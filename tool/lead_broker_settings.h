@@ -10,6 +10,6 @@
 namespace slipstream {
 
 // Returns them sorted by name, without those of TLS and SASL. `listening`: the address with the port that was bound.
-std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const Endpoint& listening);
+std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const std::vector<Endpoint>& listening);
 
 }  // namespace slipstream

@@ -4,6 +4,7 @@
 
 #include <boost/asio/ip/address.hpp>
 
+#include <algorithm>
 #include <limits>
 
 #include "broker/requests/create_topics_handler.h"
@@ -72,29 +73,52 @@ bool IsWildcard(const Endpoint& endpoint) {
   return !error && address.is_unspecified();
 }
 
-absl::Status ReadAddresses(const LeadFlags& flags, LeadOptions& options) {
-  absl::StatusOr<Endpoint> listen = ParseEndpoint(flags.listen, true);
+// `advertised`: "" if --advertise is not given.
+absl::StatusOr<LeadListener> ReadListener(const std::string& address, const std::string& advertised) {
+  LeadListener listener;
+  absl::StatusOr<Endpoint> listen = ParseEndpoint(address, true);
   if (!listen.ok()) return Annotate(listen.status(), "--listen");
-  options.listen = *std::move(listen);
-  if (const size_t name_end = flags.listen.find("://"); name_end != std::string::npos)
-    options.listener_name = flags.listen.substr(0, name_end);
+  listener.listen = *std::move(listen);
+  if (const size_t name_end = address.find("://"); name_end != std::string::npos)
+    listener.name = address.substr(0, name_end);
+  const SecurityConfig security = SecurityOfListener(address);
+  listener.uses_tls = security.uses_tls();
+  listener.uses_sasl = security.uses_sasl();
   boost::system::error_code no_address;
-  asio::ip::make_address(options.listen.host, no_address);
+  asio::ip::make_address(listener.listen.host, no_address);
   if (no_address)  // a name may stand for several addresses
-    return absl::InvalidArgumentError(absl::StrCat("--listen: '", flags.listen,
+    return absl::InvalidArgumentError(absl::StrCat("--listen: '", address,
                                                    "': the host must be an IP address of this machine, not a name; "
                                                    "--advertise takes a name"));
-  if (flags.advertise.empty()) {
-    if (!IsWildcard(options.listen)) return absl::OkStatus();
+  if (advertised.empty()) {
+    if (!IsWildcard(listener.listen)) return listener;
     return absl::InvalidArgumentError(absl::StrCat(
-        "--listen: '", flags.listen, "' is every address: --advertise HOST:PORT must say where clients connect"));
+        "--listen: '", address, "' is every address: --advertise HOST:PORT must say where clients connect"));
   }
-  absl::StatusOr<Endpoint> advertise = ParseEndpoint(flags.advertise);
+  absl::StatusOr<Endpoint> advertise = ParseEndpoint(advertised);
   if (!advertise.ok()) return Annotate(advertise.status(), "--advertise");
   if (IsWildcard(*advertise))
     return absl::InvalidArgumentError(
-        absl::StrCat("--advertise: '", flags.advertise, "' is every address, clients cannot connect to it"));
-  options.advertise = *std::move(advertise);
+        absl::StrCat("--advertise: '", advertised, "' is every address, clients cannot connect to it"));
+  listener.advertise = *std::move(advertise);
+  return listener;
+}
+
+absl::Status ReadAddresses(const LeadFlags& flags, LeadOptions& options) {
+  const std::vector<std::string> addresses = SplitListeners(flags.listen);
+  const std::vector<std::string> advertised =
+      flags.advertise.empty() ? std::vector<std::string>(addresses.size()) : SplitListeners(flags.advertise);
+  if (advertised.size() != addresses.size())
+    return absl::InvalidArgumentError(absl::StrCat("--advertise needs one address for each of the ", addresses.size(),
+                                                   " in --listen, in the same order"));
+  options.listeners.clear();
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    SLIP_ASSIGN_OR_RETURN(LeadListener listener, ReadListener(addresses[i], advertised[i]));
+    if (std::ranges::count(options.listeners, listener.name, &LeadListener::name) > 0)
+      return absl::InvalidArgumentError(absl::StrCat("--listen has two listeners with the name ", listener.name,
+                                                     ": begin each address with a NAME:// of its own"));
+    options.listeners.push_back(std::move(listener));
+  }
   return absl::OkStatus();
 }
 
@@ -113,6 +137,7 @@ absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
   if (cluster.broker_id == 1) return refuse("--broker-id: 1 is the id of the process with --controller");
   if (cluster.is_controller) cluster.broker_id = 1;
   if (!cluster.has_several()) return absl::OkStatus();
+  if (options.listeners.size() > 1) return refuse("--listen: a process of a cluster has one listener");
   if (!flags.generate.empty() || !flags.cut.empty())
     return refuse("--generate and --cut are for a single process, not for a cluster");
   if (options.auto_create && cluster.join) return refuse("--auto-create belongs to the process with --controller");
@@ -168,7 +193,8 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
   PropertyTable table = LeadProperties(options, written);
   SLIP_RETURN_IF_ERROR(ApplyProperties(flags, table));
   SLIP_RETURN_IF_ERROR(table.Locate(ReadServerSecurity(flags.listen, written, options)));
-  SLIP_RETURN_IF_ERROR(RefuseIgnoredLogin(flags.listen, table.Ignored()));
+  for (const std::string& listener : SplitListeners(flags.listen))
+    SLIP_RETURN_IF_ERROR(RefuseIgnoredLogin(listener, table.Ignored()));
   WipeSecurity(written);
   SLIP_RETURN_IF_ERROR(table.Locate(Annotate(ParseThrottledTopics(options.throttled_topics, options.broker()).status(),
                                              "leader.replication.throttled.replicas")));
@@ -202,12 +228,13 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
       ->transform(Path());
   command
       .add_option("--listen", flags.listen,
-                  "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port")
+                  "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port; "
+ "several listeners are separated by commas")
       ->capture_default_str()
       ->check(NotEmpty());
   command
       .add_option("--advertise", flags.advertise,
-                  "HOST:PORT that clients connect to (default: that of --listen; required if --listen is 0.0.0.0)")
+                  "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if --listen is 0.0.0.0)")
       ->check(NotEmpty());
   command
       .add_option("--generate", flags.generate,

@@ -66,16 +66,6 @@ absl::Status RefuseMistypedProtocol(const std::string& name) {
   return absl::OkStatus();
 }
 
-// Returns what the protocol in front of the address asks for; none: nothing.
-SecurityConfig SecurityOf(absl::string_view listen) {
-  const size_t name_end = listen.find("://");
-  SecurityConfig security;
-  if (name_end != absl::string_view::npos)
-    security.protocol =
-        ParseSecurityProtocol(std::string(listen.substr(0, name_end))).value_or(SecurityProtocol::kPlaintext);
-  return security;
-}
-
 // Refuses a listener that lets in everybody, though the settings say who may log in.
 absl::Status RefuseMissingLogin(const SecurityConfig& listener, const WrittenSecurity& written) {
   const auto refuse = [](absl::string_view setting, absl::string_view protocols) {
@@ -136,8 +126,23 @@ bool IsLoopback(absl::string_view listen) {
 
 }  // namespace
 
+std::vector<std::string> SplitListeners(const std::string& list) {
+  std::vector<std::string> addresses = absl::StrSplit(list, ',');
+  for (std::string& address : addresses) absl::StripAsciiWhitespace(&address);
+  return addresses;
+}
+
+SecurityConfig SecurityOfListener(absl::string_view address) {
+  const size_t name_end = address.find("://");
+  SecurityConfig security;
+  if (name_end != absl::string_view::npos)
+    security.protocol =
+        ParseSecurityProtocol(std::string(address.substr(0, name_end))).value_or(SecurityProtocol::kPlaintext);
+  return security;
+}
+
 absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<WrittenSetting>& ignored) {
-  const SecurityConfig listener = SecurityOf(listen);
+  const SecurityConfig listener = SecurityOfListener(listen);
   const std::set<std::string> of_controllers = ControllerListeners(ignored);
   for (const auto& [key, value, place] : ignored) {
     if (value.empty() || value != ValueOfIgnored(ignored, key)) continue;
@@ -190,9 +195,16 @@ void AddServerSecurity(PropertyTable& table, WrittenSecurity& written, std::chro
 }
 
 absl::Status ReadServerSecurity(const std::string& listen, const WrittenSecurity& written, LeadOptions& options) {
-  const SecurityConfig security = SecurityOf(listen);
-  if (const size_t name_end = listen.find("://"); name_end != std::string::npos)
-    SLIP_RETURN_IF_ERROR(RefuseMistypedProtocol(listen.substr(0, name_end)));
+  bool uses_tls = false, uses_sasl = false;
+  for (const std::string& address : SplitListeners(listen)) {
+    if (const size_t name_end = address.find("://"); name_end != std::string::npos)
+      SLIP_RETURN_IF_ERROR(RefuseMistypedProtocol(address.substr(0, name_end)));
+    uses_tls = uses_tls || SecurityOfListener(address).uses_tls();
+    uses_sasl = uses_sasl || SecurityOfListener(address).uses_sasl();
+  }
+  SecurityConfig security;  // what any of the listeners uses
+  security.protocol = uses_sasl ? (uses_tls ? SecurityProtocol::kSaslSsl : SecurityProtocol::kSaslPlaintext)
+                                : (uses_tls ? SecurityProtocol::kSsl : SecurityProtocol::kPlaintext);
   SLIP_RETURN_IF_ERROR(RefuseMissingLogin(security, written));
   if (security.uses_sasl()) SLIP_RETURN_IF_ERROR(ReadUsers(written, options.sasl));
   if (!security.uses_tls()) return absl::OkStatus();

@@ -18,7 +18,11 @@ void AddServerSecurity(PropertyTable& table, WrittenSecurity& written, std::chro
 absl::Status ReadPlainUsers(const WrittenSecurity& written, const std::string& setting, SaslServerConfig& sasl);
 // Reads ssl.client.auth: whether clients need a certificate.
 absl::StatusOr<TlsRole> ReadClientAuth(const std::string& text);
-// Sets what the listener's name asks for: "SASL_SSL://0.0.0.0:9093" needs a certificate and users.
+// Returns the addresses in --listen or --advertise.
+std::vector<std::string> SplitListeners(const std::string& list);
+// Returns what the protocol in front of the address asks for; none: nothing.
+SecurityConfig SecurityOfListener(absl::string_view address);
+// Sets what the listeners' names ask for: "SASL_SSL://0.0.0.0:9093" needs a certificate and users.
 absl::Status ReadServerSecurity(const std::string& listen, const WrittenSecurity& written, LeadOptions& options);
 
 // `lead` ignores the settings of a broker's file for other listeners and for ACLs. This refuses those that say who may

@@ -1,46 +1,169 @@
 #include "broker/requests/broker_settings.h"
 
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <utility>
+
+#include "log/clock.h"
+#include "log/state/heap_backend.h"
+#include "log/state/typed_state.h"
+#include "log/status.h"
+#include "session/wire/error_message.h"
 
 namespace slipstream {
 namespace {
 
-constexpr ConfigSource kStaticBrokerSource{4};
+constexpr ConfigSource kDynamicBrokerSource{2}, kStaticBrokerSource{4};
+constexpr size_t kKeptSettingsMax = 100, kKeptBytesMax = 1'000;
 
-DescribeConfigsResourceResult DescribeBrokerSetting(const BrokerSetting& setting,
+// This broker has no listener with Kerberos, so ignoring these deletes nothing and lets nobody in.
+bool IsKeptWithoutEffect(absl::string_view name) { return absl::StartsWith(name, "sasl.kerberos."); }
+
+// Returns what the file has. Replaces it by `wanted` first, unless that is nullptr.
+absl::StatusOr<std::map<std::string, std::string>> ExchangeBrokerSettings(
+    FileIo& files, const std::filesystem::path& file, const std::map<std::string, std::string>* wanted) {
+  HeapBackendOptions options{.clock = [] { return SystemClock().WallTime(); }, .log_dirs = {}, .sync = true};
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<HeapBackend> backend, HeapBackend::Open(files, file, std::move(options)));
+  using ByName = ValueState<std::string, std::string>;
+  SLIP_ASSIGN_OR_RETURN(const ByName by_name, ByName::Open(*backend, "broker-settings"));
+  SLIP_ASSIGN_OR_RETURN(const auto before, by_name.All(""));
+  if (wanted == nullptr) return before;
+  StateBatch batch;
+  by_name.Change(batch, "", before, *wanted);
+  SLIP_RETURN_IF_ERROR(backend->Apply(batch));
+  return *wanted;
+}
+
+// `changed`: the value that a client has set; nullptr: none.
+DescribeConfigsResourceResult DescribeBrokerSetting(const BrokerSetting& setting, const std::string* changed,
                                                     const DescribeConfigsRequest& request) {
+  const auto own_source = static_cast<int8_t>(setting.is_default ? ConfigSource::kDefault : kStaticBrokerSource);
   DescribeConfigsResourceResult described;
   described.name = setting.name;
-  described.value = setting.value;
-  described.read_only = true;
-  described.config_source = static_cast<int8_t>(setting.is_default ? ConfigSource::kDefault : kStaticBrokerSource);
+  described.value = changed != nullptr ? *changed : setting.value;
+  described.read_only = setting.apply == nullptr && changed == nullptr;
+  described.config_source = changed != nullptr ? static_cast<int8_t>(kDynamicBrokerSource) : own_source;
   described.config_type = static_cast<int8_t>(setting.type);
-  if (request.include_synonyms) described.synonyms.push_back({setting.name, setting.value, described.config_source});
+  if (request.include_synonyms) {
+    if (changed != nullptr) described.synonyms.push_back({setting.name, *changed, described.config_source});
+    if (changed == nullptr || setting.apply != nullptr)
+      described.synonyms.push_back({setting.name, setting.value, own_source});
+  }
   if (request.include_documentation && !setting.documentation.empty()) described.documentation = setting.documentation;
   return described;
 }
 
 }  // namespace
 
-void DescribeBrokerSettings(BrokerId broker, const std::vector<BrokerSetting>& settings,
-                            const DescribeConfigsRequest& request, DescribeConfigsResponse& response) {
-  const std::string own_name = absl::StrCat(broker.value);
+absl::Status BrokerSettings::Open(BrokerId broker, std::vector<BrokerSetting> settings, FileIo& files, IoQueue& queue,
+                                  const std::filesystem::path& log_dir) {
+  name_ = absl::StrCat(broker.value);
+  settings_ = std::move(settings);
+  files_ = &files;
+  queue_ = &queue;
+  file_ = log_dir / kBrokerSettingsFile;
+  SLIP_ASSIGN_OR_RETURN(changed_, ExchangeBrokerSettings(files, file_, nullptr));
+  Apply();
+  return absl::OkStatus();
+}
+
+void BrokerSettings::Describe(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) const {
   for (DescribeConfigsResult& result : response.results) {
     // The empty name means what was set for all brokers while they run: nothing.
-    if (result.resource_type != ConfigResourceType::kBroker || result.resource_name.empty()) continue;
-    if (result.resource_name != own_name) {
+    if (result.resource_type != ConfigResourceType::kBroker || result.resource_name.empty() || name_.empty()) continue;
+    if (result.resource_name != name_) {
       result.error_code = KafkaError::kInvalidRequest;
-      result.error_message = absl::StrCat("this is broker ", own_name, ": each broker shows only its own settings");
+      result.error_message = absl::StrCat("this is broker ", name_, ": each broker shows only its own settings");
       continue;
     }
-    const auto& keys = std::ranges::find_if(request.resources, [&](const DescribeConfigsResource& asked) {
-                         return asked.resource_type == ConfigResourceType::kBroker && asked.resource_name == own_name;
-                       })->configuration_keys;
-    for (const BrokerSetting& setting : settings)
-      if (!keys || keys->empty() || std::ranges::find(*keys, setting.name) != keys->end())
-        result.configs.push_back(DescribeBrokerSetting(setting, request));
+    const auto& keys =
+        std::ranges::find_if(request.resources, [this](const auto& asked) { return IsThis(asked); })->configuration_keys;
+    const auto describe = [&](const BrokerSetting& setting) {
+      if (keys && !keys->empty() && std::ranges::find(*keys, setting.name) == keys->end()) return;
+      const auto changed = changed_.find(setting.name);
+      result.configs.push_back(
+          DescribeBrokerSetting(setting, changed == changed_.end() ? nullptr : &changed->second, request));
+    };
+    for (const BrokerSetting& setting : settings_) describe(setting);
+    for (const auto& [name, value] : changed_)
+      if (IsKeptWithoutEffect(name))
+        describe({name, ConfigType::kString, value, false, "kept, but without effect here"});
+  }
+}
+
+asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::AlterThis(const AlterConfigsResource& asked,
+                                                                        bool validate_only) {
+  co_await turn_.Take();
+  const TurnRelease release(turn_);
+  Values wanted;
+  for (const AlterableConfig& config : asked.configs)
+    if (config.value) wanted[config.name] = *config.value;
+  co_return co_await Replace(std::move(wanted), validate_only);
+}
+
+asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::AlterThis(const IncrementalAlterConfigsResource& asked,
+                                                                        bool validate_only) {
+  co_await turn_.Take();
+  const TurnRelease release(turn_);
+  Values wanted = changed_;
+  for (const IncrementalAlterableConfig& config : asked.configs) {
+    if (config.config_operation == ConfigOperation::kDelete)
+      wanted.erase(config.name);
+    else  // none of the settings is a list, and Check refuses an empty value
+      wanted[config.name] = config.config_operation == ConfigOperation::kSet ? config.value.value_or("") : "";
+  }
+  co_return co_await Replace(std::move(wanted), validate_only);
+}
+
+asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::Replace(Values wanted, bool validate_only) {
+  AlterConfigsResourceResponse response{
+      .error_code = {}, .error_message = {}, .resource_type = ConfigResourceType::kBroker, .resource_name = name_};
+  absl::Status result;
+  if (wanted.size() > kKeptSettingsMax)
+    result = absl::InvalidArgumentError(absl::StrCat("a broker keeps at most ", kKeptSettingsMax, " settings"));
+  for (const auto& [name, value] : wanted)
+    if (result.ok()) result = Check(name, value);
+  if (!result.ok()) {
+    response.error_code = KafkaError::kInvalidRequest;
+  } else if (!validate_only && wanted != changed_) {
+    result = co_await queue_->DoBlocking([&] { return ExchangeBrokerSettings(*files_, file_, &wanted).status(); });
+    if (result.ok())
+      changed_ = std::move(wanted);
+    else
+      response.error_code = KafkaError::kKafkaStorageError;
+    Apply();
+  }
+  if (!result.ok()) response.error_message = ErrorMessage(result.message());
+  co_return response;
+}
+
+absl::Status BrokerSettings::Check(const std::string& name, const std::string& value) const {
+  if (value.empty() || name.size() + value.size() > kKeptBytesMax)
+    return absl::InvalidArgumentError(absl::StrCat(name, " needs one value, of at most ", kKeptBytesMax, " bytes"));
+  if (IsKeptWithoutEffect(name)) return absl::OkStatus();
+  std::vector<absl::string_view> changeable;
+  for (const BrokerSetting& setting : settings_) {
+    if (setting.apply == nullptr) continue;
+    changeable.push_back(setting.name);
+    if (setting.name != name) continue;
+    if (int64_t number = 0; absl::SimpleAtoi(value, &number) && number > 0) return absl::OkStatus();
+    return absl::InvalidArgumentError(absl::StrCat(name, "=", value, " is no positive whole number"));
+  }
+  return absl::InvalidArgumentError(absl::StrCat(name, " cannot be changed while the broker runs, only ",
+                                                 absl::StrJoin(changeable, " and "),
+                                                 "; the others are flags of slipstream lead"));
+}
+
+void BrokerSettings::Apply() const {
+  for (const BrokerSetting& setting : settings_) {
+    const auto changed = changed_.find(setting.name);
+    int64_t number = 0;
+    if (setting.apply != nullptr && absl::SimpleAtoi(changed != changed_.end() ? changed->second : setting.value, &number))
+      setting.apply(number);
   }
 }
 

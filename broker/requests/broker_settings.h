@@ -1,13 +1,24 @@
-// Shows the settings of a broker in DescribeConfigs. They are the flags of its process, so clients cannot change them.
+// The settings of a broker, as DescribeConfigs shows them. Most are the flags of its process. Clients can change a few,
+// for one broker at a time, which keeps them in its log dir.
 #pragma once
 
+#include <absl/status/status.h>
+
+#include <filesystem>
+#include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "broker/partition/append_turn.h"
+#include "log/io/file_io.h"
 #include "log/offset.h"
 #include "session/wire/messages/describe_configs.h"
+#include "session/wire/messages/incremental_alter_configs.h"
 
 namespace slipstream {
+
+inline constexpr char kBrokerSettingsFile[] = "slipstream-broker-settings";
 
 // Under Kafka's name, and with a value as Kafka writes it: 604800000, not 7d.
 struct BrokerSetting {
@@ -16,10 +27,53 @@ struct BrokerSetting {
   std::string value;
   bool is_default = false;
   std::string documentation = {};
+  // Gets each new value, a positive number. nullptr: clients cannot change it.
+  std::function<void(int64_t)> apply = nullptr;
 };
 
-// Fills in the results about brokers, which HandleDescribeConfigs leaves empty. `broker`: the id of this one.
-void DescribeBrokerSettings(BrokerId broker, const std::vector<BrokerSetting>& settings,
-                            const DescribeConfigsRequest& request, DescribeConfigsResponse& response);
+// Used on the broker's thread.
+class BrokerSettings {
+ public:
+  // Applies what clients have set before. `files` and `queue` outlive this.
+  absl::Status Open(BrokerId broker, std::vector<BrokerSetting> settings, FileIo& files, IoQueue& queue,
+                    const std::filesystem::path& log_dir);
+
+  // Fills in the results about brokers, which HandleDescribeConfigs leaves empty.
+  void Describe(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) const;
+
+  // Responds to AlterConfigs or IncrementalAlterConfigs. `alter_others` is a coroutine that gets a request with the
+  // resources other than this broker, if there are any.
+  template <class Request>
+  asio::awaitable<void> Alter(Request request, typename Request::Response& response, auto alter_others) {
+    std::vector<AlterConfigsResourceResponse> own;
+    for (const auto& resource : request.resources)
+      if (IsThis(resource)) own.push_back(co_await AlterThis(resource, request.validate_only));
+    std::erase_if(request.resources, [this](const auto& resource) { return IsThis(resource); });
+    if (!request.resources.empty()) co_await alter_others(request, response);
+    response.responses.insert(response.responses.end(), own.begin(), own.end());
+  }
+
+ private:
+  using Values = std::map<std::string, std::string>;
+
+  bool IsThis(const auto& resource) const {
+    return queue_ != nullptr && resource.resource_type == ConfigResourceType::kBroker &&
+           resource.resource_name == name_;
+  }
+  asio::awaitable<AlterConfigsResourceResponse> AlterThis(const AlterConfigsResource& asked, bool validate_only);
+  asio::awaitable<AlterConfigsResourceResponse> AlterThis(const IncrementalAlterConfigsResource& asked,
+                                                          bool validate_only);
+  asio::awaitable<AlterConfigsResourceResponse> Replace(Values wanted, bool validate_only);
+  absl::Status Check(const std::string& name, const std::string& value) const;
+  void Apply() const;
+
+  std::string name_;  // the broker's id
+  std::vector<BrokerSetting> settings_;
+  Values changed_;  // by clients
+  FileIo* files_ = nullptr;
+  IoQueue* queue_ = nullptr;  // nullptr: not opened, and so without settings
+  std::filesystem::path file_;
+  AppendTurn turn_;  // one change at a time
+};
 
 }  // namespace slipstream

@@ -80,7 +80,7 @@ HostedTopic* FindTopicToChange(ConfigResourceType type, const std::string& name,
                                ConfigsChange& refused) {
   if (type != ConfigResourceType::kTopic) {
     refused = RefuseChange(KafkaError::kInvalidRequest,
-                           "only settings of topics can be changed; those of the broker are flags of slipstream lead");
+                           "only settings of topics, and a few of this broker, can be changed; the others are flags of slipstream lead");
     return nullptr;
   }
   HostedTopic* const topic = catalog.Find(name);

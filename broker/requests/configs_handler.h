@@ -1,4 +1,4 @@
-// Shows and changes the settings of topics. The broker's own settings are the flags of the process.
+// Shows and changes the settings of topics. The broker's own are in broker_settings.h.
 #pragma once
 
 #include <absl/strings/string_view.h>

@@ -23,7 +23,7 @@ MetadataRequest MetadataOfAllTopics() {
 }
 
 asio::awaitable<absl::Status> HandleDescribeCluster(const MetadataSource& source, const DescribeClusterRequest& request,
-                                                    const ClientRights& rights, DescribeClusterResponse& response) {
+                                                    const ClientRequest& from, DescribeClusterResponse& response) {
   if (request.endpoint_type != EndpointType::kBrokers) {
     const bool is_known = request.endpoint_type == EndpointType::kControllers;
     response.error_code = is_known ? KafkaError::kMismatchedEndpointType : KafkaError::kUnsupportedEndpointType;
@@ -33,14 +33,14 @@ asio::awaitable<absl::Status> HandleDescribeCluster(const MetadataSource& source
   MetadataRequest no_topics = MetadataOfAllTopics();
   no_topics.topics.emplace();
   MetadataResponse metadata;
-  SLIP_CO_RETURN_IF_ERROR(co_await source(no_topics, rights, metadata));
+  SLIP_CO_RETURN_IF_ERROR(co_await source(no_topics, from, metadata));
   response.cluster_id = metadata.cluster_id.value_or("");
   response.controller_id = metadata.controller_id;
   for (const MetadataResponseBroker& broker : metadata.brokers)
     response.brokers.push_back(
         {.broker_id = broker.node_id, .host = broker.host, .port = broker.port, .rack = broker.rack});
   if (request.include_cluster_authorized_operations)
-    response.cluster_authorized_operations = AuthorizedOperations(rights, AclResourceType::kCluster, kClusterResource);
+    response.cluster_authorized_operations = AuthorizedOperations(from.rights, AclResourceType::kCluster, kClusterResource);
   co_return absl::OkStatus();
 }
 
@@ -102,7 +102,7 @@ asio::awaitable<absl::Status> HandleDescribeTopicPartitions(const MetadataSource
     if (!request.topics.empty()) asked.topics.emplace();
     for (const TopicToDescribe& topic : request.topics) asked.topics->push_back({.name = topic.name});
     MetadataResponse metadata;
-    SLIP_CO_RETURN_IF_ERROR(co_await source(asked, from.rights, metadata));  // checks the rights
+    SLIP_CO_RETURN_IF_ERROR(co_await source(asked, from, metadata));  // checks the rights
     std::ranges::sort(metadata.topics, {}, &MetadataResponseTopic::name);
     const int32_t room = std::clamp(request.response_partition_limit, 1, kPagePartitionsMax);
     FillPage(metadata.topics, first, room, from.rights, response);
@@ -125,7 +125,7 @@ asio::awaitable<absl::Status> HandleListConfigResources(const MetadataSource& so
   if (from.header.version == 0 || response.error_code != KafkaError::kNone) co_return absl::OkStatus();
   const MetadataRequest all = MetadataOfAllTopics();
   MetadataResponse metadata;
-  SLIP_CO_RETURN_IF_ERROR(co_await source(all, from.rights, metadata));
+  SLIP_CO_RETURN_IF_ERROR(co_await source(all, from, metadata));
   if (types.empty() || std::ranges::count(types, ConfigResourceType::kBroker) > 0)
     for (const MetadataResponseBroker& broker : metadata.brokers)
       response.config_resources.push_back({absl::StrCat(broker.node_id.value), ConfigResourceType::kBroker});
@@ -139,7 +139,7 @@ asio::awaitable<absl::Status> HandleListConfigResources(const MetadataSource& so
 
 void ServeDescriptions(RequestTable& requests, const MetadataSource& source) {
   requests.Serve<DescribeClusterRequest>([source](const auto& request, auto& response, const ClientRequest& from) {
-    return HandleDescribeCluster(source, request, from.rights, response);
+    return HandleDescribeCluster(source, request, from, response);
   });
   requests.Serve(Served<DescribeTopicPartitionsRequest>(),
                  [source](ClientRequest& from) { return HandleDescribeTopicPartitions(source, from); });

@@ -11,7 +11,7 @@ namespace slipstream {
 
 // Responds to a Metadata request of the newest version. An error closes the client's connection.
 using MetadataSource = std::function<asio::awaitable<absl::Status>(
-    const MetadataRequest& request, const ClientRights& rights, MetadataResponse& response)>;
+    const MetadataRequest& request, const ClientRequest& from, MetadataResponse& response)>;
 
 // Adds the three rows.
 void ServeDescriptions(RequestTable& requests, const MetadataSource& source);

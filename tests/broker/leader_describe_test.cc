@@ -30,6 +30,12 @@ class LeaderDescribeTest : public LeaderTest {
     } while (request.cursor && pages.size() < 10);
     return pages;
   }
+  void OpenSettings(std::vector<BrokerSetting> settings) {
+    const absl::Status opened =
+        service_->broker_settings().Open(kLeaderBrokerId, std::move(settings), SystemFileIo(), queue_, dir_.path());
+    ASSERT_TRUE(opened.ok()) << opened;
+  }
+
   DescribeConfigsResult SettingsOfBroker(const std::string& name, std::optional<std::vector<std::string>> keys = {}) {
     DescribeConfigsRequest request;
     request.resources = {{ConfigResourceType::kBroker, name, std::move(keys)}};
@@ -77,8 +83,7 @@ TEST_F(LeaderDescribeTest, TopicsAndBrokersAreConfigResources) {
 }
 
 TEST_F(LeaderDescribeTest, ABrokerShowsOnlyItsOwnSettings) {
-  service_->SetBrokerSettings(
-      {{"log.dirs", ConfigType::kList, "/data"}, {"num.partitions", ConfigType::kInt, "1", true}});
+  OpenSettings({{"log.dirs", ConfigType::kList, "/data"}, {"num.partitions", ConfigType::kInt, "1", true}});
   const DescribeConfigsResult all = SettingsOfBroker("1");
   ASSERT_EQ(all.configs.size(), 2u);
   EXPECT_EQ(all.configs[0].value, "/data");
@@ -88,6 +93,29 @@ TEST_F(LeaderDescribeTest, ABrokerShowsOnlyItsOwnSettings) {
   EXPECT_THAT(SettingsOfBroker("1", std::vector<std::string>{"num.partitions"}).configs, ElementsAre(all.configs[1]));
   EXPECT_THAT(SettingsOfBroker("").configs, IsEmpty());
   EXPECT_EQ(SettingsOfBroker("2").error_code, KafkaError::kInvalidRequest);
+}
+
+TEST_F(LeaderDescribeTest, AChangedBrokerSettingCountsAndOutlastsARestart) {
+  int64_t pause = 0;
+  const std::vector<BrokerSetting> settings = {
+      {"log.cleaner.backoff.ms", ConfigType::kLong, "15000", true, "", [&](int64_t ms) { pause = ms; }},
+      {"log.retention.ms", ConfigType::kLong, "-1", true}};
+  const auto alter = [&](std::string name, ConfigOperation operation, std::string value) {
+    IncrementalAlterConfigsRequest request;
+    request.resources.push_back({ConfigResourceType::kBroker, "1", {{std::move(name), operation, std::move(value)}}});
+    return Call(request, 1)->responses.at(0).error_code;
+  };
+  OpenSettings(settings);
+  EXPECT_EQ(alter("log.cleaner.backoff.ms", ConfigOperation::kSet, "200"), KafkaError::kNone);
+  EXPECT_EQ(alter("log.cleaner.backoff.ms", ConfigOperation::kSet, "soon"), KafkaError::kInvalidRequest);
+  EXPECT_EQ(alter("log.retention.ms", ConfigOperation::kSet, "1"), KafkaError::kInvalidRequest);
+  EXPECT_EQ(std::exchange(pause, 0), 200);
+  OpenSettings(settings);
+  EXPECT_EQ(pause, 200);
+  EXPECT_EQ(SettingsOfBroker("1").configs.at(0).value, "200");
+  EXPECT_EQ(SettingsOfBroker("1").configs.at(0).config_source, 2) << "DYNAMIC_BROKER_CONFIG";
+  EXPECT_EQ(alter("log.cleaner.backoff.ms", ConfigOperation::kDelete, ""), KafkaError::kNone);
+  EXPECT_EQ(pause, 15'000);
 }
 
 TEST_F(LeaderDescribeTest, ClientsThatAskLearnTheirAuthorizedOperations) {

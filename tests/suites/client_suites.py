@@ -12,9 +12,7 @@ BROKER = "localhost:9092"
 TRANSACTIONS = "lead has no transactions"
 ACLS = "lead has no ACLs"
 SCRAM_USERS = "lead has the SCRAM users of its file, each with one password"
-BROKER_SETTINGS = "a broker's settings are the flags of its process: clients cannot change them"
 NO_OFFSETS_TOPIC = "lead keeps the offsets of consumer groups in a file, not in the topic __consumer_offsets"
-ONE_LISTENER = "it uses one topic with and without TLS or SASL: lead has one listener"
 BROKER_0 = "it wants a broker with the id 0"
 ONE_REPLICA = "a lead that is alone has one replica of a partition"
 
@@ -31,7 +29,6 @@ SUITES: Mapping[str, Suite] = {
         fails_on_lead={
             "TestConn/test_delete_topics*": "lead describes a topic in the response to the request that creates it, Kafka in the next one",
             "TestClientFindCoordinator": TRANSACTIONS,
-            "TestWriter/writing_a_message_with_SASL_Plain_authentication": ONE_LISTENER,
         },
         fails_everywhere={"TestReaderConsumerGroup/consumer_group_rebalance": "it reads more records than a reader's partitions have"},
         never_run="^TestUnsupportedSASLMechanism$|^TestReaderConsumerGroup$/commits_on_close|^TestReaderConsumerGroup$/verify_offset",
@@ -66,7 +63,6 @@ SUITES: Mapping[str, Suite] = {
             "TestFunc*Transactions": TRANSACTIONS,
             "TestFuncInitProducerId3": TRANSACTIONS,
             "TestFuncAdminQuotas": "lead has no quotas for clients",
-            "TestFuncAdminIncrementalAlterConfigs": BROKER_SETTINGS,
             "TestFuncAdminUpdateFeatures": "lead has no feature levels, such as metadata.version: they belong to KRaft",
         },
         hangs_on_lead="^TestFuncTxn",
@@ -90,8 +86,6 @@ SUITES: Mapping[str, Suite] = {
             "*.test_consumer_simple_read_only_control_record": TRANSACTIONS,
             "*.test_sender_maybe_wait_for_pid_on_failure": TRANSACTIONS,
             "*.test_exclude_internal_topics": NO_OFFSETS_TOPIC,
-            "*.test_ssl_consume": ONE_LISTENER,
-            "*.test_producer_ssl": ONE_LISTENER,
         },
         fails_everywhere={
             "*.test_sasl_deny_*": "it adds ACLs with a tool that needs ZooKeeper; " + ACLS,
@@ -127,7 +121,6 @@ SUITES: Mapping[str, Suite] = {
             "* authenticate* with SASL SCRAM 512 *": SCRAM_USERS,
             "broker/connect: * true when connected and authenticated * SCRAM 512": SCRAM_USERS,
             "broker/connect: * when the session lifetime *": SCRAM_USERS + "; of three tests with this name, that with SCRAM-SHA-512 fails",
-            "admin/alterConfigs: * alter broker configs": BROKER_SETTINGS,
             "broker/listPartitionReassignments: *": "it fails if reassigning an empty partition is complete before its next request",
             "consumer/instrumentationEvents: * emits request timeout events": "it fails if the broker responds within 1 ms",
         },
@@ -148,7 +141,6 @@ SUITES: Mapping[str, Suite] = {
             "0103_transactions": TRANSACTIONS,
             "0129_fetch_aborted_msgs": TRANSACTIONS,
             "0137_barrier_batch_consume": TRANSACTIONS,
-            "0081_admin/*AlterConfigs": BROKER_SETTINGS,
             "0081_admin/UserScramCredentials": SCRAM_USERS,
         },
         fails_everywhere=dict.fromkeys(("0081_admin/*Acls", "0109_auto_create_topics", "0115_producer_auth", "0119_consumer_auth"),

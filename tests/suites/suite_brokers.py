@@ -21,8 +21,8 @@ class Brokers:
     behind_proxies: bool = False  # proxies have these ports
     auto_create: bool = True
     properties: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    # Further ports, by security protocol. Kafka's broker 1 listens there. `lead` has one listener, so each port gets a process of its own,
-    # with other topics.
+    # Further ports, by security protocol. Broker 1 listens there. A `lead` in a cluster has one listener, so there another process gets
+    # these ports, with other topics.
     secured: Mapping[str, int] = dataclasses.field(default_factory=dict)
     users: Mapping[str, str] = dataclasses.field(default_factory=dict)  # passwords by name
 
@@ -41,24 +41,28 @@ class Brokers:
     def start_leads(self, work: pathlib.Path) -> None:
         auto_create = ["--auto-create"] * self.auto_create
         ports = dict(zip(self.lead_ids or range(1, len(self.ports) + 1), self.ports))
+        if len(ports) == 1:
+            self.start_lead(work, {"PLAINTEXT": ports[1], **self.secured}, auto_create)
+            return
         for broker, port in {1: ports[1], **ports}.items():  # the controller first
-            if broker == 1:
-                role = ["--controller"] * (len(self.ports) > 1) + auto_create
-            else:
-                role = ["--join", self.listen_address(ports[1]), "--broker-id", str(broker)]
-            lead = self.start_lead(work, self.listen_address(port), port, role)
+            role = ["--controller", *auto_create] if broker == 1 else ["--join", self.listen_address(ports[1]), "--broker-id", str(broker)]
+            lead = self.start_lead(work, {"PLAINTEXT": port}, role)
             (work / f"lead{broker}.json").write_text(json.dumps({"pid": lead.process.pid, "port": port, "command": lead.args}))  # for docker
-        for protocol, port in self.secured.items():
-            settings = {"ssl.keystore.location": str(work / "server.pem")} if "SSL" in protocol else {}
-            if "SASL" in protocol:
-                settings |= {"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.jaas.config": self.jaas_config()}
-            file = work / f"{protocol}.properties"
-            file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-            self.start_lead(work, f"{protocol}://127.0.0.1:{port}", port, ["--config", str(file), *auto_create])
+        if self.secured:
+            self.start_lead(work, self.secured, auto_create)
 
-    def start_lead(self, work: pathlib.Path, listen: str, port: int, flags: list[str]) -> Slipstream:
-        lead = Slipstream(work, "lead", "--log-dir", work / f"log-{port}", "--listen", listen, "--advertise", f"localhost:{port}", *flags,
-                          *property_flags(self.properties))
+    def start_lead(self, work: pathlib.Path, ports: Mapping[str, int], flags: list[str]) -> Slipstream:
+        """`ports`: by security protocol."""
+        settings = dict(self.properties)
+        if any("SSL" in protocol for protocol in ports):
+            settings["ssl.keystore.location"] = str(work / "server.pem")
+        if any("SASL" in protocol for protocol in ports):
+            settings |= {"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.jaas.config": self.jaas_config()}
+        name = f"lead-{min(ports.values())}"
+        (work / f"{name}.properties").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        lead = Slipstream(work, "lead", "--log-dir", work / name, "--config", work / f"{name}.properties", *flags,
+                          "--listen", ",".join(f"{protocol}://{self.listen_address(port)}" for protocol, port in ports.items()),
+                          "--advertise", ",".join(f"localhost:{port}" for port in ports.values()))
         lead.wait_for_output("listening on")
         return lead
 
