@@ -27,4 +27,4 @@ target_link_libraries(ack_delays PRIVATE slipstream_session slipstream_options)
 
 # The limit that scripts/compare follow shows beside the followers.
 add_executable(bare_copy EXCLUDE_FROM_ALL compare/bare_copy.cc)
-target_link_libraries(bare_copy PRIVATE slipstream_log slipstream_options)
+target_link_libraries(bare_copy PRIVATE slipstream_session slipstream_options)

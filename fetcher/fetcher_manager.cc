@@ -149,6 +149,20 @@ size_t FetcherManager::dead_thread_count() const {
   return count;
 }
 
+BulkLoad FetcherManager::bulk_load() const {
+  BulkLoad load{.bytes = counters_.bytes.load(std::memory_order_relaxed),
+                .fetching = std::chrono::nanoseconds(counters_.bulk_fetching_ns.load(std::memory_order_relaxed))};
+  size_t of_leader = 0;
+  BrokerId leader;
+  for (const auto& [key, slot] : threads_) {  // those of one leader follow each other
+    const size_t partitions = slot.thread->lane_counters()[static_cast<size_t>(LaneKind::kBulk)].partitions;
+    of_leader = std::exchange(leader, key.leader) == key.leader ? of_leader + partitions : partitions;
+    load.partitions_max = std::max(load.partitions_max, of_leader);
+    load.lanes += partitions > 0 ? 1 : 0;
+  }
+  return load;
+}
+
 FetcherThreadMetrics FetcherManager::MetricsOf(Slot& slot) const {
   const FetcherThread& thread = *slot.thread;
   FetcherThreadMetrics metrics{

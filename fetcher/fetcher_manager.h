@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/threads/fetcher_scaling.h"
 #include "fetcher/threads/fetcher_thread.h"
 #include "fetcher/threads/one_minute_rate.h"
 #include "log/async_event.h"
@@ -39,8 +40,10 @@ class FetcherManager {
   // Stops all threads at once, then waits for each (FM-13).
   void Close();
 
+  int32_t threads_per_leader() const { return config_.num_replica_fetchers; }
   size_t thread_count() const { return threads_.size(); }
   size_t dead_thread_count() const;
+  BulkLoad bulk_load() const;
   // Returns the current metrics. Rates are smoother if this is called every few seconds.
   FetcherMetrics Metrics();
 

@@ -32,6 +32,9 @@ struct FollowConfig {
   int32_t num_replica_alter_log_dirs_threads = 1;       // 1 .. 64; each moves one partition at a time
   ByteRateLimit* move_rate_limit = nullptr;             // of all moves between log dirs, outlives them; nullptr: none
   std::chrono::milliseconds checkpoint_interval{5000};  // replica.high.watermark.checkpoint.interval.ms, 10 ms .. 1 h
+  // Gives each leader one fetcher thread, and two while that copies more: see FetcherScaling. False: as many as
+  // fetcher.num_replica_fetchers says.
+  bool scales_fetchers = false;
 
   absl::Status Validate() const;  // names field, value and bound
 };

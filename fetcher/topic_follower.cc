@@ -128,7 +128,9 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       move_requests_(logs_, moves_, config_.log_dir_wishes, reporter_),
       checkpoints_(io, logs_, copies_, *config_.fetcher.clock),
       refresh_sleep_(io.get_executor(), *config_.fetcher.clock),
-      refresh_pause_(io.get_executor(), *config_.fetcher.clock) {}
+      refresh_pause_(io.get_executor(), *config_.fetcher.clock) {
+  if (config_.scales_fetchers) scaling_.emplace();
+}
 
 TopicFollower::~TopicFollower() = default;
 
@@ -177,8 +179,6 @@ asio::awaitable<void> TopicFollower::Follow() {
   Clock& clock = *config_.fetcher.clock;
   while (!stopping_) {
     co_await AwaitRefresh();
-    if (stopping_) break;
-    if (wanted_fetchers_) co_await fetchers_.Resize(*std::exchange(wanted_fetchers_, std::nullopt));
     if (stopping_) break;
     if (refreshes_.Begin(clock.Now())) cluster_.TurnToAnother();
     const absl::Status refreshed = co_await cluster_.Refresh();
@@ -229,11 +229,19 @@ asio::awaitable<void> TopicFollower::AwaitRefresh() {
   const Clock::TimePoint due = clock.Now() + config_.client.metadata_max_age;
   for (;;) {
     co_await TendMoves();
-    if (move_requests_.wishes_changed() && !stopping_) continue;
-    const std::chrono::nanoseconds left = due - clock.Now();
-    if (stopping_ || refreshes_.wanted() || wanted_fetchers_ || left.count() <= 0) co_return;
+    co_await TendFetchers();
+    if ((move_requests_.wishes_changed() || wanted_fetchers_) && !stopping_) continue;
+    std::chrono::nanoseconds left = due - clock.Now();
+    if (stopping_ || refreshes_.wanted() || left.count() <= 0) co_return;
+    if (scaling_) left = std::min<std::chrono::nanoseconds>(left, scaling_->pause());
     co_await refresh_sleep_.For(UntilMovesAreDue(left));
   }
+}
+
+asio::awaitable<void> TopicFollower::TendFetchers() {
+  if (scaling_) wanted_fetchers_ = scaling_->Look(fetchers_.bulk_load(), config_.fetcher.clock->Now());
+  const std::optional<int32_t> wanted = std::exchange(wanted_fetchers_, std::nullopt);
+  if (wanted && *wanted != fetchers_.threads_per_leader() && !stopping_) co_await fetchers_.Resize(*wanted);
 }
 
 asio::awaitable<void> TopicFollower::Pause(std::chrono::nanoseconds pause) {
@@ -260,7 +268,13 @@ void TopicFollower::LookAt(const TopicPartition& partition, Look look) {
 }
 
 void TopicFollower::Resize(int32_t num_replica_fetchers) {
+  scaling_.reset();
   wanted_fetchers_ = num_replica_fetchers;
+  refresh_sleep_.Interrupt();
+}
+
+void TopicFollower::ScaleFetchers() {
+  if (!scaling_) scaling_.emplace();
   refresh_sleep_.Interrupt();
 }
 

@@ -50,8 +50,9 @@ class TopicFollower final : public LogOwner {
   // Returns true if notices have already reported the error that Run returned.
   bool result_was_reported() const { return result_was_reported_; }
   void Stop();
-  // Changes the number of fetcher threads per leader, 1 .. 64. Takes effect soon.
+  // Changes the number of fetcher threads per leader, 1 .. 64. Takes effect soon, and ends scales_fetchers.
   void Resize(int32_t num_replica_fetchers);
+  void ScaleFetchers();  // does from now on what FollowConfig::scales_fetchers says
   // Changes which partition belongs in which log dir. Partitions in another log dir are then moved. Those that no
   // pattern matches stay where they are.
   void SetLogDirWishes(LogDirWishes wishes);
@@ -82,6 +83,7 @@ class TopicFollower final : public LogOwner {
   asio::awaitable<void> AwaitRefresh();                         // returns when a refresh is due
   asio::awaitable<void> Pause(std::chrono::nanoseconds pause);  // ends early if there is news; tends moves meanwhile
   void RefreshSoon();
+  asio::awaitable<void> TendFetchers();  // resizes them if that is wanted
 
   // --- makes the fetchers match the metadata
   asio::awaitable<void> Reconcile();
@@ -128,6 +130,7 @@ class TopicFollower final : public LogOwner {
   RefreshSchedule refreshes_;
   InterruptibleSleep refresh_sleep_, refresh_pause_;
   std::optional<int32_t> wanted_fetchers_;  // threads per leader, from Resize; nullopt: no change
+  std::optional<FetcherScaling> scaling_;   // nullopt: the user has chosen their number
   bool until_caught_up_ = false;
   bool found_topics_ = false;
   bool replacing_ = false;  // copies are being replaced: until the new ones begin, these partitions are not followed

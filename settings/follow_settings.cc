@@ -293,7 +293,7 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
 }
 
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
-  table.AddInt32("num.replica.fetchers", "fetcher threads per leader", fetcher.num_replica_fetchers);
+  table.AddInt32("num.replica.fetchers", "fetcher threads per leader; if it is not set, follow uses a second one while that speeds up a catch-up", fetcher.num_replica_fetchers);
   table.AddBytes("replica.fetch.min.bytes", "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
   table.AddDuration("replica.fetch.wait.max.ms", "how long the leader waits for replica.fetch.min.bytes",
                     fetcher.replica_fetch_wait_max);
@@ -362,6 +362,7 @@ absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSe
   if (!options.http.empty()) settings.http = options.http;
   settings.remote_log_storage_dir = ExpandHome(settings.remote_log_storage_dir);
   settings.logs.log.remote_storage = !settings.remote_log_storage_dir.empty();
+  settings.follow.scales_fetchers = table.PlaceOf("num.replica.fetchers").empty();
   settings.values = table.Values();
   WipeSecurity(settings.written_security);
   AddNotices(table, settings);

@@ -170,10 +170,13 @@ class FollowRun {
     progress_.Notice({.kind = NoticeKind::kSettings,
                       .text = changed ? "settings are read again" : "settings are read again, as they were",
                       .ends_trouble = std::exchange(settings_trouble_, false)});
-    if (const int32_t fetchers = settings.follow.fetcher.num_replica_fetchers; fetchers != fetchers_) {
-      follower_->Resize(fetchers_ = fetchers);
+    const int32_t fetchers = settings.follow.fetcher.num_replica_fetchers;
+    if (settings.follow.scales_fetchers)
+      follower_->ScaleFetchers();
+    else
+      follower_->Resize(fetchers);
+    if (std::exchange(fetchers_, fetchers) != fetchers)
       TellOfSettings(absl::StrCat("num.replica.fetchers is ", fetchers, " now"));
-    }
     limits_.Apply(settings);
     if (std::string quota = DescribeQuota(settings); quota != quota_) TellOfSettings(quota_ = std::move(quota));
     if (std::exchange(bytes_per_second_, settings.bytes_per_second) != settings.bytes_per_second) TellOfRate();

@@ -81,7 +81,7 @@ absl::StatusOr<LeadListener> ReadListener(const std::string& address, const std:
   listener.listen = *std::move(listen);
   if (const size_t name_end = address.find("://"); name_end != std::string::npos)
     listener.name = address.substr(0, name_end);
-  const SecurityConfig security = SecurityOfListener(address);
+  const SecurityConfig security = ProtocolOfAddress(address);
   listener.uses_tls = security.uses_tls();
   listener.uses_sasl = security.uses_sasl();
   boost::system::error_code no_address;

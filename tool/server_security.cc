@@ -132,7 +132,7 @@ std::vector<std::string> SplitListeners(const std::string& list) {
   return addresses;
 }
 
-SecurityConfig SecurityOfListener(absl::string_view address) {
+SecurityConfig ProtocolOfAddress(absl::string_view address) {
   const size_t name_end = address.find("://");
   SecurityConfig security;
   if (name_end != absl::string_view::npos)
@@ -142,7 +142,7 @@ SecurityConfig SecurityOfListener(absl::string_view address) {
 }
 
 absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<WrittenSetting>& ignored) {
-  const SecurityConfig listener = SecurityOfListener(listen);
+  const SecurityConfig listener = ProtocolOfAddress(listen);
   const std::set<std::string> of_controllers = ControllerListeners(ignored);
   for (const auto& [key, value, place] : ignored) {
     if (value.empty() || value != ValueOfIgnored(ignored, key)) continue;
@@ -199,8 +199,8 @@ absl::Status ReadServerSecurity(const std::string& listen, const WrittenSecurity
   for (const std::string& address : SplitListeners(listen)) {
     if (const size_t name_end = address.find("://"); name_end != std::string::npos)
       SLIP_RETURN_IF_ERROR(RefuseMistypedProtocol(address.substr(0, name_end)));
-    uses_tls = uses_tls || SecurityOfListener(address).uses_tls();
-    uses_sasl = uses_sasl || SecurityOfListener(address).uses_sasl();
+    uses_tls = uses_tls || ProtocolOfAddress(address).uses_tls();
+    uses_sasl = uses_sasl || ProtocolOfAddress(address).uses_sasl();
   }
   SecurityConfig security;  // what any of the listeners uses
   security.protocol = uses_sasl ? (uses_tls ? SecurityProtocol::kSaslSsl : SecurityProtocol::kSaslPlaintext)

@@ -21,7 +21,7 @@ absl::StatusOr<TlsRole> ReadClientAuth(const std::string& text);
 // Returns the addresses in --listen or --advertise.
 std::vector<std::string> SplitListeners(const std::string& list);
 // Returns what the protocol in front of the address asks for; none: nothing.
-SecurityConfig SecurityOfListener(absl::string_view address);
+SecurityConfig ProtocolOfAddress(absl::string_view address);
 // Sets what the listeners' names ask for: "SASL_SSL://0.0.0.0:9093" needs a certificate and users.
 absl::Status ReadServerSecurity(const std::string& listen, const WrittenSecurity& written, LeadOptions& options);
 

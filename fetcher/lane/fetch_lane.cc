@@ -122,7 +122,8 @@ void FetchLane::CompactSomeLogs() {
 asio::awaitable<void> FetchLane::FinishFetch() {
   Fetch& fetch = fetches_[last_fetch_];
   between_rounds_ = true;
-  partitions_.response_size().OnWaiting(config_.clock->Now());
+  const TimePoint began = config_.clock->Now();
+  partitions_.response_size().OnWaiting(began);
   while (!fetch.ended) co_await run_.progress.Wait();
   between_rounds_ = false;
   run_.fetch_under_way = false;
@@ -147,6 +148,8 @@ asio::awaitable<void> FetchLane::FinishFetch() {
   const bool undisturbed = !partitions_.queues().HasLocalWork() && !CommandsWait() && !transfers_.AwaitsArrivals();
   if (MayFetchAhead() && undisturbed) StartFetch();
   for (const FetchedRecords& records : *fetched) StartWrite(records);
+  if (kind_ == LaneKind::kBulk)
+    reports_.counters.bulk_fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - began).count(), std::memory_order_relaxed);
   while (writes_ > 0) co_await run_.progress.Wait();
   fetch.exchange.frame.reset();
 }

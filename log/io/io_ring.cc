@@ -64,17 +64,11 @@ IoRing::~IoRing() {
 absl::StatusOr<std::unique_ptr<IoRing>> IoRing::Create(asio::io_context& io, unsigned operations_max) {
   // Not IORING_SETUP_DEFER_TASKRUN. With it Linux 7.3 sometimes holds completions back without writing the eventfd,
   // and the thread then waits for ever: see DurableCopyTest in tests/disk.
-  return CreateWith(io, operations_max, /*setup_flags=*/0);
-}
-
-absl::StatusOr<std::unique_ptr<IoRing>> IoRing::CreateWith(asio::io_context& io, unsigned operations_max,
-                                                           unsigned setup_flags) {
   std::unique_ptr<IoRing> ring(new IoRing(io, operations_max));
-  const int made = io_uring_queue_init(operations_max, &ring->ring_, setup_flags);
+  const int made = io_uring_queue_init(operations_max, &ring->ring_, /*flags=*/0);
   if (made < 0) {
     ring->ring_.ring_fd = -1;
-    const std::string why = absl::StrCat("io_uring: ", std::generic_category().message(-made));
-    return made == -EINVAL ? absl::InvalidArgumentError(why) : absl::UnavailableError(why);
+    return absl::UnavailableError(absl::StrCat("io_uring: ", std::generic_category().message(-made)));
   }
   const int wakeup = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (wakeup < 0)
@@ -93,6 +87,8 @@ absl::StatusOr<std::unique_ptr<IoRing>> IoRing::CreateWith(asio::io_context& io,
 
 asio::awaitable<absl::Status> IoRing::Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) {
   if (hint == WriteHint::kCached && bytes.size() <= kWriteNowBytesMax) co_return WriteNow(file, bytes, at);
+  static const bool kInline = getenv("SLIP_INLINE") != nullptr;  // EXPERIMENT
+  if (kInline) co_return file.WriteAt(bytes, at);
   while (!bytes.empty()) {
     const bool uncached = hint != WriteHint::kCached && uncached_writes_;
     RingRequest request;
@@ -209,7 +205,6 @@ asio::awaitable<void> IoRing::DrainCompletions(std::shared_ptr<const bool> alive
 }
 
 void IoRing::ResumeCompleted() {
-  if ((ring_.flags & IORING_SETUP_DEFER_TASKRUN) != 0) io_uring_get_events(&ring_);  // or nothing is posted
   completed_.clear();
   io_uring_cqe* completion = nullptr;
   while (io_uring_peek_cqe(&ring_, &completion) == 0) {

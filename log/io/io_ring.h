@@ -26,9 +26,6 @@ class IoRing final : public IoQueue {
   // kUnavailable: the kernel refuses io_uring; use ThreadedIoQueue then. `operations_max`: how many operations may be
   // in flight; further callers wait. REQUIRES: `io` runs on this thread and outlives the ring.
   static absl::StatusOr<std::unique_ptr<IoRing>> Create(asio::io_context& io, unsigned operations_max = 64);
-  // Does the same with these flags only. kInvalidArgument: the kernel does not know them.
-  static absl::StatusOr<std::unique_ptr<IoRing>> CreateWith(asio::io_context& io, unsigned operations_max,
-                                                            unsigned setup_flags);
   ~IoRing() override;  // REQUIRES: no operation in flight
   IoRing(const IoRing&) = delete;
   IoRing& operator=(const IoRing&) = delete;

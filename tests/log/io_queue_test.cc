@@ -23,7 +23,6 @@ namespace {
 
 using MakeQueue = std::function<std::unique_ptr<IoQueue>(asio::io_context&)>;
 
-std::unique_ptr<IoQueue> RingOfLinux5(asio::io_context& io) { return *IoRing::CreateWith(io, 8, /*setup_flags=*/0); }
 std::unique_ptr<IoQueue> Threads(asio::io_context&) { return std::make_unique<ThreadedIoQueue>(); }
 
 class IoQueueTest : public testing::TestWithParam<std::pair<const char*, MakeQueue>> {
@@ -45,7 +44,6 @@ class IoQueueTest : public testing::TestWithParam<std::pair<const char*, MakeQue
 
 INSTANTIATE_TEST_SUITE_P(Queues, IoQueueTest,
                          testing::Values(std::pair("ring", MakeQueue(MakeIoQueue)),
-                                         std::pair("ring_of_linux_5", MakeQueue(RingOfLinux5)),
                                          std::pair("threads", MakeQueue(Threads))),
                          [](const auto& of) { return of.param.first; });
 
