@@ -100,13 +100,17 @@ class Simulation {
   }
 
   // A request may reach the leader after its connection has closed. If the leader has forgotten the producer by then,
-  // or by the next request, it takes both. No mirror can prevent that, so the simulation ends there and is counted.
+  // or by the next request, it takes both. So it does if the next mirror has jumped meanwhile, and warned of doubles.
+  // No mirror can prevent that, so the simulation ends there and is counted.
   void OnAppended(int32_t partition, ByteSpan batch, const ModelLog::Appended& appended) {
     ++writes_;
     const bool is_late = network_.is_request_late(), was_late = std::exchange(ends_late_[partition], is_late);
     if (trace_.violation()) return;
     checks_[static_cast<size_t>(partition)].OnProduced(batch, appended);
-    is_undecidable_ = trace_.violation() && appended.is_unchecked && (is_late || was_late);
+    const bool follows_late_with_a_jump = was_late && RecordBatchView(batch).base_sequence() == 0 &&
+                                          trace_.violation() && trace_.violation()->rule != "ALL";
+    is_undecidable_ =
+        trace_.violation() && ((appended.is_unchecked && (is_late || was_late)) || follows_late_with_a_jump);
   }
 
   MirrorConfig ConfigFor(Network& network) {
