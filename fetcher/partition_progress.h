@@ -116,7 +116,7 @@ struct PartitionProgress {
 struct FetchCounters {
   std::atomic<uint64_t> bytes{0}, records{0}, batches{0}, fetches{0}, fetch_errors{0};
   std::atomic<uint64_t> truncations{0}, truncated_offsets{0};
-  std::atomic<int64_t> bulk_fetching_ns{0};  // see BulkLoad
+  std::atomic<int64_t> bulk_fetching_ns{0};        // see BulkLoad
   std::atomic<uint64_t> stale_answers{0};          // responses, or parts of them, to a request that no longer counts
   std::atomic<uint64_t> remote_rebuilds{0};        // attempts to let a log begin after segments in remote storage
   std::atomic<uint64_t> remote_rebuild_errors{0};  // those that failed after the leader had responded

@@ -73,6 +73,10 @@ bool BatchWalker::Next() {
   batch_ = rest.first(size);
   batch_at_ = next_at_;
   next_at_ += size;
+  // Each header says where the next one is, so each cache miss would wait for the one before: a tenth of the CPU time
+  // of a catch-up with batches of one record. Batches that follow each other mostly have about the same size.
+  constexpr size_t kBatchesAhead = 8;
+  if (kBatchesAhead * size < rest.size()) __builtin_prefetch(rest.data() + kBatchesAhead * size);
   return true;
 }
 

@@ -8,12 +8,16 @@
 namespace slipstream {
 namespace {
 
-// More than a quarter of a round spent waiting is worth a larger response.
+// More than a quarter of a round spent waiting is worth a larger response. A leader that shares its cores is late now
+// and then, which a larger response does not help: so it takes kRoundsToGrow such rounds in a row, or one wait as long
+// as those of a distant leader.
 constexpr int kWaitingShareMax = 4;
+constexpr int kRoundsToGrow = 4;
+constexpr std::chrono::milliseconds kDistantWait{20};
 // Waiting for less than 1/kWaitingShareMin of a round counts as none. After kRoundsToShrink such rounds in a row the
-// size shrinks.
-constexpr int kWaitingShareMin = 32;
-constexpr int kRoundsToShrink = 64;
+// size shrinks: responses of 32 MiB fall out of the processor's caches between receiving, checking and writing.
+constexpr int kWaitingShareMin = 16;
+constexpr int kRoundsToShrink = 4;
 
 }  // namespace
 
@@ -27,10 +31,10 @@ void ResponseSize::OnResponse(int64_t record_bytes, TimePoint now) {
   const auto round = now - std::exchange(responded_at_, now);
   // A response that is not full waited for records, not for the link.
   const bool full = record_bytes >= int64_t{bytes_} / 4 * 3;
-  if (full && waited * kWaitingShareMax > round) {
+  rounds_with_waiting_ = full && waited * kWaitingShareMax > round ? rounds_with_waiting_ + 1 : 0;
+  if (rounds_with_waiting_ >= (waited >= kDistantWait ? 1 : kRoundsToGrow)) {
     bytes_ = bytes_ > max_bytes_ / 2 ? max_bytes_ : bytes_ * 2;
-    rounds_without_waiting_ = 0;
-    return;
+    rounds_with_waiting_ = 0;
   }
   rounds_without_waiting_ = waited * kWaitingShareMin < round ? rounds_without_waiting_ + 1 : 0;
   if (rounds_without_waiting_ < kRoundsToShrink) return;

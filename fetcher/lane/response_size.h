@@ -29,7 +29,7 @@ class ResponseSize {
   const int32_t start_bytes_, max_bytes_;
   int32_t bytes_;
   TimePoint waiting_since_, began_at_, responded_at_;
-  int rounds_without_waiting_ = 0;  // in a row
+  int rounds_with_waiting_ = 0, rounds_without_waiting_ = 0;  // in a row
 };
 
 }  // namespace slipstream

@@ -24,7 +24,7 @@ class FetcherScaling {
   using TimePoint = std::chrono::steady_clock::time_point;
 
   // Returns the number of threads per leader from now on. Call it again after pause().
-  int32_t Look(const BulkLoad& load, TimePoint now);
+  int32_t ChooseThreadCount(const BulkLoad& load, TimePoint now);
   std::chrono::milliseconds pause() const { return pause_; }
 
  private:
@@ -33,6 +33,7 @@ class FetcherScaling {
   int32_t threads_ = 1;
   std::chrono::milliseconds pause_{1};
   bool was_behind_ = false;
+  bool is_useful_ = false;  // a second thread, by the last window: over a slow link the next one takes long
   BulkLoad window_start_;
   TimePoint window_began_at_, useful_at_;
 };

@@ -7,16 +7,16 @@ namespace {
 
 class FetcherScalingTest : public ::testing::Test {
  protected:
-  // Lets this many partitions catch up at 1 GB/s. Each thread fetches for `percent` of its time.
+  // Lets this many partitions catch up. Each thread fetches for `percent` of its time.
   int32_t ThreadsAfter(std::chrono::milliseconds duration, size_t partitions, int percent) {
     for (const auto end = now_ + duration; now_ < end;) {
       const std::chrono::nanoseconds pause = scaling_.pause();
       now_ += pause;
       load_.partitions_max = partitions;
       load_.lanes = std::min(partitions, static_cast<size_t>(threads_));
-      if (partitions > 0) load_.bytes += static_cast<uint64_t>(pause.count());
+      if (partitions > 0) load_.bytes += static_cast<uint64_t>(pause.count()) / ns_per_byte_;
       load_.fetching += pause * percent / 100 * static_cast<int64_t>(load_.lanes);
-      threads_ = scaling_.Look(load_, now_);
+      threads_ = scaling_.ChooseThreadCount(load_, now_);
     }
     return threads_;
   }
@@ -24,6 +24,7 @@ class FetcherScalingTest : public ::testing::Test {
   FetcherScaling scaling_;
   BulkLoad load_;
   int32_t threads_ = 1;
+  uint64_t ns_per_byte_ = 1;
   FetcherScaling::TimePoint now_{std::chrono::hours(1)};
 };
 
@@ -34,6 +35,12 @@ TEST_F(FetcherScalingTest, ABusyThreadGetsASecondOneAtOnce) {
 
 TEST_F(FetcherScalingTest, AThreadThatWaitsForTheDiskStaysAlone) {
   EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 8, 30), 1);
+}
+
+TEST_F(FetcherScalingTest, OverASlowLinkTheSecondThreadStays) {
+  ns_per_byte_ = 1000;
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(30), 8, 95), 2);
+  for (int second = 0; second < 60; ++second) EXPECT_EQ(ThreadsAfter(std::chrono::seconds(1), 8, 95), 2);
 }
 
 TEST_F(FetcherScalingTest, OnePartitionNeedsOneThread) { EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 1, 95), 1); }

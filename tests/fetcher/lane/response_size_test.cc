@@ -42,7 +42,7 @@ TEST_F(ResponseSizeTest, ADelayIsFilledUp) {
 }
 
 TEST_F(ResponseSizeTest, ItGrowsNoFurtherThanTheDelayAsksFor) {
-  RateAfter(milliseconds(5), 1'000'000, 10);
+  RateAfter(milliseconds(5), 1'000'000, 30);
   EXPECT_EQ(size_.bytes(), 16 << 20);
 }
 
@@ -51,11 +51,16 @@ TEST_F(ResponseSizeTest, AResponseThatIsNotFullSaysNothingOfTheLink) {
   EXPECT_EQ(size_.bytes(), 4 << 20);
 }
 
-TEST_F(ResponseSizeTest, ItShrinksOnceTheDelayHasBeenOverForLong) {
+TEST_F(ResponseSizeTest, ItShrinksOnceTheDelayIsOver) {
   RateAfter(milliseconds(50), 1'000'000, 10);
-  RateAfter(milliseconds(0), 1'000'000, 63);
+  RateAfter(milliseconds(0), 1'000'000, 3);
   EXPECT_EQ(size_.bytes(), 32 << 20);
-  RateAfter(milliseconds(0), 1'000'000, 1000);
+  RateAfter(milliseconds(0), 1'000'000, 9);
+  EXPECT_EQ(size_.bytes(), 4 << 20);
+}
+
+TEST_F(ResponseSizeTest, ALeaderThatIsSometimesLateChangesNothing) {
+  for (int i = 0; i < 100; ++i) Respond(size_.bytes(), milliseconds(i % 3 == 0 ? 0 : 4), milliseconds(6));
   EXPECT_EQ(size_.bytes(), 4 << 20);
 }
 
