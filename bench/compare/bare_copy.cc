@@ -26,7 +26,7 @@
 namespace slipstream {
 namespace {
 
-constexpr int16_t kVersion = 11;                // the last one without topic ids and tagged fields
+constexpr int16_t kVersion = 11;                 // the last one without topic ids and tagged fields
 constexpr size_t kBeyondRequestBytes = 2 << 20;  // a response may end with a batch that is larger than what was asked
 constexpr size_t kDirectBuffers = 4;
 constexpr size_t kLengthAt = 8, kLengthEnd = 12, kCrcAt = 17, kCheckedFrom = 21;  // in a batch
@@ -159,7 +159,8 @@ void Copy(const Job& job, int number) {
 
 int main(int argc, char** argv) {
   if (argc != 9) {
-    std::fputs("usage: bare_copy PORT TOPIC PARTITIONS CONNECTIONS RESPONSE-BYTES direct|buffered FILE BYTES\n", stderr);
+    std::fputs("usage: bare_copy PORT TOPIC PARTITIONS CONNECTIONS RESPONSE-BYTES direct|buffered FILE BYTES\n",
+               stderr);
     return 2;
   }
   const slipstream::Job job{.port = std::stoi(argv[1]),

@@ -1,42 +1,51 @@
 """Measures how fast Kafka's own follower and `slipstream follow` catch up, with the same data and leader.
 
-A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 KB. In each round a second broker becomes a replica
-of all of them, then Slipstream copies them. Then the same bytes go through a bare loop that receives them, checks their CRC and
-writes them: no follower on this machine can be faster. Then as many bytes are written, and nothing else is done. The table shows
-user and system CPU time per GB copied, of the follower, of the leader and of the whole machine. In its first round Kafka's
-follower is a cold JVM.
+A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 KB. In each round all contenders copy them, one after the
+other; the table has the median of each. The limit is a bare loop that fetches from the same leader, checks the CRCs and writes, with one
+connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
+user and system time per GB copied. A round before the first warms the JVMs up, and compares each copy with the leader's files.
 """
 
 import argparse
-import hashlib
-import mmap
+import functools
 import os
 import pathlib
+import resource
 import shutil
-import socket
+import statistics
 import subprocess
 import tempfile
-import threading
 import time
+import zlib
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
 
-from comparison import ROOT, TICKS, build, build_program, keep, note, process_cpu, report, run_measured
+from comparison import ROOT, build, build_program, note, process_cpu, report, run_measured
 from harness import program
 from kafka_cluster import KafkaCluster, wait_until
 from log_files import directory_bytes
 
-HEAD = ["follower", "MB/s", "CPU-s/GB", "leader CPU-s/GB", "machine CPU-s/GB", "seconds", "peak RSS MiB"]
+HEAD = ["follower", "MB/s", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "peak RSS MiB"]
 TOPIC = "compare"
 PARTITIONS = 8
 RECORD_BYTES = {"100KB": 10_000, "record": 1_000}
 BATCHES = {"100KB": {"batch.size": "102400", "linger.ms": "100"}, "record": {"batch.size": "0"}}
 GB = 1e9
-WRITE_BYTES = 4 << 20
-
-
-def machine_cpu() -> float:
-    """Returns the busy seconds of all cores since boot, without idle time and waiting for disks."""
-    user, nice, system, _, _, irq, softirq, steal, *_ = map(int, pathlib.Path("/proc/stat").read_text().split("\n", 1)[0].split()[1:])
-    return (user + nice + system + irq + softirq + steal) / TICKS
+RESPONSE_BYTES = 4 << 20  # of the bare loop, and of fio's writes
+LOOP = "bare loop"
+# A default is wrong if one of these is clearly faster.
+OTHER_SETTINGS = (
+    "num.replica.fetchers=1",
+    "num.replica.fetchers=2",
+    "num.replica.fetchers=4",
+    "replica.fetch.response.max.bytes=512KiB",
+    "replica.fetch.response.max.bytes=1MiB",
+    "replica.fetch.response.max.bytes=4MiB",
+    "replica.fetch.max.bytes=1MiB",
+    "log.write.mode=buffered",
+    "log.write.mode=dontcache",
+    "replica.socket.receive.buffer.bytes=-1",
+)
 
 
 def peak_rss_mib(pid: int) -> int:
@@ -44,109 +53,149 @@ def peak_rss_mib(pid: int) -> int:
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
 
 
-class Round:
-    """Measures one catch-up, from its construction to finish()."""
-
-    def __init__(self, name: str, leader_pid: int, gigabytes: float) -> None:
-        self.name, self._leader_pid, self._gigabytes = name, leader_pid, gigabytes
-        subprocess.run(["sync"], check=True)  # or the dirty pages of the round before would cost this one
-        self._began, self._leader, self._machine = time.monotonic(), process_cpu(leader_pid), machine_cpu()
-
-    def finish(self, own_cpu: float, rss_mib: int) -> list[str]:
-        seconds = time.monotonic() - self._began
-        leader, machine = process_cpu(self._leader_pid) - self._leader, machine_cpu() - self._machine
-        per_gb = [f"{cpu / self._gigabytes:.2f}" for cpu in (own_cpu, leader, machine)]
-        return [self.name, f"{self._gigabytes * 1000 / seconds:.0f}", *per_gb, f"{seconds:.1f}", str(rss_mib)]
+class Figures(NamedTuple):
+    mb_per_second: float
+    cpu_per_gb: float
+    leader_cpu_per_gb: float
+    rss_mib: float
 
 
-def kafka_round(name: str, cluster: KafkaCluster, follower: int, total: int, gigabytes: float) -> list[str]:
-    driver, pid = cluster.driver, cluster.pid(follower)
-    data = cluster.data_dir(follower)
-    own = process_cpu(pid)
-    measured = Round(name, cluster.pid(1), gigabytes)
-    driver.reassign(TOPIC, [[1, follower]] * PARTITIONS)
-    wait_until(lambda: topic_bytes(data) >= total, "Kafka's follower at the end", 1800, 0.05)
-    row = measured.finish(process_cpu(pid) - own, peak_rss_mib(pid))
-    driver.wait_for_full_isr(TOPIC)
-    driver.reassign(TOPIC, [[1]] * PARTITIONS)
-    wait_until(lambda: topic_bytes(data) == 0, "the replica's removal", 120)
-    return row
-
-
-def slipstream_round(name: str, cluster: KafkaCluster, directory: pathlib.Path, gigabytes: float, extra: list[str]) -> list[str]:
-    log_dir = directory / "copy"
-    args = [program(), "follow", "--bootstrap-server", cluster.address(1), "--topic", TOPIC, "--log-dir", log_dir,
-            "--until", "caught-up", *extra]
-    measured = Round(name, cluster.pid(1), gigabytes)
-    usage = run_measured(args, directory / "slipstream.log")
-    row = measured.finish(usage.ru_utime + usage.ru_stime, usage.ru_maxrss // 1024)
-    check_copy(cluster, log_dir)
-    shutil.rmtree(log_dir)
-    return row
-
-
-def bare_round(name: str, cluster: KafkaCluster, directory: pathlib.Path, total: int) -> list[str]:
-    """Sends the leader's log files through the bare loop."""
-    logs = sorted(cluster.data_dir(1).glob(f"{TOPIC}-*/*.log"))
-    copy = directory / "bare"
-
-    def send(server: socket.socket) -> None:
-        connection, _ = server.accept()
-        with connection:
-            for path in logs:
-                with open(path, "rb") as log:
-                    connection.sendfile(log)
-
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        sender = threading.Thread(target=send, args=(server,))
-        sender.start()
-        measured = Round(name, cluster.pid(1), total / GB)
-        usage = run_measured([ROOT / "build" / "release" / "bare_copy", server.getsockname()[1], copy, total], directory / "bare.log")
-        row = measured.finish(usage.ru_utime + usage.ru_stime, usage.ru_maxrss // 1024)
-        sender.join()
-    copy.unlink()
-    return row
-
-
-def disk_round(name: str, cluster: KafkaCluster, directory: pathlib.Path, total: int) -> list[str]:
-    """Writes as many bytes past the page cache, and does nothing else."""
-    path = directory / "written"
-    with mmap.mmap(-1, WRITE_BYTES) as memory:  # aligned, as direct writes need it
-        memory.write(os.urandom(WRITE_BYTES))
-        file = os.open(path, os.O_CREAT | os.O_WRONLY | os.O_DIRECT, 0o644)
-        try:
-            measured = Round(name, cluster.pid(1), total / GB)
-            own = time.process_time()
-            os.posix_fallocate(file, 0, total)
-            for position in range(0, total, WRITE_BYTES):
-                os.pwrite(file, memory, position)
-            row = measured.finish(time.process_time() - own, peak_rss_mib(os.getpid()))
-        finally:
-            os.close(file)
-    path.unlink()
-    return row
-
-
-def log_digest(partition_dir: pathlib.Path) -> bytes:
-    digest = hashlib.sha256()
+def log_crc(partition_dir: pathlib.Path) -> int:
+    crc = 0
     for path in sorted(partition_dir.glob("*.log")):
         with open(path, "rb") as log:
             while chunk := log.read(1 << 20):
-                digest.update(chunk)
-    return digest.digest()
-
-
-def check_copy(cluster: KafkaCluster, log_dir: pathlib.Path) -> None:
-    """Compares every log file with the leader's, because a fast wrong copy is no result."""
-    for partition in range(PARTITIONS):
-        name = f"{TOPIC}-{partition}"
-        theirs, ours = log_digest(cluster.data_dir(1) / name), log_digest(log_dir / name)
-        if theirs != ours:
-            raise SystemExit(f"scripts/compare follow: {name} differs from the leader's")
+                crc = zlib.crc32(chunk, crc)
+    return crc
 
 
 def topic_bytes(data_dir: pathlib.Path) -> int:
     return sum(directory_bytes(partition) for partition in data_dir.glob(f"{TOPIC}-*"))
+
+
+class Contenders:
+    """Each method copies the topic once, and removes its copy."""
+
+    def __init__(self, cluster: KafkaCluster, directory: pathlib.Path) -> None:
+        self.cluster, self.directory, self.copy = cluster, directory, directory / "copy"
+        self.total = topic_bytes(cluster.data_dir(1))
+        self.crcs = [log_crc(cluster.data_dir(1) / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]
+        self.checks_copies = True
+
+    def measure(self, work: Callable[[], tuple[float, int]]) -> Figures:
+        """`work` returns its CPU-seconds and its peak RSS in MiB."""
+        os.sync()  # or the dirty pages of the contender before would cost this one
+        began, leader = time.monotonic(), process_cpu(self.cluster.pid(1))
+        cpu, rss_mib = work()
+        gigabytes = self.total / GB
+        return Figures(
+            gigabytes * 1000 / (time.monotonic() - began), cpu / gigabytes, (process_cpu(self.cluster.pid(1)) - leader) / gigabytes, rss_mib
+        )
+
+    def run(self, args: Sequence[object], check: Callable[[], None] = lambda: None) -> Figures:
+        def work() -> tuple[float, int]:
+            usage: resource.struct_rusage = run_measured(args, self.directory / "contenders.log")
+            return usage.ru_utime + usage.ru_stime, usage.ru_maxrss // 1024
+
+        self.copy.mkdir()
+        figures = self.measure(work)
+        check()
+        shutil.rmtree(self.copy)
+        return figures
+
+    def kafka(self, follower: int) -> Figures:
+        driver, pid, data = self.cluster.driver, self.cluster.pid(follower), self.cluster.data_dir(follower)
+
+        def work() -> tuple[float, int]:
+            own = process_cpu(pid)
+            driver.reassign(TOPIC, [[1, follower]] * PARTITIONS)
+            wait_until(lambda: topic_bytes(data) >= self.total, "Kafka's follower at the end", 1800, 0.05)
+            return process_cpu(pid) - own, peak_rss_mib(pid)
+
+        figures = self.measure(work)
+        driver.wait_for_full_isr(TOPIC)
+        driver.reassign(TOPIC, [[1]] * PARTITIONS)
+        wait_until(lambda: topic_bytes(data) == 0, "the replica's removal", 120)
+        return figures
+
+    def slipstream(self, executable: pathlib.Path, settings: Sequence[str]) -> Figures:
+        return self.run(
+            [
+                executable,
+                "follow",
+                "--bootstrap-server",
+                self.cluster.address(1),
+                "--topic",
+                TOPIC,
+                "--log-dir",
+                self.copy,
+                "--until",
+                "caught-up",
+                *(word for setting in settings for word in ("--property", setting)),
+            ],
+            self.check_copy,
+        )
+
+    def check_copy(self) -> None:
+        """A fast wrong copy is no result."""
+        if self.checks_copies and self.crcs != [log_crc(self.copy / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]:
+            raise SystemExit("scripts/compare follow: the copy differs from the leader's files")
+
+    def loop(self, connections: int, mode: str) -> Figures:
+        return self.run(
+            [
+                ROOT / "build" / "release" / "bare_copy",
+                self.cluster.port + 1,
+                TOPIC,
+                PARTITIONS,
+                connections,
+                RESPONSE_BYTES,
+                mode,
+                self.copy / "bare",
+                self.total,
+            ]
+        )
+
+    def fio(self) -> Figures:
+        return self.run(
+            ["fio", "--name=write", f"--directory={self.copy}", "--rw=write", f"--bs={RESPONSE_BYTES}", f"--size={self.total}", "--direct=1"]
+        )
+
+
+def is_in_memory(directory: pathlib.Path) -> bool:
+    return subprocess.run(["stat", "--file-system", "--format=%T", directory], check=True, capture_output=True, text=True).stdout.strip() == "tmpfs"
+
+
+def list_contenders(options: argparse.Namespace, contenders: Contenders) -> dict[str, Callable[[], Figures]]:
+    listed: dict[str, Callable[[], Figures]] = {"slipstream follow": functools.partial(contenders.slipstream, program(), options.property)}
+    if options.beside:
+        listed["the other program"] = functools.partial(contenders.slipstream, options.beside, options.property)
+    for setting in OTHER_SETTINGS if options.settings else ():
+        listed[setting] = functools.partial(contenders.slipstream, program(), [*options.property, setting])
+    listed["Kafka's follower"] = functools.partial(contenders.kafka, contenders.cluster.add_broker())
+    # On a disk, what a buffered loop leaves in the page cache is not written yet.
+    mode = "buffered" if is_in_memory(contenders.directory) else "direct"
+    for connections, name in ((1, "one connection"), (2, "two connections")):
+        listed[f"{LOOP}, {name}"] = functools.partial(contenders.loop, connections, mode)
+    if mode == "direct":
+        listed["fio, only writes"] = contenders.fio
+    return listed
+
+
+def table_rows(rounds: dict[str, list[Figures]]) -> list[list[str]]:
+    medians = {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in rounds.items()}
+    limit = max(figures.mb_per_second for name, figures in medians.items() if name.startswith(LOOP))
+    return [
+        [
+            name,
+            f"{figures.mb_per_second:.0f}",
+            f"{100 * figures.mb_per_second / limit:.0f}",
+            f"{figures.cpu_per_gb:.2f}",
+            f"{figures.leader_cpu_per_gb:.2f}",
+            f"{figures.rss_mib:.0f}",
+        ]
+        for name, figures in medians.items()
+    ]
 
 
 def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
@@ -158,19 +207,23 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
         size = RECORD_BYTES[options.batches]
         note(f"writing {options.gb:g} GB")
-        driver.produce(TOPIC, int(options.gb * GB / size), size=size, text=False,
-                       properties={"acks": "1", "buffer.memory": str(128 << 20), **BATCHES[options.batches]})
-        total = topic_bytes(cluster.data_dir(1))
-        note(f"{total / GB:.2f} GB in {PARTITIONS} partitions; adding a broker")
-        follower = cluster.add_broker()
-        extra = [word for p in options.property for word in ("--property", p)]
-        rows: list[list[str]] = []
-        for number in range(1, options.rounds + 1):
-            keep(rows, kafka_round(f"Kafka follower, round {number}", cluster, follower, total, total / GB))
-            keep(rows, slipstream_round(f"slipstream follow, round {number}", cluster, directory, total / GB, extra))
-            keep(rows, bare_round(f"receive, check and write, round {number}", cluster, directory, total))
-            keep(rows, disk_round(f"only write, round {number}", cluster, directory, total))
-        return rows
+        driver.produce(
+            TOPIC,
+            int(options.gb * GB / size),
+            size=size,
+            text=False,
+            properties={"acks": "1", "buffer.memory": str(128 << 20), **BATCHES[options.batches]},
+        )
+        contenders = Contenders(cluster, directory)
+        listed = list_contenders(options, contenders)
+        rounds: dict[str, list[Figures]] = {name: [] for name in listed}
+        for number in range(options.rounds + 1):
+            for name, measure in listed.items():
+                figures = measure()
+                note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
+                rounds[name] += [figures] if number else []
+            contenders.checks_copies = False
+        return table_rows(rounds)
     finally:
         cluster.close()
 
@@ -178,16 +231,22 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--gb", type=float, default=6, help="how much data, in 10^9 bytes (default: 6)")
     parser.add_argument("--batches", choices=sorted(BATCHES), default="100KB", help="how the records were written (default: %(default)s)")
-    parser.add_argument("--rounds", type=int, default=2, help="catch-ups of each (default: 2)")
+    parser.add_argument("--rounds", type=int, default=5, help="catch-ups of each (default: 5)")
+    parser.add_argument("--settings", action="store_true", help="measure slipstream follow with ten other settings too")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program to measure in turn with this one")
     parser.add_argument("--fetchers", type=int, default=1, help="num.replica.fetchers of Kafka's follower (default: 1, Kafka's own)")
     parser.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="given to slipstream follow")
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes; takes three times --gb (default: %(default)s)")
 
 
 def main(options: argparse.Namespace) -> None:
-    build_program("build", "test")
+    build_program("build", "test", "compare")
     build("bare_copy")
     with tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as directory:
         rows = compare(options, pathlib.Path(directory))
     batches = "of 100 KB" if options.batches == "100KB" else "of one record"
-    report(f"{options.gb:g} GB, {PARTITIONS} partitions, batches {batches}, loopback, {os.cpu_count()} cores shared by all", HEAD, rows)
+    report(
+        f"{options.gb:g} GB, {PARTITIONS} partitions, batches {batches}, loopback, {os.cpu_count()} cores shared by all, median of {options.rounds}",
+        HEAD,
+        rows,
+    )
