@@ -140,7 +140,8 @@ void ClusterMember::ChangeRequests(RequestTable& requests) {
                       co_return absl::OkStatus();
                     });
   const auto alter = [this](const auto& request, auto& response) {
-    return broker_settings_.Alter(request, response, [this](const auto& rest, auto& into) { return Configure(rest, into); });
+    return broker_settings_.Alter(request, response,
+                                  [this](const auto& rest, auto& into) { return Configure(rest, into); });
   };
   requests.Serve<AlterConfigsRequest>(alter);
   requests.Serve<IncrementalAlterConfigsRequest>(alter);

@@ -148,7 +148,8 @@ template <class Resource>
 ApiError ControllerService::Configure(const Resource& resource, bool validate_only,
                                       std::vector<Controller::Requests>& to_send) {
   if (resource.resource_type != ConfigResourceType::kTopic)
-    return {KafkaError::kInvalidRequest, "a broker changes only its own settings: send the request to it"};
+    return {KafkaError::kInvalidRequest,
+            "only settings of topics can be changed here; a broker changes a few of its own"};
   const std::string& topic = resource.resource_name;
   if (!context().topic_ids.contains(topic) || context().being_deleted.contains(topic))
     return {KafkaError::kUnknownTopicOrPartition, "there is no such topic"};

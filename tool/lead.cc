@@ -57,7 +57,7 @@ class Lead {
   asio::io_context io_;
   std::unique_ptr<IoQueue> queue_;
   std::unique_ptr<Broker> broker_;
-  std::vector<Endpoint> listening_;  // one for each listener
+  std::vector<Endpoint> listening_;        // one for each listener
   std::unique_ptr<ClusterMember> member_;  // nullptr: a cluster of one
   std::unique_ptr<LeadStatus> status_;     // nullptr: no --http
   std::unique_ptr<StatusServer> http_;

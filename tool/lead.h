@@ -50,7 +50,7 @@ struct LeadOptions {
 
   std::filesystem::path log_dir;
   std::vector<LeadListener> listeners = {{}};  // a member of a cluster has one
-  std::optional<TlsConfig> tls;  // nullopt: no listener uses TLS
+  std::optional<TlsConfig> tls;                // nullopt: no listener uses TLS
   TlsRole tls_role = TlsRole::kServer;
   SaslServerConfig sasl;
   ConnectionSettings connections;

@@ -9,7 +9,8 @@
 
 namespace slipstream {
 
-// Returns them sorted by name, without those of TLS and SASL. `listening`: the address with the port that was bound.
+// Returns them sorted by name, without those of TLS and SASL. `listening`: the addresses with the ports that were
+// bound.
 std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const std::vector<Endpoint>& listening);
 
 }  // namespace slipstream

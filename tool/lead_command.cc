@@ -1,5 +1,6 @@
 #include "tool/lead_command.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/ip/address.hpp>
@@ -114,6 +115,10 @@ absl::Status ReadAddresses(const LeadFlags& flags, LeadOptions& options) {
   options.listeners.clear();
   for (size_t i = 0; i < addresses.size(); ++i) {
     SLIP_ASSIGN_OR_RETURN(LeadListener listener, ReadListener(addresses[i], advertised[i]));
+    if (addresses.size() > 1 && absl::StrContains(advertised[i], "://") &&
+        !absl::StartsWith(advertised[i], listener.name + "://"))
+      return absl::InvalidArgumentError(absl::StrCat("--advertise has '", advertised[i], "' where --listen has ",
+                                                     listener.name, ": write both in the same order"));
     if (std::ranges::count(options.listeners, listener.name, &LeadListener::name) > 0)
       return absl::InvalidArgumentError(absl::StrCat("--listen has two listeners with the name ", listener.name,
                                                      ": begin each address with a NAME:// of its own"));
@@ -193,8 +198,10 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
   PropertyTable table = LeadProperties(options, written);
   SLIP_RETURN_IF_ERROR(ApplyProperties(flags, table));
   SLIP_RETURN_IF_ERROR(table.Locate(ReadServerSecurity(flags.listen, written, options)));
-  for (const std::string& listener : SplitListeners(flags.listen))
+  for (const std::string& listener : SplitListeners(flags.listen)) {
     SLIP_RETURN_IF_ERROR(RefuseIgnoredLogin(listener, table.Ignored()));
+    if (options.listeners.size() > 1) SLIP_RETURN_IF_ERROR(RefuseOpenListener(listener, table.Ignored()));
+  }
   WipeSecurity(written);
   SLIP_RETURN_IF_ERROR(table.Locate(Annotate(ParseThrottledTopics(options.throttled_topics, options.broker()).status(),
                                              "leader.replication.throttled.replicas")));
@@ -229,12 +236,13 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   command
       .add_option("--listen", flags.listen,
                   "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port; "
- "several listeners are separated by commas")
+                  "several listeners are separated by commas")
       ->capture_default_str()
       ->check(NotEmpty());
   command
       .add_option("--advertise", flags.advertise,
-                  "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if --listen is 0.0.0.0)")
+                  "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if "
+                  "--listen is 0.0.0.0)")
       ->check(NotEmpty());
   command
       .add_option("--generate", flags.generate,

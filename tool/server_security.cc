@@ -40,7 +40,7 @@ absl::Status ReadUsers(const WrittenSecurity& written, SaslServerConfig& sasl) {
   const std::string mechanisms = ValueOf(written, "sasl.enabled.mechanisms");
   for (const absl::string_view name : absl::StrSplit(mechanisms, ',', absl::SkipWhitespace())) {
     const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(absl::StripAsciiWhitespace(name));
-    if (!mechanism.ok() || *mechanism == SaslMechanism::kOauthBearer)
+    if (!mechanism.ok() || !UsesPassword(*mechanism))
       return absl::InvalidArgumentError(absl::StrCat("sasl.enabled.mechanisms = '", mechanisms,
                                                      "' has more than PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"));
     sasl.mechanisms.push_back(*mechanism);
@@ -164,6 +164,19 @@ absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<Wri
                      asks_for_login ? "SASL_SSL:// or SASL_PLAINTEXT://" : "SSL://",
                      of_other ? " and write the setting without listener.name.NAME., or remove it" : ", or remove it",
                      " if everybody may read and write"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RefuseOpenListener(const std::string& address, const std::vector<WrittenSetting>& ignored) {
+  const std::string name = address.substr(0, address.find("://"));
+  if (ProtocolOfAddress(address).protocol != SecurityProtocol::kPlaintext) return absl::OkStatus();
+  for (const absl::string_view item : absl::StrSplit(ValueOfIgnored(ignored, "listener.security.protocol.map"), ',')) {
+    const std::pair<std::string, std::string> entry = absl::StrSplit(absl::StripAsciiWhitespace(item), ':');
+    if (absl::EqualsIgnoreCase(entry.first, name) && !absl::EqualsIgnoreCase(entry.second, "PLAINTEXT"))
+      return absl::InvalidArgumentError(
+          absl::StrCat("--listen: lead does not read listener.security.protocol.map, so '", address,
+                       "' would let everybody in: begin it with ", entry.second, "://"));
   }
   return absl::OkStatus();
 }

@@ -28,5 +28,7 @@ absl::Status ReadServerSecurity(const std::string& listen, const WrittenSecurity
 // `lead` ignores the settings of a broker's file for other listeners and for ACLs. This refuses those that say who may
 // connect or do what, if `listen` asks nobody: else everybody would be let in without a word.
 absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<WrittenSetting>& ignored);
+// For one of several listeners: refuses a name that listener.security.protocol.map gives TLS or SASL.
+absl::Status RefuseOpenListener(const std::string& address, const std::vector<WrittenSetting>& ignored);
 
 }  // namespace slipstream

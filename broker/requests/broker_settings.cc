@@ -20,22 +20,29 @@ namespace {
 constexpr ConfigSource kDynamicBrokerSource{2}, kStaticBrokerSource{4};
 constexpr size_t kKeptSettingsMax = 100, kKeptBytesMax = 1'000;
 
-// This broker has no listener with Kerberos, so ignoring these deletes nothing and lets nobody in.
+// This broker has no listener with Kerberos, so these are harmless. Admin tools use them to try a change.
 bool IsKeptWithoutEffect(absl::string_view name) { return absl::StartsWith(name, "sasl.kerberos."); }
 
-// Returns what the file has. Replaces it by `wanted` first, unless that is nullptr.
-absl::StatusOr<std::map<std::string, std::string>> ExchangeBrokerSettings(
-    FileIo& files, const std::filesystem::path& file, const std::map<std::string, std::string>* wanted) {
+using BrokerSettingValues = std::map<std::string, std::string>;
+
+struct BrokerSettingsState {
+  std::unique_ptr<HeapBackend> backend;
+  ValueState<std::string, std::string> by_name;
+};
+
+absl::StatusOr<BrokerSettingsState> OpenBrokerSettings(FileIo& files, const std::filesystem::path& file) {
   HeapBackendOptions options{.clock = [] { return SystemClock().WallTime(); }, .log_dirs = {}, .sync = true};
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<HeapBackend> backend, HeapBackend::Open(files, file, std::move(options)));
-  using ByName = ValueState<std::string, std::string>;
-  SLIP_ASSIGN_OR_RETURN(const ByName by_name, ByName::Open(*backend, "broker-settings"));
-  SLIP_ASSIGN_OR_RETURN(const auto before, by_name.All(""));
-  if (wanted == nullptr) return before;
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<HeapBackend> backend, HeapBackend::Open(files, file, std::move(options)));
+  SLIP_ASSIGN_OR_RETURN(auto by_name, decltype(BrokerSettingsState::by_name)::Open(*backend, "broker-settings"));
+  return BrokerSettingsState{std::move(backend), std::move(by_name)};
+}
+
+absl::Status WriteBrokerSettings(FileIo& files, const std::filesystem::path& file, const BrokerSettingValues& wanted) {
+  SLIP_ASSIGN_OR_RETURN(const BrokerSettingsState state, OpenBrokerSettings(files, file));
+  SLIP_ASSIGN_OR_RETURN(const BrokerSettingValues before, state.by_name.All(""));
   StateBatch batch;
-  by_name.Change(batch, "", before, *wanted);
-  SLIP_RETURN_IF_ERROR(backend->Apply(batch));
-  return *wanted;
+  state.by_name.Change(batch, "", before, wanted);
+  return state.backend->Apply(batch);
 }
 
 // `changed`: the value that a client has set; nullptr: none.
@@ -66,7 +73,8 @@ absl::Status BrokerSettings::Open(BrokerId broker, std::vector<BrokerSetting> se
   files_ = &files;
   queue_ = &queue;
   file_ = log_dir / kBrokerSettingsFile;
-  SLIP_ASSIGN_OR_RETURN(changed_, ExchangeBrokerSettings(files, file_, nullptr));
+  SLIP_ASSIGN_OR_RETURN(const BrokerSettingsState state, OpenBrokerSettings(files, file_));
+  SLIP_ASSIGN_OR_RETURN(changed_, state.by_name.All(""));
   Apply();
   return absl::OkStatus();
 }
@@ -80,8 +88,9 @@ void BrokerSettings::Describe(const DescribeConfigsRequest& request, DescribeCon
       result.error_message = absl::StrCat("this is broker ", name_, ": each broker shows only its own settings");
       continue;
     }
-    const auto& keys =
-        std::ranges::find_if(request.resources, [this](const auto& asked) { return IsThis(asked); })->configuration_keys;
+    const auto& keys = std::ranges::find_if(request.resources, [this](const auto& asked) {
+                         return IsThis(asked);
+                       })->configuration_keys;
     const auto describe = [&](const BrokerSetting& setting) {
       if (keys && !keys->empty() && std::ranges::find(*keys, setting.name) == keys->end()) return;
       const auto changed = changed_.find(setting.name);
@@ -130,7 +139,7 @@ asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::Replace(Values wan
   if (!result.ok()) {
     response.error_code = KafkaError::kInvalidRequest;
   } else if (!validate_only && wanted != changed_) {
-    result = co_await queue_->DoBlocking([&] { return ExchangeBrokerSettings(*files_, file_, &wanted).status(); });
+    result = co_await queue_->DoBlocking([&] { return WriteBrokerSettings(*files_, file_, wanted); });
     if (result.ok())
       changed_ = std::move(wanted);
     else
@@ -151,7 +160,7 @@ absl::Status BrokerSettings::Check(const std::string& name, const std::string& v
     changeable.push_back(setting.name);
     if (setting.name != name) continue;
     if (int64_t number = 0; absl::SimpleAtoi(value, &number) && number > 0) return absl::OkStatus();
-    return absl::InvalidArgumentError(absl::StrCat(name, "=", value, " is no positive whole number"));
+    return absl::InvalidArgumentError(absl::StrCat(name, "=", value, " must be a whole number above 0"));
   }
   return absl::InvalidArgumentError(absl::StrCat(name, " cannot be changed while the broker runs, only ",
                                                  absl::StrJoin(changeable, " and "),
@@ -162,7 +171,8 @@ void BrokerSettings::Apply() const {
   for (const BrokerSetting& setting : settings_) {
     const auto changed = changed_.find(setting.name);
     int64_t number = 0;
-    if (setting.apply != nullptr && absl::SimpleAtoi(changed != changed_.end() ? changed->second : setting.value, &number))
+    if (setting.apply != nullptr &&
+        absl::SimpleAtoi(changed != changed_.end() ? changed->second : setting.value, &number))
       setting.apply(number);
   }
 }

@@ -79,8 +79,9 @@ ConfigsChange RefuseChange(KafkaError error, absl::string_view why) { return {er
 HostedTopic* FindTopicToChange(ConfigResourceType type, const std::string& name, TopicCatalog& catalog,
                                ConfigsChange& refused) {
   if (type != ConfigResourceType::kTopic) {
-    refused = RefuseChange(KafkaError::kInvalidRequest,
-                           "only settings of topics, and a few of this broker, can be changed; the others are flags of slipstream lead");
+    refused = RefuseChange(
+        KafkaError::kInvalidRequest,
+        "only settings of topics, and a few of this broker, can be changed; the others are flags of slipstream lead");
     return nullptr;
   }
   HostedTopic* const topic = catalog.Find(name);

@@ -40,7 +40,8 @@ asio::awaitable<absl::Status> HandleDescribeCluster(const MetadataSource& source
     response.brokers.push_back(
         {.broker_id = broker.node_id, .host = broker.host, .port = broker.port, .rack = broker.rack});
   if (request.include_cluster_authorized_operations)
-    response.cluster_authorized_operations = AuthorizedOperations(from.rights, AclResourceType::kCluster, kClusterResource);
+    response.cluster_authorized_operations =
+        AuthorizedOperations(from.rights, AclResourceType::kCluster, kClusterResource);
   co_return absl::OkStatus();
 }
 

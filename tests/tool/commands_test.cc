@@ -108,6 +108,12 @@ TEST_F(UsageTest, ALeaderAdvertisesOnlyWhereClientsCanConnect) {
   for (const std::string wildcard : {"0.0.0.0:9092", "[::]:9092"})
     ExpectUsageError(error_of({"--listen", "0.0.0.0:0", "--advertise", wildcard}), {"--advertise", wildcard});
   ExpectUsageError(error_of({"--advertise", "kafka:0"}), {"--advertise", "port"});
+  ExpectUsageError(error_of({"--listen", "127.0.0.1:0,127.0.0.1:0"}), {"two listeners", "PLAINTEXT"});
+  const std::string two = "A://127.0.0.1:0,B://127.0.0.1:0";
+  ExpectUsageError(error_of({"--listen", two, "--advertise", "a:1"}), {"--advertise", "each of the 2"});
+  ExpectUsageError(error_of({"--listen", two, "--advertise", "B://b:1,A://a:1"}), {"--advertise", "same order"});
+  ExpectUsageError(error_of({"--listen", two, "--property", "listener.security.protocol.map=B:SASL_SSL"}),
+                   {"B://", "everybody"});
   ExpectUsageError(error_of({"--advertise", ""}), {"--advertise", "empty"});
   ExpectUsageError(error_of({"--listen", "localhost:0"}), {"--listen", "localhost:0", "IP address"});
 }

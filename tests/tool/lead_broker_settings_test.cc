@@ -12,7 +12,8 @@ TEST(LeadBrokerSettings, HaveTheNamesAndUnitsOfKafka) {
   options.log.retention_ms = std::chrono::hours(1);
   options.listeners.front().advertise = Endpoint{"broker", 9093};
   std::map<std::string, BrokerSetting> settings;
-  for (const BrokerSetting& setting : BrokerSettingsOf(options, {{"127.0.0.1", 4711}})) settings[setting.name] = setting;
+  for (const BrokerSetting& setting : BrokerSettingsOf(options, {{"127.0.0.1", 4711}}))
+    settings[setting.name] = setting;
   EXPECT_EQ(settings.at("log.retention.ms").value, "3600000");
   EXPECT_FALSE(settings.at("log.retention.ms").is_default);
   EXPECT_NE(settings.at("log.retention.ms").documentation, "");
