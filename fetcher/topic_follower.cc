@@ -100,6 +100,7 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       logs_(logs),
       config_(std::move(config)),
       reporter_(io, [sink = std::move(notice)](const FollowNotice& event) { sink(event.kind, event); }),
+      login_watch_(io, config_.client.security, [this](const FollowNotice& event) { reporter_.Report(event); }),
       cluster_(io, config_.bootstrap, config_.client),
       log_dirs_(logs_, reporter_),
       troubles_(copies_, log_dirs_, config_.fetcher, reporter_),
@@ -239,7 +240,7 @@ asio::awaitable<void> TopicFollower::AwaitRefresh() {
 }
 
 asio::awaitable<void> TopicFollower::TendFetchers() {
-  if (scaling_) wanted_fetchers_ = scaling_->Look(fetchers_.bulk_load(), config_.fetcher.clock->Now());
+  if (scaling_) wanted_fetchers_ = scaling_->ChooseThreadCount(fetchers_.bulk_load(), config_.fetcher.clock->Now());
   const std::optional<int32_t> wanted = std::exchange(wanted_fetchers_, std::nullopt);
   if (wanted && *wanted != fetchers_.threads_per_leader() && !stopping_) co_await fetchers_.Resize(*wanted);
 }

@@ -18,6 +18,7 @@
 #include "fetcher/follow/checkpoint_loop.h"
 #include "fetcher/follow/copy_progress.h"
 #include "fetcher/follow/log_opener.h"
+#include "fetcher/follow/login_watch.h"
 #include "fetcher/follow/move_requests.h"
 #include "fetcher/follow/refresh_schedule.h"
 #include "fetcher/follow/troubled_copies.h"
@@ -105,6 +106,7 @@ class TopicFollower final : public LogOwner {
   LogManager& logs_;
   const FollowConfig config_;
   NoticeReporter reporter_;
+  LoginWatch login_watch_;
   ClusterClient cluster_;
   std::string copied_cluster_;  // its id; set before fetcher threads start, which read it
 

@@ -41,6 +41,8 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       tasks_(io),
       config_(std::move(config)),
       notice_(std::move(notice)),
+      source_login_(io, config_.source.client.security, notice_),
+      target_login_(io, config_.target.client.security, notice_),
       source_(io, config_.source.bootstrap, config_.source.client),
       target_(io, config_.target.bootstrap, config_.target.client),
       topics_(config_, source_, target_, notice_),

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/follow/login_watch.h"
 #include "fetcher/follow_notice.h"
 #include "mirror/acl_sync.h"
 #include "mirror/copy_evidence.h"
@@ -199,6 +200,7 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
   TaskGroup tasks_;
   MirrorConfig config_;
   const NoticeSink notice_;
+  LoginWatch source_login_, target_login_;
   ClusterClient source_, target_;
   TopicSync topics_;
   AclSync acls_;

@@ -37,6 +37,7 @@ install(DIRECTORY ${pages}/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT p
 install(FILES ${pages}/slipstream DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT program)
 install(DIRECTORY ${packaging}/monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/slipstream COMPONENT program)
 install(DIRECTORY ${packaging}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
+install(DIRECTORY docs/logins DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 install(FILES docs/operating.md docs/mirroring.md docs/link.md docs/failover.md docs/settings.md docs/limits.md docs/json.md docs/performance.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 
 # The licences of the libraries that are a part of the program.
@@ -67,7 +68,8 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME slipstream)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS passwd)
+# The two libraries are loaded at their first use, so dpkg-shlibdeps does not see them.
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "passwd, ca-certificates, libcurl4t64 | libcurl4, libgssapi-krb5-2")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${packaging}/debian/postinst ${packaging}/debian/prerm ${packaging}/debian/postrm)
 set(CPACK_COMPONENT_PROGRAM_DESCRIPTION
 "Follows the leaders of topic-partitions and keeps byte-identical copies in

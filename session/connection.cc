@@ -58,6 +58,7 @@ Connection::Connection(const asio::any_io_executor& executor, Endpoint endpoint,
     : endpoint_(std::move(endpoint)),
       config_(std::move(config)),
       lookup_(executor, std::move(look_up)),
+      login_call_(executor),
       socket_(executor),
       deadline_(executor),
       attempt_timer_(executor),
@@ -90,6 +91,7 @@ asio::awaitable<absl::Status> Connection::Perform(Exchange exchange, BufferPool&
   if (!BelongsToSasl(exchange.key)) {
     while (authenticating_ && !closed_) co_await turn_.Wait();
     if (authenticate_at_ != kNoTime && authenticate_at_ <= std::chrono::steady_clock::now() && !closed_) {
+      const std::shared_ptr<Connection> self = shared_from_this();
       const absl::Status authenticated = co_await Authenticate();
       if (!authenticated.ok()) co_return authenticated;
     }
@@ -274,6 +276,7 @@ void Connection::Close() {
     failure_ = absl::CancelledError(absl::StrCat("broker ", endpoint_.ToString(), ": connection closed"));
   boost::system::error_code ignored;
   lookup_.Cancel();
+  login_call_.Cancel();
   socket_.close(ignored);
   if (stream_ != nullptr) stream_->Close();
   deadline_.cancel();

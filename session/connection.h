@@ -150,6 +150,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     int32_t (*throttle_time_ms)(const void* response) = nullptr;
     FrameLanding* landing = nullptr;  // nullptr: anywhere
   };
+  struct BegunLogin;
   struct Landing {
     FrameLanding* at;
     int16_t version;
@@ -163,7 +164,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   asio::awaitable<absl::Status> AskApiVersions();
   // Tells the broker who we are; again before the lifetime of the session ends. Other requests wait meanwhile.
   asio::awaitable<absl::Status> Authenticate();
-  asio::awaitable<absl::Status> ExchangeSasl();
+  asio::awaitable<std::shared_ptr<BegunLogin>> BeginLogin();
+  asio::awaitable<absl::Status> ExchangeSasl(BegunLogin& login);
   asio::awaitable<absl::Status> CheckIdentity();
   // Moves the deadline of the next request by `throttle_time`, in which the broker reads nothing from this connection.
   void MuteFor(std::chrono::milliseconds throttle_time);
@@ -180,6 +182,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Endpoint endpoint_;
   ClientConfig config_;
   HostLookup lookup_;
+  BackgroundCall login_call_;
   asio::ip::tcp::socket socket_;
   std::unique_ptr<ByteStream> stream_;  // nullptr: bytes go through the socket as they are
   asio::steady_timer deadline_;

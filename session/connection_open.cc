@@ -1,18 +1,13 @@
-// How a Connection is opened: TCP, TLS, the broker's API versions, authentication, and whose broker it is.
+// How a Connection is opened: TCP, TLS, the broker's API versions, and whose broker it is. The login is in
+// connection_login.cc.
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
-
-#include <algorithm>
 
 #include "session/cluster_metadata.h"
 #include "session/connection.h"
-#include "session/security/sasl_client.h"
 #include "session/security/tls_stream.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/api_versions.h"
 #include "session/wire/messages/metadata.h"
-#include "session/wire/messages/sasl_authenticate.h"
-#include "session/wire/messages/sasl_handshake.h"
 
 namespace slipstream {
 namespace {
@@ -21,10 +16,6 @@ using asio::ip::tcp;
 
 constexpr int16_t kApiVersionsWithIdentity = 5;
 constexpr int16_t kMetadataWithClusterId = 2;
-
-// Part of a session's lifetime after which we authenticate again, as Kafka's clients do. In percent.
-constexpr int kLifetimeUsed = 85;
-constexpr int64_t kLifetimeMsMax = 365 * 86'400'000LL;
 
 ApiVersionsRequest OurApiVersionsRequest() {
   ApiVersionsRequest request;
@@ -115,58 +106,6 @@ asio::awaitable<absl::Status> Connection::StartTls() {
   if (closed_) co_return failure_;
   if (!agreed.ok()) co_return Fail(agreed);
   co_return absl::OkStatus();
-}
-
-asio::awaitable<absl::Status> Connection::Authenticate() {
-  authenticating_ = true;
-  const absl::Status authenticated = co_await ExchangeSasl();
-  authenticating_ = false;
-  turn_.NotifyAll();
-  if (!authenticated.ok()) co_return Fail(authenticated);
-  co_return absl::OkStatus();
-}
-
-asio::awaitable<absl::Status> Connection::ExchangeSasl() {
-  const SaslConfig& sasl = config_.security.sasl;
-  SaslHandshakeRequest handshake;
-  handshake.mechanism = std::string(SaslMechanismName(sasl.mechanism));
-  SaslHandshakeResponse offered;
-  const absl::Status shaken = co_await Call(handshake, offered);
-  if (!shaken.ok()) co_return shaken;
-  if (offered.error_code == KafkaError::kIllegalSaslState)
-    co_return absl::UnauthenticatedError(absl::StrCat("this port wants no SASL: set security.protocol to ",
-                                                      config_.security.uses_tls() ? "SSL" : "PLAINTEXT",
-                                                      ", or name another listener"));
-  if (offered.error_code != KafkaError::kNone)
-    co_return absl::UnauthenticatedError(absl::StrCat("it does not offer sasl.mechanism ", handshake.mechanism,
-                                                      ", but ", absl::StrJoin(offered.mechanisms, ", ")));
-  authenticate_at_ = std::chrono::steady_clock::time_point::max();  // unless the broker sets a lifetime again
-  SaslClient client(sasl);
-  absl::StatusOr<std::string> message = client.First();
-  while (message.ok() && !client.done()) {
-    SaslAuthenticateRequest request;
-    const ByteSpan bytes = AsBytes(*message);
-    request.auth_bytes.assign(bytes.begin(), bytes.end());
-    // A frame with room enough is never moved, so the password is in one place, which is wiped.
-    spare_requests_.emplace_back().bytes.reserve(bytes.size() + config_.client_id.size() + 64);
-    SaslAuthenticateResponse response;
-    const absl::Status called = co_await Call(request, response);
-    Wipe(*message);
-    Wipe(request.auth_bytes);
-    for (EncodedFrame& frame : spare_requests_) Wipe(frame.bytes);
-    if (!called.ok()) co_return called;
-    if (response.error_code != KafkaError::kNone)
-      co_return absl::UnauthenticatedError(absl::StrCat(
-          sasl.username.empty() ? "it refuses the token" : absl::StrCat("it refuses user '", sasl.username, "'"), " (",
-          handshake.mechanism, "): ", response.error_message.value_or(KafkaErrorName(response.error_code)),
-          sasl.username.empty() ? "" : "; check sasl.username and sasl.password"));
-    if (response.session_lifetime_ms > 0)
-      authenticate_at_ =
-          std::chrono::steady_clock::now() +
-          std::chrono::milliseconds(std::min(response.session_lifetime_ms, kLifetimeMsMax) * kLifetimeUsed / 100);
-    message = client.Next(AsText(response.auth_bytes));
-  }
-  co_return message.status();
 }
 
 asio::awaitable<absl::Status> Connection::AskApiVersions() {

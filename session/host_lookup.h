@@ -1,17 +1,16 @@
-// Finds a host's addresses. The system's look-up blocks and cannot be stopped, so it runs on a thread of its own. That
-// thread owns everything it uses: after Cancel it is left to end by itself.
+// Finds a host's addresses. The system's look-up blocks and cannot be stopped, so it is a BackgroundCall.
 #pragma once
 
 #include <absl/status/statusor.h>
 
 #include <boost/asio/ip/address.hpp>
-#include <boost/asio/posix/stream_descriptor.hpp>
 
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "log/asio.h"
+#include "session/background_call.h"
 
 namespace slipstream {
 
@@ -33,9 +32,7 @@ class HostLookup {
   void Cancel();
 
  private:
-  struct Question;
-
-  asio::posix::stream_descriptor answered_;  // becomes readable when the look-up has ended
+  BackgroundCall call_;
   BlockingLookup look_up_;
 };
 

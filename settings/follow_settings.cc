@@ -293,7 +293,10 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
 }
 
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
-  table.AddInt32("num.replica.fetchers", "fetcher threads per leader; if it is not set, follow uses a second one while that speeds up a catch-up", fetcher.num_replica_fetchers);
+  table.AddInt32(
+      "num.replica.fetchers",
+      "fetcher threads per leader; if it is not set, follow uses a second one while that speeds up a catch-up",
+      fetcher.num_replica_fetchers);
   table.AddBytes("replica.fetch.min.bytes", "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
   table.AddDuration("replica.fetch.wait.max.ms", "how long the leader waits for replica.fetch.min.bytes",
                     fetcher.replica_fetch_wait_max);

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "session/login/login.h"
 #include "tool/config_command.h"
 #include "tool/consume.h"
 #include "tool/doctor/doctor.h"
@@ -251,6 +252,7 @@ int RunSlipstream(int argc, char** argv) {
   app.set_version_flag("-v,--version", SLIPSTREAM_VERSION);
   app.require_subcommand(1);
   app.formatter_fn(HelpText);  // subcommands inherit it
+  Login::SetDefaultNoticeSink([](const LoginNotice& notice) { PrintTrouble(notice.text); });
   CommandLine chosen;
   AddCopyCommands(app, chosen);
   AddServingCommands(app, chosen);

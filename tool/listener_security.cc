@@ -36,7 +36,10 @@ constexpr std::array<absl::string_view, 3> kOfMechanisms = {".sasl.jaas.config",
 
 // Returns true for a setting that may follow "listener.name.NAME.".
 bool IsOfListener(absl::string_view setting) {
-  const auto has_name = [&](const SecuritySetting& known) { return known.name == setting; };
+  const auto has_name = [&](const SecuritySetting& known) {
+    return known.name == setting ||
+           (absl::StartsWith(known.name, "sasl.") && absl::EndsWith(setting, absl::StrCat(".", known.name)));
+  };
   return std::ranges::any_of(SecuritySettings(), has_name) ||
          std::ranges::any_of(kOfServers, [&](const auto& known) { return known.first == setting; }) ||
          std::ranges::any_of(kOfMechanisms, [&](absl::string_view known) { return absl::EndsWith(setting, known); });
@@ -95,10 +98,12 @@ std::vector<std::string> ListenersOf(const WrittenSecurity& written) {
 }
 
 void PreferOwnLogin(WrittenSecurity& of_listener) {
-  const std::string mechanism = absl::AsciiStrToLower(ValueOf(of_listener, "sasl.mechanism"));
-  const std::string own = ValueOf(of_listener, absl::StrCat(mechanism, ".sasl.jaas.config"));
-  if (own.empty()) return;
-  of_listener["sasl.jaas.config"] = own;
+  std::string mechanism = absl::AsciiStrToLower(ValueOf(of_listener, "sasl.mechanism"));
+  if (mechanism.empty()) mechanism = "gssapi";  // Kafka's default
+  for (const SecuritySetting& setting : SecuritySettings())
+    if (std::string value = ValueOf(of_listener, absl::StrCat(mechanism, ".", setting.name)); !value.empty())
+      of_listener[std::string(setting.name)] = std::move(value);
+  if (ValueOf(of_listener, absl::StrCat(mechanism, ".sasl.jaas.config")).empty()) return;
   of_listener.erase("sasl.username");
   of_listener.erase("sasl.password");
 }
@@ -110,7 +115,7 @@ absl::StatusOr<SaslServerConfig> ReadLogins(const WrittenSecurity& of_listener, 
     name = absl::StripAsciiWhitespace(name);
     const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(name);
     absl::Status works;
-    if (!mechanism.ok() || *mechanism == SaslMechanism::kOauthBearer)
+    if (!mechanism.ok() || !UsesPassword(*mechanism))
       works = absl::InvalidArgumentError("Slipstream has no such login for clients");
     else if (of_listener.contains(absl::StrCat(absl::AsciiStrToLower(name), ".sasl.server.callback.handler.class")))
       works = absl::InvalidArgumentError("a class of Java checks its passwords (sasl.server.callback.handler.class)");

@@ -7,15 +7,10 @@
 #include <cstdlib>
 #include <new>
 
+#include "session/security/wiping_scope.h"
+
 namespace {
 std::atomic<int> wipers{0};
-
-// Overwrites what earlier calls have left on the stack, such as short strings.
-[[gnu::noinline]] void WipeStack() {
-  constexpr size_t kBytes = 64 << 10;
-  char used_before[kBytes];
-  ::explicit_bzero(used_before, sizeof(used_before));
-}
 }  // namespace
 
 void* operator new(std::size_t size) {
@@ -28,7 +23,7 @@ void* operator new(std::size_t size) {
 }
 
 void operator delete(void* memory) noexcept {
-  if (wipers.load(std::memory_order_relaxed) > 0 && memory != nullptr)
+  if ((wipers.load(std::memory_order_relaxed) > 0 || slipstream::WipingScope::is_active()) && memory != nullptr)
     ::explicit_bzero(memory, ::malloc_usable_size(memory));
   std::free(memory);
 }
@@ -39,7 +34,7 @@ namespace slipstream {
 WipeFreedMemory::WipeFreedMemory() { ++wipers; }
 WipeFreedMemory::~WipeFreedMemory() {
   --wipers;
-  WipeStack();
+  WipingScope::WipeStack();
 }
 
 }  // namespace slipstream

@@ -10,6 +10,7 @@
 
 #include "log/io/file_io.h"
 #include "log/status.h"
+#include "session/login/oauth_login.h"
 #include "session/security/scram.h"
 
 namespace slipstream {
@@ -18,24 +19,26 @@ namespace {
 constexpr uint64_t kTokenBytesMax = 1 << 20;
 constexpr char kSaslHeader[] = "n,,";     // no channel binding, no other identity
 constexpr char kHeaderBase64[] = "biws";  // the same in Base64
-constexpr char kOauthSeparator[] = "\x01";
 
-absl::StatusOr<std::string> FirstOfOauth(const std::string& token_file) {
-  absl::StatusOr<std::string> token = ReadUserFile(token_file, kTokenBytesMax);
+absl::StatusOr<std::unique_ptr<SaslExchange>> ExchangeForTokenFile(const SaslConfig& config) {
+  absl::StatusOr<std::string> token = ReadUserFile(config.token_file, kTokenBytesMax);
   if (!token.ok())
     return absl::UnauthenticatedError(absl::StrCat("cannot read the OAUTHBEARER token: ", token.status().message()));
-  std::string message;
-  message.reserve(token->size() + 64);
-  absl::StrAppend(&message, kSaslHeader, kOauthSeparator, "auth=Bearer ", absl::StripAsciiWhitespace(*token),
-                  kOauthSeparator, kOauthSeparator);
+  std::unique_ptr<SaslExchange> exchange =
+      MakeBearerExchange(absl::StripAsciiWhitespace(*token), config.token_extensions);
   Wipe(*token);
-  return message;
+  return exchange;
 }
 
 }  // namespace
 
 absl::StatusOr<std::string> SaslClient::First() {
-  if (config_.mechanism == SaslMechanism::kOauthBearer) return FirstOfOauth(config_.token_file);
+  if (config_.mechanism == SaslMechanism::kOauthBearer) {
+    SLIP_ASSIGN_OR_RETURN(bearer_, ExchangeForTokenFile(config_));
+    return bearer_->First();
+  }
+  if (!UsesPassword(config_.mechanism))
+    return absl::UnauthenticatedError(absl::StrCat(SaslMechanismName(config_.mechanism), " needs SaslConfig::login"));
   std::string message;
   if (config_.mechanism == SaslMechanism::kPlain) {
     const absl::string_view password = config_.password.Reveal();
@@ -54,13 +57,7 @@ absl::StatusOr<std::string> SaslClient::Next(absl::string_view from_broker) {
     done_ = true;
     return "";
   }
-  if (config_.mechanism == SaslMechanism::kOauthBearer) {
-    if (from_broker.empty()) {
-      done_ = true;
-      return "";
-    }
-    return std::string(kOauthSeparator);  // the broker has sent the reason of a refusal, and now ends the exchange
-  }
+  if (bearer_ != nullptr) return bearer_->Next(from_broker);
   if (server_signature_.empty()) return ProveScram(from_broker);
   SLIP_RETURN_IF_ERROR(VerifyScram(from_broker));
   done_ = true;

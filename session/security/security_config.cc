@@ -11,9 +11,8 @@
 #include <optional>
 #include <utility>
 
-#include "log/io/file_io.h"
 #include "log/status.h"
-#include "session/security/jaas.h"
+#include "session/login/login_settings.h"
 #include "session/security/tls_context.h"
 
 namespace slipstream {
@@ -30,6 +29,8 @@ constexpr std::pair<SaslMechanism, absl::string_view> kMechanismNames[] = {
     {SaslMechanism::kScramSha256, "SCRAM-SHA-256"},
     {SaslMechanism::kScramSha512, "SCRAM-SHA-512"},
     {SaslMechanism::kOauthBearer, "OAUTHBEARER"},
+    {SaslMechanism::kGssapi, "GSSAPI"},
+    {SaslMechanism::kAwsMskIam, "AWS_MSK_IAM"},
 };
 
 constexpr SecuritySetting kSecuritySettings[] = {
@@ -54,14 +55,34 @@ constexpr SecuritySetting kSecuritySettings[] = {
      "https: a broker's certificate must name its host; none: any certificate of a trusted CA is accepted"},
     {"ssl.enabled.protocols", "TLSv1.2, TLSv1.3 or both, separated by commas; default: both"},
     {"ssl.cipher.suites", "the only cipher suites to use, by Java's names, separated by commas; default: OpenSSL's"},
-    {"sasl.mechanism", "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", "sasl.mechanisms"},
+    {"sasl.mechanism", kSaslMechanismNames, "sasl.mechanisms"},
     {"sasl.username", "user name"},
     {"sasl.password", "password", "", true},
     {"sasl.jaas.config",
-     "user name and password as Java clients have them: ...PlainLoginModule required username=\"...\" "
+     "the login as Java clients have it, such as ...PlainLoginModule required username=\"...\" "
      "password=\"...\";",
      "", true},
-    {"sasl.oauthbearer.token.endpoint.url", "file:///PATH of the token for OAUTHBEARER"},
+    {"sasl.oauthbearer.token.endpoint.url",
+     "for OAUTHBEARER: https://HOST/PATH of the server that gives tokens, or file:///PATH of a token"},
+    {"sasl.oauthbearer.client.credentials.client.id", "the client's id at the token endpoint",
+     "sasl.oauthbearer.client.id"},
+    {"sasl.oauthbearer.client.credentials.client.secret", "the client's secret at the token endpoint",
+     "sasl.oauthbearer.client.secret", true},
+    {"sasl.oauthbearer.scope", "the scope that the token is asked for"},
+    {"sasl.oauthbearer.extensions", "NAME=VALUE,...: sent to the brokers with the token, such as logicalCluster=lkc-1"},
+    {"sasl.oauthbearer.header.urlencode", "true: the client's id and secret are escaped as in a URL"},
+    {"sasl.oauthbearer.method", "not needed: the URL shows where tokens come from"},
+    {"sasl.oauthbearer.token.endpoint.proxy",
+     "URL of a proxy for the token endpoint; default: as https_proxy and no_proxy say", "", true},
+    {"https.ca.location",
+     "PEM or JKS file with the CAs of the token endpoint; default: the CAs that the system trusts"},
+    {"https.ca.pem", "these CAs as PEM text, instead of a file"},
+    {"sasl.login.callback.handler.class",
+     "no Java class is run, but that of Amazon MSK chooses its tokens for OAUTHBEARER"},
+    {"sasl.client.callback.handler.class", "not needed: sasl.mechanism says how to log in"},
+    {"sasl.kerberos.service.name", "for GSSAPI: the first part of the brokers' principals; default: kafka"},
+    {"sasl.kerberos.principal", "for GSSAPI: who this client is; default: the owner of the ticket cache"},
+    {"sasl.kerberos.keytab", "for GSSAPI: file with the principal's key; default: use the ticket cache"},
 };
 
 const SecuritySetting* FindSecuritySetting(absl::string_view name) {
@@ -71,60 +92,6 @@ const SecuritySetting* FindSecuritySetting(absl::string_view name) {
       if (alias == name) return &setting;
   }
   return nullptr;
-}
-
-absl::Status WrongSetting(const auto&... what) { return absl::InvalidArgumentError(absl::StrCat(what...)); }
-
-// The properties by the names of kSecuritySettings.
-class SecurityProperties {
- public:
-  explicit SecurityProperties(const std::map<std::string, std::string>& properties) : properties_(properties) {}
-
-  // Returns the value, also of an alias; nullopt: not set.
-  std::optional<absl::string_view> Find(absl::string_view name) const {
-    const SecuritySetting* const setting = FindSecuritySetting(name);
-    if (const auto found = properties_.find(std::string(name)); found != properties_.end()) return found->second;
-    for (const absl::string_view alias : absl::StrSplit(setting->aliases, ' ', absl::SkipEmpty()))
-      if (const auto found = properties_.find(std::string(alias)); found != properties_.end()) return found->second;
-    return std::nullopt;
-  }
-  std::string Text(absl::string_view name) const { return std::string(Find(name).value_or("")); }
-  Secret Hidden(absl::string_view name) const { return Secret(Find(name).value_or("")); }
-
- private:
-  const std::map<std::string, std::string>& properties_;
-};
-
-absl::Status ReadSasl(const SecurityProperties& properties, SaslConfig& sasl) {
-  const std::string mechanism = properties.Text("sasl.mechanism");
-  if (mechanism.empty())
-    return WrongSetting(
-        "sasl.mechanism is missing: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, as the brokers have it");
-  SLIP_ASSIGN_OR_RETURN(sasl.mechanism, ParseSaslMechanism(mechanism));
-  if (sasl.mechanism == SaslMechanism::kOauthBearer) {
-    const std::string url = properties.Text("sasl.oauthbearer.token.endpoint.url");
-    absl::string_view path = url;
-    if (!absl::ConsumePrefix(&path, "file:") || path.empty())
-      return WrongSetting("sasl.oauthbearer.token.endpoint.url ",
-                          url.empty() ? "is missing" : absl::StrCat("= '", url, "' is no file"),
-                          ": file:///PATH of a token is expected, which another program keeps fresh");
-    while (absl::StartsWith(path, "//")) path.remove_prefix(1);
-    sasl.token_file = std::string(path);
-    return absl::OkStatus();
-  }
-  sasl.username = properties.Text("sasl.username");
-  sasl.password = properties.Hidden("sasl.password");
-  if (const auto text = properties.Find("sasl.jaas.config"); text && sasl.username.empty()) {
-    absl::StatusOr<JaasEntry> entry = ParseJaasEntry(*text);
-    if (!entry.ok()) return WrongSetting("sasl.jaas.config ", entry.status().message());
-    sasl.username = entry->options["username"];
-    sasl.password = Secret(entry->options["password"]);
-    for (auto& [name, value] : entry->options) Wipe(value);
-  }
-  if (sasl.username.empty())
-    return WrongSetting("sasl.username is missing: ", mechanism, " needs it and sasl.password, or sasl.jaas.config");
-  if (sasl.password.empty()) return WrongSetting("sasl.password is missing for user '", sasl.username, "'");
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -146,10 +113,8 @@ absl::StatusOr<SecurityProtocol> ParseSecurityProtocol(absl::string_view text) {
 absl::StatusOr<SaslMechanism> ParseSaslMechanism(absl::string_view text) {
   for (const auto& [mechanism, name] : kMechanismNames)
     if (absl::EqualsIgnoreCase(text, name)) return mechanism;
-  return WrongSetting(
-      "sasl.mechanism = '", text,
-      "' is not supported: use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, whichever the brokers "
-      "have enabled too");
+  return WrongSetting("sasl.mechanism = '", text, "' is not supported: use ", kSaslMechanismNames,
+                      ", whichever the brokers have enabled too");
 }
 
 std::span<const SecuritySetting> SecuritySettings() { return kSecuritySettings; }
@@ -202,7 +167,9 @@ absl::StatusOr<SecurityConfig> ParseSecurityConfig(const std::map<std::string, s
   if (const std::string protocol = properties.Text("security.protocol"); !protocol.empty()) {
     SLIP_ASSIGN_OR_RETURN(security.protocol, ParseSecurityProtocol(protocol));
   }
-  if (security.uses_sasl()) SLIP_RETURN_IF_ERROR(ReadSasl(properties, security.sasl));
+  if (security.uses_sasl()) {
+    SLIP_ASSIGN_OR_RETURN(security.sasl, ReadSaslConfig(properties));
+  }
   if (!security.uses_tls()) return security;
   SLIP_ASSIGN_OR_RETURN(security.tls, ParseTlsConfig(all));
   const absl::Status read = TlsContextFor(security.tls, TlsRole::kClient).status();

@@ -5,15 +5,27 @@
 #include <absl/strings/string_view.h>
 
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "session/security/secret.h"
 
 namespace slipstream {
 
+class Login;
+
 enum class SecurityProtocol { kPlaintext, kSsl, kSaslPlaintext, kSaslSsl };
-enum class SaslMechanism { kPlain, kScramSha256, kScramSha512, kOauthBearer };
+enum class SaslMechanism { kPlain, kScramSha256, kScramSha512, kOauthBearer, kGssapi, kAwsMskIam };
+inline constexpr char kSaslMechanismNames[] = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI or AWS_MSK_IAM";
+
+// Our own listeners accept only these. The others are for connections to other brokers.
+constexpr bool UsesPassword(SaslMechanism mechanism) {
+  return mechanism == SaslMechanism::kPlain || mechanism == SaslMechanism::kScramSha256 ||
+         mechanism == SaslMechanism::kScramSha512;
+}
 
 absl::string_view SecurityProtocolName(SecurityProtocol protocol);  // "SASL_SSL"
 absl::string_view SaslMechanismName(SaslMechanism mechanism);       // "SCRAM-SHA-256"
@@ -44,6 +56,9 @@ struct SaslConfig {
   std::string username;
   Secret password;
   std::string token_file;  // for OAUTHBEARER; read for each new connection
+  std::vector<std::pair<std::string, std::string>> token_extensions = {};  // sent with the token of that file
+  // Gets and renews a token, keys or a ticket; nullptr: the fields above are enough. Copies of the config share it.
+  std::shared_ptr<Login> login = nullptr;
 
   bool operator==(const SaslConfig&) const = default;
 };

@@ -8,6 +8,7 @@ import time
 from harness import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, KafkaTestCase
 from kafka_cluster import kafka_script
 from program_runs import ROOT, wait_until
+from secrets_in_memory import memory_for_core_files
 
 TOPIC = "secured"
 PASSWORD = "canary-of-alice"
@@ -17,21 +18,6 @@ LISTENERS = {"TLS": "SSL", "MTLS": "SSL", "ELSEWHERE": "SSL", "SASL": "SASL_SSL"
 
 def jaas(module, **options):
     return f"{MODULE}.{module} required {' '.join(f'{name}={chr(34)}{value}{chr(34)}' for name, value in options.items())};"
-
-
-def memory_for_core_files(pid):
-    """What the system would write into a core file of this process."""
-    memory, region = bytearray(), None
-    with open(f"/proc/{pid}/smaps") as regions, open(f"/proc/{pid}/mem", "rb", 0) as mem:
-        for line in regions:
-            words = line.split()
-            if "-" in words[0] and not words[0].endswith(":"):
-                region = words
-            elif words[0] == "VmFlags:" and "rw" in region[1] and "dd" not in words and "io" not in words:
-                begin, end = (int(number, 16) for number in region[0].split("-"))
-                mem.seek(begin)
-                memory += mem.read(end - begin)
-    return bytes(memory)
 
 
 class SecurityTest(KafkaTestCase):

@@ -25,6 +25,7 @@ from clean_end import end_cleanly_on_signals
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_GAP, EXIT_AUTHENTICATION = range(7)
+os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # no program that a test starts asks for the machine's own keys
 
 
 def wait_until(condition, what, seconds=60, step=0.1):

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "session/login/login.h"
+
 namespace slipstream {
 namespace {
 
@@ -24,6 +26,8 @@ std::string HowToAllow(const Endpoint& broker, const SecurityConfig& security, c
 
 std::string HowToAllow(const Endpoint& broker, const SecurityConfig& security,
                        const std::vector<std::string>& operations, const AclResources& resources) {
+  if (security.sasl.login != nullptr && !security.sasl.login->source().how_to_allow.empty())
+    return security.sasl.login->source().how_to_allow;
   const std::string principal = PrincipalOf(security);
   std::string command =
       absl::StrCat("allow it with kafka-acls --bootstrap-server ", broker.ToString(),

@@ -11,6 +11,7 @@
 
 #include "session/connection.h"
 #include "session/host_lookup.h"
+#include "session/login/login.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/list_offsets.h"
 #include "session/wire/messages/metadata.h"
@@ -143,8 +144,9 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
       findings.push_back(FailedStep("authentication", accepted));
       co_return;
     }
-    const std::string user =
-        security.sasl.username.empty() ? "the token" : absl::StrCat("user '", security.sasl.username, "'");
+    const std::string user = security.sasl.login != nullptr   ? "the " + security.sasl.login->source().kind
+                             : security.sasl.username.empty() ? "the token"
+                                                              : absl::StrCat("user '", security.sasl.username, "'");
     findings.push_back(
         {.check = "authentication",
          .text = absl::StrCat(name, " accepts ", user, " (", SaslMechanismName(security.sasl.mechanism), ")")});

@@ -10,6 +10,7 @@
 #include "tool/doctor/advice.h"
 #include "tool/doctor/broker_address.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/login_check.h"
 
 namespace slipstream {
 namespace {
@@ -36,6 +37,11 @@ absl::Status ClusterCheckup::Ask(const Step& step) {
 }
 
 bool ClusterCheckup::Find() {
+  if (const std::shared_ptr<Login>& login = security().sasl.login; login != nullptr) {
+    const Finding finding = CheckLogin(*login);
+    report_(finding);
+    if (finding.health == Health::kFailed) return false;
+  }
   CheckAddresses();
   if (working_.empty()) return false;
   const absl::Status found = Ask([this](ClusterClient& cluster) { return FetchMetadata(cluster); });

@@ -115,8 +115,8 @@ TEST_F(SecurityConfigTest, ErrorsNameTheSettingAndTheRemedy) {
 TEST_F(SecurityConfigTest, SaslSaysWhatIsMissing) {
   Properties properties = {{"security.protocol", "SASL_PLAINTEXT"}};
   EXPECT_THAT(ErrorOf(properties), StartsWith("sasl.mechanism is missing"));
-  properties["sasl.mechanism"] = "GSSAPI";
-  EXPECT_THAT(ErrorOf(properties), HasSubstr("'GSSAPI' is not supported"));
+  properties["sasl.mechanism"] = "NTLM";
+  EXPECT_THAT(ErrorOf(properties), HasSubstr("'NTLM' is not supported"));
   properties["sasl.mechanism"] = "PLAIN";
   EXPECT_THAT(ErrorOf(properties), StartsWith("sasl.username is missing"));
   properties["sasl.username"] = "alice";

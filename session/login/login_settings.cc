@@ -1,0 +1,229 @@
+#include "session/login/login_settings.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/strip.h>
+#include <openssl/pem.h>
+#include <unistd.h>
+
+#include <array>
+#include <initializer_list>
+#include <utility>
+
+#include "log/status.h"
+#include "session/login/kerberos_login.h"
+#include "session/login/msk_login.h"
+#include "session/login/oauth_login.h"
+#include "session/security/certificate_store.h"
+#include "session/security/jaas.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kTokenUrl[] = "sasl.oauthbearer.token.endpoint.url";
+
+// The properties, and the options in sasl.jaas.config, which count where no property is set.
+class LoginSettings {
+ public:
+  explicit LoginSettings(const SecurityProperties& all) : properties(all) {
+    const absl::string_view text = properties.Find("sasl.jaas.config").value_or("");
+    if (text.empty()) return;
+    absl::StatusOr<JaasEntry> entry = ParseJaasEntry(text);
+    if (entry.ok())
+      jaas = *std::move(entry);
+    else
+      jaas_status = WrongSetting("sasl.jaas.config ", entry.status().message());
+  }
+  ~LoginSettings() {
+    for (auto& [name, value] : jaas.options) Wipe(value);
+  }
+  LoginSettings(const LoginSettings&) = delete;
+  LoginSettings& operator=(const LoginSettings&) = delete;
+
+  // Returns the first value that is not empty; "": none is. `property`: "" if only options can say it.
+  absl::string_view Find(absl::string_view property, std::initializer_list<const char*> options) const {
+    if (!property.empty() && !properties.Find(property).value_or("").empty()) return *properties.Find(property);
+    for (const char* const name : options)
+      if (const auto found = jaas.options.find(name); found != jaas.options.end() && !found->second.empty())
+        return found->second;
+    return "";
+  }
+  std::string Text(absl::string_view property, std::initializer_list<const char*> options) const {
+    return std::string(Find(property, options));
+  }
+  std::string Option(const char* name) const { return Text("", {name}); }
+
+  const SecurityProperties& properties;
+  JaasEntry jaas;
+  absl::Status jaas_status;
+};
+
+absl::Status ReadPassword(const LoginSettings& settings, SaslConfig& sasl) {
+  sasl.username = settings.properties.Text("sasl.username");
+  sasl.password = settings.properties.Hidden("sasl.password");
+  if (sasl.username.empty()) {
+    SLIP_RETURN_IF_ERROR(settings.jaas_status);
+    sasl.username = settings.Option("username");
+    sasl.password = Secret(settings.Find("", {"password"}));
+  }
+  if (sasl.username.empty())
+    return WrongSetting("sasl.username is missing: ", SaslMechanismName(sasl.mechanism),
+                        " needs it and sasl.password, or sasl.jaas.config");
+  if (sasl.password.empty()) return WrongSetting("sasl.password is missing for user '", sasl.username, "'");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<NamedValues> ReadExtensions(const LoginSettings& settings) {
+  NamedValues extensions;
+  const std::string listed = settings.properties.Text("sasl.oauthbearer.extensions");
+  for (const absl::string_view item : absl::StrSplit(listed, ',', absl::SkipWhitespace())) {
+    const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(item, absl::MaxSplits('=', 1));
+    extensions.emplace_back(absl::StripAsciiWhitespace(parts.first), absl::StripAsciiWhitespace(parts.second));
+  }
+  for (const auto& [option, value] : settings.jaas.options)
+    if (absl::string_view name = option; listed.empty() && (absl::ConsumePrefix(&name, "extension_") ||
+                                                            absl::ConsumePrefix(&name, "oauth.sasl.extension.")))
+      extensions.emplace_back(name, value);
+  for (const auto& [name, value] : extensions)
+    if (name.empty() || name == "auth" || !std::ranges::all_of(name, absl::ascii_isalpha) || value.empty() ||
+        !std::ranges::all_of(value, absl::ascii_isprint))
+      return WrongSetting(
+          listed.empty() ? "sasl.jaas.config" : "sasl.oauthbearer.extensions",
+          " has an extension that brokers refuse: its name must be letters and not 'auth', and it needs a value");
+  return extensions;
+}
+
+// Returns the CAs of the token endpoint as PEM; "": none are named. Those of the brokers do not count, as in Java.
+absl::StatusOr<std::string> ReadEndpointCertificates(const LoginSettings& settings) {
+  const std::string text =
+      settings.Text("https.ca.pem", {"ssl.truststore.certificates", "oauth.ssl.truststore.certificates"});
+  const std::string file =
+      settings.Text("https.ca.location", {"ssl.truststore.location", "oauth.ssl.truststore.location"});
+  if (text.empty() && (file.empty() || file == "probe")) return "";
+  const char* const own = text.empty() ? "https.ca.location" : "https.ca.pem";
+  const char* const setting = settings.Find(own, {}).empty() ? "sasl.jaas.config: its truststore" : own;
+  const Secret password(settings.Find("", {"ssl.truststore.password", "oauth.ssl.truststore.password"}));
+  SLIP_ASSIGN_OR_RETURN(const CertificateStore store,
+                        text.empty() ? ReadStoreFile(file, password, setting) : ReadPem(text, Secret(), setting));
+  if (store.certificates.empty()) return WrongSetting(setting, " has no certificate in it");
+  const BioPtr memory(BIO_new(BIO_s_mem()));
+  for (const CertificatePtr& certificate : store.certificates) PEM_write_bio_X509(memory.get(), certificate.get());
+  std::string pem(BIO_ctrl_pending(memory.get()), '\0');
+  BIO_read(memory.get(), pem.data(), static_cast<int>(pem.size()));
+  return pem;
+}
+
+absl::StatusOr<LoginSource> ReadOauthClient(const LoginSettings& settings, const std::string& url) {
+  SLIP_RETURN_IF_ERROR(settings.jaas_status);
+  if (const size_t host_at = url.find("//") + 2; url.find('@') < url.find('/', host_at))
+    return WrongSetting(kTokenUrl, " has a user in it: write the client's id and secret as settings of their own");
+  // The grant client_credentials would log in as another user.
+  for (const char* const grant :
+       {"oauth.refresh.token", "oauth.password.grant.username", "oauth.access.token", "oauth.access.token.location"})
+    if (!settings.Find("", {grant}).empty())
+      return WrongSetting("sasl.jaas.config has ", grant, ", which is not supported: keep a token in a file, and set ",
+                          kTokenUrl, "=file:///PATH");
+  OauthClient client;
+  client.endpoint = url;
+  client.id = settings.Text("sasl.oauthbearer.client.credentials.client.id", {"clientId", "oauth.client.id"});
+  client.secret = Secret(
+      settings.Find("sasl.oauthbearer.client.credentials.client.secret", {"clientSecret", "oauth.client.secret"}));
+  client.scope = settings.Text("sasl.oauthbearer.scope", {"scope", "oauth.scope"});
+  client.audience = settings.Option("oauth.audience");
+  client.proxy = settings.properties.Hidden("sasl.oauthbearer.token.endpoint.proxy");
+  client.escapes_header = absl::EqualsIgnoreCase(settings.properties.Text("sasl.oauthbearer.header.urlencode"), "true");
+  if (client.id.empty() || client.secret.empty())
+    return WrongSetting("sasl.oauthbearer.client.credentials.client.", client.id.empty() ? "id" : "secret",
+                        " is missing, or ", client.id.empty() ? "clientId" : "clientSecret",
+                        " in sasl.jaas.config: the token endpoint needs it. Signed assertions are not supported");
+  SLIP_ASSIGN_OR_RETURN(client.extensions, ReadExtensions(settings));
+  SLIP_ASSIGN_OR_RETURN(client.trusted_certificates, ReadEndpointCertificates(settings));
+  return OauthLogin(std::move(client));
+}
+
+absl::StatusOr<LoginSource> ReadMskClient(const LoginSettings& settings, bool is_bearer) {
+  SLIP_RETURN_IF_ERROR(settings.jaas_status);
+  MskClient client{
+      .is_bearer = is_bearer,
+      .profile = settings.Option("awsProfileName"),
+      .role = {settings.Option("awsRoleArn"), settings.Option("awsRoleSessionName"),
+               settings.Option("awsRoleExternalId"), settings.Option("awsStsRegion")},
+      .keys_for_role = {settings.Option("awsRoleAccessKeyId"), Secret(settings.Find("", {"awsRoleSecretAccessKey"})),
+                        Secret(settings.Find("", {"awsRoleSessionToken"}))}};
+  if (client.keys_for_role.id.empty() != client.keys_for_role.secret.empty())
+    return WrongSetting("sasl.jaas.config needs both awsRoleAccessKeyId and awsRoleSecretAccessKey, or neither");
+  if (!client.keys_for_role.id.empty() && client.role.arn.empty())
+    return WrongSetting("sasl.jaas.config has awsRoleAccessKeyId without awsRoleArn, the role that these keys assume");
+  return MskLogin(std::move(client));
+}
+
+std::string OwnHostName() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? absl::AsciiStrToLower(name.data()) : "localhost";
+}
+
+absl::StatusOr<LoginSource> ReadKerberosClient(const LoginSettings& settings) {
+  SLIP_RETURN_IF_ERROR(settings.jaas_status);
+  KerberosClient client;
+  if (std::string service = settings.Text("sasl.kerberos.service.name", {"serviceName"}); !service.empty())
+    client.service = std::move(service);
+  client.principal =
+      absl::StrReplaceAll(settings.Find("sasl.kerberos.principal", {"principal"}), {{"/_HOST", "/" + OwnHostName()}});
+  client.ticket_cache = settings.Option("ticketCache");
+  if (!settings.Find("sasl.kerberos.keytab", {}).empty() ||
+      absl::EqualsIgnoreCase(settings.Option("useKeyTab"), "true"))
+    client.keytab = std::string(absl::StripPrefix(settings.Find("sasl.kerberos.keytab", {"keyTab"}), "file:"));
+  if (client.keytab && client.principal.empty())
+    return WrongSetting(
+        "sasl.kerberos.principal is missing, or principal in sasl.jaas.config: it says whose key in the keytab to use");
+  return KerberosLogin(std::move(client));
+}
+
+// Returns nullopt for a token that another program keeps in a file.
+absl::StatusOr<std::optional<LoginSource>> ReadBearerLogin(const LoginSettings& settings, SaslConfig& sasl) {
+  const std::string url = settings.Text(kTokenUrl, {"oauth.token.endpoint.uri"});
+  const std::string handler = settings.properties.Text("sasl.login.callback.handler.class");
+  if (absl::string_view path = url; absl::ConsumePrefix(&path, "file:") && !path.empty()) {
+    while (absl::StartsWith(path, "//")) path.remove_prefix(1);
+    sasl.token_file = std::string(path);
+    SLIP_ASSIGN_OR_RETURN(sasl.token_extensions, ReadExtensions(settings));
+    return std::nullopt;
+  }
+  if (absl::StartsWith(url, "https://") || absl::StartsWith(url, "http://")) return ReadOauthClient(settings, url);
+  if (url.empty() && absl::StrContains(handler, "software.amazon.msk."))
+    return ReadMskClient(settings, /*is_bearer=*/true);
+  return WrongSetting(kTokenUrl, url.empty() ? " is missing" : " is no URL",
+                      ": https://HOST/PATH of a token endpoint is expected, or file:///PATH of a token that another "
+                      "program keeps fresh",
+                      handler.empty() ? "" : absl::StrCat("; Slipstream cannot run the Java class ", handler));
+}
+
+}  // namespace
+
+absl::StatusOr<SaslConfig> ReadSaslConfig(const SecurityProperties& properties) {
+  const LoginSettings settings(properties);
+  std::string mechanism = properties.Text("sasl.mechanism");
+  // GSSAPI is Kafka's default, so files for Kerberos often leave it out.
+  const bool names_kerberos = absl::EndsWith(settings.jaas.module, ".Krb5LoginModule") ||
+                              properties.Find("sasl.kerberos.service.name") || properties.Find("sasl.kerberos.keytab");
+  if (mechanism.empty() && names_kerberos) mechanism = "GSSAPI";
+  if (mechanism.empty())
+    return WrongSetting("sasl.mechanism is missing: ", kSaslMechanismNames, ", as the brokers have it");
+  SaslConfig sasl;
+  SLIP_ASSIGN_OR_RETURN(sasl.mechanism, ParseSaslMechanism(mechanism));
+  std::optional<LoginSource> source;
+  if (UsesPassword(sasl.mechanism)) {
+    SLIP_RETURN_IF_ERROR(ReadPassword(settings, sasl));
+  } else if (sasl.mechanism == SaslMechanism::kOauthBearer) {
+    SLIP_ASSIGN_OR_RETURN(source, ReadBearerLogin(settings, sasl));
+  } else {
+    SLIP_ASSIGN_OR_RETURN(source, sasl.mechanism == SaslMechanism::kGssapi
+                                      ? ReadKerberosClient(settings)
+                                      : ReadMskClient(settings, /*is_bearer=*/false));
+  }
+  if (source) sasl.login = std::make_shared<Login>(*std::move(source));
+  return sasl;
+}
+
+}  // namespace slipstream
