@@ -121,6 +121,7 @@ SUITES: Mapping[str, Suite] = {
             "* authenticate* with SASL SCRAM 512 *": SCRAM_USERS,
             "broker/connect: * true when connected and authenticated * SCRAM 512": SCRAM_USERS,
             "broker/connect: * when the session lifetime *": SCRAM_USERS + "; of three tests with this name, that with SCRAM-SHA-512 fails",
+            "admin/alterConfigs: * alter broker configs": "it gives a broker a topic's setting, which Kafka stores without effect and lead refuses",
             "broker/listPartitionReassignments: *": "it fails if reassigning an empty partition is complete before its next request",
             "consumer/instrumentationEvents: * emits request timeout events": "it fails if the broker responds within 1 ms",
         },
