@@ -45,7 +45,7 @@ std::string XmlValue(absl::string_view xml, absl::string_view name) {
 
 absl::StatusOr<AwsCredentials> MakeAwsCredentials(AwsKeys keys, const std::string& expiration, std::string origin) {
   if (keys.id.empty() || keys.secret.empty())
-    return absl::UnauthenticatedError(absl::StrCat(origin, " gives no access key with its secret"));
+    return absl::UnauthenticatedError(absl::StrCat(origin, " gives no AccessKeyId with its SecretAccessKey"));
   return AwsCredentials{std::move(keys), ParseAwsTime(expiration), std::move(origin)};
 }
 
@@ -182,9 +182,12 @@ absl::StatusOr<AwsCredentials> AskSingleSignOn(const AwsSingleSignOn& sign_on, c
 
 absl::StatusOr<AwsCredentials> RunCredentialProcess(const std::string& command, const AwsOutside& outside) {
   // Only the program is named: its arguments may have a secret.
-  std::string origin = absl::StrCat("credential_process ", command.substr(0, command.find(' ')));
+  const size_t name_end = command.find(' ', absl::StartsWith(command, "\"") ? command.find('"', 1) : 0);
+  std::string origin = absl::StrCat("credential_process ", command.substr(0, name_end));
   const absl::StatusOr<std::string> output = outside.run(command);
-  if (!output.ok()) return absl::Status(output.status().code(), absl::StrCat(origin, " ", output.status().message()));
+  if (!output.ok())
+    return absl::Status(output.status().code(),
+                        absl::StrCat(origin, " ", output.status().message(), ": try it in a shell"));
   return CredentialsInJson(*output, "SessionToken", std::move(origin));
 }
 

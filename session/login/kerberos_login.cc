@@ -7,6 +7,7 @@
 #include <krb5/krb5.h>
 
 #include <array>
+#include <cerrno>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -96,12 +97,17 @@ absl::Status KerberosError(absl::string_view doing, krb5_error_code code, absl::
     case KRB5KRB_AP_ERR_TKT_EXPIRED: return error(kRetriable, "");
     case KRB5_REALM_UNKNOWN:
     case KRB5_CONFIG_NODEFREALM:
-      return error(kRefused, "name the realm and its KDC in /etc/krb5.conf, or set KRB5_CONFIG");
+      return error(kRefused,
+                   "name the realm and its KDC in /etc/krb5.conf, or in an existing file that KRB5_CONFIG names");
     case KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN:
       return error(kRefused, "check sasl.kerberos.service.name, and name the broker by the host name in its principal");
     case KRB5KDC_ERR_PREAUTH_FAILED:
     case KRB5KRB_AP_ERR_BAD_INTEGRITY: return error(kRefused, "the keytab has an old key: get a new one");
     case KRB5_KT_NOTFOUND: return error(kRefused, "klist -k shows the principals of a keytab");
+    case ENOENT:
+    case EACCES:
+    case KRB5_KEYTAB_BADVNO:
+      return error(kRefused, "check that the path names the right file, and that this user may read it");
     case KRB5KRB_AP_ERR_SKEW: return error(kRefused, "set this machine's clock");
     default: return error(kRefused, "");
   }

@@ -40,8 +40,9 @@ class Login::Renewer : public std::enable_shared_from_this<Renewer> {
     if (stop_) return absl::CancelledError("the login has ended");
     if (const absl::Status started = Start(); !started.ok()) return started;
     if (!changed_.wait_until(lock, deadline, [this] { return credential_ != nullptr || !error_.ok(); }))
-      return absl::UnavailableError(
-          absl::StrCat("no ", source.kind, " for the login yet: its server has not responded"));
+      return absl::UnavailableError(absl::StrCat("no ", source.kind,
+                                                 " for the login yet: the token endpoint, KDC or source of keys is "
+                                                 "silent, not the broker; slipstream doctor names it"));
     if (credential_ != nullptr && std::chrono::steady_clock::now() < usable_until_) return credential_;
     if (!error_.ok()) return error_;
     return absl::UnavailableError(absl::StrCat(credential_->description, " has expired, and there is no new one yet"));

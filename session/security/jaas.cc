@@ -54,7 +54,8 @@ absl::StatusOr<JaasEntry> ParseJaasEntry(absl::string_view text) {
     if (text.empty() || text.front() == ';') return entry;
     SLIP_ASSIGN_OR_RETURN(std::string name, TakeJaasWord(text));
     text = absl::StripLeadingAsciiWhitespace(text);
-    if (name.empty() || text.empty() || text.front() != '=') return NoJaasEntry("has an option without a value");
+    if (name.empty() || text.empty() || text.front() != '=')
+      return NoJaasEntry(R"(has an option without a value, or a value with a " that is not written as \")");
     text.remove_prefix(1);
     SLIP_ASSIGN_OR_RETURN(entry.options[std::move(name)], TakeJaasWord(text));
   }

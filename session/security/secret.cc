@@ -3,10 +3,24 @@
 #include <openssl/crypto.h>
 #include <sys/mman.h>
 
+#include <array>
 #include <cstring>
 #include <new>
 
 namespace slipstream {
+
+namespace {
+
+// memcpy leaves the last bytes that it has copied in vector registers, which little else uses, and core files have the
+// registers of each thread. Which of them it uses depends on the size.
+void OverwriteCopyRegisters() {
+  static constexpr std::array<char, 2048> kZeros{};
+  std::array<char, kZeros.size()> into{};
+  void* (*volatile const copy)(void*, const void*, size_t) = std::memcpy;  // or the compiler would leave it out
+  for (size_t size = 64; size <= kZeros.size(); size *= 2) copy(into.data(), kZeros.data(), size);
+}
+
+}  // namespace
 
 struct Secret::Pages {
   explicit Pages(absl::string_view text) : size(text.size()) {
@@ -37,6 +51,7 @@ void Wipe(std::string& text) {
   text.resize(text.capacity());
   OPENSSL_cleanse(text.data(), text.size());
   text.clear();
+  OverwriteCopyRegisters();
 }
 
 void Wipe(std::vector<std::byte>& bytes) {
