@@ -76,7 +76,10 @@ asio::awaitable<absl::Status> GenerateRecords(TopicCatalog& catalog, IoQueue& qu
     if (!created.front().ok()) co_return created.front().status();
     topic = catalog.Find(spec.topic);
   }
-  SLIP_CO_ASSIGN_OR_RETURN(GeneratedRun run, GeneratedRun::Build(static_cast<size_t>(options.batch_bytes), kRunBytes));
+  // A small topic needs no whole run. A batch has more than half of batch_bytes.
+  const auto batch_bytes = static_cast<size_t>(options.batch_bytes);
+  const size_t run_bytes = std::min(kRunBytes, 2 * (std::min<uint64_t>(spec.bytes, kRunBytes) + batch_bytes));
+  SLIP_CO_ASSIGN_OR_RETURN(GeneratedRun run, GeneratedRun::Build(batch_bytes, run_bytes));
   const size_t batches = BatchesFor(spec.bytes, topic->partitions.size(), options.epochs, run.batch_size());
   for (int32_t round = 0; round < options.epochs; ++round) {
     if (round > 0) SLIP_CO_RETURN_IF_ERROR(catalog.ElectNext(*topic));

@@ -141,7 +141,7 @@ void ClusterMember::ChangeRequests(RequestTable& requests) {
                     });
   const auto alter = [this](const auto& request, auto& response) {
     return broker_settings_.Alter(request, response,
-                                  [this](const auto& rest, auto& into) { return Configure(rest, into); });
+                                  [this](const auto& rest, auto& into) { return this->Configure(rest, into); });
   };
   requests.Serve<AlterConfigsRequest>(alter);
   requests.Serve<IncrementalAlterConfigsRequest>(alter);

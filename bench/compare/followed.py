@@ -44,8 +44,12 @@ class Followed:
         progress = (line for line in reversed(lines) if line.startswith("{") and '"type":"progress"' in line)
         return next((json.loads(line)[figure] for line in progress), 0)
 
+    @property
+    def pid(self) -> int:
+        return self._process.pid
+
     def cpu(self) -> float:
-        return process_cpu(self._process.pid)
+        return process_cpu(self.pid)
 
     def stop(self) -> float:
         """Stops it and returns how many seconds that took."""

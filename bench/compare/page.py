@@ -18,7 +18,7 @@ PAGE = ROOT / "docs" / "performance.md"
 class Section:
     """What stands between <!-- NAME --> and <!-- end of NAME --> on the page."""
     command: str    # behind scripts/compare
-    charted: str    # the column of the table that the chart shows
+    charted: str    # the column of the table that the chart shows; "": no chart
     names: int = 1  # how many columns name a bar
 
 
@@ -30,16 +30,18 @@ SECTIONS = {
     "acks": Section("acks", "p99, ms"),
     "start": Section("start", "seconds"),
     "mirror": Section("mirror --gb 4", "MB/s", names=2),
+    "growth": Section("growth", ""),
 }
 
 
 def written(section: Section, report: Report) -> str:
     """Returns the table, and a bar chart of one column, as Mermaid draws it."""
+    text = f"`scripts/compare {section.command}`: {report.what}.\n\n{table(report.head, report.rows)}"
+    if not section.charted:
+        return text
     column = report.head.index(section.charted)
     names = ", ".join(f'"{", ".join(row[:section.names])}"' for row in report.rows)
-    return f"""`scripts/compare {section.command}`: {report.what}.
-
-{table(report.head, report.rows)}
+    return f"""{text}
 
 ```mermaid
 xychart-beta horizontal

@@ -48,7 +48,7 @@ class BrokerSettings {
     std::vector<AlterConfigsResourceResponse> own;
     for (const auto& resource : request.resources)
       if (IsThis(resource)) own.push_back(co_await AlterThis(resource, request.validate_only));
-    std::erase_if(request.resources, [this](const auto& resource) { return IsThis(resource); });
+    std::erase_if(request.resources, [this](const auto& resource) { return this->IsThis(resource); });
     if (!request.resources.empty()) co_await alter_others(request, response);
     response.responses.insert(response.responses.end(), own.begin(), own.end());
   }

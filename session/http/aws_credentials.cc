@@ -175,7 +175,7 @@ std::string FindAwsRegion(const std::string& profile, const AwsOutside& outside)
 AwsOutside SystemAwsOutside(const std::atomic<bool>& stop) {
   return {.variable =
               [](const std::string& name) {
-                const char* const value = std::getenv(name.c_str());
+                const char* const value = std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe): nobody sets any
                 return std::string(value == nullptr ? "" : value);
               },
           .read_file = [](const std::string& path) { return ReadUserFile(path, kAwsFileBytesMax); },

@@ -248,8 +248,9 @@ class GssapiExchange final : public SaslExchange {
     std::string message = TakeGssBuffer(reply);
     if (GSS_ERROR(major)) {
       const bool has_expired = GSS_ROUTINE_ERROR(major) == GSS_S_CREDENTIALS_EXPIRED;
-      return KerberosError(doing, has_expired ? KRB5KRB_AP_ERR_TKT_EXPIRED : static_cast<krb5_error_code>(minor),
-                           GssReason(major, minor));
+      return KerberosError(
+          doing, has_expired ? krb5_error_code{KRB5KRB_AP_ERR_TKT_EXPIRED} : static_cast<krb5_error_code>(minor),
+          GssReason(major, minor));
     }
     if (major == GSS_S_COMPLETE) step_ = Step::kOffered;
     return message;
