@@ -9,8 +9,9 @@ namespace {
 constexpr std::chrono::milliseconds kLookPauseMin{4}, kLookPauseMax{500};
 constexpr uint64_t kWindowBytesMin = 24 << 20;  // several responses, so that one slow write decides nothing
 // The part of its time that a thread spends fetching, in percent: above the first a second thread starts, and below the
-// second it is of no use. It ends after kKeptWithoutUse without use.
-constexpr int kPercentToStart = 50, kPercentToKeep = 25;
+// second it is of no use. On a disk of 2 GB/s a thread waits about half of its time, and two still copy more. It ends
+// after kKeptWithoutUse without use.
+constexpr int kPercentToStart = 30, kPercentToKeep = 12;
 constexpr std::chrono::seconds kKeptWithoutUse{5};
 
 }  // namespace

@@ -34,7 +34,7 @@ TEST_F(FetcherScalingTest, ABusyThreadGetsASecondOneAtOnce) {
 }
 
 TEST_F(FetcherScalingTest, AThreadThatWaitsForTheDiskStaysAlone) {
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 8, 30), 1);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 8, 20), 1);
 }
 
 TEST_F(FetcherScalingTest, OverASlowLinkTheSecondThreadStays) {
