@@ -26,6 +26,7 @@ SUITES: Mapping[str, Suite] = {
     ),
     "kafka-go": GoSuite(
         package="github.com/segmentio/kafka-go@v0.4.51",
+        brokers=Brokers(secured={"SASL_PLAINTEXT": 9093}, users={"adminplain": "admin-secret"}),
         fails_on_lead={
             "TestConn/test_delete_topics*": "lead describes a topic in the response to the request that creates it, Kafka in the next one",
             "TestClientFindCoordinator": TRANSACTIONS,
