@@ -3,11 +3,12 @@
 A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 KB. In each round all contenders copy them, one after the
 other; the table has the median of each. The limit is a bare loop that fetches from the same leader, checks the CRCs and writes, with one
 connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
-user and system time per GB copied. A round before the first warms the JVMs up, and compares each copy with the leader's files.
+user and system time per GB copied. A round before the first warms the JVMs up. Each copy of Slipstream's is compared with the leader's files.
 """
 
 import argparse
 import functools
+import hashlib
 import os
 import pathlib
 import resource
@@ -16,7 +17,6 @@ import statistics
 import subprocess
 import tempfile
 import time
-import zlib
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -60,13 +60,13 @@ class Figures(NamedTuple):
     rss_mib: float
 
 
-def log_crc(partition_dir: pathlib.Path) -> int:
-    crc = 0
+def log_digest(partition_dir: pathlib.Path) -> bytes:
+    digest = hashlib.sha256()
     for path in sorted(partition_dir.glob("*.log")):
         with open(path, "rb") as log:
             while chunk := log.read(1 << 20):
-                crc = zlib.crc32(chunk, crc)
-    return crc
+                digest.update(chunk)
+    return digest.digest()
 
 
 def topic_bytes(data_dir: pathlib.Path) -> int:
@@ -79,8 +79,7 @@ class Contenders:
     def __init__(self, cluster: KafkaCluster, directory: pathlib.Path) -> None:
         self.cluster, self.directory, self.copy = cluster, directory, directory / "copy"
         self.total = topic_bytes(cluster.data_dir(1))
-        self.crcs = [log_crc(cluster.data_dir(1) / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]
-        self.checks_copies = True
+        self.digests = [log_digest(cluster.data_dir(1) / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]
 
     def measure(self, work: Callable[[], tuple[float, int]]) -> Figures:
         """`work` returns its CPU-seconds and its peak RSS in MiB."""
@@ -138,7 +137,7 @@ class Contenders:
 
     def check_copy(self) -> None:
         """A fast wrong copy is no result."""
-        if self.checks_copies and self.crcs != [log_crc(self.copy / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]:
+        if self.digests != [log_digest(self.copy / f"{TOPIC}-{partition}") for partition in range(PARTITIONS)]:
             raise SystemExit("scripts/compare follow: the copy differs from the leader's files")
 
     def loop(self, connections: int, mode: str) -> Figures:
@@ -222,7 +221,6 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
                 figures = measure()
                 note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
                 rounds[name] += [figures] if number else []
-            contenders.checks_copies = False
         return table_rows(rounds)
     finally:
         cluster.close()
