@@ -97,13 +97,20 @@ std::set<std::string> ControllerListeners(const std::vector<WrittenSetting>& ign
   return names;
 }
 
+// Returns each listener's name and protocol, as they are written.
+std::vector<std::pair<std::string, std::string>> ListenerProtocols(const std::vector<WrittenSetting>& ignored) {
+  std::vector<std::pair<std::string, std::string>> entries;
+  for (const absl::string_view item : absl::StrSplit(ValueOfIgnored(ignored, "listener.security.protocol.map"), ',')) {
+    const std::pair<std::string, std::string> entry = absl::StrSplit(absl::StripAsciiWhitespace(item), ':');
+    entries.push_back(entry);
+  }
+  return entries;
+}
+
 // Returns true if clients have to log in at each address in `listeners`. Those of controllers do not count.
 bool AllAskForLogin(absl::string_view listeners, const std::vector<WrittenSetting>& ignored) {
   std::map<std::string, std::string> protocols;  // by the listener's name, in lower case
-  for (const absl::string_view item : absl::StrSplit(ValueOfIgnored(ignored, "listener.security.protocol.map"), ',')) {
-    const std::pair<std::string, std::string> entry = absl::StrSplit(absl::StripAsciiWhitespace(item), ':');
-    protocols[absl::AsciiStrToLower(entry.first)] = entry.second;
-  }
+  for (const auto& [name, protocol] : ListenerProtocols(ignored)) protocols[absl::AsciiStrToLower(name)] = protocol;
   const std::set<std::string> of_controllers = ControllerListeners(ignored);
   bool any = false;
   for (const absl::string_view item : absl::StrSplit(listeners, ',', absl::SkipWhitespace())) {
@@ -171,12 +178,11 @@ absl::Status RefuseIgnoredLogin(const std::string& listen, const std::vector<Wri
 absl::Status RefuseOpenListener(const std::string& address, const std::vector<WrittenSetting>& ignored) {
   const std::string name = address.substr(0, address.find("://"));
   if (ProtocolOfAddress(address).protocol != SecurityProtocol::kPlaintext) return absl::OkStatus();
-  for (const absl::string_view item : absl::StrSplit(ValueOfIgnored(ignored, "listener.security.protocol.map"), ',')) {
-    const std::pair<std::string, std::string> entry = absl::StrSplit(absl::StripAsciiWhitespace(item), ':');
-    if (absl::EqualsIgnoreCase(entry.first, name) && !absl::EqualsIgnoreCase(entry.second, "PLAINTEXT"))
+  for (const auto& [listener, protocol] : ListenerProtocols(ignored)) {
+    if (absl::EqualsIgnoreCase(listener, name) && !absl::EqualsIgnoreCase(protocol, "PLAINTEXT"))
       return absl::InvalidArgumentError(
           absl::StrCat("--listen: lead does not read listener.security.protocol.map, so '", address,
-                       "' would let everybody in: begin it with ", entry.second, "://"));
+                       "' would let everybody in: begin it with ", protocol, "://"));
   }
   return absl::OkStatus();
 }

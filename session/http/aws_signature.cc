@@ -3,7 +3,6 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
@@ -18,9 +17,7 @@ constexpr char kAwsAlgorithm[] = "AWS4-HMAC-SHA256";
 constexpr size_t kAwsDateChars = 8;
 
 std::string Sha256Hex(absl::string_view text) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-  return absl::BytesToHexString({reinterpret_cast<const char*>(digest.data()), digest.size()});
+  return absl::BytesToHexString(ScramHash(SaslMechanism::kScramSha256, text));
 }
 
 // "20261225T214300Z"

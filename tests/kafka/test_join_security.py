@@ -5,7 +5,7 @@ import subprocess
 from harness import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE
 from kafka_cluster import Driver, free_port_range, kafka_script, wait_until
 from log_files import read_log
-from program_runs import ROOT, program
+from program_runs import make_certificates, program
 from test_join import OURS, JoinTestCase, ask
 
 
@@ -16,9 +16,7 @@ class JoinOverTlsTest(JoinTestCase):
 
     @classmethod
     def set_up_class(cls):
-        files = cls.work / "certificates"
-        files.mkdir()
-        subprocess.run([ROOT / "tests" / "support" / "make_certificates", files], check=True)
+        files = make_certificates(cls.work / "certificates")
         cls.tls = {"ssl.keystore.location": files / "server.p12", "ssl.keystore.password": (files / "password").read_text(),
                    "ssl.truststore.location": files / "ca.pem", "ssl.truststore.type": "PEM", "inter.broker.listener.name": "TLS",
                    "listener.security.protocol.map": "CONTROLLER:SSL,PLAINTEXT:PLAINTEXT,TLS:SSL"}

@@ -3,13 +3,12 @@
 import base64
 import os
 import pathlib
-import subprocess
 import time
 
 from harness import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, KafkaTestCase, write_config
 from kafka_cluster import KafkaCluster, free_port_range
 from login_servers import ConnectProxy, KerberosRealm, OidcServer
-from program_runs import ROOT, wait_until
+from program_runs import make_certificates, wait_until
 from secrets_in_memory import memory_for_core_files
 
 TOPIC = "secured"
@@ -27,9 +26,7 @@ def copied_bytes(log_dir):
 class LoginsTest(KafkaTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.certificates = cls.work / "certificates"
-        cls.certificates.mkdir()
-        subprocess.run([ROOT / "tests" / "support" / "make_certificates", cls.certificates], check=True)
+        cls.certificates = make_certificates(cls.work / "certificates")
         cls.realm = KerberosRealm(cls.work / "realm", LIFETIME)
         cls.oidc = OidcServer(cls.work / "oidc", cls.certificates, SECRET, {"copy": LIFETIME, "lasting": LONG_LIFETIME})
         for server in (cls.realm, cls.oidc):

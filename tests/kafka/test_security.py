@@ -2,12 +2,11 @@
 
 import base64
 import json
-import subprocess
 import time
 
 from harness import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, KafkaTestCase
 from kafka_cluster import kafka_script
-from program_runs import ROOT, wait_until
+from program_runs import make_certificates, wait_until
 from secrets_in_memory import memory_for_core_files
 
 TOPIC = "secured"
@@ -23,9 +22,7 @@ def jaas(module, **options):
 class SecurityTest(KafkaTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.files = cls.work / "certificates"
-        cls.files.mkdir()
-        subprocess.run([ROOT / "tests" / "support" / "make_certificates", cls.files], check=True)
+        cls.files = make_certificates(cls.work / "certificates")
         key_password = (cls.files / "password").read_text()
         names = ",".join(f"{name}://127.0.0.1:{{spare{i}}}" for i, name in enumerate(LISTENERS, 1))
         cls.properties = (

@@ -4,7 +4,6 @@ import contextlib
 import pathlib
 import resource
 import ssl
-import subprocess
 import sys
 import time
 
@@ -13,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support
 from costly_requests import PASSWORD, USER, authenticate, handshake, refuses_the_login
 from kafka_wire import API_VERSIONS, METADATA, WireClient, array, request, string
 from limits_checks import MEMORY_MB, LimitsChecks, peak_memory_mb
-from program_runs import ROOT, ProgramTestCase
+from program_runs import ProgramTestCase, make_certificates
 
 
 class LimitsTest(LimitsChecks, ProgramTestCase):
@@ -78,9 +77,7 @@ class LimitsTest(LimitsChecks, ProgramTestCase):
             self.assertIsNone(client.receive())
 
     def test_new_tls_clients_take_turns_with_requests(self):
-        files = self.work / "certificates"
-        files.mkdir()
-        subprocess.run([ROOT / "tests" / "support" / "make_certificates", files], check=True)
+        files = make_certificates(self.work / "certificates")
         lead = self.start("lead", "--log-dir", self.work / "tls", "--listen", "SSL://127.0.0.1:0", "--property",
                           f"ssl.keystore.location={files / 'server.pem'}", "--property", f"ssl.key.location={files / 'server.key'}")
         address = lead.wait_for_output(r"listening on (\S+)")[1]

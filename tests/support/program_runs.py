@@ -43,6 +43,13 @@ def program():
     return pathlib.Path(os.environ.get("SLIPSTREAM", ROOT / "build" / "release" / "slipstream")).resolve()
 
 
+def make_certificates(directory):
+    """Makes the directory, fills it with the certificates and keys of tests/support/make_certificates, and returns it."""
+    directory.mkdir()
+    subprocess.run([ROOT / "tests" / "support" / "make_certificates", directory], check=True)
+    return directory
+
+
 class Slipstream:
     """One run of the program, output captured in files so that it can be read while it runs."""
 
