@@ -1,7 +1,8 @@
 """Measures how CPU time and memory grow with ten times the partitions, topics, records per batch, consumer groups and idle time.
 
 `slipstream lead` is the source, and the target of the mirror. Each row has both sizes, and the factor between them. A factor clearly above
-10 is a cost that grows faster than the work. With more records per batch the bytes stay the same, and so does the memory while idle.
+10 is a cost that grows faster than the work. More records per batch are the same bytes, so they should cost no more.
+A longer idle time should take no more memory.
 """
 
 import argparse
