@@ -53,7 +53,7 @@ class AwsFiles {
     if (!text.ok() && !absl::IsNotFound(text.status())) unreadable_.Update(text.status());
     if (!text.ok()) return;
     AwsSection* section = nullptr;
-    bool is_in_group = false;  // such as "s3 =", whose own settings are indented
+    std::string group;  // such as "s3 =", whose own settings are indented and get names such as "s3.endpoint_url"
     for (const absl::string_view whole : absl::StrSplit(absl::StripPrefix(*text, "\xEF\xBB\xBF"), '\n')) {
       const absl::string_view line = absl::StripAsciiWhitespace(whole);
       if (line.empty() || line.front() == '#' || line.front() == ';') continue;
@@ -61,12 +61,14 @@ class AwsFiles {
         std::string name(line.substr(1, line.find(']') - 1));
         absl::RemoveExtraAsciiWhitespace(&name);
         section = &sections_[absl::StrCat(name == "default" ? "profile " : prefix, name)];
-        is_in_group = false;
-      } else if (section != nullptr && !(is_in_group && whole.front() != line.front())) {
+        group.clear();
+      } else if (section != nullptr) {
         const std::pair<absl::string_view, absl::string_view> setting = absl::StrSplit(line, absl::MaxSplits('=', 1));
         const absl::string_view value = absl::StripAsciiWhitespace(setting.second);
-        (*section)[absl::AsciiStrToLower(absl::StripAsciiWhitespace(setting.first))] = std::string(value);
-        is_in_group = value.empty();
+        const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(setting.first));
+        const bool is_in_group = !group.empty() && whole.front() != line.front();
+        (*section)[is_in_group ? group + name : name] = std::string(value);
+        if (!is_in_group) group = value.empty() ? name + "." : "";
       }
     }
   }
@@ -169,7 +171,21 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, co
 std::string FindAwsRegion(const std::string& profile, const AwsOutside& outside) {
   for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"})
     if (std::string region = outside.variable(name); !region.empty()) return region;
-  return AwsFiles(outside).Section("profile " + ChosenProfile(profile, outside))["region"];
+  return FindAwsSetting(profile, "region", outside);
+}
+
+std::string FindAwsSetting(const std::string& profile, const std::string& name, const AwsOutside& outside) {
+  return AwsFiles(outside).Section("profile " + ChosenProfile(profile, outside))[name];
+}
+
+std::string FindS3Endpoint(const std::string& profile, const AwsOutside& outside) {
+  if (absl::EqualsIgnoreCase(outside.variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true")) return "";
+  for (const char* name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"})
+    if (std::string url = outside.variable(name); !url.empty()) return url;
+  const AwsFiles files(outside);
+  AwsSection settings = files.Section("profile " + ChosenProfile(profile, outside));
+  const std::string of_service = files.Section("services " + settings["services"])["s3.endpoint_url"];
+  return of_service.empty() ? settings["endpoint_url"] : of_service;
 }
 
 AwsOutside SystemAwsOutside(const std::atomic<bool>& stop) {

@@ -22,6 +22,12 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, co
 // Returns AWS_REGION, AWS_DEFAULT_REGION or the profile's region; "": there is none.
 std::string FindAwsRegion(const std::string& profile, const AwsOutside& outside);
 
+// Returns a setting of the profile, such as "ca_bundle"; "": there is none.
+std::string FindAwsSetting(const std::string& profile, const std::string& name, const AwsOutside& outside);
+
+// Returns the URL that the environment or the profile names for S3; "": there is none.
+std::string FindS3Endpoint(const std::string& profile, const AwsOutside& outside);
+
 // Returns this process's environment, files and network. `stop` outlives the result.
 AwsOutside SystemAwsOutside(const std::atomic<bool>& stop);
 

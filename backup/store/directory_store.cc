@@ -1,0 +1,221 @@
+#include "backup/store/directory_store.h"
+
+#include <absl/strings/str_cat.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <mutex>
+#include <random>
+#include <set>
+
+#include "backup/store/object_content.h"
+#include "backup/store/store_retries.h"
+#include "log/io/file_io.h"
+#include "log/io/make_directory.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kStoreTemporaries[] = ".temporary";
+constexpr std::chrono::hours kStoreTemporaryAgeMax{1};  // an older one is from a writer that was killed
+
+// kUnimplemented: the file system can only rename in the way that replaces.
+absl::Status NameWithoutReplacing(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) return absl::OkStatus();
+  if (errno != EINVAL && errno != ENOSYS && errno != EOPNOTSUPP) return ErrnoToStatus(errno, "rename", to);
+  if (::link(from.c_str(), to.c_str()) == 0) return absl::OkStatus();  // NFS has only this
+  if (errno == EPERM || errno == ENOSYS || errno == EOPNOTSUPP) return absl::UnimplementedError("no hard links");
+  return ErrnoToStatus(errno, "link", to);
+}
+
+class DirectoryStore final : public ObjectStore {
+ public:
+  DirectoryStore(const std::filesystem::path& root, StoreOptions options)
+      : root_(root), location_(root.string()), retries_(std::move(options), SystemStoreClock()) {}
+
+  absl::Status Create(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectName(name));
+    return Request([&] {
+      const std::filesystem::path temporary = NewTemporary();
+      const absl::Status created = CreateThrough(temporary, root_ / name, pieces, kind);
+      io_.Remove(temporary).IgnoreError();
+      return Explained(created);
+    });
+  }
+
+  absl::StatusOr<std::string> Read(const std::string& name) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectName(name));
+    absl::StatusOr<std::string> content;
+    SLIP_RETURN_IF_ERROR(Request([&] {
+      content = ReadWholeFile(io_, root_ / name, kLargeFileBytesMax);
+      return content.status();
+    }));
+    return content;
+  }
+
+  absl::Status ReadRange(const std::string& name, uint64_t position, std::span<char> into) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectName(name));
+    return Request([&]() -> absl::Status {
+      SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(root_ / name, OpenMode::kRead));
+      return Fill(*file, position, into);
+    });
+  }
+
+  absl::StatusOr<std::vector<StoredObject>> List(const std::string& folder, const std::string& after) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectFolder(folder));
+    std::vector<StoredObject> objects;
+    SLIP_RETURN_IF_ERROR(Request([&] {
+      objects.clear();
+      return Collect(folder, after, objects);
+    }));
+    std::ranges::sort(objects, {}, &StoredObject::name);
+    return objects;
+  }
+
+  absl::Status Delete(const std::string& name) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectName(name));
+    return Request([&] { return io_.Remove(root_ / name); });
+  }
+
+  absl::StatusOr<bool> Probe() override {
+    bool is_conditional = false;
+    SLIP_RETURN_IF_ERROR(Request([&] {
+      const std::filesystem::path first = NewTemporary(), second = NewTemporary();
+      absl::Status result = WriteDurably(first, {}, ObjectKind::kCatalog);
+      if (result.ok()) result = NameWithoutReplacing(first, second);
+      is_conditional = result.ok();
+      for (const std::filesystem::path& path : {first, second}) io_.Remove(path).IgnoreError();
+      return absl::IsUnimplemented(result) ? absl::OkStatus() : Explained(result);
+    }));
+    RemoveOldTemporaries();
+    return is_conditional;
+  }
+
+  std::chrono::system_clock::time_point Now() const override { return std::chrono::system_clock::now(); }
+  const std::string& location() const override { return location_; }
+  uint64_t request_count() const override { return request_count_; }
+
+ private:
+  // Turns the codes of FileIo into those of ObjectStore.
+  absl::Status Request(absl::FunctionRef<absl::Status()> attempt) {
+    return retries_.Repeat([&] {
+      ++request_count_;
+      absl::Status result = attempt();
+      if (std::error_code error; !result.ok() && std::filesystem::is_regular_file(root_, error))
+        return absl::UnauthenticatedError(absl::StrCat(location_, " is a file; a backup needs a directory"));
+      if (absl::IsResourceExhausted(result)) return absl::UnavailableError(result.message());
+      if (!absl::IsPermissionDenied(result)) return result;
+      return absl::UnauthenticatedError(absl::StrCat(result.message(), "; give this user access to ", location_));
+    });
+  }
+
+  // For a writer, kNotFound says nothing about an object.
+  absl::Status Explained(const absl::Status& status) const {
+    if (!absl::IsNotFound(status)) return status;
+    return absl::UnauthenticatedError(absl::StrCat(status.message(), "; check that ", location_, " is a directory"));
+  }
+
+  std::filesystem::path NewTemporary() const {
+    std::random_device random;
+    return root_ / kStoreTemporaries / absl::StrCat(::getpid(), "-", random(), "-", random());
+  }
+
+  // Syncs the names also if the folder exists: the process that made it may have crashed before doing so.
+  absl::Status MakeFolder(const std::filesystem::path& folder) {
+    const std::lock_guard lock(folders_mutex_);
+    if (durable_folders_.contains(folder) && io_.Exists(folder)) return absl::OkStatus();
+    const absl::Status made = MakeDirectory(io_, folder);
+    if (absl::IsAlreadyExists(made)) return absl::NotFoundError(made.message());  // a file is in the way
+    SLIP_RETURN_IF_ERROR(made);
+    for (std::filesystem::path path = folder; path != root_; path = path.parent_path())
+      SLIP_RETURN_IF_ERROR(SyncNameOf(io_, path));
+    durable_folders_.insert(folder);
+    return absl::OkStatus();
+  }
+
+  absl::Status WriteDurably(const std::filesystem::path& path, std::span<const absl::string_view> pieces,
+                            ObjectKind kind) {
+    SLIP_RETURN_IF_ERROR(MakeFolder(path.parent_path()));
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(path, OpenMode::kCreateNew));
+    uint64_t position = 0;
+    for (const absl::string_view piece : pieces) {
+      SLIP_RETURN_IF_ERROR(file->WriteAt(std::as_bytes(std::span(piece.data(), piece.size())), FilePosition(position)));
+      position += piece.size();
+    }
+    SLIP_RETURN_IF_ERROR(file->Sync());
+    if (kind == ObjectKind::kRecords) ::posix_fadvise(file->descriptor(), 0, 0, POSIX_FADV_DONTNEED);
+    return absl::OkStatus();
+  }
+
+  absl::Status CreateThrough(const std::filesystem::path& temporary, const std::filesystem::path& path,
+                             std::span<const absl::string_view> pieces, ObjectKind kind) {
+    SLIP_RETURN_IF_ERROR(WriteDurably(temporary, pieces, kind));
+    SLIP_RETURN_IF_ERROR(MakeFolder(path.parent_path()));
+    absl::Status named = NameWithoutReplacing(temporary, path);
+    if (absl::IsUnimplemented(named))
+      named = io_.Exists(path) ? absl::AlreadyExistsError("") : io_.Rename(temporary, path);
+    SLIP_RETURN_IF_ERROR(absl::IsAlreadyExists(named) ? Compare(path, pieces) : named);
+    return io_.SyncDirectory(path.parent_path());
+  }
+
+  absl::Status Compare(const std::filesystem::path& path, std::span<const absl::string_view> pieces) {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(path, OpenMode::kRead));
+    SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+    if (size != SizeOfPieces(pieces)) return ObjectHasOtherContent(path.string());
+    const auto read = [&](uint64_t position, std::span<char> into) { return Fill(*file, position, into); };
+    SLIP_ASSIGN_OR_RETURN(const bool is_same, BeginsWithPieces(pieces, read));
+    return is_same ? absl::OkStatus() : ObjectHasOtherContent(path.string());
+  }
+
+  static absl::Status Fill(File& file, uint64_t position, std::span<char> into) {
+    SLIP_ASSIGN_OR_RETURN(const size_t count, file.ReadAt(std::as_writable_bytes(into), FilePosition(position)));
+    return count == into.size() ? absl::OkStatus() : ObjectEndsEarly(file.path().string(), position + into.size());
+  }
+
+  absl::Status Collect(const std::string& folder, const std::string& after, std::vector<StoredObject>& objects) const {
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(root_ / folder, error), end; !error && entry != end;
+         entry.increment(error)) {
+      const std::string name = folder + entry->path().filename().string();
+      if (name[folder.size()] == '.' || name == "lost+found") continue;
+      if (entry->is_directory(error)) {
+        SLIP_RETURN_IF_ERROR(Collect(name + "/", after, objects));
+      } else if (!error && name > after && entry->is_regular_file(error)) {
+        if (const uint64_t size = entry->file_size(error); !error) objects.push_back({name, size});
+      }
+      if (error && error.value() != ENOENT) break;  // ENOENT: it was deleted meanwhile
+    }
+    if (!error || error.value() == ENOENT) return absl::OkStatus();
+    return ErrnoToStatus(error.value(), "list", root_ / folder);
+  }
+
+  void RemoveOldTemporaries() {
+    const std::filesystem::path folder = root_ / kStoreTemporaries;
+    for (const std::string& name : io_.List(folder, /*directories=*/false).value_or(std::vector<std::string>())) {
+      std::error_code error;
+      const auto written_at = std::filesystem::last_write_time(folder / name, error);
+      if (!error && std::filesystem::file_time_type::clock::now() - written_at > kStoreTemporaryAgeMax)
+        io_.Remove(folder / name).IgnoreError();
+    }
+  }
+
+  FileIo& io_ = SystemFileIo();
+  const std::filesystem::path root_;
+  const std::string location_;
+  StoreRetries retries_;
+  std::atomic<uint64_t> request_count_ = 0;
+  std::mutex folders_mutex_;
+  std::set<std::filesystem::path> durable_folders_;
+};
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> MakeDirectoryStore(const std::filesystem::path& root, StoreOptions options) {
+  return std::make_unique<DirectoryStore>(root.has_filename() ? root : root.parent_path(), std::move(options));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,33 @@
+#include "session/http/aws_key_cache.h"
+
+#include <algorithm>
+
+#include "session/http/aws_credentials.h"
+
+namespace slipstream {
+namespace {
+
+// EC2 has new keys at least five minutes before the old ones expire.
+constexpr std::chrono::minutes kAwsRenewalLead{4};
+constexpr std::chrono::seconds kAwsRenewalPause{10};
+
+}  // namespace
+
+absl::StatusOr<AwsCredentials> AwsKeyCache::Get(std::chrono::system_clock::time_point now) {
+  const std::lock_guard lock(mutex_);
+  const auto never = std::chrono::system_clock::time_point::max();
+  const bool is_valid = credentials_ && now < credentials_->expires_at.value_or(never);
+  if (is_valid && now < renew_at_) return *credentials_;
+  absl::StatusOr<AwsCredentials> found = FindAwsCredentials(profile_, outside_);
+  if (!found.ok() && !is_valid) return found;
+  if (found.ok()) credentials_ = *std::move(found);
+  renew_at_ = std::max(credentials_->expires_at.value_or(never) - kAwsRenewalLead, now + kAwsRenewalPause);
+  return *credentials_;
+}
+
+void AwsKeyCache::Forget() {
+  const std::lock_guard lock(mutex_);
+  renew_at_ = {};
+}
+
+}  // namespace slipstream

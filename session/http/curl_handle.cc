@@ -1,0 +1,117 @@
+#include "session/http/curl_handle.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <malloc.h>
+#include <string.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "log/status.h"
+#include "session/shared_library.h"
+
+namespace slipstream {
+namespace {
+
+// libcurl copies headers and bodies, so its memory is overwritten when it is freed.
+void FreeWiped(void* memory) {
+  if (memory != nullptr) ::explicit_bzero(memory, ::malloc_usable_size(memory));
+  std::free(memory);
+}
+
+void* ReallocateWiped(void* memory, size_t size) {
+  void* const larger = std::malloc(size);
+  if (larger == nullptr || memory == nullptr) return larger;
+  ::memcpy(larger, memory, std::min(size, ::malloc_usable_size(memory)));
+  FreeWiped(memory);
+  return larger;
+}
+
+struct Curl : SharedLibrary {
+  Curl() : SharedLibrary("libcurl.so.4", "libcurl4") {
+    if (status().ok())
+      curl_global_init_mem(CURL_GLOBAL_DEFAULT, std::malloc, FreeWiped, ReallocateWiped, ::strdup, std::calloc);
+  }
+  SLIP_LOADED(curl_global_init_mem);
+  SLIP_LOADED(curl_version_info);
+  SLIP_LOADED(curl_easy_init);
+  SLIP_LOADED(curl_easy_reset);
+  SLIP_LOADED(curl_easy_cleanup);
+  SLIP_LOADED(curl_easy_setopt);
+  SLIP_LOADED(curl_easy_getinfo);
+  SLIP_LOADED(curl_easy_perform);
+  SLIP_LOADED(curl_easy_strerror);
+  SLIP_LOADED(curl_slist_append);
+  SLIP_LOADED(curl_slist_free_all);
+};
+
+const Curl& LoadedCurl() {
+  static const Curl& curl = *new Curl;  // never destroyed: threads may use it while the process ends
+  return curl;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<CurlHandle>> CurlHandle::Open() {
+  SLIP_RETURN_IF_ERROR(LoadedCurl().status());
+  CURL* const handle = LoadedCurl().curl_easy_init();
+  if (handle == nullptr) return absl::UnavailableError("libcurl cannot start");
+  return std::unique_ptr<CurlHandle>(new CurlHandle(handle));
+}
+
+bool CurlHandle::UsesOpenSsl3() {
+  const char* const tls = LoadedCurl().curl_version_info(CURLVERSION_NOW)->ssl_version;
+  return tls != nullptr && absl::StartsWith(tls, "OpenSSL/3.");
+}
+
+CurlHandle::CurlHandle(CURL* handle) : handle_(handle), set_option_(LoadedCurl().curl_easy_setopt) {}
+
+CurlHandle::~CurlHandle() {
+  LoadedCurl().curl_easy_cleanup(handle_);
+  LoadedCurl().curl_slist_free_all(headers_);
+}
+
+void CurlHandle::Clear() {
+  LoadedCurl().curl_easy_reset(handle_);
+  LoadedCurl().curl_slist_free_all(std::exchange(headers_, nullptr));
+}
+
+absl::Status CurlHandle::Prepare(const std::string& method, const std::string& url, const NamedValues& headers,
+                                 const std::string& trusted_certificates) {
+  for (const auto& [name, value] : headers)
+    headers_ = LoadedCurl().curl_slist_append(headers_, absl::StrCat(name, ": ", value).c_str());
+  Set(CURLOPT_URL, url.c_str());
+  Set(CURLOPT_CUSTOMREQUEST, method.c_str());
+  Set(CURLOPT_HTTPHEADER, headers_);
+  Set(CURLOPT_USERAGENT, "slipstream/" SLIPSTREAM_VERSION);
+  Set(CURLOPT_NOSIGNAL, 1L);
+  Set(CURLOPT_ERRORBUFFER, why_.data());
+  if (trusted_certificates.empty()) return absl::OkStatus();
+  std::string certificates = trusted_certificates;
+  curl_blob blob{certificates.data(), certificates.size(), CURL_BLOB_COPY};
+  if (Set(CURLOPT_CAINFO_BLOB, &blob) != CURLE_OK)
+    return absl::UnimplementedError("a CA of your own needs libcurl 7.77 or newer");
+  Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  return absl::OkStatus();
+}
+
+CURLcode CurlHandle::Perform() { return LoadedCurl().curl_easy_perform(handle_); }
+
+absl::Status CurlHandle::StatusOf(CURLcode code) const {
+  if (code == CURLE_OK) return absl::OkStatus();
+  if (code == CURLE_ABORTED_BY_CALLBACK) return absl::CancelledError("stopped");
+  // libcurl may quote the proxy's URL, with its password.
+  const char* const why =
+      why_.front() == '\0' || absl::StrContains(why_.data(), '@') ? LoadedCurl().curl_easy_strerror(code) : why_.data();
+  const bool is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
+  return is_untrusted ? absl::UnauthenticatedError(why) : absl::UnavailableError(why);
+}
+
+int CurlHandle::response_status() const {
+  long status = 0;
+  (LoadedCurl().curl_easy_getinfo)(handle_, CURLINFO_RESPONSE_CODE, &status);
+  return static_cast<int>(status);
+}
+
+}  // namespace slipstream

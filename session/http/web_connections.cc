@@ -1,0 +1,154 @@
+#include "session/http/web_connections.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "log/status.h"
+#include "session/http/curl_handle.h"
+
+namespace slipstream {
+namespace {
+
+constexpr long kTransferBufferBytes = 512 << 10;  // few system calls, and it still fits the processor's cache
+constexpr size_t kTransferBodyBytesMax = size_t{1} << 30, kTransferHeadersMax = 1000;
+constexpr int kPartialContent = 206;
+
+// One request while it runs. libcurl calls the static functions.
+struct RunningTransfer {
+  static size_t ReadBody(char* into, size_t /*always one*/, size_t room, void* self) {
+    RunningTransfer& run = *static_cast<RunningTransfer*>(self);
+    size_t filled = 0;
+    while (filled < room && run.piece < run.transfer.body.size()) {
+      const absl::string_view piece = run.transfer.body[run.piece];
+      const size_t count = std::min(room - filled, piece.size() - run.sent_of_piece);
+      std::copy_n(piece.data() + run.sent_of_piece, count, into + filled);
+      filled += count;
+      run.sent_of_piece += count;
+      if (run.sent_of_piece == piece.size()) run.piece++, run.sent_of_piece = 0;
+    }
+    return filled;
+  }
+
+  // libcurl begins again if the server has closed an idle connection.
+  static int Rewind(void* self, curl_off_t offset, int origin) {
+    if (offset != 0 || origin != SEEK_SET) return CURL_SEEKFUNC_CANTSEEK;
+    RunningTransfer& run = *static_cast<RunningTransfer*>(self);
+    run.piece = run.sent_of_piece = 0;
+    return CURL_SEEKFUNC_OK;
+  }
+
+  static size_t TakeHeader(char* bytes, size_t /*always one*/, size_t count, void* self) {
+    WebTransferResponse& response = static_cast<RunningTransfer*>(self)->response;
+    const absl::string_view line(bytes, count);
+    if (absl::StartsWith(line, "HTTP/")) {  // also after "100 Continue", or a proxy's response
+      response = {.began_at = std::chrono::system_clock::now()};
+      if (!absl::SimpleAtoi(line.substr(line.find(' ') + 1, 3), &response.status)) return 0;
+    } else if (absl::StrContains(line, ':') && response.headers.size() < kTransferHeadersMax) {
+      const std::pair<absl::string_view, absl::string_view> header = absl::StrSplit(line, absl::MaxSplits(':', 1));
+      response.headers[absl::AsciiStrToLower(header.first)] = std::string(absl::StripAsciiWhitespace(header.second));
+    }
+    return count;
+  }
+
+  static size_t TakeBody(char* bytes, size_t /*always one*/, size_t count, void* self) {
+    RunningTransfer& run = *static_cast<RunningTransfer*>(self);
+    WebTransferResponse& response = run.response;
+    if (response.status == kPartialContent) {
+      if (count > run.transfer.into.size() - response.received_into) return 0;
+      std::copy_n(bytes, count, run.transfer.into.data() + response.received_into);
+      response.received_into += count;
+      return count;
+    }
+    if (size_t length = 0; response.body.empty() && absl::SimpleAtoi(response.Header("content-length"), &length)) {
+      if (length > kTransferBodyBytesMax) return 0;
+      response.body.reserve(length);
+    }
+    if (response.body.size() + count > kTransferBodyBytesMax) return 0;
+    response.body.append(bytes, count);
+    return count;
+  }
+
+  // Called at least once a second.
+  static int Watch(void* self, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
+    RunningTransfer& run = *static_cast<RunningTransfer*>(self);
+    const auto now = std::chrono::steady_clock::now();
+    if (std::exchange(run.moved_bytes, received + sent) != received + sent) run.moved_at = now;
+    return run.stop.load() || now - run.moved_at > run.stall_max ? 1 : 0;
+  }
+
+  const WebTransfer& transfer;
+  const std::atomic<bool>& stop;
+  const std::chrono::milliseconds stall_max;
+  WebTransferResponse response = {};
+  size_t piece = 0, sent_of_piece = 0;
+  curl_off_t moved_bytes = 0;
+  std::chrono::steady_clock::time_point moved_at = std::chrono::steady_clock::now();
+};
+
+void SetUpTransfer(RunningTransfer& run, CurlHandle& handle) {
+  handle.Set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));  // HTTP/2 copies once more
+  handle.Set(CURLOPT_PATH_AS_IS, 1L);
+  handle.Set(CURLOPT_TCP_KEEPALIVE, 1L);
+  handle.Set(CURLOPT_NOPROGRESS, 0L);
+  handle.Set(CURLOPT_XFERINFOFUNCTION, RunningTransfer::Watch);
+  handle.Set(CURLOPT_HEADERFUNCTION, RunningTransfer::TakeHeader);
+  handle.Set(CURLOPT_WRITEFUNCTION, RunningTransfer::TakeBody);
+  handle.Set(CURLOPT_READFUNCTION, RunningTransfer::ReadBody);
+  handle.Set(CURLOPT_SEEKFUNCTION, RunningTransfer::Rewind);
+  for (const CURLoption data :
+       {CURLOPT_XFERINFODATA, CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_READDATA, CURLOPT_SEEKDATA})
+    handle.Set(data, &run);
+  if (run.transfer.method == "GET") handle.Set(CURLOPT_BUFFERSIZE, kTransferBufferBytes);
+  if (run.transfer.method != "PUT") return;
+  size_t bytes = 0;
+  for (const absl::string_view piece : run.transfer.body) bytes += piece.size();
+  handle.Set(CURLOPT_UPLOAD, 1L);
+  handle.Set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(bytes));
+  handle.Set(CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
+}
+
+}  // namespace
+
+std::string WebTransferResponse::Header(const std::string& name) const {
+  const auto found = headers.find(name);
+  return found == headers.end() ? "" : found->second;
+}
+
+WebConnections::WebConnections(std::string trusted_certificates, std::chrono::milliseconds stall_max,
+                               const std::atomic<bool>& stop)
+    : trusted_certificates_(std::move(trusted_certificates)), stall_max_(stall_max), stop_(stop) {}
+
+WebConnections::~WebConnections() = default;
+
+absl::StatusOr<std::unique_ptr<CurlHandle>> WebConnections::TakeHandle() {
+  const std::lock_guard lock(mutex_);
+  if (idle_.empty()) return CurlHandle::Open();
+  std::unique_ptr<CurlHandle> handle = std::move(idle_.back());
+  idle_.pop_back();
+  return handle;
+}
+
+absl::StatusOr<WebTransferResponse> WebConnections::Send(const WebTransfer& transfer) {
+  RunningTransfer run{transfer, stop_, stall_max_};  // outlives a handle that points to it
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<CurlHandle> handle, TakeHandle());
+  SLIP_RETURN_IF_ERROR(handle->Prepare(transfer.method, transfer.url, transfer.headers, trusted_certificates_));
+  SetUpTransfer(run, *handle);
+  const CURLcode code = handle->Perform();
+  if (code == CURLE_ABORTED_BY_CALLBACK && !stop_.load())
+    return absl::UnavailableError(absl::StrCat("no byte has moved for ", stall_max_.count(), " ms"));
+  if (code == CURLE_WRITE_ERROR) return absl::UnavailableError("the response is malformed or longer than expected");
+  SLIP_RETURN_IF_ERROR(handle->StatusOf(code));
+  handle->Clear();
+  const std::lock_guard lock(mutex_);
+  idle_.push_back(std::move(handle));
+  return std::move(run.response);
+}
+
+}  // namespace slipstream
