@@ -54,6 +54,20 @@ void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, std::optio
   }
   if (!copy.outdated) RaiseHighWatermark(partition, node, log.high_watermark(), leads_in);
   copy.high_watermark = log.high_watermark();
+  CheckIsr(partition);
+}
+
+// INV-01 before the election: the controller may make any member of its ISR the leader at any time.
+void Checks::CheckIsr(int32_t partition) {
+  const Truth& truth = truths_[static_cast<size_t>(partition)];
+  if (truth.committed.empty() || truth.excuses > 0) return;
+  const size_t last = truth.committed.size() - 1;
+  for (const BrokerId member : truth.now.isr) {
+    const Copy& copy = CopyOf(partition, member.value);
+    if (!copy.lost_power && (last >= copy.batches.size() || copy.batches[last] != truth.committed[last]))
+      Report("INV-01", partition, "node ", member.value, " is in the ISR and lacks the committed ",
+             truth.committed[last].ToString());
+  }
 }
 
 void Checks::Truncate(int32_t partition, int32_t node, Offset end) {
@@ -203,6 +217,7 @@ void Checks::LookAtController(const ControllerContext& context) {
     trace_.Tell("controller: ", name.ToString(), " is led by ", leadership.leader.value, " in epoch ",
                 leadership.leader_epoch.value, ", ISR", isr, ", partition epoch ", leadership.partition_epoch);
     truth.now = leadership;
+    CheckIsr(name.partition);
   }
 }
 

@@ -94,6 +94,7 @@ class Checks {
   void ReadNew(int32_t partition, int32_t node, PartitionLog& log, bool leads);
   void BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch);
   void RaiseHighWatermark(int32_t partition, int32_t node, Offset to, std::optional<LeaderEpoch> leads_in);
+  void CheckIsr(int32_t partition);
   size_t CommonWithCommitted(const Truth& truth, const Copy& copy) const;
   Copy& CopyOf(int32_t partition, int32_t node) {
     return copies_[static_cast<size_t>(partition)][static_cast<size_t>(node)];

@@ -70,8 +70,9 @@ void Network::Arrive(std::shared_ptr<PendingCall> call) {
 
 void Network::Respond(std::shared_ptr<PendingCall> call, absl::StatusOr<Frame> response) {
   if (Loses(call->to, call->from)) return;
-  scheduler_.After(Delay(*call),
-                   [this, call, response = std::move(response)]() mutable { End(call, std::move(response)); });
+  scheduler_.After(Delay(*call), [this, call, response = std::move(response)]() mutable {
+    if (!cut_.contains({call->to, call->from})) End(call, std::move(response));
+  });
 }
 
 void Network::End(const std::shared_ptr<PendingCall>& call, absl::StatusOr<Frame> response) {

@@ -77,7 +77,7 @@ class Network {
   void Respond(std::shared_ptr<PendingCall> call, absl::StatusOr<Frame> response);
   uint64_t ProcessOn(int32_t node) const { return find_(node).second; }
 
-  // One way.
+  // One way. Responses that are under way are lost too.
   void Cut(int32_t from, int32_t to) { cut_.insert({from, to}); }
   void Mend(int32_t from, int32_t to) { cut_.erase({from, to}); }
   void Heal();

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <set>
 
 #include "log/check.h"
 #include "tests/sim/cluster/checks.h"
@@ -40,6 +41,7 @@ struct Node {
   bool paused = false;       // as with SIGSTOP
   bool keeps_power = false;  // the next crash is a kill
   Ending last_ending = Ending::kCleanStop;
+  std::set<int32_t> proposing;  // the partitions for which it waits for a decision on the ISR
 };
 
 class ClusterSimulation {
@@ -134,6 +136,7 @@ class ClusterSimulation {
   void Observe(Node& node) {
     if (node.process == nullptr) return;
     checks_.Look(node.number, *node.process, *node.disk);
+    CutOffNewMembers(node);
     if (const ControllerService* const controller = node.process->controller(); controller != nullptr) {
       checks_.LookAtController(controller->context());
       LetNewMembersTakeOver(controller->context());
@@ -288,6 +291,21 @@ class ClusterSimulation {
     }
   }
 
+  // A follower that is proposed for the ISR keeps just the records that it had then. Without this fault its next fetch
+  // hides a proposal that came too early, or that the leader has forgotten.
+  void CutOffNewMembers(Node& leader) {
+    if (healed_ || options_.cut_at_proposal.part == 0) return;
+    for (int32_t partition = 0; partition < options_.partitions; ++partition) {
+      const HostedPartition* const led = leader.process->catalog().FindPartition({kTopic, partition});
+      if (led == nullptr || !led->replicas.is_changing()) {
+        leader.proposing.erase(partition);
+      } else if (leader.proposing.insert(partition).second && random_.Chance(options_.cut_at_proposal)) {
+        for (const BrokerId replica : led->replicas.set().replicas)
+          if (!led->replicas.IsInSync(replica)) Cut(replica.value, leader.number, /*out=*/false, /*in=*/true);
+      }
+    }
+  }
+
   // As an operator who balances leaders: any replica in sync may take over at any time, from a leader that is alive.
   void MoveLeader(const TopicPartition& partition, BrokerId to) {
     Process* const process = nodes_.front()->process.get();
@@ -315,16 +333,18 @@ class ClusterSimulation {
     const bool from_all = random_.Chance({1, 3});
     const auto one = static_cast<int32_t>(random_.Between(kClient, options_.nodes));
     const bool out = random_.Chance({3, 4}), in = !out || random_.Chance({3, 4});
-    for (int32_t other = kClient; other <= options_.nodes; ++other) {
-      if (other == node.number || (!from_all && other != one)) continue;
-      trace_.Tell("node ", node.number, " is cut off from ", other, out ? ", out" : "", in ? ", in" : "");
-      if (out) network_.Cut(node.number, other);
-      if (in) network_.Cut(other, node.number);
-      scheduler_.After(random_.WaitUpTo(options_.cut_max), [this, number = node.number, other] {
-        network_.Mend(number, other);
-        network_.Mend(other, number);
-      });
-    }
+    for (int32_t other = kClient; other <= options_.nodes; ++other)
+      if (other != node.number && (from_all || other == one)) Cut(node.number, other, out, in);
+  }
+
+  void Cut(int32_t node, int32_t other, bool out, bool in) {
+    trace_.Tell("node ", node, " is cut off from ", other, out ? ", out" : "", in ? ", in" : "");
+    if (out) network_.Cut(node, other);
+    if (in) network_.Cut(other, node);
+    scheduler_.After(random_.WaitUpTo(options_.cut_max), [this, node, other] {
+      network_.Mend(node, other);
+      network_.Mend(other, node);
+    });
   }
 
   void Heal() {
