@@ -6,7 +6,6 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -15,6 +14,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/host_name.h"
 #include "settings/follow_settings.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
@@ -202,12 +202,6 @@ absl::StatusOr<std::optional<Endpoint>> FindListener(const std::string& list, co
 
 bool IsWildcard(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
-absl::StatusOr<std::string> HostName() {
-  std::array<char, 256> name{};
-  if (::gethostname(name.data(), name.size() - 1) != 0) return Wrong("advertised.listeners is missing");
-  return std::string(name.data());
-}
-
 // Fills in what the clients of a listener need to connect.
 absl::Status SecureListener(const Written& written, SecurityProtocol protocol, ServedListener& listener,
                             std::vector<std::string>& notices) {
@@ -250,7 +244,8 @@ absl::Status ReadListener(const Written& written, const std::string& name, JoinS
   if (!known.ok()) return Annotate(known.status(), "advertised.listeners");
   Endpoint advertised = known->value_or(**listen);
   if (IsWildcard(advertised.host)) {
-    SLIP_ASSIGN_OR_RETURN(advertised.host, HostName());
+    advertised.host = OwnHostName().value_or("");
+    if (advertised.host.empty()) return Wrong("advertised.listeners is missing");
   }
   SLIP_ASSIGN_OR_RETURN(const SecurityProtocol protocol, ProtocolOf(written, name));
   ServedListener served{.name = name, .listen = **listen, .server = {}};

@@ -5,13 +5,12 @@
 #include <absl/strings/str_replace.h>
 #include <absl/strings/strip.h>
 #include <openssl/pem.h>
-#include <unistd.h>
 
-#include <array>
 #include <initializer_list>
 #include <utility>
 
 #include "log/status.h"
+#include "session/host_name.h"
 #include "session/login/kerberos_login.h"
 #include "session/login/msk_login.h"
 #include "session/login/oauth_login.h"
@@ -74,7 +73,13 @@ absl::Status ReadPassword(const LoginSettings& settings, SaslConfig& sasl) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<NamedValues> ReadExtensions(const LoginSettings& settings) {
+bool IsMalformedExtension(const NamedValues::value_type& extension) {
+  const auto& [name, value] = extension;
+  return name.empty() || name == "auth" || !std::ranges::all_of(name, absl::ascii_isalpha) || value.empty() ||
+         !std::ranges::all_of(value, absl::ascii_isprint);
+}
+
+NamedValues ReadExtensions(const LoginSettings& settings) {
   NamedValues extensions;
   const std::string listed = settings.properties.Text("sasl.oauthbearer.extensions");
   for (const absl::string_view item : absl::StrSplit(listed, ',', absl::SkipWhitespace())) {
@@ -85,12 +90,6 @@ absl::StatusOr<NamedValues> ReadExtensions(const LoginSettings& settings) {
     if (absl::string_view name = option; listed.empty() && (absl::ConsumePrefix(&name, "extension_") ||
                                                             absl::ConsumePrefix(&name, "oauth.sasl.extension.")))
       extensions.emplace_back(name, value);
-  for (const auto& [name, value] : extensions)
-    if (name.empty() || name == "auth" || !std::ranges::all_of(name, absl::ascii_isalpha) || value.empty() ||
-        !std::ranges::all_of(value, absl::ascii_isprint))
-      return WrongSetting(
-          listed.empty() ? "sasl.jaas.config" : "sasl.oauthbearer.extensions",
-          " has an extension that brokers refuse: its name must be letters and not 'auth', and it needs a value");
   return extensions;
 }
 
@@ -137,7 +136,11 @@ absl::StatusOr<LoginSource> ReadOauthClient(const LoginSettings& settings, const
     return WrongSetting("sasl.oauthbearer.client.credentials.client.", client.id.empty() ? "id" : "secret",
                         " is missing, or ", client.id.empty() ? "clientId" : "clientSecret",
                         " in sasl.jaas.config: the token endpoint needs it. Signed assertions are not supported");
-  SLIP_ASSIGN_OR_RETURN(client.extensions, ReadExtensions(settings));
+  client.extensions = ReadExtensions(settings);
+  if (std::ranges::any_of(client.extensions, IsMalformedExtension))
+    return WrongSetting(
+        settings.Find("sasl.oauthbearer.extensions", {}).empty() ? "sasl.jaas.config" : "sasl.oauthbearer.extensions",
+        " has an extension that brokers refuse: its name must be letters and not 'auth', and it needs a value");
   SLIP_ASSIGN_OR_RETURN(client.trusted_certificates, ReadEndpointCertificates(settings));
   return OauthLogin(std::move(client));
 }
@@ -158,18 +161,14 @@ absl::StatusOr<LoginSource> ReadMskClient(const LoginSettings& settings, bool is
   return MskLogin(std::move(client));
 }
 
-std::string OwnHostName() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? absl::AsciiStrToLower(name.data()) : "localhost";
-}
-
 absl::StatusOr<LoginSource> ReadKerberosClient(const LoginSettings& settings) {
   SLIP_RETURN_IF_ERROR(settings.jaas_status);
   KerberosClient client;
   if (std::string service = settings.Text("sasl.kerberos.service.name", {"serviceName"}); !service.empty())
     client.service = std::move(service);
+  const std::string host = absl::AsciiStrToLower(OwnHostName().value_or("localhost"));
   client.principal =
-      absl::StrReplaceAll(settings.Find("sasl.kerberos.principal", {"principal"}), {{"/_HOST", "/" + OwnHostName()}});
+      absl::StrReplaceAll(settings.Find("sasl.kerberos.principal", {"principal"}), {{"/_HOST", "/" + host}});
   client.ticket_cache = settings.Option("ticketCache");
   if (!settings.Find("sasl.kerberos.keytab", {}).empty() ||
       absl::EqualsIgnoreCase(settings.Option("useKeyTab"), "true"))
@@ -187,7 +186,9 @@ absl::StatusOr<std::optional<LoginSource>> ReadBearerLogin(const LoginSettings& 
   if (absl::string_view path = url; absl::ConsumePrefix(&path, "file:") && !path.empty()) {
     while (absl::StartsWith(path, "//")) path.remove_prefix(1);
     sasl.token_file = std::string(path);
-    SLIP_ASSIGN_OR_RETURN(sasl.token_extensions, ReadExtensions(settings));
+    sasl.token_extensions = ReadExtensions(settings);
+    // Not an error: such files worked with releases that sent no extensions.
+    std::erase_if(sasl.token_extensions, IsMalformedExtension);
     return std::nullopt;
   }
   if (absl::StartsWith(url, "https://") || absl::StartsWith(url, "http://")) return ReadOauthClient(settings, url);

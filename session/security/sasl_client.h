@@ -12,7 +12,7 @@
 
 namespace slipstream {
 
-class SaslClient final : public SaslExchange {
+class SaslClient : public SaslExchange {
  public:
   // `config` outlives this.
   explicit SaslClient(const SaslConfig& config) : config_(config) {}

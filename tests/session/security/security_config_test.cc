@@ -127,6 +127,18 @@ TEST_F(SecurityConfigTest, SaslSaysWhatIsMissing) {
   EXPECT_EQ(ParseSecurityConfig(properties).value().sasl.token_file, "/run/token");
 }
 
+TEST_F(SecurityConfigTest, MalformedExtensionIsLeftOutBesideATokenFile) {
+  std::map<std::string, std::string> properties = {
+      {"security.protocol", "SASL_PLAINTEXT"},
+      {"sasl.mechanism", "OAUTHBEARER"},
+      {"sasl.oauthbearer.token.endpoint.url", "file:///run/token"},
+      {"sasl.jaas.config", R"(M required clientId="a" clientSecret="b" extension_pool_1="x" extension_cluster="y";)"}};
+  EXPECT_EQ(ParseSecurityConfig(properties).value().sasl.token_extensions,
+            (decltype(SaslConfig::token_extensions){{"cluster", "y"}}));
+  properties["sasl.oauthbearer.token.endpoint.url"] = "https://localhost/token";
+  EXPECT_THAT(ErrorOf(properties), HasSubstr("an extension that brokers refuse"));
+}
+
 TEST_F(SecurityConfigTest, NoErrorShowsASecret) {
   for (const char* name : {"sasl.password", "sasl.jaas.config", "ssl.keystore.key", "ssl.key.pem", "ssl.key.password",
                            "ssl.keystore.password", "ssl.truststore.password"}) {
