@@ -28,7 +28,11 @@ void Checks::Look(int32_t node, Process& process, SimulatedDisk& disk) {
     const HostedPartition* const hosted = process.catalog().FindPartition(name);
     std::optional<LeaderEpoch> leads_in;
     if (hosted != nullptr) leads_in = hosted->leader_epoch;  // also while its last appends end
-    const Copy& copy = CopyOf(partition, node);
+    Copy& copy = CopyOf(partition, node);
+    if (!copy.is_assigned && process.HasReplica(name)) {
+      copy.is_assigned = true;
+      CheckIsr(partition);
+    }
     const bool still = log->log_end_offset() == copy.end && log->high_watermark() == copy.high_watermark &&
                        (!leads_in || *leads_in == copy.led);
     if (still) continue;
@@ -64,7 +68,9 @@ void Checks::CheckIsr(int32_t partition) {
   const size_t last = truth.committed.size() - 1;
   for (const BrokerId member : truth.now.isr) {
     const Copy& copy = CopyOf(partition, member.value);
-    if (!copy.lost_power && (last >= copy.batches.size() || copy.batches[last] != truth.committed[last]))
+    // After a power cut it stays a member until the controller knows of the restart, or if it is the last one.
+    const bool is_excused = copy.lost_power && (!copy.is_assigned || truth.last_in_isr.contains(member));
+    if (!is_excused && (last >= copy.batches.size() || copy.batches[last] != truth.committed[last]))
       Report("INV-01", partition, "node ", member.value, " is in the ISR and lacks the committed ",
              truth.committed[last].ToString());
   }

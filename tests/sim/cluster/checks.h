@@ -73,6 +73,7 @@ class Checks {
     size_t below_high_watermark = 0;  // batches
     LeaderEpoch led;                  // the last epoch that it led in this process
     bool lost_power = false;          // and records with it; until it leads, or has caught up again
+    bool is_assigned = false;         // the controller knows this process, and has given it the replica
     Offset end_before_loss{0};
     bool outdated = false;  // has committed records that are lost by an excuse, until it truncates them
   };

@@ -55,6 +55,8 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed) {
   if (random.Chance({1, 4})) o.replica_lag_max = Ms(random.Between(20, 200));
   o.kill_all_every = MaybeEvery(random, 500, 4000);
   if (random.Chance({1, 2})) o.cut_at_proposal = {1, static_cast<uint32_t>(random.Between(1, 3))};
+  o.rack_fails_every = MaybeEvery(random, 1000, 5000);
+  if (random.Chance({1, 4})) o.fails_when_elected = {1, static_cast<uint32_t>(random.Between(2, 4))};
   o.request_timeout = std::max(o.request_timeout, o.fetch_wait_max + 4 * o.delay_max);  // or no fetch would succeed
   return o;
 }
@@ -69,7 +71,8 @@ std::string ClusterOptions::ToString() const {
       crash_every.count(), " kill all ", kill_all_every.count(), " stop ", stop_every.count(), " pause ",
       pause_every.count(), " cut ", cut_every.count(), " slow disk ", slow_disk_every.count(), " move ",
       move_every.count(), " take over ", takes_over.part, "/", takes_over.of, " cut at a proposal ",
-      cut_at_proposal.part, "/", cut_at_proposal.of, " checkpoint ", checkpoint_every.count(), ", away within ",
+      cut_at_proposal.part, "/", cut_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ",
+      fails_when_elected.part, "/", fails_when_elected.of, " checkpoint ", checkpoint_every.count(), ", away within ",
       away_max.count(), " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(),
       " ms, power cuts ", power_cut.part, "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ",
       fetch_wait_max.count(), " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);

@@ -36,9 +36,11 @@ struct ClusterOptions {
   // Faults; an interval of 0: never.
   Ms crash_every{0}, kill_all_every{0}, stop_every{0}, pause_every{0}, cut_every{0}, slow_disk_every{0}, move_every{0};
   Ms away_max{500}, pause_max{2000}, cut_max{2000};
-  Ratio power_cut{0, 1};        // of the crashes; else the page cache stays
-  Ratio takes_over{0, 1};       // a replica that has just joined the ISR becomes the leader
-  Ratio cut_at_proposal{0, 1};  // of a leader's ISR proposals: the followers outside the ISR are cut off from it
+  Ratio power_cut{0, 1};           // of the crashes; else the page cache stays
+  Ratio takes_over{0, 1};          // a replica that has just joined the ISR becomes the leader
+  Ratio cut_at_proposal{0, 1};     // of a leader's ISR proposals: the followers outside the ISR are cut off from it
+  Ms rack_fails_every{0};          // the controller is killed while another broker loses power
+  Ratio fails_when_elected{0, 1};  // of the elections: the new leader loses power before it hears of it
   Ms faults_last{5000};
 
   Ms fetch_wait_max{500}, fetch_backoff{200}, checkpoint_every{1000};

@@ -46,6 +46,10 @@ class Process {
 
   LogManager& logs() { return broker_->logs(); }
   TopicCatalog& catalog() { return broker_->catalog(); }
+  // Returns true once the controller has given this process the partition's replica.
+  bool HasReplica(const TopicPartition& partition) {
+    return member_->replicas() != nullptr && member_->replicas()->replicas().contains(partition);
+  }
   ControllerService* controller() { return member_->controller(); }  // nullptr: it is on another node
 
  private:

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <cstdio>
@@ -38,8 +39,8 @@ struct Node {
   std::shared_ptr<SimulatedDisk> disk = std::make_shared<SimulatedDisk>();
   std::unique_ptr<Process> process;
   uint64_t process_number = 0;
-  bool paused = false;       // as with SIGSTOP
-  bool keeps_power = false;  // the next crash is a kill
+  bool paused = false;               // as with SIGSTOP
+  std::optional<Ending> next_crash;  // nullopt: it is drawn
   Ending last_ending = Ending::kCleanStop;
   std::set<int32_t> proposing;  // the partitions for which it waits for a decision on the ISR
 };
@@ -140,9 +141,11 @@ class ClusterSimulation {
     if (const ControllerService* const controller = node.process->controller(); controller != nullptr) {
       checks_.LookAtController(controller->context());
       LetNewMembersTakeOver(controller->context());
+      LetNewLeadersFail(controller->context());
     }
     if (node.disk->crashed())
-      EndProcess(node, !node.keeps_power && random_.Chance(options_.power_cut) ? Ending::kPowerCut : Ending::kKill);
+      EndProcess(node,
+                 node.next_crash.value_or(random_.Chance(options_.power_cut) ? Ending::kPowerCut : Ending::kKill));
     else if (node.process->ready_to_close())
       EndProcess(node, Ending::kCleanStop);
   }
@@ -150,7 +153,7 @@ class ClusterSimulation {
   void StartProcess(Node& node) {
     if (node.process != nullptr) return;
     ++node.process_number;
-    node.keeps_power = false;
+    node.next_crash.reset();
     node.process = Process::Start(world_, node.number, node.io, node.disk, node.disk_options);
     trace_.Tell("node ", node.number, " starts");
     if (node.process != nullptr)
@@ -233,12 +236,25 @@ class ClusterSimulation {
     });
   }
 
+  // At once, also if the node is idle.
+  void CrashNow(Node& node, Ending ending) {
+    if (node.process == nullptr) return;
+    node.next_crash = ending;
+    node.disk->CrashAfter(0);
+    asio::post(node.io, [] {});  // a step, after which it is observed
+  }
+
   void DrawFaults() {
     Every(options_.crash_every, [this](Node& node) { Crash(node, Ms(200)); });
     // As when somebody restarts all of them because the disks are slow.
     Every(options_.kill_all_every, [this](Node&) {
       for (const std::unique_ptr<Node>& node : nodes_) SlowDown(*node);
       scheduler_.After(random_.WaitUpTo(Ms(500)), [this] { KillAll(); });
+    });
+    // The restarted controller cannot tell by itself that the other one has restarted too.
+    Every(options_.rack_fails_every, [this](Node& node) {
+      CrashNow(node, Ending::kPowerCut);
+      CrashNow(*nodes_.front(), Ending::kKill);
     });
     Every(options_.stop_every, [](Node& node) {
       if (node.process != nullptr) node.process->StopCleanly();
@@ -270,7 +286,7 @@ class ClusterSimulation {
     if (healed_) return;
     trace_.Tell("all nodes are killed");
     for (const std::unique_ptr<Node>& node : nodes_) {
-      node->keeps_power = true;
+      node->next_crash = Ending::kKill;
       Crash(*node, Ms(5));
     }
   }
@@ -288,6 +304,16 @@ class ClusterSimulation {
           if (!healed_) MoveLeader(partition, member);
         });
       }
+    }
+  }
+
+  // The controller then sends the request to the next process of that broker, which may lack records.
+  void LetNewLeadersFail(const ControllerContext& context) {
+    for (const auto& [partition, leadership] : context.leadership) {
+      const BrokerId leader = leadership.leader;
+      const bool is_new = std::exchange(leaders_[partition], leader) != leader;
+      if (is_new && !healed_ && leader.value > Process::kController && random_.Chance(options_.fails_when_elected))
+        CrashNow(*nodes_[static_cast<size_t>(leader.value) - 1], Ending::kPowerCut);
     }
   }
 
@@ -384,6 +410,7 @@ class ClusterSimulation {
   std::vector<std::unique_ptr<Process>> ended_;  // something of them may still sleep
   std::vector<std::unique_ptr<Client>> clients_;
   std::map<TopicPartition, std::vector<BrokerId>> isrs_;  // as the controller had them last
+  std::map<TopicPartition, BrokerId> leaders_;            // likewise
   int clients_running_ = 0;
   bool healed_ = false, over_ = false;
 };
