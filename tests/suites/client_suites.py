@@ -28,7 +28,7 @@ SUITES: Mapping[str, Suite] = {
         package="github.com/segmentio/kafka-go@v0.4.51",
         brokers=Brokers(secured={"SASL_PLAINTEXT": 9093}, users={"adminplain": "admin-secret"}),
         fails_on_lead={
-            "TestConn/test_delete_topics*": "lead describes a topic in the response to the request that creates it, Kafka in the next one",
+            "TestConn/test_delete_topics*": "its last request creates the deleted topics again; lead describes them at once, Kafka only next time",
             "TestClientFindCoordinator": TRANSACTIONS,
         },
         fails_everywhere={"TestReaderConsumerGroup/consumer_group_rebalance": "it reads more records than a reader's partitions have"},
@@ -40,6 +40,7 @@ SUITES: Mapping[str, Suite] = {
         brokers=Brokers(properties={"num.partitions": "4", "group.min.session.timeout.ms": "1000"}),
         requirements=("pytest", "py", "pytest-timeout", "crc32c", "lz4", "zstandard", "python-snappy"),
         environment={"KAFKA_URI": f"kafka://{BROKER}", "KAFKA_VERSION": "4.1.0", "KAFKA_ROOT": "/"},
+        environment_on_lead={"KAFKA_VERSION": "4.2.0"},  # the client tells a broker's release by ListOffsets, and lead has version 11
         fails_on_lead={
             "*.test_transactional_producer_*": TRANSACTIONS,
             "*.test_create_describe_delete_acls": ACLS,
@@ -48,7 +49,6 @@ SUITES: Mapping[str, Suite] = {
             "*.test_list_partition_reassignments": ONE_REPLICA,
             "*.test_alter_replica_log_dirs": "it moves a replica between log dirs, a part of reassigning: lead has one log dir",
             "*.test_describe_metadata_quorum": "lead belongs to no KRaft quorum",
-            "*.test_kafka_version_infer": "it expects the client to find Kafka 4.1, and lead has requests of 4.2 too",
         },
         fails_everywhere={"*.test_create_partitions": BROKER_0},
         never_run="ssl_integration|sasl_integration",  # they start brokers of their own
@@ -122,7 +122,6 @@ SUITES: Mapping[str, Suite] = {
             "* authenticate* with SASL SCRAM 512 *": SCRAM_USERS,
             "broker/connect: * true when connected and authenticated * SCRAM 512": SCRAM_USERS,
             "broker/connect: * when the session lifetime *": SCRAM_USERS + "; of three tests with this name, that with SCRAM-SHA-512 fails",
-            "admin/alterConfigs: * alter broker configs": "it gives a broker a topic's setting, which Kafka stores without effect and lead refuses",
             "broker/listPartitionReassignments: *": "it fails if reassigning an empty partition is complete before its next request",
             "consumer/instrumentationEvents: * emits request timeout events": "it fails if the broker responds within 1 ms",
         },
@@ -144,6 +143,7 @@ SUITES: Mapping[str, Suite] = {
             "0129_fetch_aborted_msgs": TRANSACTIONS,
             "0137_barrier_batch_consume": TRANSACTIONS,
             "0081_admin/UserScramCredentials": SCRAM_USERS,
+            "0081_admin/IncrementalAlterConfigs": "it sets consumer.session.timeout.ms of a group, for KIP-848: lead has only classic groups",
         },
         fails_everywhere=dict.fromkeys(("0081_admin/*Acls", "0109_auto_create_topics", "0115_producer_auth", "0119_consumer_auth"),
                                        ACLS + ", and our Kafka has no authorizer"),

@@ -42,6 +42,7 @@ class Suite:
     brokers: Brokers = Brokers()
     seconds: int = 900  # for all tests
     environment: Mapping[str, str] = dataclasses.field(default_factory=dict)  # of the tests
+    environment_on_lead: Mapping[str, str] = dataclasses.field(default_factory=dict)  # wins over it, unless the broker is Kafka
     fails_on_lead: Mapping[str, str] = dataclasses.field(default_factory=dict)
     fails_everywhere: Mapping[str, str] = dataclasses.field(default_factory=dict)
     hangs_on_lead: str = ""  # what needs transactions, and waits for them until the time is up
