@@ -29,19 +29,11 @@
 namespace slipstream {
 namespace {
 
-// As Kafka 4 has it: versions 0 to 2 are refused when they come, but librdkafka compresses only for a broker that
-// names them.
-constexpr ApiVersion ServedProduce() {
-  ApiVersion served = Served<ProduceRequest>();
-  served.min_version = 0;
-  return served;
-}
-
-// The server handles SASL itself, and refuses version 0: but librdkafka uses SASL only if that is named too.
-constexpr ApiVersion ServedSaslHandshake() {
-  ApiVersion served = Served<SaslHandshakeRequest>();
-  served.min_version = 0;
-  return served;
+// As in Kafka 4, these versions of Produce and SaslHandshake are named, and refused when they come. librdkafka
+// compresses, and uses SASL, only with a broker that names them.
+template <class Request>
+constexpr ApiVersion ServedFromVersion0() {
+  return {.api_key = Request::kApiKey, .min_version = 0, .max_version = Request::kVersionMax};
 }
 
 KafkaError CheckApiVersions(const ApiVersionsRequest& request, int16_t version, const std::string& cluster_id,
@@ -139,7 +131,7 @@ void LeaderService::JoinCluster(Cluster& cluster) {
 }
 
 void LeaderService::ServeRecords() {
-  requests_.Serve(ServedProduce(), [this](ClientRequest& from) { return HandleProduce(from); });
+  requests_.Serve(ServedFromVersion0<ProduceRequest>(), [this](ClientRequest& from) { return HandleProduce(from); });
   requests_.Serve(Served<FetchRequest>(), [this](ClientRequest& from) {
     return fetch_.Exchange(std::move(from.header), from.body, from.client, from.response);
   });
@@ -162,7 +154,7 @@ void LeaderService::ServeRecords() {
 }
 
 void LeaderService::ServeTopics() {
-  requests_.Serve(ServedSaslHandshake(), nullptr);
+  requests_.Serve(ServedFromVersion0<SaslHandshakeRequest>(), nullptr);  // the server handles SASL itself
   requests_.Serve(Served<SaslAuthenticateRequest>(), nullptr);
   requests_.Serve(Served<ApiVersionsRequest>(),
                   [this](ClientRequest& from) -> asio::awaitable<absl::Status> { co_return HandleApiVersions(from); });
@@ -295,12 +287,12 @@ absl::Status LeaderService::HandleApiVersions(ClientRequest& from) {
 
 asio::awaitable<absl::Status> LeaderService::HandleProduce(ClientRequest& from) {
   ProduceRequest request;
-  SLIP_CO_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
+  SLIP_CO_RETURN_IF_ERROR(from.Decode(request));
   ProduceResponse response;
   if (cluster_ == nullptr || !cluster_->Refuses(request, from.rights, response))
     co_await produce_.Handle(request, from.header.version, from.body, from.client, response);
   if (request.acks != 0) {
-    co_return EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame);
+    co_return from.Respond(response);
   } else if (HasError(response)) {
     co_return absl::FailedPreconditionError("records sent with acks 0 were refused");
   }

@@ -24,6 +24,12 @@ struct ClientRequest {
   WaitingClient& client;
   ClientRights rights;
   ServerResponse& response;
+
+  // For the handlers that get a request as bytes.
+  absl::Status Decode(auto& request) const { return DecodeRequestBody(body, header.version, request); }
+  absl::Status Respond(const auto& message) {
+    return EncodeResponseInto(message, header.version, header.correlation_id, response.frame);
+  }
 };
 
 class RequestTable {

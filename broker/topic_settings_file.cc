@@ -3,37 +3,17 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
-#include <memory>
-#include <utility>
-
-#include "log/clock.h"
 #include "log/state/container_codec.h"
-#include "log/state/heap_backend.h"
-#include "log/state/typed_state.h"
+#include "log/state/map_file.h"
 #include "log/status.h"
 
 namespace slipstream {
 
 template <>
-struct StateCodec<StoredTopicSettings> {
-  static void Encode(std::string& out, const StoredTopicSettings& stored) {
-    AppendState(out, stored.topic, stored.settings);
-  }
-  static StoredTopicSettings Decode(ByteCursor& in) {
-    return ReadState<StoredTopicSettings, std::string, TopicSettings>(in);
-  }
-};
+struct StateCodec<StoredTopicSettings>
+    : FieldsCodec<StoredTopicSettings, &StoredTopicSettings::topic, &StoredTopicSettings::settings> {};
 
 namespace {
-
-// No two clusters have a topic id in common, so a topic has its settings whatever the cluster's id is: without them it
-// has the defaults, which may delete records.
-constexpr char kAnyCluster[] = "";
-
-struct SettingsState {
-  std::unique_ptr<HeapBackend> backend;
-  ValueState<Uuid, StoredTopicSettings> by_topic;
-};
 
 absl::Status ReadSettingsLine(absl::string_view line, TopicSettingsById& all) {
   const std::vector<absl::string_view> words = absl::StrSplit(line, absl::MaxSplits(' ', 2));
@@ -47,7 +27,7 @@ absl::Status ReadSettingsLine(absl::string_view line, TopicSettingsById& all) {
 }
 
 // Reads the text that the first releases wrote, a line for each setting.
-absl::Status TakeOverSettings(absl::string_view content, HeapBackend& into) {
+absl::StatusOr<TopicSettingsById> ReadOldSettings(absl::string_view content) {
   TopicSettingsById all;
   int number = 0;
   for (const absl::string_view line : absl::StrSplit(content, '\n')) {
@@ -58,33 +38,23 @@ absl::Status TakeOverSettings(absl::string_view content, HeapBackend& into) {
           absl::StrCat("line ", number, ": '", line, "' ", read.message(),
                        "; correct the line: without it the topic has the default, which may delete records"));
   }
-  SLIP_ASSIGN_OR_RETURN(const auto by_topic, decltype(SettingsState::by_topic)::Open(into, "topic-settings"));
-  StateBatch batch;
-  by_topic.Change(batch, kAnyCluster, {}, all);
-  return into.Apply(batch);
+  return all;
 }
 
-absl::StatusOr<SettingsState> OpenSettings(FileIo& io, const std::filesystem::path& log_dir) {
-  HeapBackendOptions options{.clock = [] { return SystemClock().WallTime(); }, .log_dirs = {}, .sync = true};
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<HeapBackend> backend,
-                        HeapBackend::Open(io, log_dir / kTopicSettingsFile, std::move(options), TakeOverSettings));
-  SLIP_ASSIGN_OR_RETURN(auto by_topic, decltype(SettingsState::by_topic)::Open(*backend, "topic-settings"));
-  return SettingsState{std::move(backend), std::move(by_topic)};
+// Has no namespace per cluster. No two clusters have a topic id in common, so a topic has its settings whatever the
+// cluster's id is: without them it has the defaults, which may delete records.
+MapFile<Uuid, StoredTopicSettings> TopicSettingsFile(FileIo& io, const std::filesystem::path& log_dir) {
+  return {io, log_dir / kTopicSettingsFile, "topic-settings", ReadOldSettings};
 }
 
 }  // namespace
 
 absl::StatusOr<TopicSettingsById> ReadTopicSettings(FileIo& io, const std::filesystem::path& log_dir) {
-  SLIP_ASSIGN_OR_RETURN(const SettingsState state, OpenSettings(io, log_dir));
-  return state.by_topic.All(kAnyCluster);
+  return TopicSettingsFile(io, log_dir).Read();
 }
 
 absl::Status WriteTopicSettings(FileIo& io, const std::filesystem::path& log_dir, const TopicSettingsById& all) {
-  SLIP_ASSIGN_OR_RETURN(const SettingsState state, OpenSettings(io, log_dir));
-  SLIP_ASSIGN_OR_RETURN(const TopicSettingsById before, state.by_topic.All(kAnyCluster));
-  StateBatch batch;
-  state.by_topic.Change(batch, kAnyCluster, before, all);
-  return state.backend->Apply(batch);
+  return TopicSettingsFile(io, log_dir).Write(all);
 }
 
 }  // namespace slipstream

@@ -56,6 +56,29 @@ inline bool SetCleanupPolicy(absl::string_view list, LogConfig& log) {
   return true;
 }
 
+// The settings of brokers that are defaults for topics, and that have an effect here.
+struct TopicDefaultName {
+  const char *of_topic, *of_broker;
+};
+inline constexpr TopicDefaultName kTopicDefaultNames[] = {
+    {"cleanup.policy", "log.cleanup.policy"},
+    {"delete.retention.ms", "log.cleaner.delete.retention.ms"},
+    {"file.delete.delay.ms", "log.segment.delete.delay.ms"},
+    {"flush.messages", "log.flush.interval.messages"},
+    {"index.interval.bytes", "log.index.interval.bytes"},
+    {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
+    {"max.message.bytes", "message.max.bytes"},
+    {"message.timestamp.type", "log.message.timestamp.type"},
+    {"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
+    {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
+    {"min.insync.replicas", "min.insync.replicas"},
+    {"retention.bytes", "log.retention.bytes"},
+    {"retention.ms", "log.retention.ms"},
+    {"segment.bytes", "log.segment.bytes"},
+    {"segment.index.bytes", "log.index.size.max.bytes"},
+    {"segment.ms", "log.roll.ms"},
+};
+
 // Sorted by name.
 const std::vector<TopicSetting>& TopicSettingsTable();
 const TopicSetting* FindTopicSetting(absl::string_view name);  // nullptr: the table has none of this name

@@ -113,13 +113,12 @@ void ClusterMember::ChangeRequests(RequestTable& requests) {
   ServeAsController<BrokerRegistrationRequest>(requests);
   ServeAsController<BrokerHeartbeatRequest>(requests);
   ServeAsController<AlterPartitionRequest>(requests);
+  ServeAsController<CreateTopicsRequest>(requests);
   ServeAsController<DeleteTopicsRequest>(requests);
   ServeAsController<CreatePartitionsRequest>(requests);
   ServeAsController<ElectLeadersRequest>(requests);
   ServeAsController<AlterPartitionReassignmentsRequest>(requests);
   ServeAsController<ListPartitionReassignmentsRequest>(requests);
-  requests.Serve<CreateTopicsRequest>(
-      [this](const auto& request, auto& response) { return CreateTopics(request, response); });
 
   // About the cluster, which every broker knows.
   requests.Serve<MetadataRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
@@ -163,11 +162,13 @@ void ClusterMember::ServeAsController(RequestTable& requests) {
       }
     }
     if (controller_ == nullptr) co_return RespondWithError(request, KafkaError::kNotController, response);
+    if constexpr (std::same_as<Request, CreateTopicsRequest>) co_await controller_->WaitForDeletions(request);
     controller_->Handle(request, response);
     if constexpr (std::same_as<Request, DeleteTopicsRequest>)
       for (const DeletableTopicResult& topic : response.responses)
         if (topic.error_code == KafkaError::kNone && topic.name) topic_deleted_(*topic.name);
-    if constexpr (std::same_as<Request, DeleteTopicsRequest> || std::same_as<Request, CreatePartitionsRequest>)
+    if constexpr (std::same_as<Request, CreateTopicsRequest> || std::same_as<Request, DeleteTopicsRequest> ||
+                  std::same_as<Request, CreatePartitionsRequest>)
       co_await controller_->WaitForResponses(kChangeWaitMax);
   });
 }
@@ -292,16 +293,6 @@ asio::awaitable<void> ClusterMember::SendToController(MetadataRequest request,
                                                       std::shared_ptr<MetadataResponse> response) {
   (void)co_await link_->Ask(request, *response);  // if this fails, the client's next request asks again
   is_asking_to_create_ = false;
-}
-
-asio::awaitable<void> ClusterMember::CreateTopics(const CreateTopicsRequest& request, CreateTopicsResponse& response) {
-  if (controller_ == nullptr) {
-    RespondWithError(request, KafkaError::kNotController, response);
-    co_return;
-  }
-  co_await controller_->WaitForDeletions(request);
-  controller_->Handle(request, response);
-  co_await controller_->WaitForResponses(kChangeWaitMax);
 }
 
 }  // namespace slipstream

@@ -91,7 +91,6 @@ class ClusterMember final : public Cluster {
   // The part of it for a broker that is not the controller. Waits only 500 ms for a silent controller.
   asio::awaitable<std::set<std::string>> AskToCreate(const std::set<std::string>& missing);
   asio::awaitable<void> SendToController(MetadataRequest request, std::shared_ptr<MetadataResponse> response);
-  asio::awaitable<void> CreateTopics(const CreateTopicsRequest& request, CreateTopicsResponse& response);
   asio::awaitable<absl::Status> Describe(const MetadataRequest& request, int16_t version, MetadataResponse& response);
   // Adds the row of a request that the controller responds to. Other brokers refuse it.
   template <class Request>

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/requests/metadata_handler.h"
+#include "controller/controller_messages.h"
 
 namespace slipstream {
 namespace {
@@ -16,10 +17,7 @@ constexpr BrokerId kDeleted{-2};  // instead of a leader: the partition is being
 
 bool ClusterView::Update(const UpdateMetadataRequest& request) {
   controller_ = request.controller_id;
-  const std::map<BrokerId, Endpoint> before = std::exchange(brokers_, {});
-  for (const UpdateMetadataBroker& broker : request.live_brokers)
-    if (!broker.endpoints.empty())
-      brokers_[broker.id] = {broker.endpoints.front().host, static_cast<uint16_t>(broker.endpoints.front().port)};
+  const std::map<BrokerId, Endpoint> before = std::exchange(brokers_, ToDelta(request).brokers);
   if (request.type == kFull) topics_.clear();
   for (const UpdateMetadataTopicState& state : request.topic_states) {
     Topic& topic = topics_[state.topic_name];

@@ -91,7 +91,9 @@ class ControllerService {
   bool IsCurrent(BrokerId broker, int64_t epoch) const;  // false: of an older registration, or declared dead
   void CloseChannel(BrokerId broker);
   void OnOutcome(const ReplicaOutcome& outcome);
+  bool HasTopic(const std::string& name) const;  // false also while it is being deleted
   std::vector<BrokerId> LiveBrokers() const;
+  ApiError CheckNewTopic(const CreatableTopic& topic) const;  // its name and settings
   // Both return the replicas of each new partition. Empty: `error` says why.
   std::vector<std::vector<BrokerId>> Assign(const CreatableTopic& topic, ApiError& error) const;
   std::vector<std::vector<BrokerId>> Assign(const CreatePartitionsTopic& topic, ApiError& error) const;

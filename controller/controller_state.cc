@@ -26,38 +26,17 @@ bool ParseBrokers(absl::string_view text, std::vector<BrokerId>& brokers) {
 }  // namespace
 
 template <>
-struct StateCodec<Leadership> {
-  static void Encode(std::string& out, const Leadership& led) {
-    AppendState(out, led.leader, led.leader_epoch, led.isr, led.partition_epoch);
-  }
-  static Leadership Decode(ByteCursor& in) {
-    return ReadState<Leadership, BrokerId, LeaderEpoch, std::vector<BrokerId>, int32_t>(in);
-  }
-};
+struct StateCodec<Leadership> : FieldsCodec<Leadership, &Leadership::leader, &Leadership::leader_epoch,
+                                            &Leadership::isr, &Leadership::partition_epoch> {};
 template <>
-struct StateCodec<Reassignment> {
-  static void Encode(std::string& out, const Reassignment& change) { AppendState(out, change.origin, change.target); }
-  static Reassignment Decode(ByteCursor& in) {
-    return ReadState<Reassignment, std::vector<BrokerId>, std::vector<BrokerId>>(in);
-  }
-};
+struct StateCodec<Reassignment> : FieldsCodec<Reassignment, &Reassignment::origin, &Reassignment::target> {};
 template <>
-struct StateCodec<StoredTopic> {
-  static void Encode(std::string& out, const StoredTopic& topic) {
-    AppendState(out, topic.id, topic.being_deleted, topic.settings);
-  }
-  static StoredTopic Decode(ByteCursor& in) { return ReadState<StoredTopic, Uuid, bool, TopicSettings>(in); }
-};
+struct StateCodec<StoredTopic>
+    : FieldsCodec<StoredTopic, &StoredTopic::id, &StoredTopic::being_deleted, &StoredTopic::settings> {};
 template <>
-struct StateCodec<StoredPartition> {
-  static void Encode(std::string& out, const StoredPartition& partition) {
-    AppendState(out, partition.replicas, partition.leadership, partition.reassignment, partition.unassigned);
-  }
-  static StoredPartition Decode(ByteCursor& in) {
-    return ReadState<StoredPartition, std::vector<BrokerId>, std::optional<Leadership>, std::optional<Reassignment>,
-                     std::vector<BrokerId>>(in);
-  }
-};
+struct StateCodec<StoredPartition>
+    : FieldsCodec<StoredPartition, &StoredPartition::replicas, &StoredPartition::leadership,
+                  &StoredPartition::reassignment, &StoredPartition::unassigned> {};
 
 absl::StatusOr<ControllerState::States> ControllerState::States::Open(StateBackend& backend) {
   SLIP_ASSIGN_OR_RETURN(auto epochs, decltype(States::epochs)::Open(backend, "controller-epochs"));

@@ -10,28 +10,18 @@
 #include "broker/requests/configs_handler.h"
 #include "broker/requests/create_topics_handler.h"
 #include "broker/requests/delete_topics_handler.h"
+#include "broker/requests/error_responses.h"
 #include "broker/requests/named_once.h"
 #include "broker/topic_name.h"
 #include "controller/controller_service.h"
 #include "controller/replica_assignment.h"
 #include "log/topic_partition.h"
-#include "session/wire/error_message.h"
+#include "session/wire/entry_of.h"
 
 namespace slipstream {
 namespace {
 
 constexpr int32_t kPartitionsMax = 10'000;  // of a topic, as with Kafka
-
-const ApiError kNamedTwice{KafkaError::kInvalidRequest, "named twice in the request"};
-
-constexpr auto NameOfTopic = [](const auto& topic) { return absl::string_view(topic.name); };
-
-// Writes the error into a response, or into the part of it that is about one partition.
-template <class Answer>
-void Fill(Answer& answer, const ApiError& error) {
-  answer.error_code = error.code;
-  if (!error.message.empty()) answer.error_message = ErrorMessage(error.message);
-}
 
 // What one request changes is stored together, because each time replaces the whole state file. If that has failed,
 // no change may be reported as done.
@@ -39,7 +29,7 @@ template <class Answer>
 void FailIfNotStored(std::vector<Answer>& answers, const ApiError& stored) {
   if (stored.ok()) return;
   for (Answer& answer : answers)
-    if (answer.error_code == KafkaError::kNone) Fill(answer, stored);
+    if (answer.error_code == KafkaError::kNone) SetError(answer, stored);
 }
 
 // kafka-reassign-partitions --verify deletes the throttles that --throttle would have set.
@@ -51,13 +41,11 @@ bool ChangesNothing(const IncrementalAlterConfigsResource& resource) {
 }
 bool ChangesNothing(const AlterConfigsResource&) { return false; }
 
-TopicSettings SettingsOf(const CreatableTopic& topic) {
-  TopicSettings settings;
-  for (const CreatableTopicConfig& config : topic.configs) settings[config.name] = config.value.value_or("");
-  return settings;
-}
-
 }  // namespace
+
+bool ControllerService::HasTopic(const std::string& name) const {
+  return context().topic_ids.contains(name) && !context().being_deleted.contains(name);
+}
 
 std::vector<BrokerId> ControllerService::LiveBrokers() const {
   std::vector<BrokerId> brokers;
@@ -100,8 +88,7 @@ std::vector<std::vector<BrokerId>> ControllerService::Assign(const CreatePartiti
     error = {code, std::move(why)};
     return std::vector<std::vector<BrokerId>>();
   };
-  if (!context().topic_ids.contains(topic.name) || context().being_deleted.contains(topic.name))
-    return refuse(KafkaError::kUnknownTopicOrPartition, "there is no such topic");
+  if (!HasTopic(topic.name)) return refuse(KafkaError::kUnknownTopicOrPartition, "there is no such topic");
   const auto there = static_cast<int32_t>(context().PartitionsOf(topic.name).size());
   if (topic.count <= there || topic.count > kPartitionsMax)
     return refuse(KafkaError::kInvalidPartitions, absl::StrCat("the topic has ", there, " partitions and can have ",
@@ -129,17 +116,12 @@ std::vector<std::vector<BrokerId>> ControllerService::Assign(const CreatePartiti
 void ControllerService::Handle(const CreatePartitionsRequest& request, CreatePartitionsResponse& response) {
   const ApiError waiting = StoreWhatWaits();
   std::vector<Controller::Requests> to_send;
-  const std::vector<size_t> times_named = CountNamed(request.topics, NameOfTopic);
-  for (size_t i = 0; i < request.topics.size(); ++i) {
-    const CreatePartitionsTopic& topic = request.topics[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    ApiError error = times_named[i] > 1 ? kNamedTwice : waiting;
+  for (const auto& [topic, refusal] : EachOnce(request.topics, NameKey)) {
+    ApiError error = refusal.ok() ? waiting : refusal;
     std::vector<std::vector<BrokerId>> assignments;
     if (error.ok()) assignments = Assign(topic, error);
     if (error.ok() && !request.validate_only) to_send.push_back(controller_.AddPartitions(topic.name, assignments));
-    CreatePartitionsTopicResult& answer = response.results.emplace_back();
-    answer.name = topic.name;
-    Fill(answer, error);
+    SetError(response.results.emplace_back(topic.name), error);
   }
   FailIfNotStored(response.results, StoreAndSend(std::move(to_send)));
 }
@@ -151,8 +133,7 @@ ApiError ControllerService::Configure(const Resource& resource, bool validate_on
     return {KafkaError::kInvalidRequest,
             "only settings of topics can be changed here; a broker changes a few of its own"};
   const std::string& topic = resource.resource_name;
-  if (!context().topic_ids.contains(topic) || context().being_deleted.contains(topic))
-    return {KafkaError::kUnknownTopicOrPartition, "there is no such topic"};
+  if (!HasTopic(topic)) return {KafkaError::kUnknownTopicOrPartition, "there is no such topic"};
   const auto known = context().topic_settings.find(topic);
   const TopicSettings before = known == context().topic_settings.end() ? TopicSettings() : known->second;
   absl::StatusOr<TopicSettings> after = SettingsAfter(resource, before, config_.topic_defaults);
@@ -165,17 +146,11 @@ template <class Request>
 void ControllerService::ConfigureAll(const Request& request, typename Request::Response& response) {
   const ApiError waiting = StoreWhatWaits();
   std::vector<Controller::Requests> to_send;
-  const std::vector<size_t> times_named = CountNamed(request.resources, ResourceKey);
-  for (size_t i = 0; i < request.resources.size(); ++i) {
-    const auto& resource = request.resources[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    AlterConfigsResourceResponse& answer = response.responses.emplace_back();
-    answer.resource_type = resource.resource_type;
-    answer.resource_name = resource.resource_name;
+  for (const auto& [resource, refusal] : EachOnce(request.resources, ResourceKey)) {
+    AlterConfigsResourceResponse& answer = response.responses.emplace_back(ResponseTo(resource));
     if (ChangesNothing(resource)) continue;
-    Fill(answer, times_named[i] > 1 ? kNamedTwice
-                 : waiting.ok()     ? Configure(resource, request.validate_only, to_send)
-                                    : waiting);
+    const ApiError& error = refusal.ok() ? waiting : refusal;
+    SetError(answer, error.ok() ? Configure(resource, request.validate_only, to_send) : error);
   }
   FailIfNotStored(response.responses, StoreAndSend(std::move(to_send)));
 }
@@ -223,53 +198,37 @@ void ControllerService::Handle(const ElectLeadersRequest& request, ElectLeadersR
       error = ElectPreferred(partition, to_send);
     // A client that asks for all partitions only needs those whose leader changed, or should have.
     if (!request.topic_partitions && error.code == KafkaError::kElectionNotNeeded) continue;
-    std::vector<ElectedTopic>& topics = response.replica_election_results;
-    if (topics.empty() || topics.back().topic != partition.topic)
-      topics.push_back({.topic = partition.topic, .partition_result = {}});
-    ElectedPartition& answer = topics.back().partition_result.emplace_back();
-    answer.partition_id = partition.partition;
-    Fill(answer, error);
+    ElectedTopic& topic = EntryOf(partition.topic, response.replica_election_results, &ElectedTopic::topic);
+    SetError(topic.partition_result.emplace_back(partition.partition), error);
   }
   const ApiError stored = StoreAndSend(std::move(to_send));
   for (ElectedTopic& topic : response.replica_election_results) FailIfNotStored(topic.partition_result, stored);
 }
 
+ApiError ControllerService::CheckNewTopic(const CreatableTopic& topic) const {
+  absl::Status name = ValidateTopicName(topic.name);
+  if (name.ok()) name = CheckMetricName(topic.name, context().topic_ids);
+  if (!name.ok()) return {KafkaError::kInvalidTopicException, std::string(name.message())};
+  if (context().being_deleted.contains(topic.name))
+    return {KafkaError::kRequestTimedOut,
+            absl::StrCat("topic ", topic.name,
+                         " is still being deleted: a broker that has a replica of it does not respond")};
+  if (context().topic_ids.contains(topic.name))
+    return {KafkaError::kTopicAlreadyExists, absl::StrCat("topic ", topic.name, " already exists")};
+  return CheckSettingsOf(topic, config_.topic_defaults);
+}
+
 void ControllerService::Handle(const CreateTopicsRequest& request, CreateTopicsResponse& response) {
-  const std::vector<size_t> times_named = CountNamed(request.topics, NameOfTopic);
-  const int64_t partitions = PartitionsOf(request, config_.num_partitions);
-  const ApiError waiting = StoreWhatWaits();
+  ApiError of_all = StoreWhatWaits();  // first: a topic may be there, but not in the file
+  if (of_all.ok()) of_all = CheckPartitionsOf(request, config_.num_partitions);
   std::vector<Controller::Requests> to_send;
-  for (size_t i = 0; i < request.topics.size(); ++i) {
-    const CreatableTopic& topic = request.topics[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    CreatableTopicResult& answer = response.topics.emplace_back();
-    answer.name = topic.name;
-    ApiError error = waiting;
+  for (const auto& [topic, refusal] : EachOnce(request.topics, NameKey)) {
+    ApiError error = of_all.ok() ? refusal : of_all;
+    if (error.ok()) error = CheckNewTopic(topic);
     std::vector<std::vector<BrokerId>> assignments;
-    absl::Status name = ValidateTopicName(topic.name);
-    if (name.ok()) name = CheckMetricName(topic.name, context().topic_ids);
-    if (!error.ok()) {
-      // The topic may be there, but not in the file.
-    } else if (partitions > kNewPartitionsMax) {
-      error = {KafkaError::kPolicyViolation, absl::StrCat("the request asks for ", partitions, " partitions, at most ",
-                                                          kNewPartitionsMax, " are made by one")};
-    } else if (times_named[i] > 1) {
-      error = kNamedTwice;
-    } else if (!name.ok()) {
-      error = {KafkaError::kInvalidTopicException, std::string(name.message())};
-    } else if (context().being_deleted.contains(topic.name)) {
-      error = {KafkaError::kRequestTimedOut, absl::StrCat("topic ", topic.name,
-                                                          " is still being deleted: a broker that has a replica of it "
-                                                          "does not respond")};
-    } else if (context().topic_ids.contains(topic.name)) {
-      error = {KafkaError::kTopicAlreadyExists, absl::StrCat("topic ", topic.name, " already exists")};
-    } else if (const absl::Status known = ApplyTopicSettings(SettingsOf(topic), config_.topic_defaults).status();
-               !known.ok()) {
-      error = {KafkaError::kInvalidConfig, std::string(known.message())};
-    } else {
-      assignments = Assign(topic, error);
-    }
-    Fill(answer, error);
+    if (error.ok()) assignments = Assign(topic, error);
+    CreatableTopicResult& answer = response.topics.emplace_back(topic.name);
+    SetError(answer, error);
     if (!error.ok()) continue;
     answer.num_partitions = static_cast<int32_t>(assignments.size());
     answer.replication_factor = static_cast<int16_t>(assignments.front().size());
@@ -283,36 +242,24 @@ void ControllerService::Handle(const CreateTopicsRequest& request, CreateTopicsR
 
 void ControllerService::Handle(const DeleteTopicsRequest& request, DeleteTopicsResponse& response) {
   const std::vector<DeleteTopicState> topics = TopicsToDelete(request);
-  const std::vector<size_t> times_named = CountNamed(topics, TopicKey);
   absl::flat_hash_map<Uuid, std::string> names;
   for (const auto& [name, id] : context().topic_ids) names[id] = name;
   const ApiError waiting = StoreWhatWaits();
   std::vector<Controller::Requests> to_send;
-  for (size_t i = 0; i < topics.size(); ++i) {
-    const DeleteTopicState& asked = topics[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    DeletableTopicResult& answer = response.responses.emplace_back();
-    const auto& ids = context().topic_ids;
-    const auto by_id = names.find(asked.topic_id);
-    const auto found = asked.name ? ids.find(*asked.name) : by_id == names.end() ? ids.end() : ids.find(by_id->second);
-    answer.name = asked.name;
-    answer.topic_id = asked.topic_id;
+  for (const auto& [asked, refusal] : EachOnce(topics, TopicKey)) {
+    DeletableTopicResult& answer = response.responses.emplace_back(asked.name, asked.topic_id);
+    const std::string name = asked.name ? *asked.name : names[asked.topic_id];
     if (!config_.delete_topic_enable) {
-      answer.error_code = KafkaError::kTopicDeletionDisabled;
-      continue;
+      SetError(answer, KafkaError::kTopicDeletionDisabled);
+    } else if (!refusal.ok() || !waiting.ok()) {
+      SetError(answer, refusal.ok() ? waiting : refusal);
+    } else if (!HasTopic(name)) {
+      SetError(answer, asked.name ? KafkaError::kUnknownTopicOrPartition : KafkaError::kUnknownTopicId);
+    } else {
+      answer.name = name;
+      answer.topic_id = context().topic_ids.at(name);
+      to_send.push_back(controller_.DeleteTopic(name));
     }
-    if (times_named[i] > 1 || !waiting.ok()) {
-      Fill(answer, times_named[i] > 1 ? kNamedTwice : waiting);
-      continue;
-    }
-    if (found == ids.end() || context().being_deleted.contains(found->first)) {
-      answer.error_code = asked.name ? KafkaError::kUnknownTopicOrPartition : KafkaError::kUnknownTopicId;
-      continue;
-    }
-    const std::string name = found->first;
-    answer.name = name;
-    answer.topic_id = found->second;
-    to_send.push_back(controller_.DeleteTopic(name));
   }
   FailIfNotStored(response.responses, StoreAndSend(std::move(to_send)));
 }
@@ -330,18 +277,18 @@ void ControllerService::Handle(const AlterPartitionReassignmentsRequest& request
       answer.partition_index = asked.partition_index;
       const TopicPartition partition{topic.name, asked.partition_index};
       if (!waiting.ok()) {
-        Fill(answer, waiting);
+        SetError(answer, waiting);
         continue;
       }
       const auto assigned = context().assignments.find(partition);
       if (!request.allow_replication_factor_change && asked.replicas && assigned != context().assignments.end() &&
           asked.replicas->size() != context().OriginOf(partition).size()) {
-        Fill(answer, {KafkaError::kInvalidReplicationFactor, "the number of replicas would change"});
+        SetError(answer, KafkaError::kInvalidReplicationFactor, "the number of replicas would change");
         continue;
       }
       Controller::ReassignmentDecision decision = controller_.Reassign(partition, asked.replicas);
       if (decision.error.ok()) to_send.push_back(std::move(decision.requests));
-      Fill(answer, decision.error);
+      SetError(answer, decision.error);
     }
   }
   const ApiError stored = StoreAndSend(std::move(to_send));
@@ -359,12 +306,11 @@ void ControllerService::Handle(const ListPartitionReassignmentsRequest& request,
   };
   for (const auto& [partition, change] : context().reassignments) {
     if (!is_asked(partition)) continue;
-    if (response.topics.empty() || response.topics.back().name != partition.topic)
-      response.topics.push_back({.name = partition.topic, .partitions = {}});
-    response.topics.back().partitions.push_back({.partition_index = partition.partition,
-                                                 .replicas = context().assignments.at(partition),
-                                                 .adding_replicas = change.Adding(),
-                                                 .removing_replicas = change.Removing()});
+    EntryOf(partition.topic, response.topics)
+        .partitions.push_back({.partition_index = partition.partition,
+                               .replicas = context().assignments.at(partition),
+                               .adding_replicas = change.Adding(),
+                               .removing_replicas = change.Removing()});
   }
 }
 

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "controller/api_error.h"
+#include "broker/requests/api_error.h"
 #include "controller/controller_context.h"
 #include "controller/partition_state_machine.h"
 #include "controller/replica_state_machine.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "controller/api_error.h"
+#include "broker/requests/api_error.h"
 #include "controller/controller_context.h"
 
 namespace slipstream {

@@ -1,9 +1,8 @@
 #include "controller/state_change_log.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_format.h>
+#include <absl/time/time.h>
 
-#include <chrono>
 #include <span>
 #include <utility>
 
@@ -11,23 +10,10 @@
 
 namespace slipstream {
 
-namespace {
-
-// "2026-12-20T04:16:11.123Z"
-std::string Print(Timestamp time) {
-  const std::chrono::sys_time<std::chrono::milliseconds> at{std::chrono::milliseconds(time.value)};
-  const auto day = std::chrono::floor<std::chrono::days>(at);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(at - day);
-  return absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
-                         static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), clock.hours().count(),
-                         clock.minutes().count(), clock.seconds().count(), clock.subseconds().count());
-}
-
-}  // namespace
-
 void StateChangeLog::Add(Timestamp now, absl::string_view line) {
-  absl::StrAppend(&added_, Print(now), " ", line, "\n");
+  const std::string time =
+      absl::FormatTime("%Y-%m-%d%ET%H:%M:%E3SZ", absl::FromUnixMillis(now.value), absl::UTCTimeZone());
+  absl::StrAppend(&added_, time, " ", line, "\n");
 }
 
 absl::Status StateChangeLog::Open() {

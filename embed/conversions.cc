@@ -30,15 +30,6 @@ Event::Kind ToKind(NoticeKind kind) {
   return Event::Kind::kOther;
 }
 
-Event::Severity ToSeverity(NoticeSeverity severity) {
-  switch (severity) {
-    case NoticeSeverity::kInfo: break;
-    case NoticeSeverity::kWarning: return Event::Severity::kWarning;
-    case NoticeSeverity::kError: return Event::Severity::kError;
-  }
-  return Event::Severity::kInfo;
-}
-
 State ToState(PartitionState state) {
   switch (state) {
     case PartitionState::kStoppedByGap: return State::kStoppedByGap;
@@ -114,11 +105,9 @@ Follower::Status ToStatus(const absl::Status& status) {
 }
 
 Event ToEvent(const FollowNotice& notice) {
-  Event event{.kind = ToKind(notice.kind), .severity = ToSeverity(notice.severity), .text = notice.text};
-  for (const TopicPartition& partition : notice.partitions)
-    event.partitions.push_back({partition.topic, partition.partition});
+  auto event = ToEventOf<Event>(notice);
+  event.kind = ToKind(notice.kind);
   if (notice.leader) event.leader = notice.leader->value;
-  for (const OffsetRange& lost : notice.offsets) event.offsets.push_back({lost.from.value, lost.to.value});
   return event;
 }
 

@@ -87,16 +87,6 @@ void Follower::Engine::Tell(const Event& event) {
   if (listener_) callbacks_.Post([this, event] { listener_(event); });
 }
 
-absl::Status Follower::Engine::Call(absl::FunctionRef<void()> work) {
-  auto outcome = std::make_shared<PromisedValue<bool>>();
-  std::future<std::optional<bool>> done = outcome->promise.get_future();
-  control_.Post([work, outcome = std::move(outcome)] {
-    work();
-    outcome->value = true;
-  });
-  return done.get().has_value() ? absl::OkStatus() : Closed();
-}
-
 absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_max,
                                     Records& records) {
   return ReadLog(partition, offset, bytes_max, settings_.follow.fetcher.flush_mode, records.batches,
@@ -109,19 +99,13 @@ absl::Status Follower::Engine::WaitUntilCaughtUp(std::chrono::milliseconds timeo
     // Compared in milliseconds: the largest timeout has more nanoseconds than an int64_t can hold.
     const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
     const bool late = waited >= timeout;
-    absl::Status status;
-    bool done = false;
-    SLIP_RETURN_IF_ERROR(Call([&] {
-      done = follower_->CaughtUp() && AllNamedAreFollowed();
-      if (done) return;
-      done = ended_ || late;
-      if (ended_) {
-        status = result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
-      } else if (late) {
-        status = absl::DeadlineExceededError(absl::StrCat("not caught up yet: ", DescribeWhatIsBehind()));
-      }
-    }));
-    if (done) return status;
+    const auto look = [&]() -> asio::awaitable<std::optional<absl::Status>> {  // nullopt: go on waiting
+      if (follower_->CaughtUp() && AllNamedAreFollowed()) co_return absl::OkStatus();
+      if (ended_) co_return result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
+      if (late) co_return absl::DeadlineExceededError(absl::StrCat("not caught up yet: ", DescribeWhatIsBehind()));
+      co_return std::nullopt;
+    };
+    if (const auto result = control_.Await<std::optional<absl::Status>>(look).value_or(Closed())) return *result;
     std::this_thread::sleep_for(std::min(kBetweenLooks, std::max(timeout, std::chrono::milliseconds(1))));
   }
 }
@@ -151,11 +135,11 @@ std::string Follower::Engine::DescribeWhatIsBehind() const {
 }
 
 std::vector<PartitionSnapshot> Follower::Engine::Snapshots() {
-  std::vector<PartitionSnapshot> snapshots;
-  Call([&] {
-    if (follower_ != nullptr) snapshots = follower_->PartitionSnapshots();
-  }).IgnoreError();
-  return snapshots;
+  using All = std::vector<PartitionSnapshot>;
+  const auto take = [this]() -> asio::awaitable<All> {
+    co_return follower_ == nullptr ? All() : follower_->PartitionSnapshots();
+  };
+  return control_.Await<All>(take).value_or(All());
 }
 
 void Follower::Engine::Stop() {

@@ -1,7 +1,6 @@
 // What runs behind slipstream::Follower: a control thread with a TopicFollower and the logs it writes.
 #pragma once
 
-#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 
 #include <functional>
@@ -45,9 +44,6 @@ class Follower::Engine final : private LogAccess {
   absl::StatusOr<std::string> FindCluster();
   void OnEnded(const absl::Status& result);
   void Tell(const Event& event);
-
-  // Runs `work` on the control thread and waits for its end.
-  absl::Status Call(absl::FunctionRef<void()> work);
 
   // LogAccess.
   ControlThread& control() override { return control_; }

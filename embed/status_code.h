@@ -1,7 +1,9 @@
-// What the errors of the engine are called in the public headers.
+// What the errors and notices of the engine are called in the public headers.
 #pragma once
 
 #include <absl/status/status.h>
+
+#include "fetcher/follow_notice.h"
 
 namespace slipstream {
 
@@ -19,6 +21,18 @@ Code ToCode(absl::StatusCode code, Code invalid_argument) {
     case absl::StatusCode::kCancelled: return Code::kClosed;
     default: return Code::kFailed;
   }
+}
+
+// Returns what the events of Follower and Replicas have in common.
+template <class Event>
+Event ToEventOf(const FollowNotice& notice) {
+  Event event{.text = notice.text};
+  if (notice.severity == NoticeSeverity::kWarning) event.severity = Event::Severity::kWarning;
+  if (notice.severity == NoticeSeverity::kError) event.severity = Event::Severity::kError;
+  for (const TopicPartition& partition : notice.partitions)
+    event.partitions.push_back({partition.topic, partition.partition});
+  for (const OffsetRange& lost : notice.offsets) event.offsets.push_back({lost.from.value, lost.to.value});
+  return event;
 }
 
 }  // namespace slipstream

@@ -4,8 +4,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <array>
 #include <variant>
+
+#include "broker/topic_settings_table.h"
 
 namespace slipstream {
 namespace {
@@ -16,26 +17,6 @@ void NoteReassignment(std::set<int32_t>& partitions, int32_t partition, const st
   else
     partitions.insert(partition);
 }
-
-// The dynamic settings of brokers that are defaults for topics, with the names that topics have for them.
-constexpr std::array<std::pair<absl::string_view, absl::string_view>, 16> kBrokerNames = {{
-    {"log.cleaner.delete.retention.ms", "delete.retention.ms"},
-    {"log.cleaner.max.compaction.lag.ms", "max.compaction.lag.ms"},
-    {"log.cleaner.min.cleanable.ratio", "min.cleanable.dirty.ratio"},
-    {"log.cleaner.min.compaction.lag.ms", "min.compaction.lag.ms"},
-    {"log.cleanup.policy", "cleanup.policy"},
-    {"log.flush.interval.messages", "flush.messages"},
-    {"log.index.interval.bytes", "index.interval.bytes"},
-    {"log.index.size.max.bytes", "segment.index.bytes"},
-    {"log.message.timestamp.type", "message.timestamp.type"},
-    {"log.retention.bytes", "retention.bytes"},
-    {"log.retention.ms", "retention.ms"},
-    {"log.roll.ms", "segment.ms"},
-    {"log.segment.bytes", "segment.bytes"},
-    {"log.segment.delete.delay.ms", "file.delete.delay.ms"},
-    {"message.max.bytes", "max.message.bytes"},
-    {"min.insync.replicas", "min.insync.replicas"},
-}};
 
 void Set(TopicSettings& settings, const std::string& name, std::optional<std::string> value) {
   if (value)
@@ -166,9 +147,10 @@ void ClusterImage::Change(ConfigRecord record) {
   }
   const bool is_own = record.resource == absl::StrCat(self_.value);
   if (record.resource_type != ConfigRecord::kBroker || (!record.resource.empty() && !is_own)) return;
-  const auto known = std::ranges::find(kBrokerNames, record.name, [](const auto& names) { return names.first; });
-  if (known == kBrokerNames.end()) return;
-  Set(is_own ? of_self_ : of_all_brokers_, std::string(known->second), std::move(record.value));
+  const auto* const known =
+      std::ranges::find_if(kTopicDefaultNames, [&](const auto& name) { return name.of_broker == record.name; });
+  if (known == std::end(kTopicDefaultNames)) return;
+  Set(is_own ? of_self_ : of_all_brokers_, known->of_topic, std::move(record.value));
   changes_.settings.insert("");
 }
 

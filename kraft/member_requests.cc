@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/requests/api_error.h"
 #include "broker/requests/configs_handler.h"
 #include "kraft/client_requests.h"
 #include "kraft/controller_connection.h"
@@ -100,19 +101,15 @@ asio::awaitable<absl::StatusOr<bool>> MemberRequests::RefusesSettings(ClientRequ
   if (!from.rights.MayInCluster(RightFor(Request::kApiKey).operation)) co_return false;
   SLIP_CO_RETURN_IF_ERROR(CheckSize(from));
   Request request, for_all_brokers;
-  SLIP_CO_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
+  SLIP_CO_RETURN_IF_ERROR(from.Decode(request));
   typename Request::Response response, checked;
   for (const auto& resource : request.resources) {
-    AlterConfigsResourceResponse& answer = response.responses.emplace_back();
-    answer.resource_type = resource.resource_type;
-    answer.resource_name = resource.resource_name;
+    AlterConfigsResourceResponse& answer = response.responses.emplace_back(ResponseTo(resource));
     if (resource.resource_type != ConfigResourceType::kBroker || resource.resource_name == OwnName()) continue;
-    if (resource.resource_name.empty()) {
+    if (resource.resource_name.empty())
       for_all_brokers.resources.push_back(resource);
-    } else {
-      answer.error_code = KafkaError::kInvalidRequest;
-      answer.error_message = absl::StrCat("this is broker ", OwnName());
-    }
+    else
+      SetError(answer, KafkaError::kInvalidRequest, absl::StrCat("this is broker ", OwnName()));
   }
   if (!for_all_brokers.resources.empty()) {
     for_all_brokers.validate_only = true;
@@ -129,13 +126,11 @@ asio::awaitable<absl::StatusOr<bool>> MemberRequests::RefusesSettings(ClientRequ
       answer = checked.responses.front();
   }
   if (std::ranges::none_of(response.responses, is_refused)) co_return false;
-  for (AlterConfigsResourceResponse& answer : response.responses) {
-    if (is_refused(answer)) continue;
-    answer.error_code = KafkaError::kInvalidRequest;
-    answer.error_message = "nothing was changed: other settings in the same request are wrong";
-  }
-  SLIP_CO_RETURN_IF_ERROR(
-      EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame));
+  for (AlterConfigsResourceResponse& answer : response.responses)
+    if (!is_refused(answer))
+      SetError(answer, KafkaError::kInvalidRequest,
+               "nothing was changed: other settings in the same request are wrong");
+  SLIP_CO_RETURN_IF_ERROR(from.Respond(response));
   co_return true;
 }
 

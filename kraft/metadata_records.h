@@ -51,8 +51,10 @@ struct RegisterBrokerRecord {
   }
 };
 
-struct UnregisterBrokerRecord {
-  static constexpr uint32_t kType = 1;
+// Names one registration of a broker; the type says what happens to it.
+template <uint32_t Type>
+struct RegistrationRecord {
+  static constexpr uint32_t kType = Type;
   static constexpr int16_t kVersionMax = 0;
 
   BrokerId broker_id;
@@ -63,6 +65,9 @@ struct UnregisterBrokerRecord {
     visitor.Field("BrokerEpoch", m.broker_epoch);
   }
 };
+using UnregisterBrokerRecord = RegistrationRecord<1>;
+using FenceBrokerRecord = RegistrationRecord<7>;
+using UnfenceBrokerRecord = RegistrationRecord<8>;
 
 struct TopicRecord {
   static constexpr uint32_t kType = 2;
@@ -147,22 +152,6 @@ struct PartitionChangeRecord {
     visitor.Field("Directories", m.directories, {.from = 1, .tag = 8});
   }
 };
-
-template <uint32_t Type>
-struct FencingRecord {
-  static constexpr uint32_t kType = Type;
-  static constexpr int16_t kVersionMax = 0;
-
-  BrokerId broker_id;
-  int64_t broker_epoch = 0;
-
-  static void Describe(auto& visitor, auto& m) {
-    visitor.Field("Id", m.broker_id);
-    visitor.Field("Epoch", m.broker_epoch);
-  }
-};
-using FenceBrokerRecord = FencingRecord<7>;
-using UnfenceBrokerRecord = FencingRecord<8>;
 
 struct RemoveTopicRecord {
   static constexpr uint32_t kType = 9;
@@ -256,22 +245,16 @@ struct RemoveUserScramCredentialRecord {
   }
 };
 
-// The records between these two, or none of them, apply together.
-struct BeginTransactionRecord {
-  static constexpr uint32_t kType = 23;
+// The records between the begin and the end of a transaction apply together; after an abort none of them does.
+template <uint32_t Type>
+struct TransactionRecord {
+  static constexpr uint32_t kType = Type;
   static constexpr int16_t kVersionMax = 0;
   static void Describe(auto&, auto&) {}
 };
-struct EndTransactionRecord {
-  static constexpr uint32_t kType = 24;
-  static constexpr int16_t kVersionMax = 0;
-  static void Describe(auto&, auto&) {}
-};
-struct AbortTransactionRecord {
-  static constexpr uint32_t kType = 25;
-  static constexpr int16_t kVersionMax = 0;
-  static void Describe(auto&, auto&) {}
-};
+using BeginTransactionRecord = TransactionRecord<23>;
+using EndTransactionRecord = TransactionRecord<24>;
+using AbortTransactionRecord = TransactionRecord<25>;
 
 // Any other record: quotas, tokens, and types that later releases add.
 struct OtherRecord {};

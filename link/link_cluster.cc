@@ -6,7 +6,6 @@
 
 #include "broker/requests/error_responses.h"
 #include "log/status.h"
-#include "session/wire/codec.h"
 #include "session/wire/messages/delete_records.h"
 #include "session/wire/messages/produce.h"
 #include "session/wire/messages/write_txn_markers.h"
@@ -71,7 +70,7 @@ bool LinkCluster::Refuses(const ProduceRequest& request, const ClientRights& rig
 
 absl::StatusOr<bool> LinkCluster::RefuseDeleteRecords(ClientRequest& from) const {
   DeleteRecordsRequest request;
-  SLIP_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
+  SLIP_RETURN_IF_ERROR(from.Decode(request));
   const auto is_linked = [&](const auto& topic) {
     return linked_.Find(topic.name) != nullptr && from.rights.May(RightFor(ApiKey::kDeleteRecords), topic.name);
   };
@@ -82,8 +81,7 @@ absl::StatusOr<bool> LinkCluster::RefuseDeleteRecords(ClientRequest& from) const
     if (is_linked(topic))
       for (DeleteRecordsPartitionResult& partition : topic.partitions)
         partition.error_code = KafkaError::kPolicyViolation;
-  SLIP_RETURN_IF_ERROR(
-      EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame));
+  SLIP_RETURN_IF_ERROR(from.Respond(response));
   return true;
 }
 
@@ -92,7 +90,7 @@ absl::StatusOr<bool> LinkCluster::RefuseDeleteRecords(ClientRequest& from) const
 absl::StatusOr<bool> LinkCluster::AcceptTxnMarkers(ClientRequest& from) const {
   if (!from.rights.MayInCluster(RightFor(ApiKey::kWriteTxnMarkers))) return false;
   WriteTxnMarkersRequest request;
-  SLIP_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
+  SLIP_RETURN_IF_ERROR(from.Decode(request));
   const auto is_linked = [this](const auto& topic) { return linked_.Find(topic.name) != nullptr; };
   const bool names_linked = std::ranges::any_of(
       request.markers, [&](const WritableTxnMarker& marker) { return std::ranges::any_of(marker.topics, is_linked); });
@@ -103,8 +101,7 @@ absl::StatusOr<bool> LinkCluster::AcceptTxnMarkers(ClientRequest& from) const {
     for (WrittenTxnMarkerTopic& topic : marker.topics)
       if (is_linked(topic))
         for (WrittenTxnMarkerPartition& partition : topic.partitions) partition.error_code = KafkaError::kNone;
-  SLIP_RETURN_IF_ERROR(
-      EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame));
+  SLIP_RETURN_IF_ERROR(from.Respond(response));
   return true;
 }
 

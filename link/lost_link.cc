@@ -11,6 +11,7 @@
 
 #include "link/topic_placement.h"
 #include "log/status.h"
+#include "session/wire/entry_of.h"
 #include "session/wire/messages/alter_partition_reassignments.h"
 #include "session/wire/messages/describe_producers.h"
 #include "session/wire/messages/elect_leaders.h"
@@ -26,13 +27,6 @@ constexpr std::chrono::milliseconds kTryAgain{200};
 constexpr size_t kToldMax = 20;  // partitions that are named
 // A request of this replica id is answered by any replica, not only by the leader, and with its log end offset.
 constexpr BrokerId kDebuggingReplica{-2};
-
-// Returns the entry of `topic`, for lists that are filled topic by topic.
-template <class Topic>
-Topic& EntryOf(const std::string& topic, std::vector<Topic>& topics, std::string Topic::*name) {
-  if (topics.empty() || topics.back().*name != topic) topics.emplace_back().*name = topic;
-  return topics.back();
-}
 
 absl::Status Refusal(absl::string_view what, const TopicPartition& partition, KafkaError error,
                      const std::optional<std::string>& why) {
@@ -143,7 +137,7 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
     for (const BrokerId replica : orphan.replicas) {
       ListOffsetsRequest& request = requests[replica];
       request.replica_id = kDebuggingReplica;
-      EntryOf(orphan.partition.topic, request.topics, &ListOffsetsTopic::name)
+      EntryOf(orphan.partition.topic, request.topics)
           .partitions.push_back({orphan.partition.partition, LeaderEpoch{-1}, kLatestTimestamp});
     }
   }
@@ -173,7 +167,7 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
   std::map<TopicPartition, const Orphan*> by_name;
   for (const Orphan& orphan : orphans_) {
     by_name[orphan.partition] = &orphan;
-    EntryOf(orphan.partition.topic, requests[orphan.replicas.front()].topics, &DescribeProducersTopic::name)
+    EntryOf(orphan.partition.topic, requests[orphan.replicas.front()].topics)
         .partition_indexes.push_back(orphan.partition.partition);
   }
   for (const auto& [broker, request] : requests) {
@@ -263,8 +257,7 @@ asio::awaitable<absl::Status> LostLink::Elect() {
 asio::awaitable<absl::Status> LostLink::Reassign(ControllerConnection& controller) {
   AlterPartitionReassignmentsRequest request;
   for (const Orphan& orphan : orphans_)
-    EntryOf(orphan.partition.topic, request.topics, &ReassignableTopic::name)
-        .partitions.push_back({orphan.partition.partition, orphan.replicas});
+    EntryOf(orphan.partition.topic, request.topics).partitions.push_back({orphan.partition.partition, orphan.replicas});
   AlterPartitionReassignmentsResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller.Call(request, response));
   if (response.error_code != KafkaError::kNone)

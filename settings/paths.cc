@@ -1,15 +1,14 @@
 #include "settings/paths.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
 
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "log/split_list.h"
 #include "settings/printable.h"
 
 namespace slipstream {
@@ -47,8 +46,7 @@ std::string ExpandHome(absl::string_view path) {
 std::vector<std::string> SplitPaths(FileIo& io, absl::string_view text) {
   if (std::string whole = ExpandHome(text); io.Exists(whole)) return {std::move(whole)};
   std::vector<std::string> paths;
-  for (const absl::string_view part : absl::StrSplit(text, ',', absl::SkipWhitespace()))
-    paths.push_back(ExpandHome(absl::StripAsciiWhitespace(part)));
+  for (const std::string& part : SplitList(text)) paths.push_back(ExpandHome(part));
   return paths;
 }
 

@@ -14,6 +14,7 @@
 
 #include "log/in_range.h"
 #include "log/io/open_files.h"
+#include "log/split_list.h"
 #include "log/status.h"
 #include "session/client_address.h"
 
@@ -54,14 +55,13 @@ absl::Status AddOverride(const std::string& host, int32_t connections_max, std::
 // Reads "10.0.0.1:200,gateway:1000".
 absl::Status SetOverrides(absl::string_view text, std::map<std::string, int32_t>& field) {
   std::map<std::string, int32_t> overrides;
-  for (absl::string_view item : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
-    item = absl::StripAsciiWhitespace(item);
+  for (const std::string& item : SplitList(text)) {
     const size_t colon = item.rfind(':');
     int32_t connections_max = 0;
-    if (colon == absl::string_view::npos || !absl::SimpleAtoi(item.substr(colon + 1), &connections_max) ||
+    if (colon == std::string::npos || !absl::SimpleAtoi(item.substr(colon + 1), &connections_max) ||
         connections_max < 0)
       return absl::InvalidArgumentError(absl::StrCat("'", item, "' is not ADDRESS:NUMBER, such as 10.0.0.1:200"));
-    SLIP_RETURN_IF_ERROR(AddOverride(std::string(item.substr(0, colon)), connections_max, overrides));
+    SLIP_RETURN_IF_ERROR(AddOverride(item.substr(0, colon), connections_max, overrides));
   }
   field = std::move(overrides);
   return absl::OkStatus();

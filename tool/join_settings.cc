@@ -13,6 +13,7 @@
 #include <set>
 #include <utility>
 
+#include "log/split_list.h"
 #include "log/status.h"
 #include "session/host_name.h"
 #include "settings/follow_settings.h"
@@ -122,13 +123,6 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
 
 absl::Status Wrong(const auto&... what) { return absl::InvalidArgumentError(absl::StrCat(what...)); }
 
-std::vector<std::string> Items(absl::string_view list) {
-  std::vector<std::string> items;
-  for (const absl::string_view item : absl::StrSplit(list, ',', absl::SkipWhitespace()))
-    items.emplace_back(absl::StripAsciiWhitespace(item));
-  return items;
-}
-
 absl::StatusOr<std::vector<Endpoint>> ReadControllers(const Written& written) {
   if (absl::StrContains(written.controllers, '@'))
     return Wrong("controller.quorum.bootstrap.servers has no ids: write HOST:PORT, or use controller.quorum.voters");
@@ -138,7 +132,7 @@ absl::StatusOr<std::vector<Endpoint>> ReadControllers(const Written& written) {
     return Annotate(controllers.status(), "controller.quorum.bootstrap.servers");
   }
   std::string endpoints;
-  for (const std::string& voter : Items(written.voters))
+  for (const std::string& voter : SplitList(written.voters))
     absl::StrAppend(&endpoints, endpoints.empty() ? "" : ",", voter.substr(voter.find('@') + 1));
   if (endpoints.empty())
     return Wrong("controller.quorum.bootstrap.servers is missing: HOST:PORT of one or more controllers");
@@ -147,9 +141,9 @@ absl::StatusOr<std::vector<Endpoint>> ReadControllers(const Written& written) {
 
 // Without a map, Kafka takes the controllers' listeners for PLAINTEXT, unless a listener's name says SSL or SASL.
 bool IsPlaintextByDefault(const Written& written, const std::string& listener) {
-  const std::vector<std::string> of_controllers = Items(written.controller_listeners);
+  const std::vector<std::string> of_controllers = SplitList(written.controller_listeners);
   if (!written.protocols.empty() || !absl::c_linear_search(of_controllers, listener)) return false;
-  std::vector<std::string> names = Items(written.listeners);
+  std::vector<std::string> names = SplitList(written.listeners);
   names.insert(names.end(), of_controllers.begin(), of_controllers.end());
   return absl::c_none_of(names, [](const std::string& name) {
     const absl::StatusOr<SecurityProtocol> by_name = ParseSecurityProtocol(name.substr(0, name.find("://")));
@@ -159,7 +153,7 @@ bool IsPlaintextByDefault(const Written& written, const std::string& listener) {
 
 // Returns what a listener expects: as the map says, or as its name does.
 absl::StatusOr<SecurityProtocol> ProtocolOf(const Written& written, const std::string& listener) {
-  for (const std::string& pair : Items(written.protocols)) {
+  for (const std::string& pair : SplitList(written.protocols)) {
     const std::vector<std::string> parts = absl::StrSplit(pair, ':');
     if (parts.size() == 2 && absl::EqualsIgnoreCase(parts[0], listener)) {
       const absl::StatusOr<SecurityProtocol> protocol = ParseSecurityProtocol(parts[1]);
@@ -188,7 +182,7 @@ absl::StatusOr<SecurityConfig> SecurityOf(const Written& written, const std::str
 
 // Returns the address of a listener in "NAME://HOST:PORT,...". nullopt: it is not in the list.
 absl::StatusOr<std::optional<Endpoint>> FindListener(const std::string& list, const std::string& name) {
-  for (const std::string& item : Items(list)) {
+  for (const std::string& item : SplitList(list)) {
     const size_t name_end = item.find("://");
     if (name_end == std::string::npos) return Wrong("'", item, "' is not NAME://HOST:PORT");
     if (!absl::EqualsIgnoreCase(item.substr(0, name_end), name)) continue;
@@ -279,10 +273,10 @@ absl::Status ReadAuthorizer(const Written& written, KraftMemberConfig& member) {
 absl::Status ReadListeners(const Written& written, JoinSettings& settings) {
   if (settings.member.mode == MemberMode::kPassive) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(ReadAuthorizer(written, settings.member));
-  for (const std::string& item : Items(written.advertised)) {
+  for (const std::string& item : SplitList(written.advertised)) {
     const std::string name = item.substr(0, item.find("://"));
     const absl::StatusOr<std::optional<Endpoint>> listener = FindListener(written.listeners, name);
-    if (listener.ok() && !*listener && !absl::c_linear_search(Items(written.controller_listeners), name))
+    if (listener.ok() && !*listener && !absl::c_linear_search(SplitList(written.controller_listeners), name))
       return Wrong("advertised.listeners: listeners has no ", name);
   }
   const std::string& of_brokers = settings.member.inter_broker_listener;
@@ -298,7 +292,7 @@ absl::Status ReadListeners(const Written& written, JoinSettings& settings) {
   if (!works.empty() && !absl::c_linear_search(works, used))
     return brokers_cannot_log_in(
         absl::StrCat("sasl.enabled.mechanisms has no ", SaslMechanismName(used), " that works here"));
-  for (const std::string& item : Items(written.listeners)) {
+  for (const std::string& item : SplitList(written.listeners)) {
     const std::string name = absl::AsciiStrToUpper(item.substr(0, item.find("://")));
     if (name == of_brokers) continue;
     const absl::Status of_clients = ReadListener(written, name, settings);
@@ -322,9 +316,9 @@ void LimitListeners(const Written& written, JoinSettings& settings) {
 
 // A setting for a listener that is not there was probably meant for one that is.
 void NoticeSettingsOfUnknownListeners(const Written& written, JoinSettings& settings) {
-  std::vector<std::string> known = Items(written.controller_listeners);
+  std::vector<std::string> known = SplitList(written.controller_listeners);
   known.push_back(settings.member.inter_broker_listener);
-  for (const std::string& item : Items(written.listeners)) known.push_back(item.substr(0, item.find("://")));
+  for (const std::string& item : SplitList(written.listeners)) known.push_back(item.substr(0, item.find("://")));
   for (std::string& name : known) absl::AsciiStrToLower(&name);
   std::set<std::string> with_settings;
   for (std::string& name : ListenersOf(written.security)) with_settings.insert(std::move(name));
@@ -353,7 +347,7 @@ absl::Status Check(const Written& written, JoinSettings& settings) {
   settings.logs.identity_is_final = false;
   if (!written.rack.empty()) member.rack = written.rack;
   SLIP_ASSIGN_OR_RETURN(member.controllers, ReadControllers(written));
-  const std::vector<std::string> controller_listeners = Items(written.controller_listeners);
+  const std::vector<std::string> controller_listeners = SplitList(written.controller_listeners);
   if (controller_listeners.empty()) return Wrong("controller.listener.names is missing, such as CONTROLLER");
   SLIP_ASSIGN_OR_RETURN(member.controller_client.security,
                         SecurityOf(written, controller_listeners.front(), written.controller_mechanism));

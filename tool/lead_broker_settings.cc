@@ -6,33 +6,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/topic_settings.h"
+#include "broker/topic_settings_table.h"
 #include "controller/controller_service.h"
 #include "tool/lead_command.h"
 
 namespace slipstream {
 namespace {
-
-// The names that a broker has for the defaults of topic settings.
-constexpr std::pair<const char*, const char*> kBrokerNamesOfTopicSettings[] = {
-    {"cleanup.policy", "log.cleanup.policy"},
-    {"compression.type", "compression.type"},
-    {"delete.retention.ms", "log.cleaner.delete.retention.ms"},
-    {"file.delete.delay.ms", "log.segment.delete.delay.ms"},
-    {"flush.messages", "log.flush.interval.messages"},
-    {"index.interval.bytes", "log.index.interval.bytes"},
-    {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
-    {"max.message.bytes", "message.max.bytes"},
-    {"message.timestamp.type", "log.message.timestamp.type"},
-    {"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
-    {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
-    {"min.insync.replicas", "min.insync.replicas"},
-    {"retention.bytes", "log.retention.bytes"},
-    {"retention.ms", "log.retention.ms"},
-    {"segment.bytes", "log.segment.bytes"},
-    {"segment.index.bytes", "log.index.size.max.bytes"},
-    {"segment.ms", "log.roll.ms"},
-};
 
 // Returns the settings that have a default, always in the same order.
 std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
@@ -45,6 +24,7 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
   using enum ConfigType;
   const LeadClusterOptions& cluster = options.cluster;
   std::vector<BrokerSetting> settings = {
+      {"compression.type", kString, "producer"},
       flag("auto.create.topics.enable", options.auto_create),
       flag("delete.topic.enable", options.delete_topic_enable),
       flag("log.cleaner.enable", options.log.cleaner_enabled),
@@ -64,7 +44,7 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
       number("socket.request.max.bytes", kInt, options.connections.request_bytes_max),
   };
   for (const TopicSettingInfo& info : AllTopicSettings({.log = options.log, .min_isr = cluster.min_insync_replicas}))
-    for (const auto& [of_topic, of_broker] : kBrokerNamesOfTopicSettings)
+    for (const auto& [of_topic, of_broker] : kTopicDefaultNames)
       if (info.name == of_topic) settings.push_back({of_broker, info.type, info.default_value});
   return settings;
 }

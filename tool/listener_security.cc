@@ -4,13 +4,13 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
+#include "log/split_list.h"
 #include "log/status.h"
 #include "settings/units.h"
 #include "tool/server_security.h"
@@ -111,8 +111,7 @@ void PreferOwnLogin(WrittenSecurity& of_listener) {
 absl::StatusOr<SaslServerConfig> ReadLogins(const WrittenSecurity& of_listener, std::vector<std::string>& left_out) {
   SaslServerConfig sasl;
   const std::string enabled = ValueOf(of_listener, "sasl.enabled.mechanisms");
-  for (absl::string_view name : absl::StrSplit(enabled.empty() ? "GSSAPI" : enabled, ',', absl::SkipWhitespace())) {
-    name = absl::StripAsciiWhitespace(name);
+  for (const std::string& name : SplitList(enabled.empty() ? "GSSAPI" : enabled)) {
     const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(name);
     absl::Status works;
     if (!mechanism.ok() || !UsesPassword(*mechanism))

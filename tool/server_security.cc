@@ -12,6 +12,7 @@
 #include <set>
 #include <utility>
 
+#include "log/split_list.h"
 #include "log/status.h"
 #include "session/security/jaas.h"
 
@@ -38,8 +39,8 @@ constexpr std::array<std::pair<absl::string_view, absl::string_view>, 14> kServe
 
 absl::Status ReadUsers(const WrittenSecurity& written, SaslServerConfig& sasl) {
   const std::string mechanisms = ValueOf(written, "sasl.enabled.mechanisms");
-  for (const absl::string_view name : absl::StrSplit(mechanisms, ',', absl::SkipWhitespace())) {
-    const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(absl::StripAsciiWhitespace(name));
+  for (const std::string& name : SplitList(mechanisms)) {
+    const absl::StatusOr<SaslMechanism> mechanism = ParseSaslMechanism(name);
     if (!mechanism.ok() || !UsesPassword(*mechanism))
       return absl::InvalidArgumentError(absl::StrCat("sasl.enabled.mechanisms = '", mechanisms,
                                                      "' has more than PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"));
@@ -113,8 +114,7 @@ bool AllAskForLogin(absl::string_view listeners, const std::vector<WrittenSettin
   for (const auto& [name, protocol] : ListenerProtocols(ignored)) protocols[absl::AsciiStrToLower(name)] = protocol;
   const std::set<std::string> of_controllers = ControllerListeners(ignored);
   bool any = false;
-  for (const absl::string_view item : absl::StrSplit(listeners, ',', absl::SkipWhitespace())) {
-    const absl::string_view address = absl::StripAsciiWhitespace(item);
+  for (const std::string& address : SplitList(listeners)) {
     const std::string name = absl::AsciiStrToLower(address.substr(0, address.find("://")));
     if (of_controllers.contains(name)) continue;
     const auto protocol = protocols.find(name);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/groups/group_coordinator.h"
+#include "session/wire/entry_of.h"
 
 namespace slipstream {
 namespace {
@@ -207,10 +208,8 @@ FetchedOffsetsOfGroup GroupCoordinator::Fetch(const std::string& group,
   if (!topics) {
     for (const auto& [partition, offset] : stored->Of(group)) {
       if (!rights.May(AclOperation::kDescribe, partition.topic)) continue;
-      if (answer.topics.empty() || answer.topics.back().name != partition.topic)
-        answer.topics.emplace_back().name = partition.topic;
-      answer.topics.back().partitions.push_back(
-          {partition.partition, offset.offset, offset.leader_epoch, offset.metadata});
+      EntryOf(partition.topic, answer.topics)
+          .partitions.push_back({partition.partition, offset.offset, offset.leader_epoch, offset.metadata});
     }
     return answer;
   }

@@ -84,12 +84,8 @@ absl::Status GroupOffsets::TakeOver(absl::string_view old, const std::string& cl
 
 // Decodes everything once, so that later reads cannot fail.
 absl::Status GroupOffsets::Check() const {
-  std::vector<std::string> all;
-  SLIP_RETURN_IF_ERROR(states_.groups.ForEach(cluster_, [&](const std::string& group, Timestamp) {
-    all.push_back(group);
-    return true;
-  }));
-  for (const std::string& group : all)
+  SLIP_ASSIGN_OR_RETURN(const auto groups, states_.groups.All(cluster_));
+  for (const auto& [group, gone_since] : groups)
     SLIP_RETURN_IF_ERROR(
         states_.offsets.ForEach(cluster_, group, [](const TopicPartition&, const GroupOffset&) { return true; }));
   return absl::OkStatus();
@@ -189,11 +185,10 @@ GroupOffsets::OfGroup GroupOffsets::Of(const std::string& group) const {
 std::vector<std::string> GroupOffsets::groups() const {
   std::vector<std::string> groups;
   const auto add = [&](const std::string& group, Timestamp) {
-    groups.push_back(group);
+    if (Has(group)) groups.push_back(group);
     return true;
   };
   states_.groups.ForEach(cluster_, add).IgnoreError();
-  std::erase_if(groups, [this](const std::string& group) { return !Has(group); });
   return groups;
 }
 

@@ -17,6 +17,7 @@
 #include "log/clock.h"
 #include "log/io/file_io.h"
 #include "log/offset.h"
+#include "log/state/container_codec.h"
 #include "log/state/heap_backend.h"
 #include "log/state/typed_state.h"
 #include "log/topic_partition.h"
@@ -31,14 +32,8 @@ struct GroupOffset {
   bool operator==(const GroupOffset&) const = default;
 };
 template <>
-struct StateCodec<GroupOffset> {
-  static void Encode(std::string& out, const GroupOffset& committed) {
-    AppendState(out, committed.offset, committed.leader_epoch, committed.metadata, committed.expires_at);
-  }
-  static GroupOffset Decode(ByteCursor& in) {
-    return ReadState<GroupOffset, Offset, LeaderEpoch, std::string, Timestamp>(in);
-  }
-};
+struct StateCodec<GroupOffset> : FieldsCodec<GroupOffset, &GroupOffset::offset, &GroupOffset::leader_epoch,
+                                             &GroupOffset::metadata, &GroupOffset::expires_at> {};
 
 class GroupOffsets {
  public:

@@ -8,11 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/clock.h"
-#include "log/state/heap_backend.h"
-#include "log/state/typed_state.h"
 #include "log/status.h"
-#include "session/wire/error_message.h"
 
 namespace slipstream {
 namespace {
@@ -20,29 +16,10 @@ namespace {
 constexpr ConfigSource kDynamicBrokerSource{2}, kStaticBrokerSource{4};
 constexpr size_t kKeptSettingsMax = 100, kKeptBytesMax = 1'000;
 
-// This broker has no listener with Kerberos, so these are harmless. Admin tools use them to try a change.
-bool IsKeptWithoutEffect(absl::string_view name) { return absl::StartsWith(name, "sasl.kerberos."); }
-
-using BrokerSettingValues = std::map<std::string, std::string>;
-
-struct BrokerSettingsState {
-  std::unique_ptr<HeapBackend> backend;
-  ValueState<std::string, std::string> by_name;
-};
-
-absl::StatusOr<BrokerSettingsState> OpenBrokerSettings(FileIo& files, const std::filesystem::path& file) {
-  HeapBackendOptions options{.clock = [] { return SystemClock().WallTime(); }, .log_dirs = {}, .sync = true};
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<HeapBackend> backend, HeapBackend::Open(files, file, std::move(options)));
-  SLIP_ASSIGN_OR_RETURN(auto by_name, decltype(BrokerSettingsState::by_name)::Open(*backend, "broker-settings"));
-  return BrokerSettingsState{std::move(backend), std::move(by_name)};
-}
-
-absl::Status WriteBrokerSettings(FileIo& files, const std::filesystem::path& file, const BrokerSettingValues& wanted) {
-  SLIP_ASSIGN_OR_RETURN(const BrokerSettingsState state, OpenBrokerSettings(files, file));
-  SLIP_ASSIGN_OR_RETURN(const BrokerSettingValues before, state.by_name.All(""));
-  StateBatch batch;
-  state.by_name.Change(batch, "", before, wanted);
-  return state.backend->Apply(batch);
+// Admin tools use these to try a change. This broker has no listener with Kerberos. And Kafka too keeps the name of a
+// topic's setting without effect: a broker's default has another name, log.cleanup.policy for cleanup.policy.
+bool IsKeptWithoutEffect(absl::string_view name) {
+  return absl::StartsWith(name, "sasl.kerberos.") || name == "cleanup.policy";
 }
 
 // `changed`: the value that a client has set; nullptr: none.
@@ -70,11 +47,9 @@ absl::Status BrokerSettings::Open(BrokerId broker, std::vector<BrokerSetting> se
                                   const std::filesystem::path& log_dir) {
   name_ = absl::StrCat(broker.value);
   settings_ = std::move(settings);
-  files_ = &files;
   queue_ = &queue;
-  file_ = log_dir / kBrokerSettingsFile;
-  SLIP_ASSIGN_OR_RETURN(const BrokerSettingsState state, OpenBrokerSettings(files, file_));
-  SLIP_ASSIGN_OR_RETURN(changed_, state.by_name.All(""));
+  file_.emplace(files, log_dir / kBrokerSettingsFile, "broker-settings");
+  SLIP_ASSIGN_OR_RETURN(changed_, file_->Read());
   Apply();
   return absl::OkStatus();
 }
@@ -104,20 +79,14 @@ void BrokerSettings::Describe(const DescribeConfigsRequest& request, DescribeCon
   }
 }
 
-asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::AlterThis(const AlterConfigsResource& asked,
-                                                                        bool validate_only) {
-  co_await turn_.Take();
-  const TurnRelease release(turn_);
+BrokerSettings::Values BrokerSettings::ValuesAfter(const AlterConfigsResource& asked) const {
   Values wanted;
   for (const AlterableConfig& config : asked.configs)
     if (config.value) wanted[config.name] = *config.value;
-  co_return co_await Replace(std::move(wanted), validate_only);
+  return wanted;
 }
 
-asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::AlterThis(const IncrementalAlterConfigsResource& asked,
-                                                                        bool validate_only) {
-  co_await turn_.Take();
-  const TurnRelease release(turn_);
+BrokerSettings::Values BrokerSettings::ValuesAfter(const IncrementalAlterConfigsResource& asked) const {
   Values wanted = changed_;
   for (const IncrementalAlterableConfig& config : asked.configs) {
     if (config.config_operation == ConfigOperation::kDelete)
@@ -125,29 +94,22 @@ asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::AlterThis(const In
     else  // none of the settings is a list, and Check refuses an empty value
       wanted[config.name] = config.config_operation == ConfigOperation::kSet ? config.value.value_or("") : "";
   }
-  co_return co_await Replace(std::move(wanted), validate_only);
+  return wanted;
 }
 
-asio::awaitable<AlterConfigsResourceResponse> BrokerSettings::Replace(Values wanted, bool validate_only) {
-  AlterConfigsResourceResponse response{
-      .error_code = {}, .error_message = {}, .resource_type = ConfigResourceType::kBroker, .resource_name = name_};
-  absl::Status result;
+asio::awaitable<ApiError> BrokerSettings::Replace(Values wanted, bool validate_only) {
   if (wanted.size() > kKeptSettingsMax)
-    result = absl::InvalidArgumentError(absl::StrCat("a broker keeps at most ", kKeptSettingsMax, " settings"));
+    co_return ApiError{KafkaError::kInvalidRequest,
+                       absl::StrCat("a broker keeps at most ", kKeptSettingsMax, " settings")};
   for (const auto& [name, value] : wanted)
-    if (result.ok()) result = Check(name, value);
-  if (!result.ok()) {
-    response.error_code = KafkaError::kInvalidRequest;
-  } else if (!validate_only && wanted != changed_) {
-    result = co_await queue_->DoBlocking([&] { return WriteBrokerSettings(*files_, file_, wanted); });
-    if (result.ok())
-      changed_ = std::move(wanted);
-    else
-      response.error_code = KafkaError::kKafkaStorageError;
-    Apply();
-  }
-  if (!result.ok()) response.error_message = ErrorMessage(result.message());
-  co_return response;
+    if (const absl::Status checked = Check(name, value); !checked.ok())
+      co_return ApiError{KafkaError::kInvalidRequest, std::string(checked.message())};
+  if (validate_only || wanted == changed_) co_return ApiError();
+  const absl::Status written = co_await queue_->DoBlocking([&] { return file_->Write(wanted); });
+  if (!written.ok()) co_return ApiError{KafkaError::kKafkaStorageError, std::string(written.message())};
+  changed_ = std::move(wanted);
+  Apply();
+  co_return ApiError();
 }
 
 absl::Status BrokerSettings::Check(const std::string& name, const std::string& value) const {

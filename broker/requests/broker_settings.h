@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "broker/partition/append_turn.h"
+#include "broker/requests/error_responses.h"
+#include "broker/requests/named_once.h"
 #include "log/io/file_io.h"
 #include "log/offset.h"
-#include "session/wire/messages/describe_configs.h"
-#include "session/wire/messages/incremental_alter_configs.h"
+#include "log/state/map_file.h"
 
 namespace slipstream {
 
@@ -46,8 +47,15 @@ class BrokerSettings {
   template <class Request>
   asio::awaitable<void> Alter(Request request, typename Request::Response& response, auto alter_others) {
     std::vector<AlterConfigsResourceResponse> own;
-    for (const auto& resource : request.resources)
-      if (IsThis(resource)) own.push_back(co_await AlterThis(resource, request.validate_only));
+    for (const auto& resource : request.resources) {
+      if (!IsThis(resource)) continue;
+      co_await turn_.Take();
+      const TurnRelease release(turn_);
+      const absl::Status once = CheckNamedOnce(resource.configs);
+      ApiError error{KafkaError::kInvalidRequest, std::string(once.message())};
+      if (once.ok()) error = co_await Replace(ValuesAfter(resource), request.validate_only);
+      SetError(own.emplace_back(ResponseTo(resource)), error);
+    }
     std::erase_if(request.resources, [this](const auto& resource) { return this->IsThis(resource); });
     if (!request.resources.empty()) co_await alter_others(request, response);
     response.responses.insert(response.responses.end(), own.begin(), own.end());
@@ -60,19 +68,17 @@ class BrokerSettings {
     return queue_ != nullptr && resource.resource_type == ConfigResourceType::kBroker &&
            resource.resource_name == name_;
   }
-  asio::awaitable<AlterConfigsResourceResponse> AlterThis(const AlterConfigsResource& asked, bool validate_only);
-  asio::awaitable<AlterConfigsResourceResponse> AlterThis(const IncrementalAlterConfigsResource& asked,
-                                                          bool validate_only);
-  asio::awaitable<AlterConfigsResourceResponse> Replace(Values wanted, bool validate_only);
+  Values ValuesAfter(const AlterConfigsResource& asked) const;
+  Values ValuesAfter(const IncrementalAlterConfigsResource& asked) const;
+  asio::awaitable<ApiError> Replace(Values wanted, bool validate_only);
   absl::Status Check(const std::string& name, const std::string& value) const;
   void Apply() const;
 
   std::string name_;  // the broker's id
   std::vector<BrokerSetting> settings_;
-  Values changed_;  // by clients
-  FileIo* files_ = nullptr;
+  Values changed_;            // by clients
   IoQueue* queue_ = nullptr;  // nullptr: not opened, and so without settings
-  std::filesystem::path file_;
+  std::optional<MapFile<std::string, std::string>> file_;
   AppendTurn turn_;  // one change at a time
 };
 

@@ -1,11 +1,8 @@
 #include "broker/requests/configs_handler.h"
 
-#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <map>
@@ -13,9 +10,10 @@
 #include <utility>
 
 #include "broker/partition/append_turn.h"
+#include "broker/requests/error_responses.h"
 #include "broker/requests/named_once.h"
+#include "log/split_list.h"
 #include "log/status.h"
-#include "session/wire/error_message.h"
 
 namespace slipstream {
 namespace {
@@ -68,43 +66,6 @@ void DescribeTopic(const std::vector<TopicSettingInfo>& all, const TopicSettings
   }
 }
 
-struct ConfigsChange {
-  KafkaError error = KafkaError::kNone;
-  std::string message;
-};
-
-ConfigsChange RefuseChange(KafkaError error, absl::string_view why) { return {error, ErrorMessage(why)}; }
-
-// The topic whose settings are to change; nullptr: `refused` says why there is none.
-HostedTopic* FindTopicToChange(ConfigResourceType type, const std::string& name, TopicCatalog& catalog,
-                               ConfigsChange& refused) {
-  if (type != ConfigResourceType::kTopic) {
-    refused = RefuseChange(
-        KafkaError::kInvalidRequest,
-        "only settings of topics, and a few of this broker, can be changed; the others are flags of slipstream lead");
-    return nullptr;
-  }
-  HostedTopic* const topic = catalog.Find(name);
-  if (topic == nullptr) refused = RefuseChange(KafkaError::kUnknownTopicOrPartition, "");
-  return topic;
-}
-
-std::set<std::string> ListItems(absl::string_view list) {
-  std::set<std::string> items;
-  for (const absl::string_view item : absl::StrSplit(list, ',', absl::SkipWhitespace()))
-    items.emplace(absl::StripAsciiWhitespace(item));
-  return items;
-}
-
-template <class Config>
-absl::Status CheckNamedOnce(const std::vector<Config>& configs) {
-  absl::flat_hash_set<absl::string_view> names;
-  for (const Config& config : configs)
-    if (!names.insert(config.name).second)
-      return absl::FailedPreconditionError(absl::StrCat("the request names ", config.name, " twice"));
-  return absl::OkStatus();
-}
-
 // No response has room for longer values.
 absl::Status CheckLength(const std::string& name, const std::string& value) {
   if (value.size() <= kStringBytesMax) return absl::OkStatus();
@@ -130,8 +91,9 @@ absl::Status ApplyOperation(const IncrementalAlterableConfig& change, const Topi
     return absl::InvalidArgumentError(
         absl::StrCat(change.name, " is no list that values can be added to or taken from"));
   const auto own = settings.find(change.name);
-  std::set<std::string> items = ListItems(own != settings.end() ? own->second : info->default_value);
-  for (const std::string& item : ListItems(*change.value)) {
+  const std::vector<std::string> before = SplitList(own != settings.end() ? own->second : info->default_value);
+  std::set<std::string> items(before.begin(), before.end());
+  for (const std::string& item : SplitList(*change.value)) {
     if (change.config_operation == ConfigOperation::kAppend) items.insert(item);
     if (change.config_operation == ConfigOperation::kSubtract) items.erase(item);
   }
@@ -141,50 +103,36 @@ absl::Status ApplyOperation(const IncrementalAlterableConfig& change, const Topi
   return absl::OkStatus();
 }
 
-template <class Resource>
-AlterConfigsResourceResponse AnswerTo(const Resource& resource, const ConfigsChange& change) {
-  AlterConfigsResourceResponse answer;
-  answer.resource_type = resource.resource_type;
-  answer.resource_name = resource.resource_name;
-  answer.error_code = change.error;
-  if (!change.message.empty()) answer.error_message = change.message;
-  return answer;
-}
-
 // What one request changes is written together, because each time replaces the file with all settings.
 template <class Request, class Response>
 asio::awaitable<void> ChangeTopics(const Request& request, TopicCatalog& catalog, IoQueue& queue, Response& response) {
-  const std::vector<size_t> times_named = CountNamed(request.resources, ResourceKey);
   co_await catalog.settings_turn().Take();
   const TurnRelease release(catalog.settings_turn());
   std::map<Uuid, TopicSettings> changed;
   std::vector<size_t> places;  // in the response
-  for (size_t i = 0; i < request.resources.size(); ++i) {
-    const auto& resource = request.resources[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    ConfigsChange change;
-    if (times_named[i] > 1) change = RefuseChange(KafkaError::kInvalidRequest, "named twice in the request");
-    HostedTopic* const topic = times_named[i] > 1
-                                   ? nullptr
-                                   : FindTopicToChange(resource.resource_type, resource.resource_name, catalog, change);
-    if (topic != nullptr) {
-      absl::StatusOr<TopicSettings> after = SettingsAfter(resource, topic->settings, catalog.defaults());
-      if (!after.ok()) {
-        change = RefuseChange(ErrorOfSettings(after.status()), after.status().message());
-      } else if (!request.validate_only && *after != topic->settings) {
-        changed[topic->id] = *std::move(after);
-        places.push_back(response.responses.size());
-      }
+  for (const auto& [resource, refusal] : EachOnce(request.resources, ResourceKey)) {
+    AlterConfigsResourceResponse& answer = response.responses.emplace_back(ResponseTo(resource));
+    const HostedTopic* const topic = catalog.Find(resource.resource_name);
+    if (!refusal.ok()) {
+      SetError(answer, refusal);
+    } else if (resource.resource_type != ConfigResourceType::kTopic) {
+      SetError(
+          answer, KafkaError::kInvalidRequest,
+          "only settings of topics, and a few of this broker, can be changed; the others are flags of slipstream lead");
+    } else if (topic == nullptr) {
+      SetError(answer, KafkaError::kUnknownTopicOrPartition);
+    } else if (auto after = SettingsAfter(resource, topic->settings, catalog.defaults()); !after.ok()) {
+      SetError(answer, ErrorOfSettings(after.status()), after.status().message());
+    } else if (!request.validate_only && *after != topic->settings) {
+      changed[topic->id] = *std::move(after);
+      places.push_back(response.responses.size() - 1);
     }
-    response.responses.push_back(AnswerTo(resource, change));
   }
   if (changed.empty()) co_return;
   const absl::Status configured = co_await catalog.Configure(std::move(changed), queue);
   if (configured.ok()) co_return;
-  for (const size_t place : places) {
-    response.responses[place].error_code = KafkaError::kKafkaStorageError;
-    response.responses[place].error_message = ErrorMessage(configured.message());
-  }
+  for (const size_t place : places)
+    SetError(response.responses[place], KafkaError::kKafkaStorageError, configured.message());
 }
 
 }  // namespace
@@ -202,13 +150,9 @@ void HandleDescribeConfigs(const DescribeConfigsRequest& request, const TopicCon
                            const std::function<const TopicSettings*(const std::string& topic)>& find,
                            DescribeConfigsResponse& response) {
   const std::vector<TopicSettingInfo> all = AllTopicSettings(defaults);
-  const std::vector<size_t> times_named = CountNamed(request.resources, ResourceKey);
-  for (size_t i = 0; i < request.resources.size(); ++i) {
-    const DescribeConfigsResource& asked = request.resources[i];
-    if (times_named[i] == 0) continue;  // once: a few bytes of a request ask for kilobytes
-    DescribeConfigsResult& answer = response.results.emplace_back();
-    answer.resource_type = asked.resource_type;
-    answer.resource_name = asked.resource_name;
+  // Each once: a few bytes of a request ask for kilobytes.
+  for (const auto& [asked, refusal] : EachOnce(request.resources, ResourceKey)) {
+    DescribeConfigsResult& answer = response.results.emplace_back(ResponseTo<DescribeConfigsResult>(asked));
     if (asked.resource_type != ConfigResourceType::kTopic) continue;  // nothing can be set there
     const TopicSettings* const settings = find(asked.resource_name);
     if (settings == nullptr) {

@@ -11,161 +11,135 @@
 #include "broker/requests/named_once.h"
 #include "broker/topic_name.h"
 #include "log/topic_partition.h"
-#include "session/wire/error_message.h"
 
 namespace slipstream {
 namespace {
 
 constexpr int16_t kDefaultsFromVersion = 4;  // before it -1 is no number of partitions
 
-struct Plan {
-  int32_t partitions = 0;
-  KafkaError error = KafkaError::kNone;
-  std::string message;
-  TopicSettings settings = {};
-};
-
 // With an assignment of replicas to every partition, which can only name this broker.
-Plan PlanAssigned(const CreatableTopic& topic) {
+ApiError CheckAssigned(const CreatableTopic& topic) {
   if (topic.num_partitions != -1 || topic.replication_factor != -1)
-    return {0, KafkaError::kInvalidRequest, "with an assignment, partition count and replication factor must be -1"};
+    return {KafkaError::kInvalidRequest, "with an assignment, partition count and replication factor must be -1"};
   const auto count = static_cast<int32_t>(topic.assignments.size());
   std::vector<bool> seen(topic.assignments.size());
   for (const CreatableReplicaAssignment& assignment : topic.assignments) {
     const int32_t number = assignment.partition_index;
     if (number < 0 || number >= count || seen[static_cast<size_t>(number)])
-      return {0, KafkaError::kInvalidReplicaAssignment, "partitions must be numbered from 0 without gaps"};
+      return {KafkaError::kInvalidReplicaAssignment, "partitions must be numbered from 0 without gaps"};
     seen[static_cast<size_t>(number)] = true;
     if (assignment.broker_ids != std::vector<BrokerId>{kLeaderBrokerId})
-      return {0, KafkaError::kInvalidReplicaAssignment, absl::StrCat("the only broker is ", kLeaderBrokerId.value)};
+      return {KafkaError::kInvalidReplicaAssignment, absl::StrCat("the only broker is ", kLeaderBrokerId.value)};
   }
-  return {.partitions = count, .error = KafkaError::kNone, .message = {}, .settings = {}};
+  return {};
 }
 
-Plan PlanCounted(const CreatableTopic& topic, int16_t version, int32_t num_partitions) {
+ApiError CheckCounted(const CreatableTopic& topic, int16_t version) {
   const bool defaults = version >= kDefaultsFromVersion;
-  const int32_t partitions = topic.num_partitions == -1 && defaults ? num_partitions : topic.num_partitions;
-  if (partitions < 1)
-    return {0, KafkaError::kInvalidPartitions, absl::StrCat(topic.num_partitions, " partitions, at least 1 is wanted")};
+  if (topic.num_partitions < 1 && !(topic.num_partitions == -1 && defaults))
+    return {KafkaError::kInvalidPartitions, absl::StrCat(topic.num_partitions, " partitions, at least 1 is wanted")};
   if (topic.replication_factor != 1 && !(topic.replication_factor == -1 && defaults))
-    return {0, KafkaError::kInvalidReplicationFactor,
+    return {KafkaError::kInvalidReplicationFactor,
             absl::StrCat("replication factor ", topic.replication_factor, ", there is one broker")};
-  return {.partitions = partitions, .error = KafkaError::kNone, .message = {}, .settings = {}};
+  return {};
 }
 
-std::string Text(const absl::Status& status) { return {status.message().data(), status.message().size()}; }
-
-Plan PlanTopic(const CreatableTopic& topic, int16_t version, TopicCatalog& catalog) {
+ApiError CheckNewTopic(const CreatableTopic& topic, int16_t version, TopicCatalog& catalog) {
   if (const absl::Status name = catalog.CheckNewName(topic.name); !name.ok())
-    return {0, absl::IsAlreadyExists(name) ? KafkaError::kTopicAlreadyExists : KafkaError::kInvalidTopicException,
-            Text(name)};
-  Plan plan = topic.assignments.empty() ? PlanCounted(topic, version, catalog.num_partitions()) : PlanAssigned(topic);
-  for (const CreatableTopicConfig& config : topic.configs) {
-    if (!config.value) return {0, KafkaError::kInvalidConfig, absl::StrCat(config.name, " has no value")};
-    plan.settings[config.name] = *config.value;
-  }
-  if (const absl::Status settings = ApplyTopicSettings(plan.settings, catalog.defaults()).status(); !settings.ok())
-    return {0, KafkaError::kInvalidConfig, Text(settings)};
-  return plan;
+    return {absl::IsAlreadyExists(name) ? KafkaError::kTopicAlreadyExists : KafkaError::kInvalidTopicException,
+            std::string(name.message())};
+  for (const CreatableTopicConfig& config : topic.configs)
+    if (!config.value) return {KafkaError::kInvalidConfig, absl::StrCat(config.name, " has no value")};
+  if (ApiError settings = CheckSettingsOf(topic, catalog.defaults()); !settings.ok()) return settings;
+  return topic.assignments.empty() ? CheckCounted(topic, version) : CheckAssigned(topic);
 }
 
-void Fill(const Plan& plan, const TopicConfig& defaults, CreatableTopicResult& answer) {
-  answer.error_code = plan.error;
-  if (plan.error != KafkaError::kNone) {
-    answer.error_message = ErrorMessage(plan.message);
-    return;
-  }
-  answer.num_partitions = plan.partitions;
-  answer.replication_factor = 1;
-  answer.configs = ConfigsOfNewTopic(plan.settings, defaults);
-}
-
-// Returns how many partitions the topic gets, or the error for the response. `room`: how many new partitions the
-// request may still have; those of this topic are taken from it.
-Plan PlanMorePartitions(const CreatePartitionsTopic& asked, const HostedTopic& topic, int64_t& room) {
-  const int32_t there = topic.partitions.empty() ? 0 : topic.partitions.rbegin()->first + 1;
+// `room`: how many new partitions the request may still have; those of this topic are taken from it.
+ApiError CheckMorePartitions(const CreatePartitionsTopic& asked, const HostedTopic* topic, int64_t& room) {
+  if (topic == nullptr) return {KafkaError::kUnknownTopicOrPartition};
+  const int32_t there = topic->partitions.empty() ? 0 : topic->partitions.rbegin()->first + 1;
   if (asked.count <= there)
-    return {0, KafkaError::kInvalidPartitions,
-            absl::StrCat("topic ", topic.name, " has ", there, " partitions, and cannot be changed to ", asked.count,
+    return {KafkaError::kInvalidPartitions,
+            absl::StrCat("topic ", topic->name, " has ", there, " partitions, and cannot be changed to ", asked.count,
                          ": partitions can only be added")};
   if (asked.count - there > room)
-    return {0, KafkaError::kPolicyViolation,
+    return {KafkaError::kPolicyViolation,
             absl::StrCat("at most ", kNewPartitionsMax, " partitions are made by one request")};
   room -= asked.count - there;
-  if (!asked.assignments) return {.partitions = asked.count, .error = KafkaError::kNone, .message = {}, .settings = {}};
+  if (!asked.assignments) return {};
   const bool ours = std::ranges::all_of(*asked.assignments, [](const CreatePartitionsAssignment& assignment) {
     return assignment.broker_ids == std::vector<BrokerId>{kLeaderBrokerId};
   });
-  if (!ours || asked.assignments->size() != static_cast<size_t>(asked.count - there))
-    return {0, KafkaError::kInvalidReplicaAssignment,
-            absl::StrCat("each new partition must be assigned to broker ", kLeaderBrokerId.value, ", the only one")};
-  return {.partitions = asked.count, .error = KafkaError::kNone, .message = {}, .settings = {}};
+  if (ours && asked.assignments->size() == static_cast<size_t>(asked.count - there)) return {};
+  return {KafkaError::kInvalidReplicaAssignment,
+          absl::StrCat("each new partition must be assigned to broker ", kLeaderBrokerId.value, ", the only one")};
+}
+
+int32_t PartitionsOfNewTopic(const CreatableTopic& topic, int32_t num_partitions) {
+  if (!topic.assignments.empty()) return static_cast<int32_t>(topic.assignments.size());
+  return topic.num_partitions == -1 ? num_partitions : std::max(0, topic.num_partitions);
 }
 
 }  // namespace
 
 int64_t PartitionsOf(const CreateTopicsRequest& request, int32_t num_partitions) {
   int64_t partitions = 0;
-  for (const CreatableTopic& topic : request.topics) {
-    const bool counted = topic.assignments.empty();
-    if (!counted) partitions += static_cast<int64_t>(topic.assignments.size());
-    if (counted) partitions += topic.num_partitions == -1 ? num_partitions : std::max(0, topic.num_partitions);
-  }
+  for (const CreatableTopic& topic : request.topics) partitions += PartitionsOfNewTopic(topic, num_partitions);
   return partitions;
+}
+
+ApiError CheckPartitionsOf(const CreateTopicsRequest& request, int32_t num_partitions) {
+  const int64_t partitions = PartitionsOf(request, num_partitions);
+  if (partitions <= kNewPartitionsMax) return {};
+  return {KafkaError::kPolicyViolation, absl::StrCat("the request asks for ", partitions, " partitions, at most ",
+                                                     kNewPartitionsMax, " are made by one")};
+}
+
+TopicSettings SettingsOf(const CreatableTopic& topic) {
+  TopicSettings settings;
+  for (const CreatableTopicConfig& config : topic.configs) settings[config.name] = config.value.value_or("");
+  return settings;
+}
+
+ApiError CheckSettingsOf(const CreatableTopic& topic, const TopicConfig& defaults) {
+  const absl::Status applied = ApplyTopicSettings(SettingsOf(topic), defaults).status();
+  return applied.ok() ? ApiError() : ApiError{KafkaError::kInvalidConfig, std::string(applied.message())};
 }
 
 asio::awaitable<void> HandleCreatePartitions(const CreatePartitionsRequest& request, TopicCatalog& catalog,
                                              IoQueue& queue, CreatePartitionsResponse& response) {
-  const std::vector<size_t> times_named =
-      CountNamed(request.topics, [](const auto& topic) { return absl::string_view(topic.name); });
   int64_t room = kNewPartitionsMax;  // for all topics of the request
-  for (size_t i = 0; i < request.topics.size(); ++i) {
-    const CreatePartitionsTopic& asked = request.topics[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    CreatePartitionsTopicResult& answer = response.results.emplace_back();
-    answer.name = asked.name;
+  for (const auto& [asked, refusal] : EachOnce(request.topics, NameKey)) {
+    CreatePartitionsTopicResult& answer = response.results.emplace_back(asked.name);
     co_await catalog.WaitForCreation(asked.name);  // or for partitions that another client adds
     HostedTopic* const topic = catalog.Find(asked.name);
-    Plan plan = times_named[i] > 1 ? Plan{0, KafkaError::kInvalidRequest, "named twice in the request"}
-                : topic == nullptr ? Plan{0, KafkaError::kUnknownTopicOrPartition, ""}
-                                   : PlanMorePartitions(asked, *topic, room);
-    if (plan.error == KafkaError::kNone && !request.validate_only) {
-      const absl::Status added = co_await catalog.AddPartitions(*topic, plan.partitions, queue);
-      if (!added.ok()) plan = {0, KafkaError::kKafkaStorageError, Text(added)};
-    }
-    answer.error_code = plan.error;
-    if (!plan.message.empty()) answer.error_message = ErrorMessage(plan.message);
+    SetError(answer, refusal.ok() ? CheckMorePartitions(asked, topic, room) : refusal);
+    if (answer.error_code != KafkaError::kNone || request.validate_only) continue;
+    const absl::Status added = co_await catalog.AddPartitions(*topic, asked.count, queue);
+    if (!added.ok()) SetError(answer, KafkaError::kKafkaStorageError, added.message());
   }
 }
 
 asio::awaitable<void> HandleCreateTopics(const CreateTopicsRequest& request, int16_t version, TopicCatalog& catalog,
                                          IoQueue& queue, CreateTopicsResponse& response) {
-  const int64_t partitions = PartitionsOf(request, catalog.num_partitions());
-  const std::vector<size_t> times_named =
-      CountNamed(request.topics, [](const auto& topic) { return absl::string_view(topic.name); });
+  const ApiError too_many = CheckPartitionsOf(request, catalog.num_partitions());
   absl::flat_hash_set<std::string> metric_names;  // of the topics to create
-  const auto plan = [&](const CreatableTopic& topic, size_t times) -> Plan {
-    if (partitions > kNewPartitionsMax)
-      return {0, KafkaError::kPolicyViolation,
-              absl::StrCat("the request asks for ", partitions, " partitions, at most ", kNewPartitionsMax,
-                           " are made by one")};
-    if (times > 1) return {0, KafkaError::kInvalidRequest, "named twice in the request"};
-    Plan planned = PlanTopic(topic, version, catalog);
-    if (planned.error != KafkaError::kNone || metric_names.insert(MetricName(topic.name)).second) return planned;
-    return {0, KafkaError::kInvalidTopicException,
-            "collides with another topic of the request: metrics do not tell '.' from '_'"};
-  };
   std::vector<NewTopic> wanted;
   std::vector<size_t> places;  // in the response
-  for (size_t i = 0; i < request.topics.size(); ++i) {
-    const CreatableTopic& topic = request.topics[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    const Plan planned = plan(topic, times_named[i]);
-    CreatableTopicResult& answer = response.topics.emplace_back();
-    answer.name = topic.name;
-    Fill(planned, catalog.defaults(), answer);
-    if (planned.error != KafkaError::kNone || request.validate_only) continue;
-    wanted.push_back({topic.name, planned.partitions, planned.settings});
+  for (const auto& [topic, refusal] : EachOnce(request.topics, NameKey)) {
+    ApiError error = too_many.ok() ? refusal : too_many;
+    if (error.ok()) error = CheckNewTopic(topic, version, catalog);
+    if (error.ok() && !metric_names.insert(MetricName(topic.name)).second)
+      error = {KafkaError::kInvalidTopicException,
+               "collides with another topic of the request: metrics do not tell '.' from '_'"};
+    CreatableTopicResult& answer = response.topics.emplace_back(topic.name);
+    SetError(answer, error);
+    if (!error.ok()) continue;
+    answer.num_partitions = PartitionsOfNewTopic(topic, catalog.num_partitions());
+    answer.replication_factor = 1;
+    answer.configs = ConfigsOfNewTopic(SettingsOf(topic), catalog.defaults());
+    if (request.validate_only) continue;
+    wanted.push_back({topic.name, answer.num_partitions, SettingsOf(topic)});
     places.push_back(response.topics.size() - 1);
   }
   if (wanted.empty()) co_return;
@@ -175,7 +149,7 @@ asio::awaitable<void> HandleCreateTopics(const CreateTopicsRequest& request, int
     if (created[i].ok())
       answer.topic_id = *created[i];
     else
-      Fill({0, KafkaError::kKafkaStorageError, Text(created[i].status())}, catalog.defaults(), answer);
+      SetError(answer, KafkaError::kKafkaStorageError, created[i].status().message());
   }
 }
 

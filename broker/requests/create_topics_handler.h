@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "broker/requests/api_error.h"
 #include "broker/topic_catalog.h"
 #include "log/asio.h"
 #include "log/io/file_io.h"
@@ -16,6 +17,10 @@ inline constexpr int64_t kNewPartitionsMax = 10'000;
 // Returns how many the request asks for, of all topics, valid or not: known before anything is made.
 // `num_partitions`: of a topic for which the client does not say how many.
 int64_t PartitionsOf(const CreateTopicsRequest& request, int32_t num_partitions);
+ApiError CheckPartitionsOf(const CreateTopicsRequest& request, int32_t num_partitions);  // against kNewPartitionsMax
+
+TopicSettings SettingsOf(const CreatableTopic& topic);
+ApiError CheckSettingsOf(const CreatableTopic& topic, const TopicConfig& defaults);
 
 asio::awaitable<void> HandleCreateTopics(const CreateTopicsRequest& request, int16_t version, TopicCatalog& catalog,
                                          IoQueue& queue, CreateTopicsResponse& response);

@@ -1,41 +1,24 @@
 #include "broker/requests/delete_topics_handler.h"
 
-#include <absl/strings/string_view.h>
-
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/requests/named_once.h"
-#include "session/wire/error_message.h"
 
 namespace slipstream {
 namespace {
 
-void Refuse(DeletableTopicResult& answer, KafkaError error, absl::string_view why = {}) {
-  answer.error_code = error;
-  if (!why.empty()) answer.error_message = ErrorMessage(why);
-}
-
-// `is_repeated`: the request names the topic twice, by its name or its id. Kafka then deletes nothing.
-HostedTopic* FindDoomed(const DeleteTopicState& asked, bool is_repeated, const ClientRights& rights,
-                        TopicCatalog& catalog, DeletableTopicResult& answer) {
-  if (asked.name.has_value() != asked.topic_id.IsZero()) {
-    Refuse(answer, KafkaError::kInvalidRequest, "a topic must be named by its name or by its id, and not by both");
-    return nullptr;
-  }
-  HostedTopic* const topic = asked.name ? catalog.Find(*asked.name) : catalog.Find(asked.topic_id);
+// Returns why the client cannot delete `topic`, which is nullptr if it does not exist. `refusal`: of EachOnce.
+ApiError CheckDeletion(const DeleteTopicState& asked, const ApiError& refusal, const HostedTopic* topic,
+                       const ClientRights& rights) {
+  if (asked.name.has_value() != asked.topic_id.IsZero())
+    return {KafkaError::kInvalidRequest, "a topic must be named by its name or by its id, and not by both"};
   const std::string* const name = topic != nullptr ? &topic->name : asked.name ? &*asked.name : nullptr;
-  if (name != nullptr && !rights.May(RightFor(ApiKey::kDeleteTopics), *name)) {
-    Refuse(answer, KafkaError::kTopicAuthorizationFailed);
-    return nullptr;
-  }
-  if (is_repeated) {
-    Refuse(answer, KafkaError::kInvalidRequest, "named twice in the request");
-    return nullptr;
-  }
-  if (topic == nullptr) Refuse(answer, asked.name ? KafkaError::kUnknownTopicOrPartition : KafkaError::kUnknownTopicId);
-  return topic;
+  if (name != nullptr && !rights.May(RightFor(ApiKey::kDeleteTopics), *name))
+    return {KafkaError::kTopicAuthorizationFailed};
+  if (!refusal.ok() || topic != nullptr) return refusal;
+  return {asked.name ? KafkaError::kUnknownTopicOrPartition : KafkaError::kUnknownTopicId};
 }
 
 }  // namespace
@@ -49,23 +32,16 @@ std::vector<DeleteTopicState> TopicsToDelete(const DeleteTopicsRequest& request)
 asio::awaitable<void> HandleDeleteTopics(const DeleteTopicsRequest& request, ClientRights rights, TopicCatalog& catalog,
                                          DeleteTopicsResponse& response) {
   const std::vector<DeleteTopicState> topics = TopicsToDelete(request);
-  const std::vector<size_t> times_named = CountNamed(topics, TopicKey);
-  for (size_t i = 0; i < topics.size(); ++i) {
-    const DeleteTopicState& asked = topics[i];
-    if (times_named[i] == 0) continue;  // the response has it already
-    DeletableTopicResult& answer = response.responses.emplace_back();
-    answer.name = asked.name;
-    answer.topic_id = asked.topic_id;
-    if (!catalog.delete_topic_enable()) {
-      answer.error_code = KafkaError::kTopicDeletionDisabled;
-      continue;
-    }
-    HostedTopic* const topic = FindDoomed(asked, times_named[i] > 1, rights, catalog, answer);
-    if (topic == nullptr) continue;
+  for (const auto& [asked, refusal] : EachOnce(topics, TopicKey)) {
+    DeletableTopicResult& answer = response.responses.emplace_back(asked.name, asked.topic_id);
+    HostedTopic* const topic = asked.name ? catalog.Find(*asked.name) : catalog.Find(asked.topic_id);
+    SetError(answer, catalog.delete_topic_enable() ? CheckDeletion(asked, refusal, topic, rights)
+                                                   : ApiError{KafkaError::kTopicDeletionDisabled});
+    if (answer.error_code != KafkaError::kNone) continue;
     answer.name = topic->name;
     answer.topic_id = topic->id;
     const absl::Status deleted = co_await catalog.Delete(*topic);
-    if (!deleted.ok()) Refuse(answer, KafkaError::kKafkaStorageError, deleted.message());
+    if (!deleted.ok()) SetError(answer, KafkaError::kKafkaStorageError, deleted.message());
   }
 }
 

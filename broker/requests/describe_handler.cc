@@ -91,7 +91,7 @@ void RefuseTopicPartitions(const DescribeTopicPartitionsRequest& request, Descri
 
 asio::awaitable<absl::Status> HandleDescribeTopicPartitions(const MetadataSource& source, ClientRequest& from) {
   DescribeTopicPartitionsRequest request;
-  SLIP_CO_RETURN_IF_ERROR(DecodeRequestBody(from.body, from.header.version, request));
+  SLIP_CO_RETURN_IF_ERROR(from.Decode(request));
   const PartitionCursor first = request.cursor.value_or(PartitionCursor());
   const bool is_cursor_named =
       std::ranges::find(request.topics, first.topic_name, &TopicToDescribe::name) != request.topics.end();
@@ -108,7 +108,7 @@ asio::awaitable<absl::Status> HandleDescribeTopicPartitions(const MetadataSource
     const int32_t room = std::clamp(request.response_partition_limit, 1, kPagePartitionsMax);
     FillPage(metadata.topics, first, room, from.rights, response);
   }
-  co_return EncodeResponseInto(response, from.header.version, from.header.correlation_id, from.response.frame);
+  co_return from.Respond(response);
 }
 
 bool IsResourceType(ConfigResourceType type) {

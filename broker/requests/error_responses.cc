@@ -4,17 +4,12 @@ namespace slipstream {
 namespace {
 
 // Settings of brokers belong to the cluster, so a client without the right to them gets the cluster's error.
-KafkaError ErrorFor(ConfigResourceType type, KafkaError error) {
-  const bool is_topic = type == ConfigResourceType::kTopic;
-  return error == KafkaError::kTopicAuthorizationFailed && !is_topic ? KafkaError::kClusterAuthorizationFailed : error;
-}
-
-void RefuseResources(const auto& resources, KafkaError error, std::vector<AlterConfigsResourceResponse>& responses) {
+template <class Answer>
+void RefuseResources(const auto& resources, KafkaError error, std::vector<Answer>& answers) {
   for (const auto& resource : resources) {
-    AlterConfigsResourceResponse& answer = responses.emplace_back();
-    answer.error_code = ErrorFor(resource.resource_type, error);
-    answer.resource_type = resource.resource_type;
-    answer.resource_name = resource.resource_name;
+    const bool needs_cluster =
+        error == KafkaError::kTopicAuthorizationFailed && resource.resource_type != ConfigResourceType::kTopic;
+    answers.push_back(ResponseTo<Answer>(resource, needs_cluster ? KafkaError::kClusterAuthorizationFailed : error));
   }
 }
 
@@ -30,12 +25,7 @@ void RespondWithError(const IncrementalAlterConfigsRequest& request, KafkaError 
 }
 
 void RespondWithError(const DescribeConfigsRequest& request, KafkaError error, DescribeConfigsResponse& response) {
-  for (const DescribeConfigsResource& resource : request.resources) {
-    DescribeConfigsResult& answer = response.results.emplace_back();
-    answer.error_code = ErrorFor(resource.resource_type, error);
-    answer.resource_type = resource.resource_type;
-    answer.resource_name = resource.resource_name;
-  }
+  RefuseResources(request.resources, error, response.results);
 }
 
 void RespondWithError(const CreatePartitionsRequest& request, KafkaError error, CreatePartitionsResponse& response) {
@@ -44,11 +34,8 @@ void RespondWithError(const CreatePartitionsRequest& request, KafkaError error, 
 }
 
 void RespondWithError(const CreateTopicsRequest& request, KafkaError error, CreateTopicsResponse& response) {
-  for (const CreatableTopic& topic : request.topics) {
-    CreatableTopicResult& answer = response.topics.emplace_back();
-    answer.name = topic.name;
-    answer.error_code = error;
-  }
+  for (const CreatableTopic& topic : request.topics)
+    response.topics.push_back({.name = topic.name, .error_code = error});
 }
 
 void RespondWithError(const DeleteTopicsRequest& request, KafkaError error, DeleteTopicsResponse& response) {
@@ -72,32 +59,22 @@ void RespondWithError(const DeleteGroupsRequest& request, KafkaError error, Dele
 }
 
 void RespondWithError(const DescribeGroupsRequest& request, KafkaError error, DescribeGroupsResponse& response) {
-  for (const std::string& group : request.groups) {
-    DescribedGroup& answer = response.groups.emplace_back();
-    answer.group_id = group;
-    answer.error_code = error;
-  }
+  for (const std::string& group : request.groups) response.groups.push_back({.error_code = error, .group_id = group});
 }
 
 void RespondWithError(const DescribeProducersRequest& request, KafkaError error, DescribeProducersResponse& response) {
   for (const DescribeProducersTopic& topic : request.topics) {
     DescribeProducersTopicResponse& answer = response.topics.emplace_back();
     answer.name = topic.name;
-    for (const int32_t partition : topic.partition_indexes) {
-      DescribeProducersPartition& refused = answer.partitions.emplace_back();
-      refused.partition_index = partition;
-      refused.error_code = error;
-    }
+    for (const int32_t partition : topic.partition_indexes)
+      answer.partitions.push_back({.partition_index = partition, .error_code = error});
   }
 }
 
 void RespondWithError(const FindCoordinatorRequest& request, KafkaError error, FindCoordinatorResponse& response) {
   if (request.coordinator_keys.empty()) response.error_code = error;
-  for (const std::string& key : request.coordinator_keys) {
-    Coordinator& answer = response.coordinators.emplace_back();
-    answer.key = key;
-    answer.error_code = error;
-  }
+  for (const std::string& key : request.coordinator_keys)
+    response.coordinators.push_back({.key = key, .error_code = error});
 }
 
 void RespondWithError(const ListOffsetsRequest& request, KafkaError error, ListOffsetsResponse& response) {
@@ -122,12 +99,8 @@ void RespondWithError(const OffsetForLeaderEpochRequest& request, KafkaError err
 void RespondWithError(const MetadataRequest& request, KafkaError error, MetadataResponse& response) {
   response.error_code = error;
   if (!request.topics) return;
-  for (const MetadataRequestTopic& topic : *request.topics) {
-    MetadataResponseTopic& answer = response.topics.emplace_back();
-    answer.error_code = error;
-    answer.name = topic.name;
-    answer.topic_id = topic.topic_id;
-  }
+  for (const MetadataRequestTopic& topic : *request.topics)
+    response.topics.push_back({.error_code = error, .name = topic.name, .topic_id = topic.topic_id});
 }
 
 void RespondWithError(const OffsetCommitRequest& request, KafkaError error, OffsetCommitResponse& response) {
@@ -141,11 +114,8 @@ void RespondWithError(const OffsetCommitRequest& request, KafkaError error, Offs
 
 void RespondWithError(const OffsetFetchRequest& request, KafkaError error, OffsetFetchResponse& response) {
   if (request.groups.empty()) response.error_code = error;  // to version 7
-  for (const OffsetFetchGroup& group : request.groups) {
-    FetchedOffsetsOfGroup& answer = response.groups.emplace_back();
-    answer.group_id = group.group_id;
-    answer.error_code = error;
-  }
+  for (const OffsetFetchGroup& group : request.groups)
+    response.groups.push_back({.group_id = group.group_id, .error_code = error});
 }
 
 void RespondWithError(const WriteTxnMarkersRequest& request, KafkaError error, WriteTxnMarkersResponse& response) {

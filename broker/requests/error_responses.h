@@ -23,6 +23,12 @@
 
 namespace slipstream {
 
+// Returns the part of a response that is about one resource with settings.
+template <class Answer = AlterConfigsResourceResponse>
+Answer ResponseTo(const auto& resource, KafkaError error = KafkaError::kNone) {
+  return {.error_code = error, .resource_type = resource.resource_type, .resource_name = resource.resource_name};
+}
+
 // All add to `response`, so that it may have parts of the request already.
 void RespondWithError(const AlterConfigsRequest& request, KafkaError error, AlterConfigsResponse& response);
 void RespondWithError(const CreatePartitionsRequest& request, KafkaError error, CreatePartitionsResponse& response);

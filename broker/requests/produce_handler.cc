@@ -6,17 +6,12 @@
 #include <utility>
 
 #include "broker/partition/producer_sequence.h"
+#include "broker/requests/api_error.h"
 #include "log/check.h"
 #include "log/clock.h"
-#include "session/wire/error_message.h"
 
 namespace slipstream {
 namespace {
-
-void Refuse(PartitionProduceResponse& answer, KafkaError error, absl::string_view why) {
-  answer.error_code = error;
-  if (!why.empty()) answer.error_message = ErrorMessage(why);
-}
 
 // Returns the bytes of `part`, which lies in `body`, for writing.
 std::span<std::byte> Mutable(std::span<std::byte> body, ByteSpan part) {
@@ -125,7 +120,7 @@ asio::awaitable<std::vector<ProduceHandler::Beginning>> ProduceHandler::BeginTra
 HostedPartition* ProduceHandler::Find(const HostedTopic* topic, const TopicProduceData& data, int32_t number,
                                       PartitionProduceResponse& answer) {
   HostedPartition* const partition = topic == nullptr ? nullptr : topic->Find(number);
-  if (partition == nullptr) Refuse(answer, catalog_.ErrorOfAbsent(data.name, data.topic_id, number), "");
+  if (partition == nullptr) SetError(answer, catalog_.ErrorOfAbsent(data.name, data.topic_id, number));
   return partition;
 }
 
@@ -161,13 +156,13 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
       PartitionProduceResponse& answer = answers.partition_responses.emplace_back();
       answer.index = produced.index;
       if (whole.error != KafkaError::kNone) {
-        Refuse(answer, whole.error, whole.message);
+        SetError(answer, whole.error, whole.message);
         continue;
       }
       const Beginning beginning = beginnings.empty() ? Beginning{} : beginnings[place++];
       const HostedTopic* topic = FindTopic(data);  // each time: a topic may be deleted during an append
       if (!MayWrite(rights, topic, data)) {
-        Refuse(answer, KafkaError::kTopicAuthorizationFailed, "");
+        SetError(answer, KafkaError::kTopicAuthorizationFailed);
         continue;
       }
       HostedPartition* partition = Find(topic, data, produced.index, answer);
@@ -181,22 +176,22 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
         if (partition == nullptr) continue;
       }
       if (verdict.error != KafkaError::kNone) {
-        Refuse(answer, verdict.error, verdict.message);
+        SetError(answer, verdict.error, verdict.message);
         for (const int32_t record : verdict.records)  // the message of the partition holds for each
           if (++named_records <= ProduceVerdict::kRecordsMax) answer.record_errors.push_back({record, std::nullopt});
         continue;
       }
       if (RecordBatchView(produced.records.bytes).is_transactional() && !request.transactional_id) {
-        Refuse(answer, KafkaError::kInvalidRequest, "a batch of a transaction came without a transactional.id");
+        SetError(answer, KafkaError::kInvalidRequest, "a batch of a transaction came without a transactional.id");
         continue;
       }
       if (beginning.error != KafkaError::kNone) {
         const ProduceVerdict refused = ForProducer(beginning.error, version);
-        Refuse(answer, refused.error, refused.message);
+        SetError(answer, refused.error, refused.message);
         continue;
       }
       if (request.acks == -1 && !partition->replicas.HasEnough(partition->min_isr)) {
-        Refuse(answer, KafkaError::kNotEnoughReplicas, "");
+        SetError(answer, KafkaError::kNotEnoughReplicas);
         continue;
       }
       const std::span<std::byte> batch = Mutable(body, produced.records.bytes);
@@ -216,11 +211,11 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
 
 void ProduceHandler::Unreplicated::Settle() const {
   if (!IsReplicated() && partition->leaving)
-    Refuse(*answer, KafkaError::kNotLeaderOrFollower, "");
+    SetError(*answer, KafkaError::kNotLeaderOrFollower);
   else if (!IsReplicated())
-    Refuse(*answer, KafkaError::kRequestTimedOut, "too few replicas have the records yet");
+    SetError(*answer, KafkaError::kRequestTimedOut, "too few replicas have the records yet");
   else if (!partition->replicas.HasEnough(partition->min_isr))
-    Refuse(*answer, KafkaError::kNotEnoughReplicasAfterAppend, "");
+    SetError(*answer, KafkaError::kNotEnoughReplicasAfterAppend);
 }
 
 asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& partition, std::span<std::byte> batch,
@@ -232,16 +227,16 @@ asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& p
   if (view.producer_id() >= 0) verdict = CheckSequence(partition.log, view);
   if (partition.leaving) {
     const TopicPartition& name = partition.log.partition();
-    Refuse(answer, catalog_.ErrorOfAbsent(name.topic, {}, name.partition), "");
+    SetError(answer, catalog_.ErrorOfAbsent(name.topic, {}, name.partition));
   } else if (!verdict.ok()) {
-    Refuse(answer, KafkaError::kKafkaStorageError, verdict.status().message());
+    SetError(answer, KafkaError::kKafkaStorageError, verdict.status().message());
   } else if (verdict->error != KafkaError::kNone) {
-    Refuse(answer, verdict->error, "");
+    SetError(answer, verdict->error);
   } else if (verdict->duplicate_of) {
     answer.base_offset = *verdict->duplicate_of;
     answer.log_append_time_ms = view.max_timestamp();  // with which Kafka tells that it had the batch already
   } else if (const KafkaError error = CheckTransaction(partition, view, ticket); error != KafkaError::kNone) {
-    Refuse(answer, error, "");
+    SetError(answer, error);
   } else {
     const absl::StatusOr<Offset> appended =
         co_await partition.log.AppendAsLeader(queue_, batch, partition.leader_epoch);
@@ -251,8 +246,8 @@ asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& p
       answer.base_offset = *appended;
     } else {
       const bool above_segment_bytes = absl::IsInvalidArgument(appended.status());
-      Refuse(answer, above_segment_bytes ? KafkaError::kRecordListTooLarge : KafkaError::kKafkaStorageError,
-             appended.status().message());
+      SetError(answer, above_segment_bytes ? KafkaError::kRecordListTooLarge : KafkaError::kKafkaStorageError,
+               appended.status().message());
     }
   }
   partition.append_turn.Release();

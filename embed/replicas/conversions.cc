@@ -67,18 +67,7 @@ Replicas::Status ToStatus(KafkaError error, const TopicPartition& partition, abs
   return {code, absl::StrCat(partition.ToString(), ": ", why)};
 }
 
-Replicas::Event ToEvent(const FollowNotice& notice) {
-  Replicas::Event event{.text = notice.text};
-  switch (notice.severity) {
-    case NoticeSeverity::kInfo: break;
-    case NoticeSeverity::kWarning: event.severity = Replicas::Event::Severity::kWarning; break;
-    case NoticeSeverity::kError: event.severity = Replicas::Event::Severity::kError; break;
-  }
-  for (const TopicPartition& partition : notice.partitions)
-    event.partitions.push_back({partition.topic, partition.partition});
-  for (const OffsetRange& lost : notice.offsets) event.offsets.push_back({lost.from.value, lost.to.value});
-  return event;
-}
+Replicas::Event ToEvent(const FollowNotice& notice) { return ToEventOf<Replicas::Event>(notice); }
 
 Replicas::Stored ToStored(const PartitionLog& log) {
   Replicas::Stored stored{.partition = {log.partition().topic, log.partition().partition},

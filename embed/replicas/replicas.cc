@@ -3,6 +3,7 @@
 
 #include <exception>
 #include <set>
+#include <type_traits>
 #include <utility>
 
 #include "embed/replicas/conversions.h"
@@ -15,13 +16,14 @@ namespace {
 
 using Status = Replicas::Status;
 
-// Such as that there is no memory, or no thread.
-template <typename Work>
-Status WithoutExceptions(const Work& work) {
+// Such as that there is no memory, or no thread. The result is then an error, or an empty list.
+template <typename Work, typename Result = std::invoke_result_t<Work>>
+Result WithoutExceptions(const Work& work) {
   try {
     return work();
   } catch (const std::exception& thrown) {
-    return {Replicas::Code::kFailed, thrown.what()};
+    if constexpr (std::is_same_v<Result, Status>) return {Replicas::Code::kFailed, thrown.what()};
+    return {};
   }
 }
 
@@ -139,21 +141,11 @@ Status Replicas::DeleteRecords(const Partition& partition, int64_t offset) {
 }
 
 std::vector<Replicas::Stored> Replicas::stored() const {
-  std::vector<Stored> all;
-  (void)WithoutExceptions([&] {
-    all = engine_->StoredPartitions();
-    return Status();
-  });
-  return all;
+  return WithoutExceptions([&] { return engine_->StoredPartitions(); });
 }
 
 std::vector<Replicas::Replica> Replicas::replicas() const {
-  std::vector<Replica> all;
-  (void)WithoutExceptions([&] {
-    all = engine_->Describe();
-    return Status();
-  });
-  return all;
+  return WithoutExceptions([&] { return engine_->Describe(); });
 }
 
 std::vector<std::byte> Replicas::MakeBatch(const std::vector<Record>& records) {

@@ -1,4 +1,4 @@
-// Codecs for bool, topic ids and containers, for log/state/typed_state.h.
+// Codecs for bool, topic ids, containers and structs, for log/state/typed_state.h.
 #pragma once
 
 #include <map>
@@ -61,10 +61,18 @@ struct StateCodec<std::map<K, V, Less>> {
   }
 };
 
-template <>
-struct StateCodec<Uuid> {
-  static void Encode(std::string& out, const Uuid& id) { AppendState(out, id.high, id.low); }
-  static Uuid Decode(ByteCursor& in) { return ReadState<Uuid, uint64_t, uint64_t>(in); }
+// The base for the codec of a struct: its `kFields`, which are pointers to members, in this order.
+template <typename T, auto... kFields>
+struct FieldsCodec {
+  static void Encode(std::string& out, const T& value) { AppendState(out, value.*kFields...); }
+  static T Decode(ByteCursor& in) {
+    T value;
+    ((value.*kFields = StateCodec<std::remove_reference_t<decltype(value.*kFields)>>::Decode(in)), ...);
+    return value;
+  }
 };
+
+template <>
+struct StateCodec<Uuid> : FieldsCodec<Uuid, &Uuid::high, &Uuid::low> {};
 
 }  // namespace slipstream

@@ -58,6 +58,12 @@ class StateHandle {
   void Append(StateBatch& batch, std::string key, std::string value) const;
   void Delete(StateBatch& batch, std::string key) const;
   absl::Status Apply(const StateBatch& batch) const { return backend_->Apply(batch); }
+  // Applies the change that `add` adds to an empty batch.
+  absl::Status ApplyNow(absl::FunctionRef<void(StateBatch&)> add) const {
+    StateBatch batch;
+    add(batch);
+    return Apply(batch);
+  }
 
  private:
   StateHandle(StateBackend& backend, StateId id, std::string name, StateOptions options)

@@ -74,17 +74,13 @@ class ValueState : public StateHandle {
         Put(batch, name_space, key, value);
   }
   absl::Status Put(absl::string_view name_space, const K& key, const V& value) const {
-    StateBatch batch;
-    Put(batch, name_space, key, value);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Put(batch, name_space, key, value); });
   }
   void Delete(StateBatch& batch, absl::string_view name_space, const K& key) const {
     StateHandle::Delete(batch, Key(name_space, key));
   }
   absl::Status Delete(absl::string_view name_space, const K& key) const {
-    StateBatch batch;
-    Delete(batch, name_space, key);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Delete(batch, name_space, key); });
   }
 
  private:
@@ -114,9 +110,7 @@ class ListState : public StateHandle {
     StateHandle::Append(batch, Key(name_space, key), EncodeState(element));
   }
   absl::Status Append(absl::string_view name_space, const K& key, const T& element) const {
-    StateBatch batch;
-    Append(batch, name_space, key, element);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Append(batch, name_space, key, element); });
   }
   void Replace(StateBatch& batch, absl::string_view name_space, const K& key, const std::vector<T>& elements) const {
     std::string bytes;
@@ -125,17 +119,13 @@ class ListState : public StateHandle {
     StateHandle::Put(batch, Key(name_space, key), std::move(bytes));
   }
   absl::Status Replace(absl::string_view name_space, const K& key, const std::vector<T>& elements) const {
-    StateBatch batch;
-    Replace(batch, name_space, key, elements);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Replace(batch, name_space, key, elements); });
   }
   void Delete(StateBatch& batch, absl::string_view name_space, const K& key) const {
     StateHandle::Delete(batch, Key(name_space, key));
   }
   absl::Status Delete(absl::string_view name_space, const K& key) const {
-    StateBatch batch;
-    Delete(batch, name_space, key);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Delete(batch, name_space, key); });
   }
 
  private:
@@ -176,17 +166,13 @@ class MapState : public StateHandle {
     return StateHandle::PutChanged(batch, Key(name_space, key, map_key), {EncodeState(value), expires_at});
   }
   absl::Status Put(absl::string_view name_space, const K& key, const M& map_key, const V& value) const {
-    StateBatch batch;
-    Put(batch, name_space, key, map_key, value);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Put(batch, name_space, key, map_key, value); });
   }
   void Delete(StateBatch& batch, absl::string_view name_space, const K& key, const M& map_key) const {
     StateHandle::Delete(batch, Key(name_space, key, map_key));
   }
   absl::Status Delete(absl::string_view name_space, const K& key, const M& map_key) const {
-    StateBatch batch;
-    Delete(batch, name_space, key, map_key);
-    return Apply(batch);
+    return ApplyNow([&](StateBatch& batch) { Delete(batch, name_space, key, map_key); });
   }
   // Deletes all entries of one map, or on error none.
   absl::Status Clear(absl::string_view name_space, const K& key) const {

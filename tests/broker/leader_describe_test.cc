@@ -116,6 +116,22 @@ TEST_F(LeaderDescribeTest, AChangedBrokerSettingCountsAndOutlastsARestart) {
   EXPECT_EQ(SettingsOfBroker("1").configs.at(0).config_source, 2) << "DYNAMIC_BROKER_CONFIG";
   EXPECT_EQ(alter("log.cleaner.backoff.ms", ConfigOperation::kDelete, ""), KafkaError::kNone);
   EXPECT_EQ(pause, 15'000);
+  EXPECT_EQ(alter("cleanup.policy", ConfigOperation::kSet, "compact"), KafkaError::kNone);
+  EXPECT_EQ(SettingsOfBroker("1").configs.back().name, "cleanup.policy");
+}
+
+TEST_F(LeaderDescribeTest, BrokerSettingThatIsNamedTwiceIsRefused) {
+  int64_t pause = 0;
+  OpenSettings({{"log.cleaner.backoff.ms", ConfigType::kLong, "15000", true, "", [&](int64_t ms) { pause = ms; }}});
+  AlterConfigsRequest replace;
+  replace.resources.push_back(
+      {ConfigResourceType::kBroker, "1", {{"log.cleaner.backoff.ms", "1"}, {"log.cleaner.backoff.ms", "2"}}});
+  EXPECT_EQ(Call(replace, 2)->responses.at(0).error_code, KafkaError::kInvalidRequest);
+  const IncrementalAlterableConfig set{"log.cleaner.backoff.ms", ConfigOperation::kSet, "1"};
+  IncrementalAlterConfigsRequest change;
+  change.resources.push_back({ConfigResourceType::kBroker, "1", {set, set}});
+  EXPECT_EQ(Call(change, 1)->responses.at(0).error_code, KafkaError::kInvalidRequest);
+  EXPECT_EQ(pause, 15'000);
 }
 
 TEST_F(LeaderDescribeTest, ClientsThatAskLearnTheirAuthorizedOperations) {
