@@ -13,7 +13,7 @@ import tempfile
 import time
 
 from append_delays import percentile
-from comparison import ROOT, build, build_program, keep, note, process_cpu, report
+from comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, note, process_cpu, report
 from harness import program
 from joined import Joined
 from kafka_cluster import Driver, KafkaCluster, free_port_range, wait_until
@@ -55,7 +55,7 @@ def measure(name: str, address: str, pids: list[int], warm_up: int, options: arg
     return [name, f"{percentile(delays, 50):.2f}", f"{percentile(delays, 99):.2f}", str(len(delays)), *cores]
 
 
-def slipstream_phase(directory: pathlib.Path, options: argparse.Namespace) -> list[str]:
+def slipstream_phase(directory: pathlib.Path, options: argparse.Namespace, name: str = "slipstream lead") -> list[str]:
     port = free_port_range(2)
     addresses = [f"127.0.0.1:{port + i}" for i in range(2)]
     roles = [["--controller"], ["--join", addresses[0], "--broker-id", "2"]]
@@ -74,7 +74,7 @@ def slipstream_phase(directory: pathlib.Path, options: argparse.Namespace) -> li
             make_topics(driver, options.idle)
         finally:
             driver.close()
-        return measure("slipstream lead", addresses[0], [process.pid for process in processes], options.warm_up, options)
+        return measure(name, addresses[0], [process.pid for process in processes], options.warm_up, options)
     finally:
         for process in reversed(processes):  # the controller last
             process.terminate()
@@ -108,6 +108,24 @@ def join_phase(directory: pathlib.Path, options: argparse.Namespace) -> list[str
         cluster.close()
 
 
+def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
+    rows: list[list[str]] = []
+    note("two slipstream processes")
+    keep(rows, slipstream_phase(directory, options))
+    note("two Kafka brokers")
+    keep(rows, kafka_phase(directory, options))
+    note("a Kafka broker with slipstream join as its follower")
+    keep(rows, join_phase(directory, options))
+    return rows
+
+
+def compare_programs(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
+    rows: list[list[str]] = []
+    for name in in_turns(options.beside, options.rounds):
+        keep(rows, slipstream_phase(pathlib.Path(tempfile.mkdtemp(dir=directory)), options, name))
+    return rows
+
+
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--idle", type=int, default=2000, help="number of idle partitions (default: %(default)s)")
     parser.add_argument("--rate", type=int, default=1000, help="records per second of the busy partition (default: %(default)s)")
@@ -115,20 +133,15 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warm-up", type=int, default=5, help="seconds of load before it (default: %(default)s)")
     parser.add_argument("--kafka-warm-up", type=int, default=45, help="the same for Kafka, whose JVM compiles meanwhile (default: %(default)s)")
     parser.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="given to slipstream lead")
+    add_beside_argument(parser)
+    parser.add_argument("--rounds", type=int, default=3, help="with --beside: turns of each program (default: %(default)s)")
 
 
 def main(options: argparse.Namespace) -> None:
     build_program("build", "test")
     if "SLIPSTREAM_ACK_DELAYS" not in os.environ:
         build("ack_delays")
-    rows: list[list[str]] = []
-    with tempfile.TemporaryDirectory(prefix="slipstream-compare-") as name:
-        directory = pathlib.Path(name)
-        note("two slipstream processes")
-        keep(rows, slipstream_phase(directory, options))
-        note("two Kafka brokers")
-        keep(rows, kafka_phase(directory, options))
-        note("a Kafka broker with slipstream join as its follower")
-        keep(rows, join_phase(directory, options))
+    with tempfile.TemporaryDirectory(prefix="slipstream-compare-") as directory:
+        rows = (compare_programs if options.beside else compare)(options, pathlib.Path(directory))
     report(f"acks=all, {options.rate} records/s beside {options.idle} idle partitions, loopback, {os.cpu_count()} cores shared by all",
            HEAD, rows)

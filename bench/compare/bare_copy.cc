@@ -16,7 +16,6 @@
 #include <thread>
 #include <vector>
 
-#include "log/crc32c.h"
 #include "log/io/aligned_buffer.h"
 #include "log/record_batch.h"
 #include "log/rounding.h"
@@ -29,7 +28,6 @@ namespace {
 constexpr int16_t kVersion = 11;                 // the last one without topic ids and tagged fields
 constexpr size_t kBeyondRequestBytes = 2 << 20;  // a response may end with a batch that is larger than what was asked
 constexpr size_t kDirectBuffers = 4;
-constexpr size_t kLengthAt = 8, kLengthEnd = 12, kCrcAt = 17, kCheckedFrom = 21;  // in a batch
 
 struct Job {
   int port = 0;
@@ -80,8 +78,7 @@ class Fetcher {
     batches_.clear();
     for (const PartitionData& data : response_.responses.front().partitions) Advance(data);
     if (!wanted().empty()) Send();
-    for (const ByteSpan batch : batches_)
-      Require(Crc32c(batch.subspan(kCheckedFrom)) == ReadBigEndian<uint32_t>(batch, kCrcAt), "CRC");
+    for (const RecordBatchView& batch : batches_) Require(batch.CrcValid(), "CRC");
     return frame.size();
   }
 
@@ -91,13 +88,9 @@ class Fetcher {
   void Advance(const PartitionData& data) {
     Require(data.error_code == KafkaError::kNone, "fetch");
     const auto asked = std::ranges::find(wanted(), data.partition_index, &FetchPartition::partition);
-    for (ByteSpan rest = data.records.bytes; rest.size() >= kLengthEnd;) {
-      const size_t size = kLengthEnd + static_cast<size_t>(ReadBigEndian<int32_t>(rest, kLengthAt));
-      if (size > rest.size()) break;
-      batches_.push_back(rest.first(size));
-      asked->fetch_offset = RecordBatchView(batches_.back()).next_offset();
-      rest = rest.subspan(size);
-    }
+    BatchWalker walker(data.records.bytes);
+    while (walker.Next()) asked->fetch_offset = batches_.emplace_back(walker.batch()).next_offset();
+    Require(walker.status().ok(), "batches");
     if (asked->fetch_offset >= data.high_watermark) wanted().erase(asked);
   }
 
@@ -114,7 +107,7 @@ class Fetcher {
   FetchRequest request_;
   FetchResponse response_;
   EncodedFrame encoded_;
-  std::vector<ByteSpan> batches_;
+  std::vector<RecordBatchView> batches_;
 };
 
 void CopyBuffered(Fetcher& fetcher, int file, size_t buffer_bytes) {

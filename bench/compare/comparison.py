@@ -1,15 +1,23 @@
 """What the comparisons share: building, CPU time of a process, and a Markdown table that is readable as text too."""
 
+import argparse
+import contextlib
+import mmap
+import multiprocessing
 import os
 import pathlib
 import resource
 import subprocess
 import sys
-from collections.abc import Sequence
+import time
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+
+from program_runs import program
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TICKS = os.sysconf("SC_CLK_TCK")
+THIS, OTHER = "this program", "the other program"
 
 
 def build(target: str, *packages: str) -> None:
@@ -42,6 +50,26 @@ def run_measured(args: Sequence[object], log: pathlib.Path) -> resource.struct_r
     return usage
 
 
+def settle(bytes_needed: float) -> None:
+    """Gives each contender the same start: no dirty pages of the one before, and free memory that was in use a moment ago.
+
+    Some virtual machines give free memory back to their host within seconds. Its next use then costs 2 CPU-seconds per GB instead of 0.05.
+    """
+    os.sync()
+    pages = min(int(bytes_needed) // mmap.PAGESIZE + 1, os.sysconf("SC_AVPHYS_PAGES") // 2)
+    # In a process of its own: the peak RSS of this one would count as that of each program that it starts.
+    user = multiprocessing.get_context("fork").Process(target=use_memory, args=(pages,))
+    user.start()
+    user.join()
+
+
+def use_memory(pages: int) -> None:
+    with mmap.mmap(-1, pages * mmap.PAGESIZE, flags=mmap.MAP_PRIVATE) as memory:
+        with contextlib.suppress(OSError):  # a kernel without huge pages only takes longer
+            memory.madvise(mmap.MADV_HUGEPAGE)
+        memory[:: mmap.PAGESIZE] = bytes(pages)
+
+
 def note(text: str) -> None:
     """Says on stderr how far the comparison is."""
     print(f"scripts/compare {sys.argv[1]}: {text}", file=sys.stderr)
@@ -55,8 +83,29 @@ def keep(rows: list[list[str]], row: list[str]) -> None:
 
 def process_cpu(pid: int) -> float:
     """Returns user and system seconds so far, of all threads."""
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
+    return time.clock_gettime(~pid << 3 | 2)  # the id that clock_getcpuclockid(3) returns; /proc counts in steps of 10 ms
+
+
+def machine_cpu() -> float:
+    """Returns the busy seconds of all cores since boot, without idle time and waiting for disks."""
+    user, nice, system, _, _, irq, softirq, steal, *_ = map(int, pathlib.Path("/proc/stat").read_text().split("\n", 1)[0].split()[1:])
+    return (user + nice + system + irq + softirq + steal) / TICKS
+
+
+def add_beside_argument(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="measure another slipstream program in turns with this one, not Kafka")
+
+
+def in_turns(other: pathlib.Path, rounds: int) -> Iterator[str]:
+    """Yields THIS and OTHER in turns, and makes each the program that program() returns meanwhile."""
+    programs = {THIS: program(), OTHER: other.resolve()}
+    try:
+        for _ in range(rounds):
+            for name, path in programs.items():
+                os.environ["SLIPSTREAM"] = str(path)
+                yield name
+    finally:
+        os.environ["SLIPSTREAM"] = str(programs[THIS])
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:

@@ -3,7 +3,8 @@
 A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 KB. In each round all contenders copy them, one after the
 other; the table has the median of each. The limit is a bare loop that fetches from the same leader, checks the CRCs and writes, with one
 connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
-user and system time per GB copied. A round before the first warms the JVMs up. Each copy of Slipstream's is compared with the leader's files.
+user and system time per GB copied, of the follower, the leader and the whole machine.
+A round before the first warms the JVMs up. Each copy of Slipstream's is compared with the leader's files.
 """
 
 import argparse
@@ -20,12 +21,12 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from comparison import ROOT, build, build_program, note, process_cpu, report, run_measured
+from comparison import OTHER, ROOT, build, build_program, machine_cpu, note, process_cpu, report, run_measured, settle
 from harness import program
 from kafka_cluster import KafkaCluster, wait_until
 from log_files import directory_bytes
 
-HEAD = ["follower", "MB/s", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "peak RSS MiB"]
+HEAD = ["follower", "MB/s", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "machine CPU-s/GB", "seconds", "peak RSS MiB"]
 TOPIC = "compare"
 PARTITIONS = 8
 RECORD_BYTES = {"100KB": 10_000, "record": 1_000}
@@ -57,6 +58,8 @@ class Figures(NamedTuple):
     mb_per_second: float
     cpu_per_gb: float
     leader_cpu_per_gb: float
+    machine_cpu_per_gb: float
+    seconds: float
     rss_mib: float
 
 
@@ -83,13 +86,12 @@ class Contenders:
 
     def measure(self, work: Callable[[], tuple[float, int]]) -> Figures:
         """`work` returns its CPU-seconds and its peak RSS in MiB."""
-        os.sync()  # or the dirty pages of the contender before would cost this one
-        began, leader = time.monotonic(), process_cpu(self.cluster.pid(1))
+        settle(1.5 * self.total)
+        began, leader, machine = time.monotonic(), process_cpu(self.cluster.pid(1)), machine_cpu()
         cpu, rss_mib = work()
+        seconds, leader, machine = time.monotonic() - began, process_cpu(self.cluster.pid(1)) - leader, machine_cpu() - machine
         gigabytes = self.total / GB
-        return Figures(
-            gigabytes * 1000 / (time.monotonic() - began), cpu / gigabytes, (process_cpu(self.cluster.pid(1)) - leader) / gigabytes, rss_mib
-        )
+        return Figures(gigabytes * 1000 / seconds, cpu / gigabytes, leader / gigabytes, machine / gigabytes, seconds, rss_mib)
 
     def run(self, args: Sequence[object], check: Callable[[], None] = lambda: None) -> Figures:
         def work() -> tuple[float, int]:
@@ -168,7 +170,7 @@ def is_in_memory(directory: pathlib.Path) -> bool:
 def list_contenders(options: argparse.Namespace, contenders: Contenders) -> dict[str, Callable[[], Figures]]:
     listed: dict[str, Callable[[], Figures]] = {"slipstream follow": functools.partial(contenders.slipstream, program(), options.property)}
     if options.beside:
-        listed["the other program"] = functools.partial(contenders.slipstream, options.beside, options.property)
+        listed[OTHER] = functools.partial(contenders.slipstream, options.beside, options.property)
     for setting in OTHER_SETTINGS if options.settings else ():
         listed[setting] = functools.partial(contenders.slipstream, program(), [*options.property, setting])
     listed["Kafka's follower"] = functools.partial(contenders.kafka, contenders.cluster.add_broker())
@@ -191,6 +193,8 @@ def table_rows(rounds: dict[str, list[Figures]]) -> list[list[str]]:
             f"{100 * figures.mb_per_second / limit:.0f}",
             f"{figures.cpu_per_gb:.2f}",
             f"{figures.leader_cpu_per_gb:.2f}",
+            f"{figures.machine_cpu_per_gb:.2f}",
+            f"{figures.seconds:.1f}",
             f"{figures.rss_mib:.0f}",
         ]
         for name, figures in medians.items()

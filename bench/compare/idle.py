@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable
 
 from append_delays import append_delays, newest_log, percentile
-from comparison import build_program, keep, note, process_cpu, report
+from comparison import add_beside_argument, build_program, in_turns, keep, note, process_cpu, report
 from harness import program
 from kafka_cluster import Driver, KafkaCluster, wait_until
 
@@ -42,7 +42,7 @@ def with_load(driver: Driver, rate: int, warm_up: int, measured: Callable[[], li
         driver.stop_load(BUSY)
 
 
-def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, options: argparse.Namespace) -> list[str]:
+def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, options: argparse.Namespace, name: str = "slipstream follow") -> list[str]:
     log_dir = directory / f"copy-{idle}"
     topics = [BUSY, IDLE] if idle else [BUSY]
     args = [program(), "follow", "--bootstrap-server", cluster.address(1), "--log-dir", log_dir,
@@ -53,7 +53,7 @@ def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, 
         wait_until(lambda: len(list(log_dir.glob("*-*/*.log"))) == idle + 1, "a log of each partition", 300)
         # After new topics the leader's JVM compiles for some 40 s, whoever follows.
         return with_load(cluster.driver, options.rate, options.kafka_warm_up if idle else options.warm_up,
-                         lambda: measure("slipstream follow", idle, cluster.pid(1), process.pid, newest_log(log_dir / f"{BUSY}-0"), options.seconds))
+                         lambda: measure(name, idle, cluster.pid(1), process.pid, newest_log(log_dir / f"{BUSY}-0"), options.seconds))
     finally:
         process.terminate()
         process.wait()
@@ -75,11 +75,16 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         driver.create_topic(BUSY, [[1]], message_timestamp_type="LogAppendTime")
         note("warming the leader up")
         slipstream_phase(cluster, directory, 0, options)
-        note("slipstream, the busy one alone")
-        keep(rows, slipstream_phase(cluster, directory, 0, options))
+        if not options.beside:
+            note("slipstream, the busy one alone")
+            keep(rows, slipstream_phase(cluster, directory, 0, options))
         note(f"making {options.idle} idle partitions")
         driver.create_topic(IDLE, [[1]] * options.idle)
         driver.wait_for_leaders(IDLE, [1] * options.idle)
+        if options.beside:
+            for name in in_turns(options.beside, options.rounds):
+                keep(rows, slipstream_phase(cluster, directory, options.idle, options, name))
+            return rows
         keep(rows, slipstream_phase(cluster, directory, options.idle, options))
         follower = cluster.add_broker()
         driver.reassign(BUSY, [[1, follower]])
@@ -100,6 +105,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warm-up", type=int, default=5, help="seconds of load before it (default: 5)")
     parser.add_argument("--kafka-warm-up", type=int, default=45, help="the same with Kafka's follower or idle partitions (default: 45)")
     parser.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="given to slipstream follow")
+    add_beside_argument(parser)
+    parser.add_argument("--rounds", type=int, default=3, help="with --beside: turns of each program (default: %(default)s)")
 
 
 def main(options: argparse.Namespace) -> None:

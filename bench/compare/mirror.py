@@ -2,19 +2,25 @@
 
 `slipstream mirror --mode link` is there too, beside a broker of Kafka that becomes a replica inside the source: both copy batches as they
 are. Two Kafka 4.4 clusters. One topic has batches of 100 KB, the other batches of one record of 1 KB. Each mirror
-copies both, one after the other, into topics of its own. The table shows the rate from the first to the last byte at the target
-and the mirror's CPU time per GB over its whole life, the start of its JVM included.
+copies them into topics of its own, in turns with the others. The table shows the medians of the rate from the first to the last byte at the
+target, and of the mirror's CPU time per GB over its whole life, the start of its JVM included. MirrorMaker 2 copies each topic only once: it
+takes as long as all rounds of the others.
 """
 
 import argparse
+import functools
+import itertools
 import os
 import pathlib
+import shutil
+import statistics
 import subprocess
 import tempfile
 import time
 from collections.abc import Callable
+from typing import NamedTuple
 
-from comparison import ROOT, build_program, keep, note, process_cpu, report
+from comparison import ROOT, build_program, keep, note, process_cpu, report, settle
 from follow import GB, PARTITIONS, peak_rss_mib
 from harness import program, write_config
 from kafka_cluster import KafkaCluster, wait_until
@@ -23,14 +29,26 @@ from mirror_maker import VERSION, java_command
 
 HEAD = ["mirror", "batches", "MB/s", "CPU-s/GB", "target broker CPU-s/GB", "peak RSS MiB"]
 TOPICS = {"large": "100 KB", "single": "one record"}
+MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
 MIRROR_MAKER_HEAP = "2g"
+REPLICATION = "Kafka's replication in one cluster"
+QUICK_DELETION = ("log.segment.delete.delay.ms=200", "file.delete.delay.ms=200")
+WARM_UP_ROUNDS = 2  # the brokers' JVMs compile what writes and what replicates
+
+
+class Figures(NamedTuple):
+    mb_per_second: float
+    cpu_per_gb: float
+    broker_cpu_per_gb: float
+    rss_mib: float
 
 
 class Clusters:
     def __init__(self, directory: pathlib.Path, link_dir: pathlib.Path) -> None:
         self.directory, self.link_dir = directory, link_dir
-        self.source = KafkaCluster(directory / "source", 2)  # the second broker has work only in measure_replica
-        self.target = KafkaCluster(directory / "target", 1)
+        self.source = KafkaCluster(directory / "source", 2, QUICK_DELETION)  # the second broker has work only in measure_replica
+        self.target = KafkaCluster(directory / "target", 1, QUICK_DELETION)
+        self.link_ids = itertools.count(9)  # a link with an empty log dir is a new broker
 
     def start(self) -> None:
         self.source.start()
@@ -99,26 +117,26 @@ def start_slipstream(clusters: Clusters, topic: str) -> subprocess.Popen[bytes]:
 
 
 def start_link(clusters: Clusters, topic: str) -> subprocess.Popen[bytes]:
-    config = write_config(clusters.directory, f"link-{topic}", f"127.0.0.1:{clusters.target.port}", 9,
-                          log_dirs=clusters.link_dir / f"link-{topic}")
+    config = write_config(clusters.directory, f"link-{topic}", f"127.0.0.1:{clusters.target.port}", next(clusters.link_ids),
+                          log_dirs=clusters.link_dir / "link")
     log = open(clusters.directory / f"link-{topic}.log", "wb")
     return subprocess.Popen([program(), "mirror", "--mode", "link", "--source", clusters.source.bootstrap, "--target-config", config,
                              "--topic", topic, "--topic-prefix", "link."], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
 MIRRORS: dict[str, tuple[Callable[[Clusters, str], subprocess.Popen[bytes]], str]] = {
-    f"MirrorMaker 2 ({VERSION})": (start_mirror_maker, "a."),
+    MIRROR_MAKER: (start_mirror_maker, "a."),
     "franz-go client": (start_plain_client, "plain."),
     "slipstream mirror": (start_slipstream, "slipstream."),
     "slipstream mirror --mode link": (start_link, "link."),
 }
 
 
-def measure(clusters: Clusters, name: str, topic: str) -> list[str]:
+def measure(clusters: Clusters, name: str, topic: str) -> Figures:
     start, prefix = MIRRORS[name]
     there = prefix + topic
     total, gigabytes = clusters.records(topic), clusters.source_bytes(topic) / GB
-    subprocess.run(["sync"], check=True)
+    settle(1.5 * gigabytes * GB)
     broker = process_cpu(clusters.target.pid(1))
     data = clusters.target.data_dir(1)
     process = start(clusters, topic)
@@ -130,7 +148,9 @@ def measure(clusters: Clusters, name: str, topic: str) -> list[str]:
 
         wait_until(lambda: at_target() > 0, f"{name} to begin", 180, 0.01)
         began = time.monotonic()
-        wait_until(lambda: at_target() >= 0.9 * gigabytes * GB or process.poll() is not None, f"{name} to get near the end", 3600, 0.05)
+        # Joined batches are smaller. A link's are not, and its end offsets say nothing about the target's own broker.
+        near_end = clusters.source_bytes(topic) * (1 if start is start_link else 0.9)
+        wait_until(lambda: at_target() >= near_end or process.poll() is not None, f"{name} to get near the end", 3600, 0.05)
         wait_until(lambda: clusters.records_at_target(there) >= total, f"{name} to copy everything", 600, 0.02)
         seconds = time.monotonic() - began
         if process.poll() is None:
@@ -144,31 +164,49 @@ def measure(clusters: Clusters, name: str, topic: str) -> list[str]:
             process.kill()
     broker = process_cpu(clusters.target.pid(1)) - broker
     clusters.target.driver.delete_topic(there)
-    return [name, TOPICS[topic], f"{gigabytes * 1000 / seconds:.0f}", f"{cpu / gigabytes:.2f}", f"{broker / gigabytes:.2f}", str(rss)]
+    wait_until(lambda: not any(data.glob(f"{there}-*")), "the copy's removal", 120)
+    shutil.rmtree(clusters.link_dir / "link", ignore_errors=True)
+    return Figures(gigabytes * 1000 / seconds, cpu / gigabytes, broker / gigabytes, rss)
 
 
-def measure_replica(clusters: Clusters, topic: str) -> list[str]:
+def measure_replica(clusters: Clusters, topic: str) -> Figures:
     """Lets the source's second broker copy the topic from the first."""
     source, total = clusters.source, clusters.source_bytes(topic)
     gigabytes = total / GB
-    subprocess.run(["sync"], check=True)
-    own, leader, began = process_cpu(source.pid(2)), process_cpu(source.pid(1)), time.monotonic()
+    settle(1.5 * total)
+    own, leader = process_cpu(source.pid(2)), process_cpu(source.pid(1))
     source.driver.reassign(topic, [[1, 2]] * PARTITIONS)
     replicas = [source.data_dir(2) / f"{topic}-{partition}" for partition in range(PARTITIONS)]
-    wait_until(lambda: sum(directory_bytes(p) for p in replicas if p.exists()) >= total, "the replica", 1800, 0.05)
+    wait_until(lambda: any(map(directory_bytes, replicas)), "the replica to begin", 180, 0.01)
+    began = time.monotonic()
+    wait_until(lambda: sum(map(directory_bytes, replicas)) >= total, "the replica", 1800, 0.05)
     seconds = time.monotonic() - began
     own, leader = process_cpu(source.pid(2)) - own, process_cpu(source.pid(1)) - leader
     rss = peak_rss_mib(source.pid(2))
     source.driver.wait_for_full_isr(topic)
     source.driver.reassign(topic, [[1]] * PARTITIONS)
     wait_until(lambda: not any(p.exists() for p in replicas), "the replica's removal", 120)
-    return ["Kafka's replication in one cluster", TOPICS[topic], f"{gigabytes * 1000 / seconds:.0f}", f"{own / gigabytes:.2f}",
-            f"{leader / gigabytes:.2f}", str(rss)]
+    return Figures(gigabytes * 1000 / seconds, own / gigabytes, leader / gigabytes, rss)
+
+
+def compare(clusters: Clusters, topic: str, names: list[str], rounds: int, warm_up_rounds: int) -> dict[str, Figures]:
+    """Returns the medians of each mirror, and of Kafka's replication."""
+    contenders = {name: functools.partial(measure, clusters, name) for name in names} | {REPLICATION: functools.partial(measure_replica, clusters)}
+    measured: dict[str, list[Figures]] = {name: [] for name in contenders}
+    for number in range(1 - warm_up_rounds, rounds + 1):
+        for name, copy in contenders.items():
+            if name == MIRROR_MAKER and number != rounds:
+                continue
+            figures = copy(topic)
+            note(f"{f'round {number}' if number > 0 else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
+            measured[name] += [figures] if number > 0 else []
+    return {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in measured.items()}
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--gb", type=float, default=6, help="data in 100 KB batches, in 10^9 bytes; 0: none (default: 6)")
     parser.add_argument("--single-gb", type=float, default=1, help="data in batches of one record; 0: none (default: 1)")
+    parser.add_argument("--rounds", type=int, default=5, help="copies by each (default: %(default)s)")
     parser.add_argument("--only", help="measure only mirrors whose name has this text")
     parser.add_argument("--link-dir", help="on a disk of its own, for the log dir of --mode link (default: as --dir)")
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes; takes twice as much (default: %(default)s)")
@@ -186,14 +224,10 @@ def main(options: argparse.Namespace) -> None:
             gigabytes = {topic: size for topic, size in {"large": options.gb, "single": options.single_gb}.items() if size > 0}
             clusters.write(gigabytes)
             chosen = [name for name in MIRRORS if not options.only or options.only in name]
-            note("warming the brokers up")  # their JVMs compile what writes and what replicates
-            for name in [name for name in chosen if name.startswith("slipstream")] * 2 or chosen[:1]:
-                measure(clusters, name, next(iter(gigabytes)))
-            measure_replica(clusters, next(iter(gigabytes)))
             for topic in gigabytes:
-                for name in chosen:
-                    keep(rows, measure(clusters, name, topic))
-                keep(rows, measure_replica(clusters, topic))
+                for name, median in compare(clusters, topic, chosen, options.rounds, 0 if rows else WARM_UP_ROUNDS).items():
+                    keep(rows, [name, TOPICS[topic], f"{median.mb_per_second:.0f}", f"{median.cpu_per_gb:.2f}", f"{median.broker_cpu_per_gb:.2f}",
+                                f"{median.rss_mib:.0f}"])
         finally:
             clusters.close()
-    report(f"{PARTITIONS} partitions, loopback, {os.cpu_count()} cores shared by both brokers and the mirror", HEAD, rows)
+    report(f"{PARTITIONS} partitions, loopback, {os.cpu_count()} cores shared by both brokers and the mirror, median of {options.rounds}", HEAD, rows)

@@ -14,7 +14,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from comparison import build_program, keep, note, process_cpu, report
+from comparison import OTHER, THIS, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report
 from follow import peak_rss_mib
 from joined import Joined
 from kafka_cluster import KafkaCluster, wait_until
@@ -24,6 +24,7 @@ RECORD_BYTES = 1000
 KAFKA, JOINED = 2, 3  # broker ids; broker 1 leads
 SESSION_SECONDS = 6
 TOPICS = {KAFKA: "kafka", JOINED: "joined"}
+ENDS = {"a clean stop": signal.SIGTERM, "kill -9": signal.SIGKILL}
 
 
 def measure(cluster: KafkaCluster, name: str, broker: int, start: Callable[[], None], pid: Callable[[], int]) -> list[str]:
@@ -39,6 +40,42 @@ def measure(cluster: KafkaCluster, name: str, broker: int, start: Callable[[], N
     return [name, f"{seconds:.2f}", f"{process_cpu(pid()):.2f}", str(peak_rss_mib(pid()))]
 
 
+def make_topic(cluster: KafkaCluster, broker: int, options: argparse.Namespace) -> None:
+    note(f"making {options.partitions} partitions for broker {broker}")
+    driver, topic = cluster.driver, TOPICS[broker]
+    driver.create_topic(topic, [[1, broker]] * options.partitions)
+    driver.produce(topic, int(options.partitions * options.mb * 1e6 / RECORD_BYTES), size=RECORD_BYTES, text=False,
+                   properties={"acks": "1", "linger.ms": "100", "buffer.memory": str(128 << 20)})
+    driver.wait_for_full_isr(topic, 300)
+
+
+def restart(cluster: KafkaCluster, name: str, broker: int, joined: Joined, by: signal.Signals) -> list[str]:
+    joined.end(by)
+    return measure(cluster, name, broker, joined.start, lambda: joined.pid)
+
+
+def compare_programs(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
+    """The other program takes the place of Kafka's second broker."""
+    rows: list[list[str]] = []
+    cluster = KafkaCluster(directory / "kafka", 1, [f"broker.session.timeout.ms={SESSION_SECONDS * 1000}"])
+    brokers = {THIS: JOINED, OTHER: KAFKA}
+    joined = {name: Joined(cluster, pathlib.Path(tempfile.mkdtemp(dir=directory)), broker) for name, broker in brokers.items()}
+    try:
+        cluster.start()
+        for name in in_turns(options.beside, 1):
+            joined[name].start()
+            joined[name].wait_until_joined()
+            make_topic(cluster, brokers[name], options)
+        for name in in_turns(options.beside, options.rounds):
+            for after, by in ENDS.items():
+                keep(rows, restart(cluster, f"{name} after {after}", brokers[name], joined[name], by))
+        return rows
+    finally:
+        for each in joined.values():
+            each.end(signal.SIGKILL)
+        cluster.close()
+
+
 def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
     rows: list[list[str]] = []
     cluster = KafkaCluster(directory / "kafka", 2, [f"broker.session.timeout.ms={SESSION_SECONDS * 1000}"])
@@ -47,20 +84,14 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         cluster.start()
         joined.start()
         joined.wait_until_joined()
-        driver = cluster.driver
-        for broker, topic in TOPICS.items():
-            note(f"making {options.partitions} partitions for broker {broker}")
-            driver.create_topic(topic, [[1, broker]] * options.partitions)
-            driver.produce(topic, int(options.partitions * options.mb * 1e6 / RECORD_BYTES), size=RECORD_BYTES, text=False,
-                           properties={"acks": "1", "linger.ms": "100", "buffer.memory": str(128 << 20)})
-            driver.wait_for_full_isr(topic, 300)
+        for broker in TOPICS:
+            make_topic(cluster, broker, options)
         for number in range(1, options.rounds + 1):
-            for after, kafka_ends, by in (("a clean stop", cluster.stop_broker, signal.SIGTERM), ("kill -9", cluster.kill, signal.SIGKILL)):
-                kafka_ends(KAFKA)
+            for after, by in ENDS.items():
+                (cluster.kill if by == signal.SIGKILL else cluster.stop_broker)(KAFKA)
                 keep(rows, measure(cluster, f"Kafka after {after}, round {number}", KAFKA, lambda: cluster.start_broker(KAFKA),
                                    lambda: cluster.pid(KAFKA)))
-                joined.end(by)
-                keep(rows, measure(cluster, f"slipstream join after {after}, round {number}", JOINED, joined.start, lambda: joined.pid))
+                keep(rows, restart(cluster, f"slipstream join after {after}, round {number}", JOINED, joined, by))
         return rows
     finally:
         joined.end(signal.SIGKILL)
@@ -72,10 +103,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--mb", type=float, default=1, help="data of each partition, in 10^6 bytes (default: %(default)s)")
     parser.add_argument("--rounds", type=int, default=2, help="restarts of each kind (default: %(default)s)")
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes (default: %(default)s)")
+    add_beside_argument(parser)
 
 
 def main(options: argparse.Namespace) -> None:
     build_program("build", "test")
     with tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as directory:
-        rows = compare(options, pathlib.Path(directory))
+        rows = (compare_programs if options.beside else compare)(options, pathlib.Path(directory))
     report(f"{options.partitions} partitions with {options.mb:g} MB each, loopback, {os.cpu_count()} cores shared by all", HEAD, rows)
