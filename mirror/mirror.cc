@@ -31,7 +31,8 @@ BatchSenderConfig SenderConfig(const MirrorConfig& config) {
   return {.max_request_size = config.produce_bytes,
           .request_timeout = std::min(config.target.client.request_timeout, kFollowersTimeout),
           .keeps_timestamps = true,
-          .owner_finds_position = true};
+          .owner_finds_position = true,
+          .connections_per_broker = 2};
 }
 
 }  // namespace

@@ -115,10 +115,12 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   metadata_needed_ = false;
   cluster_id_ = metadata.cluster_id;
   for (const auto& [id, endpoint] : metadata.brokers) {
-    std::shared_ptr<Broker>& broker = brokers_[id];
-    if (broker != nullptr && broker->endpoint == endpoint) continue;
-    if (broker != nullptr && broker->connection != nullptr) broker->connection->Close();
-    broker = std::make_shared<Broker>(io_, id, endpoint);
+    for (size_t number = 0; number < config_.connections_per_broker; ++number) {
+      std::shared_ptr<Broker>& broker = brokers_[{id, number}];
+      if (broker != nullptr && broker->endpoint == endpoint) continue;
+      if (broker != nullptr && broker->connection != nullptr) broker->connection->Close();
+      broker = std::make_shared<Broker>(io_, id, endpoint);
+    }
   }
   for (auto& [name, topic] : topics_) {
     const auto found = metadata.topics.find(name);
@@ -127,22 +129,29 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   bool without_leader = false;
   for (const auto& [name, partition] : partitions_) {
     const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
-    const auto broker = leader ? brokers_.find(leader->leader) : brokers_.end();
-    if (broker == brokers_.end()) {
+    std::shared_ptr<Broker> broker = leader ? ConnectionTo(leader->leader, *partition) : nullptr;
+    if (broker == nullptr) {
       without_leader = true;
       partition->leader = nullptr;
       partition->ready_at = nullptr;
       partition->last_failure = absl::UnavailableError(absl::StrCat(name.ToString(), " has no leader"));
       continue;
     }
-    if (partition->leader == broker->second) continue;
-    partition->leader = broker->second;
+    if (partition->leader == broker) continue;
+    partition->leader = std::move(broker);
     partition->ready_at = nullptr;
     // A leader that has forgotten the producer would take a batch whose predecessor is still at the old leader.
     if (partition->in_flight > 0 && partition->producer.producer_id >= 0) partition->retrying = true;
     MarkReady(partition);
   }
   if (without_leader) NeedMetadata();
+}
+
+std::shared_ptr<BatchSender::Broker> BatchSender::ConnectionTo(BrokerId leader, const Partition& partition) {
+  if (!brokers_.contains({leader, 0})) return nullptr;
+  for (size_t number = 0; number < config_.connections_per_broker; ++number)
+    if (partition.leader == brokers_.at({leader, number})) return partition.leader;
+  return brokers_.at({leader, assigned_[leader]++ % config_.connections_per_broker});
 }
 
 asio::awaitable<void> BatchSender::AwaitResponses(std::chrono::milliseconds at_most) {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "log/record_batch.h"
@@ -26,7 +27,7 @@ namespace slipstream {
 // Settings by Kafka's names.
 struct BatchSenderConfig {
   int16_t acks = -1;                   // 0: do not wait for the leader; 1: for the leader; -1: for all in-sync replicas
-  int32_t max_in_flight_requests = 5;  // per broker; an idempotent producer may have at most 5
+  int32_t max_in_flight_requests = 5;  // per connection; an idempotent producer may have at most 5
   int32_t retries = std::numeric_limits<int32_t>::max();  // of one batch, after failures that may pass
   int32_t max_request_size = 1 << 20;                     // a larger batch goes alone
   std::chrono::milliseconds request_timeout{30'000};      // the leader waits this long for its followers
@@ -39,6 +40,9 @@ struct BatchSenderConfig {
   // of a retry, where the leader may have the batch and not recognise it, because it has forgotten the producer; or
   // where it recognises a batch that was never sent, because an earlier process with this producer id has sent others.
   bool owner_finds_position = false;
+  // A Kafka broker reads a connection's next request only after it has appended the one before. Over two connections it
+  // does both at once. The batches of a partition always take the same connection.
+  size_t connections_per_broker = 1;
 };
 
 // One whole batch of magic 2. The sender changes its header: base offset, producer and CRC.
@@ -104,9 +108,11 @@ class BatchSender {
 
  private:
   struct Topic;
-  struct Broker;
+  struct Broker;  // one connection to a broker
   struct Request;
 
+  // Returns the connection that the partition has to this leader, or else chooses one. nullptr: the broker is unknown.
+  std::shared_ptr<Broker> ConnectionTo(BrokerId leader, const Partition& partition);
   void MarkReady(const std::shared_ptr<Partition>& partition);
   void SchedulePump(const std::shared_ptr<Broker>& broker);
   void Pump(const std::shared_ptr<Broker>& broker);
@@ -135,9 +141,10 @@ class BatchSender {
   std::string cluster_id_;
   absl::flat_hash_map<TopicPartition, std::shared_ptr<Partition>> partitions_;
   absl::flat_hash_map<std::string, std::shared_ptr<Topic>> topics_;
-  std::map<BrokerId, std::shared_ptr<Broker>> brokers_;
-  uint64_t requests_ = 0;             // built so far
-  InterruptibleSleep response_wait_;  // ended by each response
+  std::map<std::pair<BrokerId, size_t>, std::shared_ptr<Broker>> brokers_;  // by id and number of the connection
+  std::map<BrokerId, size_t> assigned_;  // partitions so far: they take a broker's connections in turn
+  uint64_t requests_ = 0;                // built so far
+  InterruptibleSleep response_wait_;     // ended by each response
   bool metadata_needed_ = false;
   std::shared_ptr<bool> closed_;  // shared with coroutines that may outlive this
 };

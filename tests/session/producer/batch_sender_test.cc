@@ -85,6 +85,38 @@ TEST_F(BatchSenderTest, BatchesAreAppendedInOrder) {
   EXPECT_EQ(BatchSender::Unfinished(*partition_), 0u);
 }
 
+// The leader reads a connection's next request only after it has responded to the one before.
+TEST_F(BatchSenderTest, WithTwoConnectionsAPartitionPassesAnother) {
+  Open({.connections_per_broker = 2});
+  faulty_.faults = {{.hold = true}};
+  Send("a");
+  Send("b");
+  RunUntil([&] { return faulty_.produce_requests == 1; });
+  HostedPartition& other = *Create("u").Find(0);
+  partition_ = &sender_->Add({"u", 0}, kProducer, this);
+  Send("x");
+  RunUntilSent(1);
+  EXPECT_THAT(Records(other), ElementsAre("x"));
+  EXPECT_THAT(Records(*hosted_), IsEmpty());
+  faulty_.held.NotifyAll();
+  RunUntilSent(3);
+  EXPECT_THAT(Records(*hosted_), ElementsAre("a", "b"));
+}
+
+TEST_F(BatchSenderTest, APartitionKeepsItsConnectionWhenMetadataComes) {
+  Open({.connections_per_broker = 2}, kNoProducer);
+  faulty_.faults = {{.hold = true}};
+  Send("a");
+  RunUntil([&] { return faulty_.produce_requests == 1; });
+  Refresh();
+  Send("b");
+  io_.restart();
+  io_.run_for(std::chrono::milliseconds(50));
+  faulty_.held.NotifyAll();
+  RunUntilSent(2);
+  EXPECT_THAT(Records(*hosted_), ElementsAre("a", "b"));
+}
+
 TEST_F(BatchSenderTest, ALostResponseDoublesNothing) {
   Open();
   faulty_.faults = {{.pass = true}, {.lose_response = true}, {.pass = true}, {.lose_response = true}};
