@@ -22,6 +22,15 @@ constexpr size_t kSmallBatchBytes = 16 << 10;       // batches below this size a
 constexpr size_t kSmallWaitingBytes = 64 << 10;     // and these if they wait, which costs less than a round trip
 constexpr size_t kPlainBytesMax = size_t{1} << 30;  // of one batch
 
+// A Kafka broker needs a fifth less CPU time for batches of 500 KB than for the same records in batches of 100 KB. But
+// joining costs time for each record, and lengthens it by about 3 bytes. For a few records the header makes that room.
+bool IsWorthJoining(const RecordBatchView& batch) {
+  constexpr int32_t kFewRecords = 16;
+  const size_t bytes = batch.bytes().size();
+  if (bytes < kSmallBatchBytes) return true;
+  return batch.compression_code() == 0 && batch.record_count() <= kFewRecords && bytes <= kJoinedBytesMax / 2;
+}
+
 // Calls `visit` for each batch with records to copy. `visit` returns a Status.
 // `last_epoch` becomes that of the last batch, copied or not: a marker may begin a leader epoch.
 absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, Offset& next_offset,
@@ -79,7 +88,7 @@ class Preparation {
 
   absl::Status Add(const RecordBatchView& batch) {
     const bool can_pass = CanPass(batch);
-    const bool joins = batch.bytes().size() < kSmallBatchBytes || !can_pass;
+    const bool joins = IsWorthJoining(batch) || !can_pass;
     if (!joins || !FitsBehindOthers(batch)) SLIP_RETURN_IF_ERROR(Join());
     if (joins && batch.compression_code() == 0 && !limits_.only_with_key) return joiner_.Add(batch, fetch_offset_);
     if (joins) {

@@ -55,8 +55,9 @@ struct OutgoingResponse {
 
 // Leaves out control batches, aborted transactions and records below `fetch_offset`. Large batches pass unopened: only
 // their header changes. A batch is written again if it has offset gaps or log-append times, or begins below
-// `fetch_offset`. Small batches are joined, because a Produce request holds one batch per partition. All this happens
-// in the memory of the response, except with compressed batches.
+// `fetch_offset`. Small batches are joined, because a Produce request holds one batch per partition. So are
+// uncompressed ones of up to 256 KiB and 16 records. All this happens in the memory of the response, except with
+// compressed batches.
 //
 // `frame` is the memory that data.records points into; it is written to. `previous_epoch`: of the batch before
 // `fetch_offset`.

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <numeric>
 #include <random>
 #include <string>
 #include <vector>
@@ -87,7 +88,7 @@ std::vector<int64_t> TimesOf(const OutgoingRecords& records) {
 
 TEST(OutgoingRecords, LargeBatchesPassWhereTheyAre) {
   Prepared prepared(
-      {Build({.base_offset = 10, .deltas = {0, 1}, .value_bytes = 20'000, .compression = Compression::kNone}),
+      {Build({.base_offset = 10, .deltas = {0, 1}, .value_bytes = 140'000, .compression = Compression::kNone}),
        Build({.base_offset = 12, .deltas = {0}, .value_bytes = 20'000})});
   const std::byte* first = prepared.frame->data();
   const OutgoingResponse response = prepared.At(10);
@@ -96,6 +97,26 @@ TEST(OutgoingRecords, LargeBatchesPassWhereTheyAre) {
   EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1010, 1011));
   EXPECT_EQ(response.next_offset, Offset{13});
   EXPECT_EQ(response.last_epoch, LeaderEpoch{5});
+}
+
+TEST(OutgoingRecords, BatchesOfAFewLargeRecordsAreJoinedInPlace) {
+  std::vector<std::vector<std::byte>> batches;
+  for (int64_t offset = 0; offset < 12; offset += 2)
+    batches.push_back(Build({.base_offset = offset, .deltas = {0, 1}, .value_bytes = 50'000}));
+  Prepared prepared(batches);
+  const OutgoingResponse response = prepared.At(0);
+  ASSERT_THAT(response.batches, SizeIs(2));
+  EXPECT_EQ(response.batches[0].batch.data(), prepared.frame->data());
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1001, 1002, 1003, 1004, 1005, 1006, 1007, 1008, 1009));
+  EXPECT_THAT(TimesOf(response.batches[1]), ElementsAre(1010, 1011));
+}
+
+TEST(OutgoingRecords, BatchesOfManyRecordsAreNotJoined) {
+  std::vector<int32_t> deltas(20);
+  std::iota(deltas.begin(), deltas.end(), 0);
+  Prepared prepared({Build({.base_offset = 0, .deltas = deltas, .value_bytes = 1'000}),
+                     Build({.base_offset = 20, .deltas = deltas, .value_bytes = 1'000})});
+  EXPECT_THAT(prepared.At(0).batches, SizeIs(2));
 }
 
 TEST(OutgoingRecords, SmallBatchesAreJoined) {
