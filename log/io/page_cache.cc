@@ -55,8 +55,9 @@ bool IsInPageCache(int descriptor, FilePosition at, uint64_t bytes) {
 }
 
 int ReadIntoPageCache(int descriptor, FilePosition at, uint64_t bytes) {
-  // Begins to read all of it at once, and as much again for the next call; the loop only waits.
-  (void)::posix_fadvise(descriptor, static_cast<off_t>(at.value), static_cast<off_t>(2 * bytes), POSIX_FADV_WILLNEED);
+  // The system's own read-ahead, with twice its window, fills the cache in large pieces. POSIX_FADV_WILLNEED does so
+  // page by page, and sendfile then pays for each page too: together nearly twice the CPU time.
+  (void)::posix_fadvise(descriptor, 0, 0, POSIX_FADV_SEQUENTIAL);
   thread_local std::vector<std::byte> scratch(kScratchBytes);
   while (bytes > 0) {
     const size_t part = std::min<uint64_t>(bytes, scratch.size());
