@@ -42,7 +42,8 @@ def with_load(driver: Driver, rate: int, warm_up: int, measured: Callable[[], li
         driver.stop_load(BUSY)
 
 
-def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, options: argparse.Namespace, name: str = "slipstream follow") -> list[str]:
+def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, options: argparse.Namespace,
+                     name: str = "slipstream follow") -> list[str]:
     log_dir = directory / f"copy-{idle}"
     topics = [BUSY, IDLE] if idle else [BUSY]
     args = [program(), "follow", "--bootstrap-server", cluster.address(1), "--log-dir", log_dir,

@@ -8,7 +8,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 COMMAND = ROOT / "scripts" / "compare"
-sys.path.insert(0, str(ROOT / "bench" / "compare"))
+sys.path[:0] = [str(ROOT / "bench" / "compare"), str(ROOT / "tests" / "support")]
 
 import page  # noqa: E402
 from comparison import Report  # noqa: E402
