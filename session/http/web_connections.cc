@@ -18,6 +18,7 @@ namespace {
 
 constexpr long kTransferBufferBytes = 512 << 10;  // few system calls, and it still fits the processor's cache
 constexpr size_t kTransferBodyBytesMax = size_t{1} << 30, kTransferHeadersMax = 1000;
+constexpr curl_off_t kSlowestBytesPerSecond = 256 << 10;
 constexpr int kPartialContent = 206;
 
 // One request while it runs. libcurl calls the static functions.
@@ -80,7 +81,9 @@ struct RunningTransfer {
     RunningTransfer& run = *static_cast<RunningTransfer*>(self);
     const auto now = std::chrono::steady_clock::now();
     if (std::exchange(run.moved_bytes, received + sent) != received + sent) run.moved_at = now;
-    return run.stop.load() || now - run.moved_at > run.stall_max ? 1 : 0;
+    // A proxy may take a large body at once, and pass it on slowly. Sending it again would only slow that down.
+    const std::chrono::seconds passing_on(sent / kSlowestBytesPerSecond);
+    return run.stop.load() || now - run.moved_at > run.stall_max + passing_on ? 1 : 0;
   }
 
   const WebTransfer& transfer;
@@ -142,7 +145,7 @@ absl::StatusOr<WebTransferResponse> WebConnections::Send(const WebTransfer& tran
   SetUpTransfer(run, *handle);
   const CURLcode code = handle->Perform();
   if (code == CURLE_ABORTED_BY_CALLBACK && !stop_.load())
-    return absl::UnavailableError(absl::StrCat("no byte has moved for ", stall_max_.count(), " ms"));
+    return absl::UnavailableError(absl::StrCat("no byte has moved for ", stall_max_.count(), " ms or more"));
   if (code == CURLE_WRITE_ERROR) return absl::UnavailableError("the response is malformed or longer than expected");
   SLIP_RETURN_IF_ERROR(handle->StatusOf(code));
   handle->Clear();

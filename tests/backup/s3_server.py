@@ -98,7 +98,11 @@ class S3Server:
         properties = self.directory / "s3proxy.properties"
         properties.write_text(f"s3proxy.endpoint={self.endpoint}\ns3proxy.authorization=aws-v4\ns3proxy.identity={KEY_ID}\n"
                               f"s3proxy.credential={SECRET}\njclouds.provider=filesystem\njclouds.filesystem.basedir={self.data}\n")
-        java = ["java", "-Xmx768m", "-XX:+UseSerialGC", "-cp", f"{install()}/*", "org.gaul.s3proxy.Main", "--properties", str(properties)]
+        logging = self.directory / "logback.xml"  # by default it logs every 8 KB that it receives
+        logging.write_text('<configuration><appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%d %m%n</pattern>'
+                           '</encoder></appender><root level="WARN"><appender-ref ref="out"/></root></configuration>')
+        java = ["java", "-Xmx768m", "-XX:+UseSerialGC", f"-Dlogback.configurationFile={logging}", "-cp", f"{install()}/*",
+                "org.gaul.s3proxy.Main", "--properties", str(properties)]
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *java], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             env={**os.environ, "LC_ALL": "C.UTF-8"})  # keys become file names
