@@ -1,0 +1,265 @@
+#include "backup/backup.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/prune.h"
+#include "backup/write/moment_taker.h"
+#include "backup/write/on_pool.h"
+#include "backup/write/take_over.h"
+
+namespace slipstream {
+namespace {
+
+using Steady = std::chrono::steady_clock;
+
+constexpr size_t kStoreThreads = 8;
+constexpr std::chrono::milliseconds kLookAtMoments{10}, kLookAtTroubles{1000};
+constexpr std::chrono::seconds kQuietTrouble{5};  // elections take less, and are not worth a line
+// A container has ten seconds to end.
+constexpr std::chrono::seconds kTimeForLastMoment{3}, kTimeToStop{8};
+constexpr std::chrono::minutes kFirstPrune{10}, kBetweenPrunes{6 * 60};
+// Retention at the source may overtake the first copy. The next moment then begins later, and is whole.
+constexpr int64_t kTriesForWholeMoment = 3;
+
+}  // namespace
+
+// What exists once the backup is taken over.
+struct Backup::Parts {
+  Parts(Backup& backup, Catalog opened)
+      : catalog(std::move(opened)),
+        uploader(backup.io_, backup.pool_, catalog,
+                 {.cluster_id = backup.cluster_.metadata().cluster_id,
+                  .writer = DescribeThisWriter(catalog.head(), backup.config_)},
+                 /*outlasts_store=*/!backup.until_caught_up_, [&backup] { backup.watch_sleep_.Interrupt(); }),
+        spool(uploader, backup.config_.spool_bytes, catalog.head().header.last_branch),
+        copier(spool, backup.reporter_, backup.store_),
+        rate_limit(backup.config_.bytes_per_second, Steady::now()),
+        source(backup.io_, backup.config_, backup.cluster_, catalog.head(), {spool, copier, rate_limit, nullptr},
+               backup.reporter_),
+        moments(backup.io_, backup.config_, source, spool, copier, catalog) {}
+
+  Catalog catalog;  // the uploader's, once it runs
+  Uploader uploader;
+  Spool spool;
+  PartitionCopier copier;
+  ByteRateLimit rate_limit;
+  SourceTopics source;
+  MomentTaker moments;
+};
+
+Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, std::atomic<bool>& abort,
+               NoticeReporter::Sink notice)
+    : io_(io),
+      config_(std::move(config)),
+      store_(store),
+      abort_(abort),
+      notice_(std::move(notice)),
+      reporter_(io, [this](const FollowNotice& event) { Notice(event); }),
+      cluster_(io, config_.bootstrap, config_.client),
+      pool_(kStoreThreads),
+      watch_sleep_(io.get_executor()),
+      prune_sleep_(io.get_executor()),
+      abort_timer_(io) {}
+
+Backup::~Backup() {
+  abort_ = true;
+  pool_.join();
+}
+
+void Backup::Notice(const FollowNotice& notice) {
+  notice_(notice);
+  const bool changes_history = notice.kind == NoticeKind::kGap || notice.kind == NoticeKind::kTruncation ||
+                               notice.kind == NoticeKind::kPartition;
+  if (changes_history && parts_ != nullptr) parts_->spool.AddEvent(TimeOf(store_), notice.text);
+}
+
+asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
+  until_caught_up_ = until_caught_up;
+  absl::Status result = co_await Begin();
+  if (!result.ok()) {
+    parts_ = nullptr;
+    co_return stopped_at_ ? absl::OkStatus() : result;
+  }
+  TaskGroup source_tasks(io_), store_tasks(io_);
+  store_tasks.Spawn(parts_->uploader.Run());
+  store_tasks.Spawn(PruneRegularly());
+  source_tasks.Spawn(parts_->source.Run());
+  source_tasks.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
+  result = co_await Watch();
+
+  closed_ = true;
+  if (!parts_->uploader.failure().ok()) abort_ = true;
+  parts_->moments.Close();
+  parts_->source.Close();
+  prune_sleep_.Interrupt();
+  co_await source_tasks.WaitForAll();
+  reporter_.Flush();
+  parts_->spool.Seal();
+  parts_->uploader.Finish();
+  co_await store_tasks.WaitForAll();
+  if (absl::IsCancelled(parts_->uploader.failure()))
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = "the store did not take the last records in time; the next run fetches them again"});
+  else
+    result.Update(parts_->uploader.failure());
+  if (until_caught_up && !stopped_at_ && parts_->uploader.failure().ok()) co_await Prune();
+  abort_timer_.cancel();
+  co_return result;
+}
+
+void Backup::Stop() {
+  if (stopped_at_) return;
+  stopped_at_ = Steady::now();
+  if (parts_ == nullptr) {
+    abort_ = true;
+    cluster_.Close();
+    return;
+  }
+  abort_timer_.expires_after(kTimeToStop);
+  abort_timer_.async_wait([this](const boost::system::error_code& error) { abort_ = abort_ || !error; });
+  parts_->moments.TakeSoon();
+  watch_sleep_.Interrupt();
+}
+
+asio::awaitable<absl::Status> Backup::Begin() {
+  const ClusterClient::TroubleSink trouble = [this](const absl::Status& why) {
+    notice_({.kind = NoticeKind::kLeader,
+             .severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(why.message(), "; trying again")});
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Bootstrap(trouble));
+  SLIP_CO_RETURN_IF_ERROR(CheckPatterns());
+  std::optional<Catalog> catalog;
+  const std::function<absl::Status()> take_over = [&]() -> absl::Status {
+    const auto on_wait = [this](const std::string& text) {
+      asio::post(io_, [this, text] { notice_({.text = text}); });
+    };
+    SLIP_ASSIGN_OR_RETURN(catalog, TakeOverBackup(store_, config_, cluster_.metadata().cluster_id, abort_, on_wait));
+    return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await OnPool(pool_, take_over));
+  if (stopped_at_) co_return absl::CancelledError("interrupted");
+  parts_ = std::make_unique<Parts>(*this, *std::move(catalog));
+  co_return co_await parts_->uploader.Begin();
+}
+
+absl::Status Backup::CheckPatterns() {
+  TopicNames names;
+  bool any_is_wanted = false;
+  for (const auto& [name, topic] : cluster_.metadata().topics) {
+    (IsInternalTopic(name) ? names.internal : names.offered).push_back(name);
+    SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.topics.Matches(name));
+    SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.exclude.Matches(name));
+    any_is_wanted |= is_included && !is_excluded && !IsInternalTopic(name);
+  }
+  names.internal.clear();  // no setting adds them
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config_.topics.ExplainMisses(names));
+  if (!any_is_wanted && until_caught_up_)
+    return absl::NotFoundError(
+        absl::StrCat("nothing to back up: ", misses.empty() ? "all matching topics are excluded" : misses.front()));
+  for (const std::string& miss : misses) notice_({.severity = NoticeSeverity::kWarning, .text = miss});
+  return absl::OkStatus();
+}
+
+// Returns the result of the run once it is to end. Run adds a failure of the uploader.
+asio::awaitable<absl::Status> Backup::Watch() {
+  MomentTaker& moments = parts_->moments;
+  Steady::time_point report_at = Steady::now();
+  while (parts_->uploader.failure().ok()) {
+    moments.SealComplete(parts_->uploader.moments_stored());
+    if (Steady::now() >= report_at) {
+      ReportTroubles();
+      report_at = Steady::now() + kLookAtTroubles;
+    }
+    if (stopped_at_ && (!moments.is_busy() || Steady::now() - *stopped_at_ >= kTimeForLastMoment)) break;
+    if (const auto outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt) co_return *outcome;
+    co_await watch_sleep_.For(moments.awaits_records() || stopped_at_ ? kLookAtMoments : kLookAtTroubles);
+  }
+  co_return absl::OkStatus();
+}
+
+void Backup::ReportTroubles() {
+  bool any_has_trouble = false;
+  for (const auto& [name, partition] : partitions()) {
+    const absl::Status& trouble = partition->trouble;
+    any_has_trouble |= !trouble.ok();
+    const bool is_due = !trouble.ok() && Steady::now() - partition->trouble_since >= kQuietTrouble;
+    if (is_due && !std::exchange(partition->trouble_is_reported, true))
+      reporter_.Report(name, {NoticeKind::kLeader, MayPass(trouble) ? NoticeSeverity::kWarning : NoticeSeverity::kError,
+                              absl::StrCat("not backed up: ", trouble.message()), "trying again"});
+    if (trouble.ok() && std::exchange(partition->trouble_is_reported, false))
+      reporter_.Report(name, {NoticeKind::kLeader, NoticeSeverity::kInfo, "backed up again"});
+  }
+  const MomentTaker& moments = parts_->moments;
+  const bool is_failing = moments.failing_for().count() > 0;
+  partitions_explain_ = is_failing && (partitions_explain_ || any_has_trouble);
+  if (moments.failing_for() >= kQuietTrouble && !partitions_explain_ && !std::exchange(moments_are_reported_, true))
+    notice_({.kind = NoticeKind::kLeader,
+             .severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("no whole moment to restore: ", moments.last_failure().message(), "; trying again")});
+  if (!is_failing && std::exchange(moments_are_reported_, false))
+    notice_({.kind = NoticeKind::kLeader, .text = "the backup gets whole moments again", .ends_trouble = true});
+}
+
+// Returns nullopt while a run with `until_caught_up` goes on.
+std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
+  MomentTaker& moments = parts_->moments;
+  const int64_t stored = parts_->uploader.moments_stored();
+  const MomentSummary* const newest = stored > 0 ? &*parts_->uploader.newest_moment() : nullptr;
+  if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
+    caught_up_ = true;
+    if (parts_->copier.totals().gaps == 0) return absl::OkStatus();
+    return absl::OutOfRangeError(
+        "the source deleted records before they were copied; the newest moment is whole. Back up more often, or keep "
+        "records longer at the source");
+  }
+  if (newest != nullptr && stored >= kTriesForWholeMoment)
+    return absl::UnavailableError(newest->groups_are_old
+                                      ? "the newest moment lacks the offsets of groups"
+                                      : absl::StrCat("the newest moment lacks records of ", newest->partitions_lacking,
+                                                     " partitions; the others are backed up"));
+  if (moments.awaits_records() || moments.sealed() > stored) return std::nullopt;
+  if (moments.failing_for() >= 2 * kPatienceWithPartition) return moments.last_failure();
+  if (!moments.is_busy()) moments.TakeSoon();
+  return std::nullopt;
+}
+
+asio::awaitable<void> Backup::PruneRegularly() {
+  for (std::chrono::minutes pause = kFirstPrune; !closed_ && !until_caught_up_; pause = kBetweenPrunes) {
+    co_await prune_sleep_.For(pause);
+    if (!closed_) co_await Prune();
+  }
+}
+
+asio::awaitable<void> Backup::Prune() {
+  if (config_.keep.count() < 0) co_return;
+  const std::function<absl::Status()> prune = [this] { return PruneBackup(store_, {.keep = config_.keep}).status(); };
+  const absl::Status pruned = co_await OnPool(pool_, prune);
+  if (pruned.ok() || absl::IsCancelled(pruned) || std::exchange(prune_is_reported_, true)) co_return;
+  notice_({.severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat("old moments are not deleted: ", pruned.message(),
+                                "; `slipstream backup prune` may do that with other keys")});
+}
+
+BackupTotals Backup::Totals() const {
+  if (parts_ == nullptr) return {};
+  size_t count = 0;
+  for (const auto& [name, topic] : parts_->source.topics())
+    count += IsInternalTopic(name) ? 0 : static_cast<size_t>(topic.partitions);
+  return {.bytes = parts_->copier.totals().bytes,
+          .records = parts_->copier.totals().records,
+          .spool_bytes = parts_->spool.memory_bytes(),
+          .partitions = count,
+          .store_is_stalled = parts_->uploader.is_stalled(),
+          .newest = parts_->uploader.newest_moment()};
+}
+
+const SourcePartitions& Backup::partitions() const {
+  static const SourcePartitions none;
+  return parts_ == nullptr ? none : parts_->source.partitions();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,78 @@
+// One run of a backup: copies a cluster's topics into an object store, and notes a moment to restore at each interval.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <boost/asio/thread_pool.hpp>
+
+#include <atomic>
+#include <memory>
+#include <optional>
+
+#include "backup/backup_config.h"
+#include "backup/write/source_topics.h"
+
+namespace slipstream {
+
+struct BackupTotals {
+  uint64_t bytes = 0, records = 0;  // fetched by this run
+  uint64_t spool_bytes = 0;
+  size_t partitions = 0;  // without Kafka's internal topics
+  bool store_is_stalled = false;
+  std::optional<MomentSummary> newest;  // in the store
+};
+
+// Used on the thread of `io`.
+class Backup {
+ public:
+  // `store` outlives this. `abort` is its StoreOptions::stop, which the backup sets if it has to end at once.
+  Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, std::atomic<bool>& abort,
+         NoticeReporter::Sink notice);
+  ~Backup();
+
+  // Runs until Stop. `until_caught_up`: until a moment of this run is stored. Errors:
+  //   kNotFound    `until_caught_up`, and no topic matches
+  //   kOutOfRange  `until_caught_up`, and the source deleted records before they were copied
+  //   kAborted     another backup writes to the same place
+  //   others       of the source at the start; of the store; with `until_caught_up` of a partition
+  asio::awaitable<absl::Status> Run(bool until_caught_up);
+  // Takes a last moment and stores what is fetched, within eight seconds.
+  void Stop();
+
+  bool started() const { return parts_ != nullptr; }
+  bool caught_up() const { return caught_up_; }
+  BackupTotals Totals() const;
+  const SourcePartitions& partitions() const;
+
+ private:
+  struct Parts;
+
+  asio::awaitable<absl::Status> Begin();
+  absl::Status CheckPatterns();
+  asio::awaitable<absl::Status> Watch();
+  void ReportTroubles();
+  std::optional<absl::Status> OutcomeOfCatchUp();
+  asio::awaitable<void> PruneRegularly();
+  asio::awaitable<void> Prune();
+  void Notice(const FollowNotice& notice);
+
+  asio::io_context& io_;
+  const BackupConfig config_;
+  ObjectStore& store_;
+  std::atomic<bool>& abort_;
+  const NoticeReporter::Sink notice_;
+  NoticeReporter reporter_;
+  ClusterClient cluster_;
+  asio::thread_pool pool_;  // for the calls of the store
+  std::unique_ptr<Parts> parts_;
+  InterruptibleSleep watch_sleep_, prune_sleep_;
+  asio::steady_timer abort_timer_;
+
+  bool until_caught_up_ = false, caught_up_ = false;
+  std::optional<std::chrono::steady_clock::time_point> stopped_at_;
+  bool closed_ = false;
+  bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
+  bool partitions_explain_ = false;                                // why moments fail: they have their own lines
+};
+
+}  // namespace slipstream

@@ -1,0 +1,39 @@
+// What a backup copies, from where, and how.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "fetcher/topic_patterns.h"
+#include "log/in_range.h"
+#include "log/status.h"
+#include "session/client_config.h"
+#include "session/endpoint.h"
+#include "throttle/byte_rate_limit.h"
+
+namespace slipstream {
+
+struct BackupConfig {
+  std::vector<Endpoint> bootstrap;
+  ClientConfig client;
+  TopicPatterns topics = *TopicPatterns::Parse({".*"}), exclude;
+  std::vector<std::string> groups = {".*"};    // as TopicPatterns::Parse takes them
+  std::chrono::milliseconds interval{60'000};  // between two moments that can be restored
+  std::chrono::milliseconds keep{-1};          // how long a moment can be restored; -1: for ever
+  int64_t spool_bytes = 96 << 20;              // memory for records that the store does not have yet
+  int64_t bytes_per_second = kUnlimitedRate;
+  bool is_only_writer = false;  // the user's promise, for stores that cannot refuse a second writer
+
+  absl::Status Validate() const {
+    SLIP_RETURN_IF_ERROR(CheckInRange("interval.ms", interval.count(), 100, 86'400'000));
+    SLIP_RETURN_IF_ERROR(CheckInRange("spool.bytes", spool_bytes, 8 << 20, int64_t{16} << 30));
+    if (keep.count() != -1) SLIP_RETURN_IF_ERROR(CheckInRange("keep.ms", keep.count(), 1000, int64_t{1} << 50));
+    return client.Validate();
+  }
+};
+
+}  // namespace slipstream

@@ -1,0 +1,143 @@
+#include "backup/catalog_entry.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include "backup/json_forms.h"
+#include "log/compression.h"
+#include "log/status.h"
+
+namespace nlohmann {
+
+template <>
+struct adl_serializer<std::optional<slipstream::PartitionTail>> : null_or_value<slipstream::PartitionTail> {};
+template <>
+struct adl_serializer<std::optional<slipstream::PartitionMark>> : null_or_value<slipstream::PartitionMark> {};
+template <>
+struct adl_serializer<std::optional<slipstream::MomentSummary>> : null_or_value<slipstream::MomentSummary> {};
+template <>
+struct adl_serializer<std::optional<slipstream::DescribedTopic>> : null_or_value<slipstream::DescribedTopic> {};
+template <>
+struct adl_serializer<std::optional<slipstream::GroupPositions>> : null_or_value<slipstream::GroupPositions> {};
+
+}  // namespace nlohmann
+
+namespace slipstream {
+
+// An array, not an object: a state may have a hundred thousand of them.
+inline void to_json(nlohmann::json& json, const StoredRange& range) {
+  json = {range.partition, range.branch, range.from, range.to, range.position, range.size, range.crc};
+}
+inline void from_json(const nlohmann::json& json, StoredRange& range) {
+  size_t field = 0;
+  const auto read = [&](auto&... values) { (json.at(field++).get_to(values), ...); };
+  read(range.partition, range.branch, range.from, range.to, range.position, range.size, range.crc);
+}
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OffsetRange, from, to)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EpochStart, epoch, start_offset)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Ancestor, branch, end)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Lineage, branch, ancestors)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionMark, lineage, start, end, earlier_end, gaps, end_is_unknown,
+                                   may_be_compacted)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MomentSummary, time, entry, partitions, partitions_lacking, last_branch, groups,
+                                   groups_are_old)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DataObject, name, size, entry, ranges)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionTail, topic_id, lineage, start, end, last_batch, last_crc, epochs, bytes,
+                                   first_copy_bytes, complete_at)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupWriter, first_entry, id, host, pid, interval_ms, keep_ms)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupEvent, time, entry, text)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EntryHeader, number, time, cluster_id, writer, ends_run, last_branch)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CatalogEntry, header, first, objects, moments, events, tails, moment, topics, groups,
+                                   marks)
+
+namespace {
+
+constexpr size_t kEntryTextBytesMax = size_t{1} << 30;
+
+template <class Key, class Value>
+void ApplyChanges(const Changes<Key, Value>& changes, std::map<Key, Value>& values) {
+  for (const auto& [key, value] : changes) {
+    if (value)
+      values.insert_or_assign(key, *value);
+    else
+      values.erase(key);
+  }
+}
+
+template <class Key, class Value>
+Changes<Key, Value> ChangesBetween(const std::map<Key, Value>& before, const std::map<Key, Value>& after) {
+  Changes<Key, Value> changes;
+  for (const auto& [key, value] : before)
+    if (!after.contains(key)) changes.emplace(key, std::nullopt);
+  for (const auto& [key, value] : after)
+    if (const auto old = before.find(key); old == before.end() || old->second != value) changes.emplace(key, value);
+  return changes;
+}
+
+// Names become paths, and sizes become memory.
+absl::Status CheckDataObject(const DataObject& object) {
+  if (!absl::StartsWith(object.name, "data/") || absl::StrContains(object.name, ".."))
+    return absl::DataLossError(absl::StrCat("'", object.name, "' is no name of a data object"));
+  for (const StoredRange& range : object.ranges)
+    if (range.size > object.size || range.position > object.size - range.size)
+      return absl::DataLossError(absl::StrCat("a range of ", range.partition.ToString(), " exceeds ", object.name));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void CatalogHead::Apply(const CatalogEntry& entry) {
+  header = entry.header;
+  ApplyChanges(entry.tails, tails);
+  if (!entry.moment) return;
+  if (!moment) moment = Moment{};
+  moment->summary = *entry.moment;
+  ApplyChanges(entry.topics, moment->source.topics);
+  ApplyChanges(entry.groups, moment->source.groups);
+  ApplyChanges(entry.marks, moment->marks);
+}
+
+void CatalogHead::AddChanges(const Moment& next, CatalogEntry& entry) const {
+  const Moment none;
+  const Moment& before = moment ? *moment : none;
+  entry.moment = next.summary;
+  entry.topics = ChangesBetween(before.source.topics, next.source.topics);
+  entry.groups = ChangesBetween(before.source.groups, next.source.groups);
+  entry.marks = ChangesBetween(before.marks, next.marks);
+}
+
+void CatalogHead::AddAll(CatalogEntry& state) const {
+  state.header = header;
+  state.tails = {tails.begin(), tails.end()};
+  if (moment) CatalogHead{}.AddChanges(*moment, state);
+}
+
+std::string EncodeEntry(const CatalogEntry& entry) {
+  nlohmann::json json = entry;
+  json["format"] = kBackupFormat;
+  return std::string(AsText(Compress(Compression::kGzip, AsBytes(JsonText(json)))));
+}
+
+absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes) {
+  const auto text = Decompress(Compression::kGzip, AsBytes(bytes), kEntryTextBytesMax);
+  if (!text.ok()) return absl::DataLossError(text.status().message());
+  CatalogEntry entry;
+  try {
+    const nlohmann::json json = nlohmann::json::parse(std::string(AsText(*text)));
+    if (json.at("format") != kBackupFormat)
+      return absl::FailedPreconditionError(
+          absl::StrCat("it has format ", JsonText(json["format"]), ", which needs a newer slipstream"));
+    json.get_to(entry);
+  } catch (const std::exception& error) {
+    return absl::DataLossError(error.what());
+  }
+  for (const DataObject& object : entry.objects) SLIP_RETURN_IF_ERROR(CheckDataObject(object));
+  return entry;
+}
+
+std::string EncodeObjectIndex(const std::vector<StoredRange>& ranges) {
+  return absl::StrCat("\n", JsonText({{"format", kBackupFormat}, {"ranges", ranges}}), "\n");
+}
+
+}  // namespace slipstream

@@ -1,0 +1,93 @@
+#include "backup/read/partition_at_moment.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "log/control_record.h"
+#include "log/record_batch_writer.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kMarkersKept = 32;  // of each producer: enough to find out by how much two clocks differ
+
+}  // namespace
+
+absl::StatusOr<ByteSpan> PartitionAtMoment::Take(std::span<std::byte> bytes, Offset range_end) {
+  size_t first = 0, end = 0;
+  BatchWalker walker(bytes);
+  while (walker.Next()) {
+    const RecordBatchView batch = walker.batch();
+    if (batch.base_offset() >= range_end) return ByteSpan(bytes).subspan(first, end - first);
+    end = walker.valid_bytes();
+    if (batch.last_offset() < mark_.start) {
+      first = end;
+      continue;
+    }
+    if (batch.is_transactional())
+      SLIP_RETURN_IF_ERROR(TakeTransactional(batch, bytes.subspan(walker.position().value, batch.bytes().size())));
+    end_ = batch.next_offset();
+    leader_epoch_ = batch.partition_leader_epoch();
+  }
+  SLIP_RETURN_IF_ERROR(walker.status());
+  if (end != bytes.size()) return absl::DataLossError("a stored range ends within a batch");
+  return ByteSpan(bytes).subspan(first);
+}
+
+absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, std::span<std::byte> bytes) {
+  has_transactions_ = true;
+  Producer& producer = producers_[batch.producer_id()];
+  if (!batch.is_control()) {
+    producer.open_epoch = batch.producer_epoch();
+    return absl::OkStatus();
+  }
+  producer.open_epoch = std::nullopt;
+  SLIP_ASSIGN_OR_RETURN(const std::optional<TransactionMarker> marker, ReadTransactionMarker(batch));
+  if (!marker) return absl::OkStatus();
+  producer.coordinator_epoch = marker->coordinator_epoch;
+  if (producer.markers.size() == kMarkersKept) producer.markers.erase(producer.markers.begin());
+  producer.markers.push_back({.epoch = batch.producer_epoch(),
+                              .commits = marker->type == ControlType::kCommit,
+                              .time = batch.max_timestamp(),
+                              .may_be_later = batch.base_offset() >= mark_.earlier_end});
+  if (!ledger_.CommitsTooLate(batch.producer_id(), partition_, producer.markers)) return absl::OkStatus();
+  const std::vector<std::byte> abort =
+      BuildEndTransactionMarker({.base_offset = batch.base_offset(),
+                                 .partition_leader_epoch = batch.partition_leader_epoch(),
+                                 .producer_id = batch.producer_id(),
+                                 .producer_epoch = batch.producer_epoch()},
+                                ControlType::kAbort, marker->coordinator_epoch, batch.max_timestamp());
+  if (abort.size() != bytes.size()) return absl::DataLossError("a transaction marker has an unknown form");
+  own_markers_.push_back(batch.base_offset());
+  ++aborted_;
+  std::ranges::copy(abort, bytes.begin());
+  return absl::OkStatus();
+}
+
+std::vector<std::byte> PartitionAtMoment::Finish() {
+  std::vector<std::byte> markers;
+  const bool ends_early = end_ < mark_.end;
+  for (const auto& [id, producer] : producers_) {
+    if (!producer.open_epoch) continue;
+    const Decision* commit = ledger_.FindCommit(id, partition_, producer.markers);
+    // Records of a later epoch belong to a later transaction. After a gap, records of this one may be missing.
+    if (commit != nullptr && (commit->epoch < *producer.open_epoch || ends_early)) commit = nullptr;
+    ++(commit != nullptr ? committed_ : aborted_);
+    const Offset offset = std::exchange(end_, end_ + 1);
+    const std::vector<std::byte> marker = BuildEndTransactionMarker(
+        {.base_offset = offset,
+         .partition_leader_epoch = leader_epoch_,
+         .producer_id = id,
+         .producer_epoch = commit != nullptr ? commit->epoch : *producer.open_epoch},
+        commit != nullptr ? ControlType::kCommit : ControlType::kAbort, producer.coordinator_epoch, time_);
+    markers.insert(markers.end(), marker.begin(), marker.end());
+    own_markers_.push_back(offset);
+  }
+  producers_.clear();
+  return markers;
+}
+
+bool PartitionAtMoment::IsOwnMarker(Offset offset) const { return std::ranges::binary_search(own_markers_, offset); }
+
+}  // namespace slipstream

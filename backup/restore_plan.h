@@ -1,0 +1,69 @@
+// Finds a moment in a backup, and the stored ranges that hold its records.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/catalog.h"
+
+namespace slipstream {
+
+// What a backup offers.
+struct BackupHistory {
+  std::vector<MomentSummary> moments;  // that can be restored, the oldest first
+  std::vector<BackupEvent> events;     // since the oldest of them
+};
+// Blocks, as all functions here do.
+absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog);
+
+// Returns the last moment at or before `time`; without a time the newest one. nullptr: there is none.
+const MomentSummary* MomentAt(const BackupHistory& history, std::optional<Timestamp> time);
+// REQUIRES: ReadHistory has returned `summary`.
+absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& summary);
+
+// Returns true if the range has batches of the partition as it was at the mark.
+bool BelongsToMark(const StoredRange& range, const PartitionMark& mark);
+
+struct PlannedRange {
+  const TopicPartition* partition = nullptr;  // in RestorePlan::partitions
+  size_t object = 0;                          // in RestorePlan::objects
+  uint64_t position = 0, size = 0;
+  uint32_t crc = 0;
+  Offset end;  // its batches from here on are not wanted
+};
+
+struct PlannedPartition {
+  PartitionMark mark;          // its gaps include what the catalog has lost
+  std::vector<size_t> ranges;  // in RestorePlan::ranges, in offset order
+  bool lacks_ranges = false;   // the catalog has lost some
+};
+
+// Its ranges point to its partitions, so it cannot be copied.
+struct RestorePlan {
+  RestorePlan() = default;
+  RestorePlan(RestorePlan&&) = default;
+  RestorePlan& operator=(RestorePlan&&) = default;
+
+  MomentSummary summary;
+  SourceDescription source;                               // of the chosen topics
+  std::map<TopicPartition, PlannedPartition> partitions;  // the chosen ones, and Kafka's two internal topics
+  std::vector<PlannedRange> ranges;                       // in the order of their objects
+  std::vector<StoredObject> objects;
+
+  // Returns the ranges of the partitions that `is_wanted`, in the order of their objects.
+  std::vector<size_t> RangesOf(const std::function<bool(const TopicPartition&)>& is_wanted) const;
+};
+
+using PartitionChooser = std::function<absl::StatusOr<bool>(const TopicPartition&)>;
+absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen);
+
+// Checks by their names and sizes that the store has these objects. kDataLoss names the first few that differ.
+absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects);
+
+}  // namespace slipstream

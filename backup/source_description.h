@@ -1,0 +1,61 @@
+// What a cluster knows about its topics besides their records: settings, and the offsets of consumer groups. A backup
+// has this for each moment. `follow` and `restore` leave it in their log dir for `hand-over`.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "broker/topic_settings.h"
+#include "log/io/file_io.h"
+#include "log/offset.h"
+#include "log/topic_partition.h"
+#include "log/uuid.h"
+
+namespace slipstream {
+
+struct DescribedTopic {
+  Uuid id;  // zero: the source has no topic ids
+  int32_t partitions = 0;
+  // The topic's own settings, and those of its brokers that decide what it keeps and accepts. nullopt: not known.
+  std::optional<TopicSettings> settings;
+  bool operator==(const DescribedTopic&) const = default;
+};
+
+struct GroupPosition {
+  Offset offset;
+  std::string metadata;
+  bool operator==(const GroupPosition&) const = default;
+};
+using GroupPositions = std::map<TopicPartition, GroupPosition>;
+using OffsetsByGroup = std::map<std::string, GroupPositions>;
+
+struct SourceDescription {
+  std::map<std::string, DescribedTopic> topics;
+  OffsetsByGroup groups;
+  bool operator==(const SourceDescription&) const = default;
+};
+
+inline constexpr char kSourceDescriptionFile[] = "slipstream-source.json";
+
+// Reads the file of a log dir. Without one the result is empty. kDataLoss names the file and the remedy.
+absl::StatusOr<SourceDescription> ReadSourceDescription(FileIo& io, const std::filesystem::path& log_dir);
+absl::Status WriteSourceDescription(FileIo& io, const std::filesystem::path& log_dir, const SourceDescription& source);
+
+// Drops the offsets of partitions that are not in `ends`, and lowers those beyond the end: such a group would skip
+// records that are written later.
+void LimitOffsets(const std::map<TopicPartition, Offset>& ends, OffsetsByGroup& groups);
+
+// Returns the settings with which a topic begins in another cluster. Retention is off, because the old one could delete
+// the records at once. Settings that name the old cluster's brokers or storage are left out, and unknown ones too.
+TopicSettings SettingsToBeginWith(const DescribedTopic& topic);
+
+inline constexpr char kRetentionScript[] = "slipstream-apply-retention.sh";
+// Writes a shell script into the log dir that gives the topics their old retention, with kafka-configs.
+absl::Status WriteRetentionScript(FileIo& io, const std::filesystem::path& log_dir, const SourceDescription& source);
+
+}  // namespace slipstream

@@ -1,0 +1,118 @@
+#include "backup/write/moment_asker.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "session/wire/messages/list_offsets.h"
+
+namespace slipstream {
+
+MomentAsker::MomentAsker(asio::io_context& io, const BackupConfig& config, SourceTopics& source,
+                         const ObjectStore& store, const std::optional<Moment>& last)
+    : io_(io), config_(config), source_(source), store_(store) {
+  if (!last) return;
+  groups_ = last->source.groups;
+  last_time_ = last->summary.time;
+}
+
+asio::awaitable<absl::StatusOr<AskedMoment>> MomentAsker::Ask(bool accepts_part) {
+  absl::Status refreshed = co_await source_.AwaitRefresh(/*with_settings=*/true);
+  if (!refreshed.ok()) co_return refreshed;
+  const uint64_t changes = source_.changes();
+  AskedMoment asked;
+  asked.moment.source.topics = source_.topics();
+  asked.moment.summary.groups = config_.groups;
+  for (const auto& [name, partition] : source_.partitions()) {
+    asked.partitions.push_back({.partition = partition,
+                                .leader_epoch = partition->leader_epoch,
+                                .compacted_batches = partition->compacted_batches});
+    asked.moment.summary.last_branch = std::max(asked.moment.summary.last_branch, partition->tail.lineage.branch);
+  }
+
+  // Groups come first, so that their offsets are not beyond the ends.
+  const absl::Status groups = co_await AskGroups(asked.moment);
+  if (!groups.ok() && !accepts_part) co_return Annotate(groups, "the groups");
+  const absl::Status offsets = co_await AskAllOffsets(asked.partitions);
+  if (!offsets.ok() && (!accepts_part || failed_.size() == asked.partitions.size())) co_return offsets;
+  // Moments are found by their time, so it must rise even if a clock is set back.
+  asked.moment.summary.time = std::max(TimeOf(store_), Timestamp{last_time_.value + 1});
+
+  // ListOffsets names topics, not their ids. And a transaction may have written to a topic that is new.
+  refreshed = co_await source_.AwaitRefresh(/*with_settings=*/false);
+  if (!refreshed.ok()) co_return refreshed;
+  const auto is_gone = [](const AskedPartition& each) { return each.partition->step == CopyStep::kGone; };
+  if (source_.changes() != changes && (!accepts_part || std::ranges::any_of(asked.partitions, is_gone)))
+    co_return absl::AbortedError("topics are being created or deleted");
+  last_time_ = asked.moment.summary.time;
+  co_return asked;
+}
+
+asio::awaitable<absl::Status> MomentAsker::AskGroups(Moment& moment) {
+  if (source_.topics().contains(kOffsetsTopic)) co_return absl::OkStatus();
+  std::vector<std::string> known;
+  for (const auto& [group, offsets] : groups_) known.push_back(group);
+  absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups);
+  if (!wanted.ok()) co_return wanted.status();
+  absl::StatusOr<OffsetsByGroup> groups = co_await source_.describer().Groups(*wanted, std::move(known));
+  if (groups.ok()) groups_ = *groups;
+  moment.source.groups = groups_;
+  moment.summary.groups_are_old = !groups.ok();
+  co_return groups.status();
+}
+
+asio::awaitable<absl::Status> MomentAsker::AskAllOffsets(std::vector<AskedPartition>& partitions) {
+  failed_.clear();
+  first_failure_ = absl::OkStatus();
+  std::vector<AskedPartition*> all, of_coordinators, others;
+  for (AskedPartition& asked : partitions) {
+    all.push_back(&asked);
+    (asked.partition->name.topic == kTransactionsTopic ? of_coordinators : others).push_back(&asked);
+  }
+  co_await AskOffsets(all, kEarliestTimestamp, &AskedPartition::start);
+  if (!of_coordinators.empty() || source_.topics().contains(kOffsetsTopic))
+    co_await AskOffsets(others, kLatestTimestamp, &AskedPartition::earlier_end);
+  co_await AskOffsets(of_coordinators, kLatestTimestamp, &AskedPartition::earlier_end);
+  co_await AskOffsets(others, kLatestTimestamp, &AskedPartition::end);
+  co_await AskOffsets(of_coordinators, kLatestTimestamp, &AskedPartition::end);
+  co_return first_failure_;
+}
+
+asio::awaitable<void> MomentAsker::AskOffsets(std::vector<AskedPartition*> partitions, Timestamp which,
+                                              Offset AskedPartition::*field) {
+  std::map<std::shared_ptr<LeaderReader>, std::vector<AskedPartition*>> by_leader;
+  for (AskedPartition* const asked : partitions) {
+    if (failed_.contains(asked)) continue;
+    const SourcePartition& partition = *asked->partition;
+    if (const std::shared_ptr<LeaderReader> reader = source_.ReaderOf(partition))
+      by_leader[reader].push_back(asked);
+    else
+      Fail(*asked, partition.trouble.ok() ? absl::UnavailableError("it has no leader") : partition.trouble);
+  }
+  TaskGroup leaders(io_);
+  for (auto& [reader, of_leader] : by_leader) leaders.Spawn(AskLeader(reader, std::move(of_leader), which, field));
+  co_await leaders.WaitForAll();
+}
+
+asio::awaitable<void> MomentAsker::AskLeader(std::shared_ptr<LeaderReader> reader,
+                                             std::vector<AskedPartition*> partitions, Timestamp which,
+                                             Offset AskedPartition::*field) {
+  std::vector<OffsetQuery> queries;
+  for (const AskedPartition* const asked : partitions) queries.push_back({asked->partition->name, asked->leader_epoch});
+  const auto offsets = co_await reader->leader().ListOffsets(std::move(queries), which);
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const OffsetAnswer unknown{.error = KafkaError::kUnknownTopicOrPartition};
+    const OffsetAnswer found = offsets.ok() ? (*offsets)[i].value_or(unknown) : unknown;
+    if (found.error == KafkaError::kNone)
+      partitions[i]->*field = std::max(found.offset, Offset{0});
+    else
+      Fail(*partitions[i], offsets.ok() ? StatusOfRefusal(found.error) : offsets.status());
+  }
+}
+
+void MomentAsker::Fail(AskedPartition& asked, const absl::Status& why) {
+  failed_.insert(&asked);
+  first_failure_.Update(Annotate(why, asked.partition->name.ToString()));
+}
+
+}  // namespace slipstream

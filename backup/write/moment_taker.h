@@ -1,0 +1,58 @@
+// Takes a moment at each interval, and passes it to the spool once all its records are there.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+#include "backup/write/moment_asker.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class MomentTaker {
+ public:
+  // All outlive this. `store` tells the time.
+  MomentTaker(asio::io_context& io, const BackupConfig& config, SourceTopics& source, Spool& spool,
+              PartitionCopier& copier, const Catalog& catalog);
+
+  // Asks the source for moments until Close. Calls `on_asked` after each.
+  asio::awaitable<void> Run(std::function<void()> on_asked);
+  void Close();
+  // Takes the next moment now.
+  void TakeSoon();
+  // Seals the moments that are complete. Call it often while is_busy(). `stored`: how many of the sealed ones the store
+  // has.
+  void SealComplete(int64_t stored);
+
+  bool is_busy() const { return wants_moment_ || is_asking_ || !pending_.empty(); }
+  bool awaits_records() const { return !pending_.empty(); }
+  int64_t sealed() const { return sealed_; }
+  // For how long the source has not described a whole moment, and why it did not the last time.
+  std::chrono::steady_clock::duration failing_for() const;
+  const absl::Status& last_failure() const { return last_failure_; }
+
+ private:
+  asio::awaitable<void> AskWithRetries();
+  void AddPending(AskedMoment asked);
+  void DropMomentsBeforeForks();
+  void CopyOutgrownAgain();
+
+  const BackupConfig& config_;
+  SourceTopics& source_;
+  Spool& spool_;
+  PartitionCopier& copier_;
+  const ObjectStore& store_;
+  MomentAsker asker_;
+  PendingMoments pending_;
+  InterruptibleSleep sleep_;
+  bool wants_moment_ = true, is_asking_ = false, closed_ = false;
+  uint64_t forks_ = 0, elections_ = 0;  // as far as pending_ knows
+  int64_t sealed_ = 0;
+  std::optional<std::chrono::steady_clock::time_point> failing_since_;
+  absl::Status last_failure_;
+};
+
+}  // namespace slipstream

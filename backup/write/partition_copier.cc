@@ -1,0 +1,142 @@
+#include "backup/write/partition_copier.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "backup/write/tail_changes.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kOtherRecords[] = "the source has other records than the backup at the same offsets";
+
+std::string DescribeOffsets(Offset from, Offset to) {
+  return absl::StrCat("offsets ", from.value, " to ", to.value - 1);
+}
+
+}  // namespace
+
+absl::Status PartitionCopier::OnFetched(SourcePartition& partition, const PartitionData& data,
+                                        const std::shared_ptr<void>& frame, size_t frame_bytes) {
+  if (data.diverging_epoch.end_offset >= Offset{0}) {
+    Fork(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset});
+    return absl::OkStatus();
+  }
+  partition.high_watermark = data.high_watermark;
+  ByteSpan batches = data.records.bytes;
+  if (partition.step == CopyStep::kLastBatchDiffers) {
+    CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+    return absl::OkStatus();
+  }
+  if (partition.step == CopyStep::kRefetchingLastBatch) {
+    SLIP_ASSIGN_OR_RETURN(batches, Compare(partition, data));
+  } else {
+    partition.step = CopyStep::kCopying;
+  }
+  if (batches.empty()) return absl::OkStatus();
+
+  const Offset from = partition.tail.end;
+  const absl::StatusOr<AppendedBatches> appended = AppendToTail(partition.tail, batches);
+  if (absl::IsOutOfRange(appended.status()) && partition.tail.bytes > 0) {
+    CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+    return absl::OkStatus();
+  }
+  if (!appended.ok() || appended->bytes == 0) return appended.status();
+  if (partition.tail.complete_at < Timestamp{0}) {
+    partition.tail.complete_at = TimeOf(store_);
+    partition.has_begun_copy = true;
+  }
+  spool_.Add(partition, from, batches.first(appended->bytes), frame, frame_bytes);
+  totals_.bytes += appended->bytes;
+  totals_.records += appended->records;
+  if (!appended->shows_compaction) return absl::OkStatus();
+  ++partition.compacted_batches;
+  if (MayHaveMissedTombstones(partition))
+    CopyAgain(partition, NoticeSeverity::kInfo,
+              "the backup has paused for longer than delete.retention.ms, and may have missed tombstones");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ByteSpan> PartitionCopier::Compare(SourcePartition& partition, const PartitionData& data) {
+  const PartitionTail& tail = partition.tail;
+  BatchWalker walker(data.records.bytes);
+  if (!walker.Next()) {
+    // Otherwise the response had no room for the batch.
+    if (data.high_watermark <= tail.last_batch) partition.step = CopyStep::kCheckingEpochs;
+    SLIP_RETURN_IF_ERROR(walker.status());
+    return ByteSpan();
+  }
+  const RecordBatchView batch = walker.batch();
+  const bool is_same = batch.base_offset() == tail.last_batch && batch.crc() == tail.last_crc &&
+                       batch.partition_leader_epoch() == tail.epochs.back().epoch;
+  partition.step = is_same                                                ? CopyStep::kCopying
+                   : ContradictsTail(tail, batch, partition.is_compacted) ? CopyStep::kLastBatchDiffers
+                                                                          : CopyStep::kCheckingEpochs;
+  return is_same ? data.records.bytes.subspan(batch.bytes().size()) : ByteSpan();
+}
+
+bool PartitionCopier::MayHaveMissedTombstones(const SourcePartition& partition) const {
+  // A copy that takes longer than that without a pause would never end if it began again.
+  if (partition.tail.first_copy_bytes < 0 && partition.has_begun_copy) return false;
+  return partition.is_compacted &&
+         TimeOf(store_).value - partition.tail.complete_at.value > partition.delete_retention.count();
+}
+
+void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging) {
+  const std::optional<Offset> fork = FindFork(partition.tail, diverging);
+  if (!fork) return CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+  reporter_.Report(partition.name,
+                   {NoticeKind::kTruncation, NoticeSeverity::kWarning,
+                    "the source has lost records, as after an unclean leader election",
+                    "the backup keeps them for the moments before"},
+                   DescribeOffsets(*fork, partition.tail.end), OffsetRange{*fork, partition.tail.end});
+  spool_.BeforeJump(partition);
+  ForkTail(partition.tail, *fork, spool_.NewBranch());
+  partition.step = CopyStep::kCheckingEpochs;
+  ++totals_.forks;
+}
+
+void PartitionCopier::CopyAgain(SourcePartition& partition, NoticeSeverity severity, const std::string& why) {
+  if (severity != NoticeSeverity::kInfo || !IsInternalTopic(partition.name.topic))
+    reporter_.Report(partition.name, {NoticeKind::kTruncation, severity, why,
+                                      "copying from the start again; the moments before keep their records"});
+  spool_.BeforeJump(partition);
+  partition.tail = {.topic_id = partition.tail.topic_id, .lineage = {.branch = spool_.NewBranch()}};
+  partition.gaps.clear();
+  partition.step = CopyStep::kCheckingEpochs;
+  ++totals_.forks;
+}
+
+absl::Status PartitionCopier::OnOutOfRange(SourcePartition& partition, Offset log_start) {
+  PartitionTail& tail = partition.tail;
+  if (partition.step == CopyStep::kRefetchingLastBatch) {
+    partition.step = CopyStep::kCheckingEpochs;
+    return absl::OkStatus();
+  }
+  if (log_start <= tail.end) {
+    if (tail.bytes == 0 && log_start == tail.end)
+      return absl::UnavailableError("the leader refuses to send records from its log start offset on");
+    CopyAgain(partition, NoticeSeverity::kWarning, "the source's log ends before the backup's");
+    return absl::OkStatus();
+  }
+  // A copy that has not begun starts where the leader's log does.
+  if (tail.bytes > 0 || tail.first_copy_bytes >= 0) {
+    ++totals_.gaps;
+    reporter_.Report(partition.name,
+                     {NoticeKind::kGap, NoticeSeverity::kWarning, "the source deleted records before they were copied",
+                      "the backup goes on after them"},
+                     DescribeOffsets(tail.end, log_start), OffsetRange{tail.end, log_start});
+  }
+  spool_.BeforeJump(partition);
+  partition.gaps.push_back({tail.end, log_start});
+  tail.end = log_start;
+  tail.start = std::max(tail.start, log_start);
+  tail.last_batch = {};
+  tail.epochs.clear();
+  partition.step = CopyStep::kCheckingEpochs;
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream

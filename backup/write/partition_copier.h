@@ -1,0 +1,52 @@
+// Decides what a leader's response means for a partition: more batches, a gap, or another history.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "backup/write/spool.h"
+#include "fetcher/follow/notice_reporter.h"
+#include "session/wire/messages/fetch.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class PartitionCopier {
+ public:
+  struct Totals {
+    uint64_t bytes = 0, records = 0;
+    uint64_t forks = 0;  // how often a partition's history has changed
+    uint64_t gaps = 0;
+  };
+
+  // All outlive this. `store` tells the time.
+  PartitionCopier(Spool& spool, NoticeReporter& reporter, const ObjectStore& store)
+      : spool_(spool), reporter_(reporter), store_(store) {}
+
+  // Takes a partition's part of a response that has no error code. `frame`: see Parcel::Add. An error: the batches are
+  // corrupt.
+  absl::Status OnFetched(SourcePartition& partition, const PartitionData& data, const std::shared_ptr<void>& frame,
+                         size_t frame_bytes);
+  // The leader has refused the fetch offset, and its log begins at `log_start`. An error: that explains nothing.
+  absl::Status OnOutOfRange(SourcePartition& partition, Offset log_start);
+  // Begins a branch without ancestors.
+  void CopyAgain(SourcePartition& partition, NoticeSeverity severity, const std::string& why);
+
+  const Totals& totals() const { return totals_; }
+
+ private:
+  // Returns the batches that follow the last stored one.
+  absl::StatusOr<ByteSpan> Compare(SourcePartition& partition, const PartitionData& data);
+  void Fork(SourcePartition& partition, EpochEndOffset diverging);
+  bool MayHaveMissedTombstones(const SourcePartition& partition) const;
+
+  Spool& spool_;
+  NoticeReporter& reporter_;
+  const ObjectStore& store_;
+  Totals totals_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,102 @@
+#include "backup/write/pending_moments.h"
+
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/write/tail_changes.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kPendingPartitionsMax = 200'000;  // of all moments together: about 30 MB with their topics
+constexpr std::chrono::hours kCompleteAtPrecision{1};
+
+// Returns true if a later leader wrote records below the end that an earlier one named: the two have different logs.
+bool WasOverwritten(const AskedPartition& asked) {
+  return asked.leader_epoch >= LeaderEpoch{0} &&
+         std::ranges::any_of(asked.partition->tail.epochs, [&](const EpochStart& epoch) {
+           return epoch.epoch > asked.leader_epoch && epoch.start_offset < asked.end;
+         });
+}
+
+bool HoldsUp(const AskedPartition& asked, std::chrono::steady_clock::time_point now) {
+  const SourcePartition& partition = *asked.partition;
+  if (asked.end < Offset{0} || partition.step == CopyStep::kGone) return false;
+  if (!partition.trouble.ok()) return now - partition.trouble_since < kPatienceWithPartition;
+  return partition.step != CopyStep::kCopying || partition.tail.end < asked.end;
+}
+
+PartitionMark MarkOf(const AskedPartition& asked) {
+  const SourcePartition& partition = *asked.partition;
+  PartitionMark mark{.lineage = partition.tail.lineage, .start = asked.start, .end = asked.end};
+  // A leader that has not confirmed the stored batches may have named the end of another history.
+  mark.end_is_unknown =
+      asked.end < Offset{0} || (partition.step != CopyStep::kCopying && partition.step != CopyStep::kGone);
+  if (mark.end_is_unknown)
+    mark.end = asked.end < Offset{0} ? partition.tail.end : std::min(asked.end, partition.tail.end);
+  mark.start = std::min(mark.start, mark.end);
+  mark.earlier_end = asked.earlier_end < Offset{0} ? mark.end : std::min(asked.earlier_end, mark.end);
+  std::vector<OffsetRange> gaps = partition.gaps;
+  gaps.push_back({partition.tail.end, mark.end});
+  for (const OffsetRange& gap : gaps)
+    if (const OffsetRange part{std::max(gap.from, mark.start), std::min(gap.to, mark.end)}; part.from < part.to)
+      mark.gaps.push_back(part);
+  // Only a record that is newer than the moment can have replaced one that the moment needs.
+  mark.may_be_compacted = partition.compacted_batches > asked.compacted_batches && partition.high_watermark > mark.end;
+  return mark;
+}
+
+void NoteMarked(SourcePartition& partition, const PartitionMark& mark, Timestamp time) {
+  TrimTail(partition.tail, mark.start);
+  std::erase_if(partition.gaps, [&](const OffsetRange& gap) { return gap.to <= mark.start; });
+  if (!mark.is_whole()) return;
+  // Not at each moment, or every entry would have the tails of all idle partitions.
+  const std::chrono::milliseconds precision =
+      std::min<std::chrono::milliseconds>(partition.delete_retention / 16, kCompleteAtPrecision);
+  if (time.value - partition.tail.complete_at.value >= precision.count()) partition.tail.complete_at = time;
+  if (partition.tail.first_copy_bytes < 0) partition.tail.first_copy_bytes = partition.tail.bytes;
+}
+
+}  // namespace
+
+void PendingMoments::Add(AskedMoment moment) {
+  if (!moments_.empty()) {
+    absl::flat_hash_map<const SourcePartition*, Offset> ends;
+    for (const AskedPartition& asked : moment.partitions)
+      if (asked.end >= Offset{0}) ends.emplace(asked.partition.get(), asked.end);
+    std::erase_if(moments_, [&](const AskedMoment& earlier) {
+      return std::ranges::any_of(earlier.partitions, [&](const AskedPartition& asked) {
+        const auto end = ends.find(asked.partition.get());
+        return end != ends.end() && end->second < asked.end;
+      });
+    });
+  }
+  if (moments_.size() > 2 && moments_.size() * moment.partitions.size() > kPendingPartitionsMax) {
+    size_t number = 0;
+    std::erase_if(moments_, [&](const AskedMoment&) { return number++ % 2 == 1; });
+  }
+  moments_.push_back(std::move(moment));
+}
+
+std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::time_point now) {
+  while (!moments_.empty()) {
+    AskedMoment& oldest = moments_.front();
+    if (std::ranges::any_of(oldest.partitions, [&](const AskedPartition& asked) { return HoldsUp(asked, now); })) break;
+    AskedMoment complete = std::move(oldest);
+    moments_.pop_front();
+    if (std::ranges::any_of(complete.partitions, WasOverwritten)) continue;
+    MomentSummary& summary = complete.moment.summary;
+    for (const AskedPartition& asked : complete.partitions) {
+      const PartitionMark& mark = complete.moment.marks[asked.partition->name] = MarkOf(asked);
+      NoteMarked(*asked.partition, mark, summary.time);
+      summary.partitions += IsInternalTopic(asked.partition->name.topic) ? 0 : 1;
+      summary.partitions_lacking += mark.is_whole() ? 0 : 1;
+    }
+    return std::move(complete.moment);
+  }
+  return std::nullopt;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,47 @@
+// Moments that wait until the spool has all their records.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "backup/moment.h"
+#include "backup/write/source_partition.h"
+
+namespace slipstream {
+
+// After this time in trouble a partition holds up no moment any more. The moments then say what they lack.
+inline constexpr std::chrono::seconds kPatienceWithPartition{30};
+
+// What the source said about a partition.
+struct AskedPartition {
+  std::shared_ptr<SourcePartition> partition;
+  LeaderEpoch leader_epoch;
+  Offset start, end, earlier_end;  // `end` is -1 if the leader did not respond
+  uint64_t compacted_batches = 0;  // of the partition, at that time
+};
+
+struct AskedMoment {
+  Moment moment;  // still without marks
+  std::vector<AskedPartition> partitions;
+};
+
+// Used on one thread. Does no I/O.
+class PendingMoments {
+ public:
+  // Drops earlier moments whose records the source has lost, and thins them out if they take too much memory.
+  void Add(AskedMoment moment);
+  // Call this when the history of a partition changes: the ends of these moments may be those of another history.
+  void DropAll() { moments_.clear(); }
+  bool empty() const { return moments_.empty(); }
+
+  // Returns the oldest moment if no partition holds it up any more. Trims the tails of its partitions.
+  std::optional<Moment> TakeComplete(std::chrono::steady_clock::time_point now);
+
+ private:
+  std::deque<AskedMoment> moments_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,61 @@
+// A partition of the source while it is backed up. Plain data, used on the backup's thread.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <cstdint>
+#include <vector>
+
+#include "backup/catalog_entry.h"
+
+namespace slipstream {
+
+class LeaderReader;
+
+// A data object can be deleted only when none of its records is needed. So records that are needed for very different
+// times go into different objects.
+enum class Lifetime : uint8_t { kUpToAMonth, kLonger, kCompacted, kInternal };
+
+enum class CopyStep : uint8_t {
+  kRefetchingLastBatch,  // fetches the last stored batch again: the leader may have another log under the same leader
+                         // epochs
+  kLastBatchDiffers,     // that batch differs; the next response may tell from where on
+  kCheckingEpochs,       // it is the same, or is gone; the next response tells whether the logs diverge
+  kCopying,              // the leader has all that is stored
+  kGone,                 // the topic was deleted, or is not wanted any more
+};
+
+struct SourcePartition {
+  TopicPartition name;
+  PartitionTail tail;  // with what is still in the spool
+  CopyStep step = CopyStep::kRefetchingLastBatch;
+
+  Lifetime lifetime = Lifetime::kLonger;
+  bool is_compacted = false;
+  std::chrono::milliseconds delete_retention{0};
+
+  LeaderReader* reader = nullptr;  // nullptr: nobody fetches it now
+  BrokerId leader;
+  LeaderEpoch leader_epoch;
+  Offset high_watermark;
+
+  std::vector<OffsetRange> gaps = {};  // that moments which are not stored yet may need
+  uint64_t compacted_batches = 0;      // how often a response showed that compaction had removed records
+  bool has_begun_copy = false;         // this run has fetched the first batch of the partition's lineage
+
+  absl::Status trouble = {};  // why it is not copied
+  std::chrono::steady_clock::time_point trouble_since = {};
+  bool trouble_is_reported = false;
+
+  void NoteTrouble(const absl::Status& why) {
+    if (trouble.ok()) trouble_since = std::chrono::steady_clock::now();
+    trouble = why;
+  }
+  // Makes the next fetch compare the last stored batch, if there is one.
+  void DoubtLeader() {
+    step = tail.last_batch >= Offset{0} ? CopyStep::kRefetchingLastBatch : CopyStep::kCheckingEpochs;
+  }
+};
+
+}  // namespace slipstream

@@ -1,0 +1,181 @@
+#include "backup/write/uploader.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "backup/write/on_pool.h"
+#include "log/crc32c.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kHeartbeatMin{2'000}, kHeartbeatMax{20'000};
+constexpr std::chrono::seconds kStalledAfter{10};
+// A backup that is killed while it catches up fetches about this much again.
+constexpr uint64_t kUnnamedBytesMax = 256 << 20;
+
+// Fills in what `stored` says about the bytes, and stores them.
+absl::Status StoreObject(ObjectStore& store, const SpooledObject& spooled, DataObject& stored) {
+  std::vector<absl::string_view> pieces;
+  stored.ranges = spooled.ranges;
+  uint64_t position = 0;
+  for (size_t i = 0; i < stored.ranges.size(); ++i) {
+    StoredRange& range = stored.ranges[i];
+    range.position = std::exchange(position, position + range.size);
+    for (const absl::string_view piece : spooled.pieces[i]) range.crc = Crc32c(AsBytes(piece), range.crc);
+    pieces.insert(pieces.end(), spooled.pieces[i].begin(), spooled.pieces[i].end());
+  }
+  const std::string index = EncodeObjectIndex(stored.ranges);
+  pieces.push_back(index);
+  stored.size = position + index.size();
+  return store.Create(stored.name, pieces, ObjectKind::kRecords);
+}
+
+template <class Added>
+void MoveToEntry(std::vector<Added>& from, int64_t entry, std::vector<Added>& to) {
+  for (Added& added : from) added.entry = entry;
+  std::ranges::move(from, std::back_inserter(to));
+}
+
+}  // namespace
+
+std::chrono::milliseconds HeartbeatOf(const BackupWriter& writer) {
+  return std::clamp(2 * std::chrono::milliseconds(writer.interval_ms), kHeartbeatMin, kHeartbeatMax);
+}
+
+Uploader::Uploader(asio::io_context& io, asio::thread_pool& pool, Catalog& catalog, EntryHeader header,
+                   bool outlasts_store, std::function<void()> on_change)
+    : pool_(pool),
+      catalog_(catalog),
+      header_(std::move(header)),
+      outlasts_store_(outlasts_store),
+      on_change_(std::move(on_change)),
+      uploads_(io),
+      sleep_(io.get_executor()),
+      progress_(io.get_executor()) {
+  header_.last_branch = catalog.head().header.last_branch;
+  if (catalog.head().moment) newest_moment_ = catalog.head().moment->summary;
+}
+
+asio::awaitable<absl::Status> Uploader::Begin() { return StoreEntry(0); }
+
+void Uploader::Send(Parcel parcel) {
+  const auto sent = std::make_shared<SentParcel>(SentParcel{.parcel = std::move(parcel), .objects = {}});
+  std::vector<SpooledObject> objects = sent->parcel.TakeObjects();
+  sent->uploads_left = objects.size();
+  sent->objects.resize(objects.size());
+  memory_bytes_ += sent->parcel.memory_bytes();
+  parcels_.push_back(sent);
+  for (size_t i = 0; i < objects.size(); ++i) {
+    sent->objects[i].name =
+        absl::StrCat(kDataFolder, header_.writer.id, "/", absl::Dec(objects_named_++, absl::kZeroPad8));
+    uploads_.Spawn(Upload(sent, i, std::move(objects[i])));
+  }
+  sleep_.Interrupt();
+}
+
+asio::awaitable<absl::Status> Uploader::Call(std::function<absl::Status()> work) {
+  for (;;) {
+    const absl::Status done = co_await OnPool(pool_, work);
+    if (!absl::IsUnavailable(done) || !outlasts_store_ || !failure_.ok()) co_return done;
+  }
+}
+
+asio::awaitable<void> Uploader::Upload(std::shared_ptr<SentParcel> sent, size_t number, SpooledObject object) {
+  const std::function<absl::Status()> store = [&] {
+    return StoreObject(catalog_.store(), object, sent->objects[number]);
+  };
+  const absl::Status stored = co_await Call(store);
+  if (!stored.ok()) co_return Fail(stored);
+  if (--sent->uploads_left > 0) co_return;
+  memory_bytes_ -= sent->parcel.memory_bytes();
+  sent->parcel.FreeMemory();
+  progress_.NotifyAll();
+  sleep_.Interrupt();
+}
+
+// Returns how many parcels are stored, from the first on and up to one with a moment.
+size_t Uploader::ParcelsForEntry() const {
+  size_t count = 0;
+  while (count < parcels_.size() && parcels_[count]->uploads_left == 0)
+    if (parcels_[count++]->parcel.moment) break;
+  return count;
+}
+
+bool Uploader::EntryIsDue(size_t parcels) const {
+  if (finishing_ && (parcels > 0 || parcels_.empty()))
+    return true;  // the run may be ended before the others are stored
+  if (parcels > 0 && parcels_[parcels - 1]->parcel.moment) return true;
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < parcels; ++i)
+    for (const DataObject& object : parcels_[i]->objects) bytes += object.size;
+  return bytes >= kUnnamedBytesMax || std::chrono::steady_clock::now() >= heartbeat_at_;
+}
+
+asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
+  CatalogEntry entry;
+  const int64_t number = entry.first = catalog_.head().header.number + 1;
+  for (size_t i = 0; i < parcels; ++i, parcels_.pop_front()) {
+    Parcel& parcel = parcels_.front()->parcel;
+    MoveToEntry(parcels_.front()->objects, number, entry.objects);
+    MoveToEntry(parcel.events, number, entry.events);
+    for (auto& [partition, tail] : parcel.tails) entry.tails.insert_or_assign(partition, std::move(tail));
+    header_.last_branch = parcel.last_branch;
+    if (!parcel.moment) continue;
+    parcel.moment->summary.entry = number;
+    entry.moments = {parcel.moment->summary};
+    catalog_.head().AddChanges(*parcel.moment, entry);
+  }
+  std::erase_if(entry.tails, [this](const auto& change) {
+    const auto stored = catalog_.head().tails.find(change.first);
+    return stored != catalog_.head().tails.end() && stored->second == change.second;
+  });
+  header_.number = number;
+  header_.time = TimeOf(catalog_.store());
+  header_.ends_run = finishing_ && parcels_.empty();
+  entry.header = header_;
+  heartbeat_at_ = std::chrono::steady_clock::now() + HeartbeatOf(header_.writer);
+  const std::function<absl::Status()> append = [&] { return catalog_.Append(entry); };
+  appending_since_ = std::chrono::steady_clock::now();
+  const absl::Status appended = co_await Call(append);
+  appending_since_ = std::nullopt;
+  if (!appended.ok() || !entry.moment) co_return appended;
+  newest_moment_ = entry.moment;
+  ++moments_stored_;
+  on_change_();
+  co_return appended;
+}
+
+asio::awaitable<void> Uploader::Run() {
+  while (failure_.ok() && !header_.ends_run) {
+    const size_t parcels = ParcelsForEntry();
+    if (!EntryIsDue(parcels)) {
+      co_await sleep_.For(heartbeat_at_ - std::chrono::steady_clock::now());
+      continue;
+    }
+    const absl::Status stored = co_await StoreEntry(parcels);
+    if (!stored.ok()) Fail(stored);
+  }
+  co_await uploads_.WaitForAll();
+}
+
+bool Uploader::is_stalled() const {
+  return appending_since_ && std::chrono::steady_clock::now() - *appending_since_ > kStalledAfter;
+}
+
+void Uploader::Finish() {
+  finishing_ = true;
+  sleep_.Interrupt();
+}
+
+void Uploader::Fail(const absl::Status& why) {
+  failure_.Update(why);
+  sleep_.Interrupt();
+  progress_.NotifyAll();
+  on_change_();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,80 @@
+// Brings parcels to the store: their data objects in parallel, then catalog entries that name them, in order.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <boost/asio/thread_pool.hpp>
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "backup/catalog.h"
+#include "backup/write/parcel.h"
+#include "log/async_event.h"
+#include "mirror/task_group.h"
+
+namespace slipstream {
+
+// A writer stores an entry at least this often, so that others can tell that it runs.
+std::chrono::milliseconds HeartbeatOf(const BackupWriter& writer);
+
+// Used on one thread.
+class Uploader {
+ public:
+  // `header`: cluster and writer, for all entries. `outlasts_store`: a store that does not respond is no failure.
+  // `on_change` is called when an entry is stored, and at a failure. `catalog` and `pool` outlive this.
+  Uploader(asio::io_context& io, asio::thread_pool& pool, Catalog& catalog, EntryHeader header, bool outlasts_store,
+           std::function<void()> on_change);
+
+  // Stores an empty entry. From then on the writer before cannot store one any more.
+  asio::awaitable<absl::Status> Begin();
+  void Send(Parcel parcel);
+  // Stores entries until all parcels are stored after Finish, or until a failure.
+  asio::awaitable<void> Run();
+  void Finish();
+
+  // Waits until a parcel has left the memory, or a failure has ended all work.
+  asio::awaitable<void> WaitForProgress() { return progress_.Wait(); }
+  size_t memory_bytes() const { return memory_bytes_; }
+  bool is_stalled() const;  // the store has not taken an entry that was due seconds ago
+  const absl::Status& failure() const { return failure_; }
+  // The newest moment in the store, and how many this run has stored.
+  const std::optional<MomentSummary>& newest_moment() const { return newest_moment_; }
+  int64_t moments_stored() const { return moments_stored_; }
+
+ private:
+  struct SentParcel {
+    Parcel parcel;
+    std::vector<DataObject> objects;
+    size_t uploads_left = 0;
+  };
+
+  asio::awaitable<void> Upload(std::shared_ptr<SentParcel> sent, size_t number, SpooledObject object);
+  asio::awaitable<absl::Status> Call(std::function<absl::Status()> work);
+  size_t ParcelsForEntry() const;
+  bool EntryIsDue(size_t parcels) const;
+  asio::awaitable<absl::Status> StoreEntry(size_t parcels);
+  void Fail(const absl::Status& why);
+
+  asio::thread_pool& pool_;
+  Catalog& catalog_;
+  EntryHeader header_;
+  const bool outlasts_store_;
+  const std::function<void()> on_change_;
+  std::deque<std::shared_ptr<SentParcel>> parcels_;  // that no entry names yet
+  TaskGroup uploads_;
+  InterruptibleSleep sleep_;
+  AsyncEvent progress_;
+  size_t memory_bytes_ = 0;
+  int64_t objects_named_ = 0, moments_stored_ = 0;
+  std::chrono::steady_clock::time_point heartbeat_at_;
+  std::optional<std::chrono::steady_clock::time_point> appending_since_;
+  std::optional<MomentSummary> newest_moment_;
+  bool finishing_ = false;
+  absl::Status failure_;
+};
+
+}  // namespace slipstream
