@@ -9,8 +9,13 @@
 
 #include "log/bytes.h"
 
+#include "log/compression.h"
+#include "log/record.h"
+
 namespace slipstream {
 namespace {
+
+constexpr size_t kComparedRecordsBytesMax = 1 << 30;  // of a batch, decompressed
 
 struct Field {
   const char* name;
@@ -41,6 +46,19 @@ std::string FieldValue(ByteSpan batch, const Field& field) {
   }
 }
 
+bool SameOrBothNull(const std::optional<ByteSpan>& a, const std::optional<ByteSpan>& b) {
+  return a && b ? AsText(*a) == AsText(*b) : a.has_value() == b.has_value();
+}
+
+bool SameContent(Record a, Record b) {
+  if (a.headers.remaining() != b.headers.remaining()) return false;
+  while (const std::optional<RecordHeader> header = a.headers.Next()) {
+    const std::optional<RecordHeader> other = b.headers.Next();
+    if (header->key != other->key || !SameOrBothNull(header->value, other->value)) return false;
+  }
+  return a.timestamp == b.timestamp && SameOrBothNull(a.key, b.key) && SameOrBothNull(a.value, b.value);
+}
+
 }  // namespace
 
 std::string Difference::Describe() const {
@@ -53,6 +71,26 @@ std::string Difference::Describe() const {
 
 bool SameBytes(const RecordBatchView& a, const RecordBatchView& b) {
   return a.bytes().size() == b.bytes().size() && std::memcmp(a.bytes().data(), b.bytes().data(), a.bytes().size()) == 0;
+}
+
+bool SameExceptEpoch(const RecordBatchView& a, const RecordBatchView& b) {
+  return a.base_offset() == b.base_offset() &&
+         AsText(a.bytes().subspan(BatchField::kMagic)) == AsText(b.bytes().subspan(BatchField::kMagic));
+}
+
+bool IsCompactedFrom(const RecordBatchView& cleaned, const RecordBatchView& whole) {
+  if (cleaned.base_offset() != whole.base_offset() || cleaned.last_offset() != whole.last_offset()) return false;
+  std::vector<std::byte> cleaned_storage, whole_storage;
+  const absl::StatusOr<ByteSpan> cleaned_plain = PlainRecords(cleaned, kComparedRecordsBytesMax, cleaned_storage);
+  const absl::StatusOr<ByteSpan> whole_plain = PlainRecords(whole, kComparedRecordsBytesMax, whole_storage);
+  if (!cleaned_plain.ok() || !whole_plain.ok()) return false;
+  RecordCursor kept(cleaned, *cleaned_plain), all(whole, *whole_plain);
+  while (kept.Next()) {
+    bool found = false;
+    while (!found && all.Next()) found = all.record().offset == kept.record().offset;
+    if (!found || !SameContent(kept.record(), all.record())) return false;
+  }
+  return kept.status().ok();
 }
 
 Difference Explain(const TopicPartition& partition, const RecordBatchView& a, const RecordBatchView& b) {

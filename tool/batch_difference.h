@@ -21,6 +21,10 @@ struct Difference {
 };
 
 bool SameBytes(const RecordBatchView& a, const RecordBatchView& b);
+// Returns true if they differ at most in the leader epoch, which a link replaces.
+bool SameExceptEpoch(const RecordBatchView& a, const RecordBatchView& b);
+// Returns true if compaction can have made `cleaned` from `whole`: each of its records is there too.
+bool IsCompactedFrom(const RecordBatchView& cleaned, const RecordBatchView& whole);
 // Returns the differing field that says most. REQUIRES: the bytes differ.
 Difference Explain(const TopicPartition& partition, const RecordBatchView& a, const RecordBatchView& b);
 

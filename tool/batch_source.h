@@ -1,4 +1,4 @@
-// Where `verify` reads batches from: the partitions of a log dir or of a cluster, one at a time.
+// Where `verify` reads batches from: the partitions of a log dir, a cluster or a backup, one at a time.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -30,6 +30,15 @@ class BatchStream {
   // Returns where it ends now, since more may have been written after the stream was opened.
   virtual absl::StatusOr<Offset> LaterEndOffset() { return EndOffset(); }
 
+  // The following are for backups.
+  // Returns false if only its start and its end are to be compared. Next() then finds no batch.
+  virtual bool has_batches() const { return true; }
+  // Returns true if it may have records that compaction has removed on the other side.
+  virtual bool keeps_compacted_records() const { return false; }
+  // A restore ends the transactions that were open at its moment, so the source has other batches at these offsets.
+  enum class Origin { kCopied, kReplacedMarker, kAddedMarker };
+  virtual Origin origin() const { return Origin::kCopied; }  // of batch()
+
   RecordBatchView batch() const { return RecordBatchView(batch_); }  // until the next call
   bool crc_valid() const { return crc_valid_; }                      // of batch()
 
@@ -52,7 +61,8 @@ class BatchSource {
   virtual const std::vector<TopicPartition>& partitions() const = 0;  // sorted
   // Opens a partition. REQUIRES: it is one of partitions(); no other stream is open.
   virtual absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) = 0;
-  virtual bool is_cluster() const { return false; }  // else a log dir
+  virtual bool is_cluster() const { return false; }
+  virtual bool is_backup() const { return false; }  // if neither: log dirs
   // Returns true if somebody may be writing to it.
   virtual bool live() const = 0;
   // Returns false if none of its partitions can be read any more.

@@ -15,6 +15,9 @@
 #include <vector>
 
 #include "session/login/login.h"
+#include "tool/backup/backup_command.h"
+#include "tool/backup/backup_list.h"
+#include "tool/backup/restore_command.h"
 #include "tool/config_command.h"
 #include "tool/consume.h"
 #include "tool/doctor/doctor.h"
@@ -76,8 +79,24 @@ constexpr char kPromoteExamples[] =
     "Example:\n"
     "  slipstream mirror promote --target-config server.properties\n";
 constexpr char kVerifyExamples[] =
+    "Examples:\n"
+    "  slipstream verify 'kafka://broker1:9092/orders.*' /data/copy\n"
+    "  slipstream verify s3://bucket/east 'kafka://broker1:9092/.*' --records\n";
+constexpr char kBackupExamples[] =
+    "Examples:\n"
+    "  slipstream backup --bootstrap-server broker1:9092 --to s3://bucket/east --keep 30d\n"
+    "  slipstream backup --bootstrap-server broker1:9092 --topic 'orders.*' --to /backups/east --until caught-up\n\n";
+constexpr char kListBackupExamples[] =
     "Example:\n"
-    "  slipstream verify 'kafka://broker1:9092/orders.*' /data/copy\n";
+    "  slipstream backup list s3://bucket/east\n";
+constexpr char kPruneExamples[] =
+    "Example:\n"
+    "  slipstream backup prune s3://bucket/east --keep 30d\n";
+constexpr char kRestoreExamples[] =
+    "Examples:\n"
+    "  slipstream restore s3://bucket/east --at '2026-12-22 14:29' --log-dir /data/kafka\n"
+    "  slipstream restore s3://bucket/east --check\n\n"
+    "docs/backup.md says how the log dir becomes a new cluster, or how its topics get into a live one.\n";
 constexpr char kLeadExamples[] =
     "Examples:\n"
     "  slipstream lead --log-dir /data/copy\n"
@@ -118,6 +137,10 @@ struct CommandLine {
   MirrorFlags mirror;
   PromoteFlags promote;
   VerifyOptions verify;
+  BackupFlags backup;
+  ListBackupFlags list_backup;
+  PruneFlags prune;
+  RestoreFlags restore;
   LeadFlags lead;
   JoinFlags join;
   ProduceFlags produce;
@@ -153,12 +176,42 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
     chosen.result_is_printed = ends_link || chosen.mirror.dry_run;
   });
 
-  CLI::App* const verify = app.add_subcommand("verify", "compare log dirs and clusters, batch by batch");
+  CLI::App* const verify = app.add_subcommand("verify", "compare log dirs, clusters and backups, batch by batch");
   AddVerifyFlags(*verify, chosen.verify);
   verify->footer(kVerifyExamples);
   verify->callback([&chosen] {
     chosen.run = [&chosen] { return RunVerify(chosen.verify); };
     chosen.result_is_printed = true;
+  });
+}
+
+void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
+  CLI::App* const backup = app.add_subcommand("backup", "copy a cluster into object storage, to restore any minute");
+  AddBackupFlags(*backup, chosen.backup);
+  AddLogFlags(*backup, chosen.log);
+  backup->footer(kBackupExamples + BackupPropertiesHelp());
+  CLI::App* const list = backup->add_subcommand("list", "show the moments that a backup can restore");
+  AddListBackupFlags(*list, chosen.list_backup);
+  list->footer(kListBackupExamples);
+  CLI::App* const prune = backup->add_subcommand("prune", "delete what only old moments of a backup need");
+  AddPruneFlags(*prune, chosen.prune);
+  prune->footer(kPruneExamples);
+  backup->callback([&chosen, backup, list, prune] {
+    chosen.result_is_printed = list->parsed() || prune->parsed();
+    // "backup --keep 90d prune" must not prune with another time.
+    if (chosen.result_is_printed && !backup->parse_order().empty())
+      throw CLI::ValidationError(backup->parse_order().front()->get_name(), "write it after list or prune");
+    chosen.run = [&chosen] { return RunBackup(chosen.backup); };
+    if (list->parsed()) chosen.run = [&chosen] { return RunListBackup(chosen.list_backup); };
+    if (prune->parsed()) chosen.run = [&chosen] { return RunPrune(chosen.prune); };
+  });
+
+  CLI::App* const restore = app.add_subcommand("restore", "write a moment of a backup into a log dir");
+  AddRestoreFlags(*restore, chosen.restore);
+  restore->footer(kRestoreExamples);
+  restore->callback([&chosen] {
+    chosen.run = [&chosen] { return RunRestore(chosen.restore); };
+    chosen.result_is_printed = chosen.restore.dry_run || chosen.restore.check;
   });
 }
 
@@ -255,6 +308,7 @@ int RunSlipstream(int argc, char** argv) {
   Login::SetDefaultNoticeSink([](const LoginNotice& notice) { PrintTrouble(notice.text); });
   CommandLine chosen;
   AddCopyCommands(app, chosen);
+  AddBackupCommands(app, chosen);
   AddServingCommands(app, chosen);
   AddFileCommands(app, chosen);
   const auto choose = [&chosen](std::function<absl::Status()> command) {
@@ -281,7 +335,8 @@ int RunSlipstream(int argc, char** argv) {
     PrintError(error.what());
   }
   // After a finished run somebody may take the time to read the result. A service has to end.
-  const bool is_finished = code == ExitCode::kDone && (!chosen.follow.until.empty() || !chosen.mirror.until.empty());
+  const bool is_finished = code == ExitCode::kDone && (!chosen.follow.until.empty() || !chosen.mirror.until.empty() ||
+                                                       !chosen.backup.until.empty());
   if (is_finished)
     FinishPrinting(std::nullopt);
   else

@@ -35,6 +35,21 @@ bool IsEmptyAndMissing(const BatchStream& stream, const BatchStream& other, bool
          (!other_goes_on || stream.batch().base_offset() < other.batch().base_offset());
 }
 
+// Returns true if `other` lacks the batch of a backup, and compaction may have removed it there.
+bool IsCompactedAway(const BatchStream& stream, const BatchStream& other, bool other_goes_on) {
+  return stream.keeps_compacted_records() && other_goes_on &&
+         stream.batch().last_offset() < other.batch().base_offset();
+}
+
+// Returns true if the batch of a backup stands for that of `other`, although their bytes differ.
+bool StandsFor(const BatchStream& backup, const BatchStream& other) {
+  const RecordBatchView ours = backup.batch(), theirs = other.batch();
+  if (backup.origin() == BatchStream::Origin::kReplacedMarker)
+    return theirs.is_control() && theirs.base_offset() == ours.base_offset() &&
+           theirs.producer_id() == ours.producer_id();
+  return SameExceptEpoch(ours, theirs) || (backup.keeps_compacted_records() && IsCompactedFrom(theirs, ours));
+}
+
 }  // namespace
 
 absl::Status Comparison::Run(const std::vector<TopicPartition>& partitions) {
@@ -70,6 +85,7 @@ Comparison::Result Comparison::ComparePartition(const TopicPartition& partition)
   if (!b.ok()) return Locate(b.status(), partition, b_);
   const Offset a_from = (*a)->start_offset(), b_from = (*b)->start_offset();
   report_.CountStart(a_from > b_from, b_from > a_from);
+  if (!(*a)->has_batches() || !(*b)->has_batches()) return CompareWithoutBatches(partition, **a, **b);
   const Offset from = std::max(a_from, b_from);
   (*a)->SkipTo(from);
   (*b)->SkipTo(from);
@@ -80,9 +96,11 @@ Comparison::Result Comparison::CompareStreams(const TopicPartition& partition, B
   for (;;) {
     absl::StatusOr<bool> a_goes_on = a.Next(), b_goes_on = b.Next();
     while (a_goes_on.ok() && b_goes_on.ok()) {
-      if (*a_goes_on && (IsBelowStartOf(b, a) || IsEmptyAndMissing(a, b, *b_goes_on))) {
+      if (*a_goes_on &&
+          (IsBelowStartOf(b, a) || IsEmptyAndMissing(a, b, *b_goes_on) || IsCompactedAway(a, b, *b_goes_on))) {
         a_goes_on = a.Next();
-      } else if (*b_goes_on && (IsBelowStartOf(a, b) || IsEmptyAndMissing(b, a, *a_goes_on))) {
+      } else if (*b_goes_on &&
+                 (IsBelowStartOf(a, b) || IsEmptyAndMissing(b, a, *a_goes_on) || IsCompactedAway(b, a, *a_goes_on))) {
         b_goes_on = b.Next();
       } else {
         break;
@@ -90,14 +108,51 @@ Comparison::Result Comparison::CompareStreams(const TopicPartition& partition, B
     }
     if (!a_goes_on.ok()) return ExplainError(partition, a_goes_on.status(), a_);
     if (!b_goes_on.ok()) return ExplainError(partition, b_goes_on.status(), b_);
+    const bool same =
+        *a_goes_on && *b_goes_on &&
+        (SameBytes(a.batch(), b.batch()) || (a_.is_backup() && StandsFor(a, b)) || (b_.is_backup() && StandsFor(b, a)));
+    if (!same && *a_goes_on && a.origin() == BatchStream::Origin::kAddedMarker)
+      return EndAtAddedMarker(partition, a, b, *b_goes_on, /*backup_is_a=*/true);
+    if (!same && *b_goes_on && b.origin() == BatchStream::Origin::kAddedMarker)
+      return EndAtAddedMarker(partition, b, a, *a_goes_on, /*backup_is_a=*/false);
     if (*a_goes_on != *b_goes_on) return ExplainEnd(partition, a, b, *a_goes_on);
     if (!*a_goes_on) return CompareEnds(partition, a, b);
     const RecordBatchView batch = a.batch();
     if (!a.crc_valid() || !b.crc_valid())
       return Difference{partition, batch.base_offset(), "corrupt batch", CrcVerdict(a), CrcVerdict(b)};
-    if (!SameBytes(batch, b.batch())) return Explain(partition, batch, b.batch());
+    if (!same) return Explain(partition, batch, b.batch());
     report_.CountBatch(partition, batch);
   }
+}
+
+Comparison::Result Comparison::CompareWithoutBatches(const TopicPartition& partition, BatchStream& a, BatchStream& b) {
+  const bool backup_is_a = !a.has_batches();
+  BatchStream &backup = backup_is_a ? a : b, &other = backup_is_a ? b : a;
+  const absl::StatusOr<Offset> end = backup.EndOffset();
+  if (!end.ok()) return ExplainError(partition, end.status(), backup_is_a ? a_ : b_);
+  // A restored partition goes on with the markers that end its open transactions.
+  other.SkipTo(std::max(*end, other.start_offset()));
+  for (Offset next = *end;; next = next + 1) {
+    const absl::StatusOr<bool> goes_on = other.Next();
+    if (!goes_on.ok()) return ExplainError(partition, goes_on.status(), backup_is_a ? b_ : a_);
+    if (!*goes_on && next > *end) return std::nullopt;
+    if (!*goes_on || !other.batch().is_control() || other.batch().base_offset() != next)
+      return CompareEnds(partition, a, b);
+  }
+}
+
+// The source has written on where the backup ends with a marker of its own, or its transaction is still open.
+Comparison::Result Comparison::EndAtAddedMarker(const TopicPartition& partition, BatchStream& backup,
+                                                BatchStream& other, bool other_goes_on, bool backup_is_a) {
+  if (!other_goes_on) return std::nullopt;
+  const Offset end = backup.batch().base_offset();
+  const absl::StatusOr<Offset> other_end = other.EndOffset();
+  if (!other_end.ok()) return ExplainError(partition, other_end.status(), backup_is_a ? b_ : a_);
+  const int64_t lag = *other_end - end;
+  if (!(backup_is_a ? b_ : a_).live() || lag > lag_max_.value_or(lag))
+    return Difference{partition, end, "end", backup_is_a ? "ends" : "goes on", backup_is_a ? "goes on" : "ends"};
+  report_.AddBehind(partition, backup_is_a, end, lag);
+  return std::nullopt;
 }
 
 Comparison::Result Comparison::ExplainError(const TopicPartition& partition, const absl::Status& error,

@@ -29,6 +29,9 @@ class Comparison {
 
   Result ComparePartition(const TopicPartition& partition);
   Result CompareStreams(const TopicPartition& partition, BatchStream& a, BatchStream& b);
+  Result CompareWithoutBatches(const TopicPartition& partition, BatchStream& a, BatchStream& b);
+  Result EndAtAddedMarker(const TopicPartition& partition, BatchStream& backup, BatchStream& other, bool other_goes_on,
+                          bool backup_is_a);
   Result CompareEnds(const TopicPartition& partition, BatchStream& a, BatchStream& b);
   Result ExplainEnd(const TopicPartition& partition, BatchStream& a, BatchStream& b, bool a_goes_on);
   // Turns an error of a stream into the result: damaged bytes are a difference.

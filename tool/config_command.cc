@@ -87,7 +87,8 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
     for (const std::string& flag : own_flags) own.push_back(command->get_option(flag));
     command->callback([&flags, &its_flags, choose, own] {
       choose([&flags, &its_flags, own] {
-        const bool json = flags.format == "json" || flags.follow.format == "json" || flags.mirror.format == "json";
+        const bool json = flags.format == "json" || flags.follow.format == "json" || flags.mirror.format == "json" ||
+                          flags.backup.format == "json";
         return PrintSettings(
             own, [&its_flags] { return ListSettings(its_flags); }, json);
       });
@@ -102,6 +103,7 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
       {"--topic", "--partition", "--offset", "--max-messages", "--timeout-ms"});
   add("join", AddJoinFlags, flags.join, {"--mode", "--http"});
   add("mirror", AddMirrorFlags, flags.mirror, {});
+  add("backup", AddBackupFlags, flags.backup, {"--until"});
 }
 
 }  // namespace slipstream

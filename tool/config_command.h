@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 
+#include "tool/backup/backup_settings.h"
 #include "tool/consume_settings.h"
 #include "tool/follow.h"
 #include "tool/join.h"
@@ -25,6 +26,7 @@ struct ConfigFlags {
   ConsumeFlags consume;
   JoinFlags join;
   MirrorFlags mirror;
+  BackupFlags backup;
   std::string format = "human";  // or "json"
   LogFlags ignored;
 };

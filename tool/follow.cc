@@ -15,9 +15,11 @@
 #include "fetcher/tier/local_remote_storage.h"
 #include "fetcher/topic_follower.h"
 #include "log/status.h"
+#include "mirror/task_group.h"
 #include "session/cluster_id.h"
 #include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
+#include "tool/description_keeper.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/follow_progress.h"
@@ -118,12 +120,14 @@ class FollowRun {
     }
     OnSignal([this] {
       TellSystemd("STOPPING=1");
+      keeper_->Close();
       follower_->Stop();
     });
     ReloadOnSignal();
     if (bytes_per_second_ != kUnlimitedRate) TellOfRate();
     asio::co_spawn(io_, Watch(), RethrowException{});
-    absl::Status result = RunMain(io_, follower_->Run(until_caught_up_));
+    keeper_ = std::make_unique<DescriptionKeeper>(io_, config, logs);
+    absl::Status result = RunMain(io_, Follow());
     if (!follower_->started() && !result.ok()) return CannotStart(result);
     const bool caught_up = until_caught_up_ && follower_->CaughtUp();
     progress_.Finish(follower_->Snapshot(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");
@@ -141,6 +145,21 @@ class FollowRun {
   }
 
  private:
+  asio::awaitable<absl::Status> Follow() {
+    TaskGroup beside(io_);
+    if (!until_caught_up_) beside.Spawn(keeper_->UpdateRegularly());
+    const absl::Status result = co_await follower_->Run(until_caught_up_);
+    if (until_caught_up_ && follower_->CaughtUp()) {
+      const absl::Status described = co_await keeper_->UpdateOnce();
+      if (!described.ok() && !absl::IsCancelled(described))
+        progress_.Notice({.severity = NoticeSeverity::kWarning,
+                          .text = absl::StrCat("the copy may lack topic settings or groups: ", described.message())});
+    }
+    keeper_->Close();
+    co_await beside.WaitForAll();
+    co_return result;
+  }
+
   // Calls `stop` at the next signal. A signal that arrives while nobody waits is kept for the next call.
   void OnSignal(std::function<void()> stop) {
     signals_.async_wait([stop = std::move(stop)](const boost::system::error_code& error, int) {
@@ -263,6 +282,7 @@ class FollowRun {
   asio::signal_set signals_, reload_signal_;
   asio::steady_timer tick_;
   std::unique_ptr<TopicFollower> follower_;
+  std::unique_ptr<DescriptionKeeper> keeper_;
   std::unique_ptr<FollowStatus> status_;  // nullptr: no --http
   std::unique_ptr<StatusServer> http_;
 };

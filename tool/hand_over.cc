@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/restore.h"
 #include "log/clock.h"
 #include "log/directory_lock.h"
 #include "log/leader_epoch_cache.h"
@@ -19,6 +21,8 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/kraft_records.h"
+#include "tool/log_dir_source.h"
+#include "tool/offsets_topic.h"
 #include "tool/print.h"
 
 namespace slipstream {
@@ -72,15 +76,63 @@ absl::StatusOr<std::vector<TopicToHandOver>> FindTopics(FileIo& io, const std::f
   return topics;
 }
 
+// Returns what the log dir knows of the source, as far as it is about these topics. It has no groups if the topics
+// include __consumer_offsets.
+absl::StatusOr<SourceDescription> DescriptionOf(FileIo& io, const std::filesystem::path& log_dir,
+                                                const std::vector<TopicToHandOver>& topics) {
+  SLIP_ASSIGN_OR_RETURN(SourceDescription stored, ReadSourceDescription(io, log_dir));
+  SourceDescription source{.topics = {}, .groups = std::move(stored.groups)};
+  for (const TopicToHandOver& topic : topics) {
+    if (topic.name == kOffsetsTopic) source.groups.clear();
+    const auto found = stored.topics.find(topic.name);
+    if (found != stored.topics.end() && found->second.id == topic.id) source.topics.insert(*found);
+  }
+  return source;
+}
+
+// Keeps the offsets within the logs. `follow` asks for them while it copies, so they may be ahead.
+absl::Status LimitToLogs(FileIo& io, const std::filesystem::path& log_dir, SourceDescription& source) {
+  if (source.groups.empty()) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> logs, LogDirSource::Open(io, log_dir));
+  std::map<TopicPartition, Offset> ends;
+  for (const TopicPartition& partition : logs->partitions()) {
+    const auto has_offset = [&](const auto& group) { return group.second.contains(partition); };
+    if (!source.topics.contains(partition.topic) || std::ranges::none_of(source.groups, has_offset)) continue;
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> log, logs->Open(partition));
+    SLIP_ASSIGN_OR_RETURN(ends[partition], log->EndOffset());
+  }
+  LimitOffsets(ends, source.groups);
+  return absl::OkStatus();
+}
+
+// Writes the groups and the script for the retention, and returns the topics with their settings.
+absl::StatusOr<std::vector<TopicToHandOver>> PrepareTopics(FileIo& io, const HandOverOptions& options) {
+  const std::filesystem::path& log_dir = options.log_dir;
+  if (!options.dry_run) SLIP_RETURN_IF_ERROR(RemoveUnfinishedOffsetsTopic(io, log_dir));
+  SLIP_ASSIGN_OR_RETURN(std::vector<TopicToHandOver> topics, FindTopics(io, log_dir));
+  SLIP_ASSIGN_OR_RETURN(SourceDescription source, DescriptionOf(io, log_dir, topics));
+  SLIP_RETURN_IF_ERROR(LimitToLogs(io, log_dir, source));
+  if (!options.dry_run && !source.topics.empty()) SLIP_RETURN_IF_ERROR(WriteRetentionScript(io, log_dir, source));
+  if (!options.dry_run && !source.groups.empty()) {
+    SLIP_RETURN_IF_ERROR(WriteOffsetsTopic(io, log_dir, source.groups, SystemClock().WallTime()));
+    SLIP_ASSIGN_OR_RETURN(topics, FindTopics(io, log_dir));
+  }
+  for (TopicToHandOver& topic : topics)
+    if (source.topics.contains(topic.name)) topic.settings = SettingsToBeginWith(source.topics.at(topic.name));
+  return topics;
+}
+
 absl::Status HandOver(FileIo& io, const HandOverOptions& options) {
   const std::filesystem::path& log_dir = options.log_dir;
   if (!io.Exists(log_dir)) return absl::NotFoundError(absl::StrCat("log dir ", log_dir.native(), " does not exist"));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock, DirectoryLock::Acquire(io, log_dir));
+  if (io.Exists(log_dir / kUnfinishedRestore))
+    return Refuse(log_dir, "holds a restore that has not finished: run `slipstream restore` again");
   SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> meta, ReadMetaProperties(io, log_dir));
   if (!meta || !meta->complete()) return Refuse(log_dir, absl::StrCat("has no meta.properties: ", kFormatFirst));
   SLIP_ASSIGN_OR_RETURN(const std::filesystem::path path, FindBootstrap(io, log_dir));
   SLIP_ASSIGN_OR_RETURN(const std::string bootstrap, ReadWholeFile(io, path));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<TopicToHandOver> topics, FindTopics(io, log_dir));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<TopicToHandOver> topics, PrepareTopics(io, options));
   const auto content = AddTopicsToBootstrap(AsBytes(bootstrap), {BrokerId{meta->node_id}, meta->directory_id}, topics,
                                             SystemClock().WallTime());
   if (!content.ok()) return Annotate(content.status(), path.native());
@@ -95,6 +147,8 @@ absl::Status HandOver(FileIo& io, const HandOverOptions& options) {
           "Start broker {}. Its partitions have no leader until you run\n"
           "  kafka-leader-election --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions\n",
           meta->node_id);
+  if (io.Exists(log_dir / kRetentionScript))
+    PrintTo(stdout, "The topics keep all records until you run {}\n", (log_dir / kRetentionScript).native());
   return absl::OkStatus();
 }
 

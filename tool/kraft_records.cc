@@ -67,10 +67,10 @@ void AppendTopic(RecordBatchWriter& batch, const BrokerToBegin& broker, const To
     partition.directories = {broker.log_dir};
     AppendTo(batch, partition, now, kPartitionRecordVersion);
   }
-  // The copy does not know the topic's settings. With the broker's defaults Kafka would delete records after a week.
-  AppendTo(batch, ConfigRecord{.resource = topic.name, .name = "retention.ms", .value = "-1"}, now);
-  if (topic.name == "__consumer_offsets" || topic.name == "__transaction_state")
-    AppendTo(batch, ConfigRecord{.resource = topic.name, .name = "cleanup.policy", .value = "compact"}, now);
+  TopicSettings settings = topic.settings;
+  if (topic.name == "__consumer_offsets" || topic.name == "__transaction_state") settings["cleanup.policy"] = "compact";
+  for (const auto& [name, value] : settings)
+    AppendTo(batch, ConfigRecord{.resource = topic.name, .name = name, .value = value}, now);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/topic_settings.h"
 #include "log/bytes.h"
 #include "log/offset.h"
 #include "log/uuid.h"
@@ -17,7 +18,8 @@ namespace slipstream {
 struct TopicToHandOver {
   std::string name;
   Uuid id;
-  std::vector<LeaderEpoch> latest_epochs;  // of each partition's records, from partition 0 on
+  std::vector<LeaderEpoch> latest_epochs;             // of each partition's records, from partition 0 on
+  TopicSettings settings = {{"retention.ms", "-1"}};  // with a broker's default Kafka would delete records after a week
 };
 
 struct BrokerToBegin {

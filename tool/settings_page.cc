@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "settings/follow_settings.h"
+#include "tool/backup/backup_settings.h"
 #include "tool/consume_settings.h"
 #include "tool/join.h"
 #include "tool/lead_command.h"
@@ -55,6 +56,7 @@ std::string SettingsPage() {
   return absl::StrCat(
       "<!-- Printed by `slipstream settings`. -->\n## Settings of `follow`\n\n", Table(follow),
       BesideFollow("lead", follow, DescribeLeadSettings()), BesideFollow("join", follow, DescribeJoinSettings()),
+      BesideFollow("backup", follow, DescribeBackupSettings()),
       "\n## Settings of `mirror --config`\n\nThe file is one of MirrorMaker 2. `clusters` names the clusters, "
       "`NAME.bootstrap.servers` their brokers, and `http` the address of the live page. TLS and SASL settings are the "
       "same as for `follow`; `NAME.` in front of one sets it for a single cluster. The settings in this table apply to "

@@ -1,4 +1,4 @@
-// `slipstream verify A B`: do two log dirs, two clusters, or one of each hold the same batches, byte for byte?
+// `slipstream verify A B`: do two log dirs, clusters or backups hold the same batches, byte for byte?
 #pragma once
 
 #include <absl/status/status.h>
@@ -10,15 +10,19 @@
 #include <string>
 #include <vector>
 
+#include "tool/backup/backup_settings.h"
+
 namespace slipstream {
 
 struct VerifyOptions {
-  std::string a, b;  // log dirs of a node separated by commas, or kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX
+  std::string a, b;                  // log dirs of a node, a backup, or kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX
   std::optional<int64_t> lag_max;    // in offsets: a side that is further behind differs
-  bool records = false;              // compare records, not batches
+  bool records = false;              // compare records, not batches; of a backup: read them
   std::string topic_prefix;          // of B's topics, with `records`
   std::string format = "human";      // or "json"
   std::vector<std::string> configs;  // files that say how to connect to clusters; a second one is for `b`
+  std::string at;                    // the moment of a backup; "": its newest
+  BackupFlags store;                 // how to reach its bucket
 };
 
 void AddVerifyFlags(CLI::App& command, VerifyOptions& options);

@@ -98,6 +98,17 @@ void WriteFollow(MetricsWriter& metrics) {
                        &PartitionStatus::lag);
 }
 
+void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
+  metrics.Single("slipstream_backup_age_seconds", "gauge",
+                 "Age of the newest moment that can be restored; without one, the time since the start.",
+                 backup.age_seconds);
+  metrics.Single("slipstream_backup_partitions_lacking", "gauge", "Partitions of which that moment lacks records.",
+                 backup.partitions_lacking);
+  metrics.Single("slipstream_backup_spool_bytes", "gauge", "Memory for records that the store does not have yet.",
+                 backup.spool_bytes);
+  WriteTargetLag(metrics);
+}
+
 }  // namespace
 
 std::string MetricsText(const RunStatus& status) {
@@ -115,6 +126,7 @@ std::string MetricsText(const RunStatus& status) {
                        &PartitionStatus::awaits_leader);
   if (status.command == "mirror") WriteMirror(metrics);
   if (status.command == "follow") WriteFollow(metrics);
+  if (status.backup) WriteBackup(metrics, *status.backup);
   if (status.command == "lead" && status.has_source) WriteTargetLag(metrics);  // mirror --mode link
   metrics.OfPartitions("slipstream_partition_lag_bytes", "gauge", "Bytes that the copy lacks, estimated.",
                        &PartitionStatus::lag_bytes);

@@ -1,4 +1,4 @@
-// How a run of `mirror`, `follow` or `lead` stands: the one source of /status, /metrics and `slipstream status`.
+// How a run of a command stands: the one source of /status, /metrics and `slipstream status`.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -47,8 +47,15 @@ struct GroupStatus {
   std::optional<std::chrono::system_clock::time_point> since;
 };
 
+struct BackupFigures {
+  std::optional<std::chrono::system_clock::time_point> newest_moment;  // that can be restored
+  double age_seconds = 0;          // of that moment; without one the time since the start
+  int64_t partitions_lacking = 0;  // in that moment
+  uint64_t spool_bytes = 0;
+};
+
 struct RunStatus {
-  absl::string_view command;  // "mirror", "follow" or "lead"
+  absl::string_view command;  // "mirror", "follow", "lead" or "backup"
   std::chrono::system_clock::time_point started;
   uint64_t bytes = 0, records = 0;          // copied since the start
   std::vector<PartitionStatus> partitions;  // by name
@@ -57,6 +64,7 @@ struct RunStatus {
   std::vector<std::pair<absl::string_view, double>> gauges;  // further metrics, by their names in Prometheus
   bool has_source = true;                                    // it copies, so its partitions can be behind
   std::vector<RunHistory::Sample> history;                   // the server of the status has it
+  std::optional<BackupFigures> backup;
 };
 
 // Used on one thread.

@@ -88,6 +88,14 @@ Row RowOf(const nlohmann::json& partition) {
           Cell(partition, "reason")};
 }
 
+std::string DescribeNewestMoment(const nlohmann::json& status) {
+  if (!status.contains("newest_moment")) return "no moment to restore yet\n";
+  const int lacking = status.value("partitions_lacking", 0);
+  return fmt::format("newest moment to restore: {}, {:.0f} s old{}\n", Cell(status, "newest_moment"),
+                     status.value("newest_moment_age_seconds", 0.0),
+                     lacking > 0 ? fmt::format(", lacks records of {} partitions", lacking) : "");
+}
+
 // Aligns the columns; leaves out those without a value.
 std::string Align(const std::vector<Row>& rows) {
   std::vector<size_t> widths(rows.front().size());
@@ -122,6 +130,7 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
   for (const nlohmann::json& clusters : status.value("clusters", nlohmann::json::array()))
     text += fmt::format("{}{} -> {}\n", clusters.contains("flow") ? clusters.value("flow", "") + ": " : "",
                         clusters.value("source", ""), clusters.value("target", "files"));
+  if (status.contains("newest_moment_age_seconds")) text += DescribeNewestMoment(status);
   if (partitions.empty()) return text;
   std::vector<Row> rows = {{"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "REASON"}};
   for (size_t i = 0; i < std::min(rows_max, partitions.size()); ++i) rows.push_back(RowOf(*partitions[i]));
@@ -144,7 +153,8 @@ void AddControlCommands(CLI::App& app, ControlFlags& flags,
         ->required()
         ->check(NotEmpty());
   };
-  CLI::App* const status = app.add_subcommand("status", "show the state of a running mirror, follow, lead or join");
+  CLI::App* const status =
+      app.add_subcommand("status", "show the state of a running mirror, follow, backup, lead or join");
   add_http(*status);
   status->add_flag("--all", flags.all, "list every partition");
   status->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));

@@ -133,6 +133,12 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("lag_unknown", lag_unknown);
     }
     object.Value("failed", failed);
+    if (status.backup) {
+      if (status.backup->newest_moment) object.Time("newest_moment", *status.backup->newest_moment);
+      object.Value("newest_moment_age_seconds", status.backup->age_seconds);
+      object.Value("partitions_lacking", status.backup->partitions_lacking);
+      object.Value("spool_bytes", status.backup->spool_bytes);
+    }
     if (!status.clusters.empty()) {
       object.Name("clusters");
       WriteList(json, status.clusters, WriteClusters);

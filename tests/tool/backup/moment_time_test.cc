@@ -1,0 +1,35 @@
+#include "tool/backup/moment_time.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace slipstream {
+namespace {
+
+constexpr Timestamp kSomeMinute{1'797'946'140'000};  // 2026-12-22 13:29 UTC
+
+TEST(MomentTime, ATimeWithoutZoneIsLocal) {
+  const absl::TimeZone zone = absl::FixedTimeZone(3600);
+  for (const char* text : {"2026-12-22 14:29", " 2026-12-22T14:29:00 ", "2026-12-22t13:29z", "2026-12-22 13:29 UTC",
+                           "2026-12-22 08:29:00.000 -05:00", "2026-12-22T15:29+0200"})
+    EXPECT_EQ(ParseMomentTime(text, zone).value(), kSomeMinute) << text;
+  EXPECT_EQ(ParseMomentTime("latest", zone).value(), std::nullopt);
+}
+
+TEST(MomentTime, APrintedMomentIsReadAgain) {
+  const Timestamp time{kSomeMinute.value + 13};
+  EXPECT_EQ(FormatMomentTime(time, absl::FixedTimeZone(3600)), "2026-12-22 14:29:00.013 +01:00");
+  EXPECT_EQ(ParseMomentTime(FormatMomentTime(time)).value(), time);
+  EXPECT_EQ(ParseMomentTime(JsonMomentTime(time)).value(), time);
+  EXPECT_EQ(ParseMomentTime("2026-12-22 13:29:00.013", absl::UTCTimeZone()).value(), time);
+}
+
+TEST(MomentTime, WhatNamesNoSingleTimeIsRefused) {
+  for (const char* text :
+       {"14:29", "2026-12-22", "22.12.2026 14:29", "2026-02-30 14:29", "infinite-future", "1797946140"})
+    EXPECT_THAT(std::string(ParseMomentTime(text).status().message()), testing::HasSubstr("is no time such as"))
+        << text;
+}
+
+}  // namespace
+}  // namespace slipstream

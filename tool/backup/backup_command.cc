@@ -1,0 +1,176 @@
+#include "tool/backup/backup_command.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <fmt/core.h>
+
+#include <boost/asio/signal_set.hpp>
+
+#include <csignal>
+#include <memory>
+#include <utility>
+
+#include "backup/backup.h"
+#include "tool/backup/moment_time.h"
+#include "tool/backup/opened_backup.h"
+#include "tool/cpu_seconds.h"
+#include "tool/follow_progress.h"
+#include "tool/http/backup_status.h"
+#include "tool/http/status_server.h"
+#include "tool/human_bytes.h"
+#include "tool/json_line.h"
+#include "tool/print.h"
+#include "tool/run_main.h"
+#include "tool/stop_signals.h"
+#include "tool/systemd.h"
+#include "tool/time_limit.h"
+
+namespace slipstream {
+namespace {
+
+nlohmann::json NewestToJson(const BackupTotals& totals) {
+  return totals.newest ? nlohmann::json(JsonMomentTime(totals.newest->time)) : nlohmann::json();
+}
+
+void WarnOfDirectory(const BackupSettings& settings) {
+  if (const std::string warning = WarnOfPrivateTmp({settings.location}); !warning.empty()) PrintTrouble(warning);
+  if (!settings.s3.encryption.empty() || !settings.s3.storage_class.empty())
+    PrintTrouble(absl::StrCat(settings.location, " is a directory, so it is not encrypted and has no storage class"));
+}
+
+// One run of the command.
+class BackupRun {
+ public:
+  BackupRun(const BackupFlags& flags, const BackupSettings& settings, ObjectStore& store, std::atomic<bool>& abort)
+      : flags_(flags),
+        settings_(settings),
+        json_(flags.format == "json"),
+        notices_(json_, 0),
+        signals_(io_, SIGINT, SIGTERM),
+        tick_(io_),
+        time_limit_(io_),
+        backup_(io_, settings.backup, store, abort, [this](const FollowNotice& notice) { notices_.Notice(notice); }),
+        status_(DescribeClusters("", settings.backup.bootstrap), backup_, store) {
+    AddHangup(signals_);
+  }
+
+  absl::Status Run() {
+    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.http));
+    if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
+    signals_.async_wait([this](const boost::system::error_code& error, int) {
+      if (error) return;
+      TellSystemd("STOPPING=1");
+      backup_.Stop();
+    });
+    EndInTime();
+    PrintEverySecond();
+    const bool until_caught_up = !flags_.until.empty();
+    const absl::Status result = RunMain(io_, backup_.Run(until_caught_up));
+    if (!backup_.started() && !result.ok()) return CannotStart(result);
+    if (backup_.started()) PrintEnd(backup_.caught_up() ? "caught up" : result.ok() ? "stopped" : "failed");
+    if (absl::IsOutOfRange(result)) return WithExitCode(result, ExitCode::kGap);
+    if (!result.ok() || !until_caught_up || backup_.caught_up()) return result;
+    return timed_out_.ok() ? absl::CancelledError("interrupted before the backup was caught up") : timed_out_;
+  }
+
+ private:
+  // With --timeout.
+  void EndInTime() {
+    if (flags_.timeout.empty()) return;
+    time_limit_.expires_after(TimeLimit(flags_.timeout));
+    time_limit_.async_wait([this](const boost::system::error_code& error) {
+      if (error) return;
+      std::vector<LaggingPartition> lagging;
+      for (const PartitionStatus& each : status_.Status().partitions)
+        if (each.lag != 0) lagging.push_back({each.partition.ToString(), each.lag, std::string(each.state)});
+      if (lagging.empty() && backup_.started()) lagging.push_back({"storing the moment", std::nullopt, "not done"});
+      timed_out_ = NotCaughtUp(flags_.timeout, std::move(lagging));
+      backup_.Stop();
+    });
+  }
+
+  void PrintEverySecond() {
+    tick_.expires_after(std::chrono::seconds(1));
+    tick_.async_wait([this](const boost::system::error_code& error) {
+      if (error) return;
+      if (backup_.started() && !std::exchange(ready_, true)) TellSystemd("READY=1");
+      if (backup_.started()) PrintProgress();
+      PrintEverySecond();
+    });
+  }
+
+  void PrintProgress() {
+    const BackupTotals totals = backup_.Totals();
+    const CopyRates::PerSecond rates = rates_.Next(totals.bytes, totals.records);
+    const std::optional<int64_t> lag = status_.Copied()->lag;
+    if (json_) {
+      PrintJsonLine({{"type", "progress"},
+                     {"bytes", totals.bytes},
+                     {"records", totals.records},
+                     {"bytes_per_second", rates.bytes},
+                     {"records_per_second", rates.records},
+                     {"partitions", totals.partitions},
+                     {"lag", lag ? nlohmann::json(*lag) : nlohmann::json()},
+                     {"spool_bytes", totals.spool_bytes},
+                     {"newest_moment", NewestToJson(totals)}},
+                    Importance::kProgress);
+    } else {
+      const std::string line =
+          fmt::format("{}/s, {:.0f} records/s, {} partitions, lag {}, newest moment {}", HumanBytes(rates.bytes),
+                      rates.records, totals.partitions, HumanLag(lag.value_or(0), lag ? 0 : 1),
+                      totals.newest ? FormatMomentTime(totals.newest->time) : "none yet");
+      PrintText(stdout, line + "\n", Importance::kProgress);
+      TellSystemd("STATUS=" + line);
+    }
+    std::fflush(stdout);
+  }
+
+  void PrintEnd(const std::string& outcome) {
+    const BackupTotals totals = backup_.Totals();
+    const CopyTotals copied{totals.bytes, totals.records, totals.partitions, rates_.seconds(), CpuSeconds()};
+    if (json_) {
+      PrintJsonLine({{"type", "end"},
+                     {"outcome", outcome},
+                     {"bytes", copied.bytes},
+                     {"records", copied.records},
+                     {"partitions", copied.partitions},
+                     {"seconds", copied.seconds},
+                     {"cpu_seconds", copied.cpu_seconds},
+                     {"newest_moment", NewestToJson(totals)}});
+      return;
+    }
+    if (totals.newest) PrintTo(stdout, "newest moment: {}\n", FormatMomentTime(totals.newest->time));
+    PrintTo(stdout, "{}\n", DescribeTotals(outcome, copied));
+  }
+
+  const BackupFlags& flags_;
+  const BackupSettings& settings_;
+  const bool json_;
+  FollowProgress notices_;
+  CopyRates rates_;
+  asio::io_context io_{1};
+  asio::signal_set signals_;
+  asio::steady_timer tick_, time_limit_;
+  Backup backup_;
+  BackupStatus status_;
+  std::unique_ptr<StatusServer> http_;
+  absl::Status timed_out_;  // OK: the time is not over
+  bool ready_ = false;      // systemd knows that the backup runs
+};
+
+}  // namespace
+
+absl::Status RunBackup(const BackupFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
+  if (settings.backup.bootstrap.empty())
+    return WithExitCode(
+        absl::InvalidArgumentError("--bootstrap-server is required, or bootstrap.servers in a --config file"),
+        ExitCode::kUsage);
+  std::atomic<bool> abort = false;
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings, &abort));
+  if (!absl::StrContains(settings.location, "://")) WarnOfDirectory(settings);
+  std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
+  return BackupRun(flags, settings, *store, abort).Run();
+}
+
+}  // namespace slipstream

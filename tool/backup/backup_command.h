@@ -1,0 +1,12 @@
+// `slipstream backup`: copies a cluster into object storage, with a moment to restore every minute.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include "tool/backup/backup_settings.h"
+
+namespace slipstream {
+
+absl::Status RunBackup(const BackupFlags& flags);
+
+}  // namespace slipstream

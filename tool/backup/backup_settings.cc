@@ -1,0 +1,232 @@
+#include "tool/backup/backup_settings.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <array>
+#include <utility>
+
+#include "settings/follow_settings.h"
+#include "settings/paths.h"
+#include "settings/security_properties.h"
+#include "settings/units.h"
+#include "tool/flag_checks.h"
+#include "tool/line_flags.h"
+#include "tool/time_limit.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kLocationArgument[] = "BACKUP";
+
+struct BackupShortcut {
+  const char *flag, *property;
+};
+constexpr std::array<BackupShortcut, 18> kBackupShortcuts = {{{"--bootstrap-server", "bootstrap.servers"},
+                                                              {"--to", "to"},
+                                                              {kLocationArgument, "to"},
+                                                              {"--topic", "topics"},
+                                                              {"--exclude", "topics.exclude"},
+                                                              {"--group", "groups"},
+                                                              {"--interval", "interval.ms"},
+                                                              {"--keep", "keep.ms"},
+                                                              {"--spool", "spool.bytes"},
+                                                              {"--throttle", "throttle"},
+                                                              {"--only-writer", "only.writer"},
+                                                              {"--http", "http"},
+                                                              {"--endpoint", "s3.endpoint"},
+                                                              {"--region", "s3.region"},
+                                                              {"--profile", "s3.profile"},
+                                                              {"--path-style", "s3.path.style"},
+                                                              {"--storage-class", "s3.storage.class"},
+                                                              {"--sse", "s3.encryption"}}};
+
+// The texts of settings that are parsed once all are known.
+struct WrittenBackup {
+  std::string bootstrap_servers, topics = ".*", exclude, groups = ".*";
+  WrittenSecurity security;
+};
+
+// Refuses "--keep 30", which would mean milliseconds and delete nearly everything.
+void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
+  const auto set = [&keep](absl::string_view text) -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds parsed, ParseDuration(text));
+    if (parsed.count() != -1 && absl::ascii_isdigit(static_cast<unsigned char>(text.back())))
+      return absl::InvalidArgumentError("needs a unit, as in 30d");
+    keep = parsed;
+    return absl::OkStatus();
+  };
+  table.Add("keep.ms", "how long a moment can be restored, with a unit, as in 30d; -1: for ever", set,
+            [&keep] { return FormatDuration(keep); });
+  table.AddAlias("keep", "keep.ms");
+}
+
+PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written) {
+  PropertyTable table;
+  BackupConfig& backup = settings.backup;
+  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", written.bootstrap_servers);
+  table.AddText("to", "same as --to, which wins", settings.location);
+  table.AddText("topics", "same as --topic, which wins", written.topics);
+  table.AddText("topics.exclude", "same as --exclude, which wins", written.exclude);
+  table.AddText("groups", "same as --group, which wins", written.groups);
+  table.AddText("http", "same as --http, which wins", settings.http);
+  table.AddDuration("interval.ms", "time between two moments that can be restored", backup.interval);
+  AddKeepProperty(table, backup.keep);
+  table.AddBytes("spool.bytes", "memory for records that the store does not have yet; a sixth of it is one object",
+                 backup.spool_bytes);
+  table.AddByteRate("throttle", "same as --throttle, which wins", backup.bytes_per_second);
+  table.AddBool("only.writer", "same as --only-writer", backup.is_only_writer);
+  table.AddText("s3.endpoint", "URL of a store other than Amazon's; by default AWS_ENDPOINT_URL", settings.s3.endpoint);
+  table.AddText("s3.region", "the bucket's region; by default AWS_REGION, or the profile's", settings.s3.region);
+  table.AddText("s3.profile", "profile in ~/.aws with the keys; by default as for AWS's tools", settings.s3.profile);
+  table.AddChoice<std::optional<bool>>(
+      "s3.path.style", "name the bucket in the path, not in the host; auto: with an endpoint, or dots in the name",
+      {{"auto", std::nullopt}, {"true", true}, {"false", false}}, settings.s3.path_style);
+  table.AddText("s3.ca.location", "PEM file of the CAs that sign the store's certificate", settings.s3.ca_file);
+  table.AddText("s3.storage.class", "of the objects with records, such as STANDARD_IA", settings.s3.storage_class);
+  table.AddText("s3.encryption", "server-side encryption: AES256, aws:kms or aws:kms:dsse", settings.s3.encryption);
+  table.AddText("s3.kms.key.id", "the key for aws:kms", settings.s3.kms_key_id);
+  AddConnectionProperties(table, backup.client);
+  AddSecurityProperties(table, written.security);
+  return table;
+}
+
+absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
+  if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(flags.config)));
+  SLIP_RETURN_IF_ERROR(ApplyClientFlags(flags.properties, table, "--property"));
+  for (const auto& [flag, property] : kBackupShortcuts)
+    if (const auto given = flags.shortcuts.find(flag); given != flags.shortcuts.end() && !given->second.empty())
+      SLIP_RETURN_IF_ERROR(table.Apply({{property, absl::StrJoin(given->second, ","), flag}}));
+  return absl::OkStatus();
+}
+
+absl::Status ParseWritten(const PropertyTable& table, WrittenBackup& written, BackupConfig& backup) {
+  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(written.security);
+  WipeSecurity(written.security);
+  if (!security.ok()) return table.Locate(security.status());
+  backup.client.security = *std::move(security);
+  if (!written.bootstrap_servers.empty()) {
+    SLIP_ASSIGN_OR_RETURN(backup.bootstrap,
+                          ReadBootstrapServers("", written.bootstrap_servers, table, backup.client.security));
+  }
+  const auto parse = [&](const char* key, const std::string& text, TopicPatterns& patterns) {
+    absl::StatusOr<TopicPatterns> parsed = TopicPatterns::Parse({text});
+    if (parsed.ok()) patterns = *parsed;
+    return table.Blame(key, parsed.status());
+  };
+  TopicPatterns groups;
+  SLIP_RETURN_IF_ERROR(parse("topics", written.topics, backup.topics));
+  SLIP_RETURN_IF_ERROR(parse("groups", written.groups, groups));
+  if (!written.exclude.empty()) SLIP_RETURN_IF_ERROR(parse("topics.exclude", written.exclude, backup.exclude));
+  backup.groups = {written.groups};
+  return table.Locate(backup.Validate());
+}
+
+// Adds a flag that stands for a property. `names` begins with its name in kBackupShortcuts.
+CLI::Option* AddShortcut(CLI::App& command, BackupFlags& flags, const std::string& names, const std::string& help) {
+  std::vector<std::string>& values = flags.shortcuts[names.substr(0, names.find(','))];
+  return command
+      .add_option_function<std::string>(
+          names, [&values](const std::string& value) { values = {value}; }, help)
+      ->check(NotEmpty());
+}
+
+void AddPatternFlag(CLI::App& command, BackupFlags& flags, const std::string& name, const std::string& help) {
+  command.add_option(name, flags.shortcuts[name], help)->allow_extra_args(false)->check(NotEmpty());
+}
+
+void AddSwitch(CLI::App& command, BackupFlags& flags, const std::string& name, const std::string& help) {
+  std::vector<std::string>& values = flags.shortcuts[name];
+  command.add_flag_callback(
+      name, [&values] { values = {"true"}; }, help);
+}
+
+void AddBackupFormatFlag(CLI::App& command, BackupFlags& flags) {
+  command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+}
+
+}  // namespace
+
+void AddStoreFlags(CLI::App& command, BackupFlags& flags) {
+  AddShortcut(command, flags, "--endpoint,--endpoint-url",
+              "URL of a store other than Amazon's; default: AWS_ENDPOINT_URL");
+  AddShortcut(command, flags, "--region", "the bucket's region; default: AWS_REGION, or the profile's");
+  AddShortcut(command, flags, "--profile", "profile in ~/.aws with the keys; default: as for AWS's tools");
+  AddSwitch(command, flags, "--path-style", "name the bucket in the path, not in the host; default with an endpoint");
+}
+
+void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
+  AddShortcut(command, flags, kLocationArgument, "s3://BUCKET/PREFIX or a directory, as for `backup --to`");
+  command.add_option("--config", flags.config, "the file of `backup`, for its `to` and s3.* settings")
+      ->check(NotEmpty());
+  AddStoreFlags(command, flags);
+  AddBackupFormatFlag(command, flags);
+}
+
+void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help) {
+  AddShortcut(command, flags, "--keep", help);
+}
+
+void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
+  AddShortcut(command, flags, "--bootstrap-server", "HOST:PORT of one or more brokers, separated by commas");
+  AddShortcut(command, flags, "--to", "s3://BUCKET/PREFIX, or a directory; one for each cluster");
+  AddPatternFlag(
+      command, flags, "--topic",
+      "regular expression for whole topic names, or several separated by commas; may be repeated (default: all)");
+  AddPatternFlag(command, flags, "--exclude", "leave out the topics that match, as for --topic");
+  AddPatternFlag(command, flags, "--group", "the consumer groups to restore, as for --topic (default: all)");
+  CLI::Option* const until =
+      command.add_option("--until", flags.until, "caught-up: stop once the present moment can be restored")
+          ->transform(OneOf({"caught-up"}));
+  AddTimeoutFlag(command, until, flags.timeout);
+  AddShortcut(command, flags, "--interval", "time between two moments that can be restored (default: 1m)");
+  AddKeepFlag(command, flags, "delete what no moment of this time needs, such as 30d (default: keep everything)");
+  AddShortcut(command, flags, "--spool", "memory for records that the store does not have yet (default: 96MiB)");
+  AddShortcut(command, flags, "--throttle", "average rate limit, such as 50MB/s");
+  AddStoreFlags(command, flags);
+  AddShortcut(command, flags, "--storage-class", "of the objects with records, such as STANDARD_IA");
+  AddShortcut(command, flags, "--sse", "server-side encryption: AES256, aws:kms or aws:kms:dsse");
+  AddSwitch(command, flags, "--only-writer",
+            "promise that no other backup writes there; needed for stores that ignore If-None-Match");
+  command.add_option("--property", flags.properties, "KEY=VALUE; see below")->allow_extra_args(false);
+  command
+      .add_option("--config", flags.config, "file of KEY=VALUE lines; flags win; TLS and SASL settings as for follow")
+      ->check(NotEmpty());
+  AddShortcut(command, flags, "--http", "HOST:PORT at which to serve /status, /metrics and a live page");
+  AddBackupFormatFlag(command, flags);
+}
+
+absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
+  WrittenBackup written;
+  PropertyTable table = BackupProperties(settings, written);
+  SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
+  settings.location = ExpandHome(settings.location);
+  settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
+  settings.notice = table.DescribeIgnored();
+  return ParseWritten(table, written, settings.backup);
+}
+
+std::string BackupPropertiesHelp() {
+  BackupSettings settings;
+  WrittenBackup written;
+  return absl::StrCat(BackupProperties(settings, written).Help(), "\n", kUnitsHelp);
+}
+
+std::vector<SettingDescription> DescribeBackupSettings() {
+  BackupSettings settings;
+  WrittenBackup written;
+  return BackupProperties(settings, written).Describe([&settings] { return settings.backup.Validate(); });
+}
+
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags) {
+  BackupSettings settings;
+  WrittenBackup written;
+  PropertyTable table = BackupProperties(settings, written);
+  SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
+  std::vector<SettingInUse> list = table.SettingsInUse();
+  SLIP_RETURN_IF_ERROR(ParseWritten(table, written, settings.backup));
+  return list;
+}
+
+}  // namespace slipstream

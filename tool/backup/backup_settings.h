@@ -1,0 +1,50 @@
+// The settings of `slipstream backup`, from its flags, a properties file and the defaults. The commands that read a
+// backup take the same file.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <CLI/App.hpp>
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "backup/backup_config.h"
+#include "backup/store/open_store.h"
+#include "settings/properties.h"
+
+namespace slipstream {
+
+struct BackupFlags {
+  std::string config;
+  std::vector<std::string> properties;
+  std::map<std::string, std::vector<std::string>> shortcuts;  // by flag: the values of those that stand for a property
+  std::string until, timeout;
+  std::string format = "human";  // or "json"
+};
+
+struct BackupSettings {
+  BackupConfig backup;
+  std::string location;  // "s3://BUCKET/PREFIX" or a directory
+  S3Settings s3;
+  std::string http;
+  std::string notice;  // a remark about the settings, to print once; "": none
+};
+
+void AddBackupFlags(CLI::App& command, BackupFlags& flags);
+// Adds the flags that say how to reach a bucket.
+void AddStoreFlags(CLI::App& command, BackupFlags& flags);
+// Adds these, --config, --format and the backup's location as an argument, for a command that reads a backup.
+void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags);
+void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help);
+
+// Reads the config file, then the properties, then the other flags; later ones win. kInvalidArgument names what is
+// wrong, and where. Brokers and location may be missing.
+absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings);
+
+std::string BackupPropertiesHelp();
+std::vector<SettingDescription> DescribeBackupSettings();                          // for docs/settings.md
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags);  // for `slipstream config`
+
+}  // namespace slipstream

@@ -1,0 +1,120 @@
+#include "tool/backup/backup_source.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/prune.h"
+#include "backup/read/coordinator_state.h"
+#include "backup/read/moment_reader.h"
+#include "tool/backup/moment_time.h"
+#include "tool/human_bytes.h"
+
+namespace slipstream {
+namespace {
+
+class BackupStream final : public BatchStream {
+ public:
+  // Without a reader it has no batches.
+  BackupStream(const PartitionMark& mark, bool is_compacted, std::unique_ptr<MomentReader> reader)
+      : mark_(mark), is_compacted_(is_compacted), reader_(std::move(reader)) {}
+
+  Offset start_offset() const override { return mark_.start; }
+  void SkipTo(Offset offset) override { from_ = offset; }
+
+  absl::StatusOr<bool> Next() override {
+    while (reader_ != nullptr) {
+      while (walker_.Next()) {
+        if (walker_.batch().last_offset() < from_) continue;
+        SetBatch(walker_.batch());
+        return true;
+      }
+      const absl::StatusOr<std::optional<MomentReader::Batches>> next = reader_->Next();
+      if (!next.ok()) return WithBackupExitCode(next.status(), ExitCode::kRuntime);
+      if (!*next) break;
+      walker_ = BatchWalker((*next)->bytes);
+    }
+    return false;
+  }
+
+  absl::StatusOr<Offset> EndOffset() override {
+    if (reader_ == nullptr && !mark_.gaps.empty())
+      return WithExitCode(absl::DataLossError(absl::StrCat("lacks offsets ", mark_.gaps.front().from.value, " to ",
+                                                           mark_.gaps.front().to.value - 1)),
+                          ExitCode::kDivergence);
+    return reader_ == nullptr ? mark_.end : std::max(mark_.end, at_moment().end());
+  }
+
+  bool has_batches() const override { return reader_ != nullptr; }
+  bool keeps_compacted_records() const override { return is_compacted_; }
+  Origin origin() const override {
+    if (!at_moment().IsOwnMarker(batch().base_offset())) return Origin::kCopied;
+    return batch().base_offset() < mark_.end ? Origin::kReplacedMarker : Origin::kAddedMarker;
+  }
+
+ private:
+  const PartitionAtMoment& at_moment() const { return reader_->partitions().begin()->second; }
+
+  const PartitionMark& mark_;
+  const bool is_compacted_;
+  const std::unique_ptr<MomentReader> reader_;
+  BatchWalker walker_{ByteSpan()};
+  Offset from_;
+};
+
+bool IsCompacted(const DescribedTopic& topic) {
+  if (!topic.settings) return false;
+  const auto policy = topic.settings->find("cleanup.policy");
+  return policy != topic.settings->end() && absl::StrContains(policy->second, "compact");
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(const BackupSettings& settings, const std::string& at,
+                                                                 bool reads_records) {
+  SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenedBackup::Open(settings));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, [](const TopicPartition&) { return true; }));
+  std::unique_ptr<BackupSource> source(new BackupSource(std::move(backup), std::move(plan)));
+  for (const auto& [name, partition] : source->plan_.partitions)
+    if (!IsInternalTopic(name.topic)) source->partitions_.push_back(name);
+  source->reads_records_ = reads_records;
+  source->is_latest_ = at.empty();
+  return source;
+}
+
+absl::Status BackupSource::CheckAllObjects() const {
+  const absl::StatusOr<ObjectNeeds> needs = FindNeeds(backup_.catalog, backup_.catalog.horizon());
+  return WithBackupExitCode(needs.ok() ? CheckObjects(*backup_.store, needs->needed) : needs.status(),
+                            ExitCode::kRuntime);
+}
+
+std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& partitions) const {
+  uint64_t bytes = 0;
+  size_t requests = 0;
+  for (const auto& [name, partition] : plan_.partitions) {
+    if (name.topic != kTransactionsTopic && !std::ranges::binary_search(partitions, name)) continue;
+    for (const size_t range : partition.ranges) bytes += plan_.ranges[range].size;
+    requests += partition.ranges.size();
+  }
+  return absl::StrCat(name(), " at ", FormatMomentTime(plan_.summary.time), ": ",
+                      reads_records_ ? "downloading " : "comparing names, sizes and offsets; --records would download ",
+                      HumanBytes(static_cast<double>(bytes)), " in ", requests, " requests");
+}
+
+absl::StatusOr<std::unique_ptr<BatchStream>> BackupSource::Open(const TopicPartition& partition) {
+  std::unique_ptr<MomentReader> reader;
+  if (reads_records_) {
+    if (!ledger_) {
+      absl::StatusOr<TransactionLedger> ledger = ReadLedger(*backup_.store, plan_);
+      if (!ledger.ok()) return WithBackupExitCode(ledger.status(), ExitCode::kRuntime);
+      ledger_ = *std::move(ledger);
+    }
+    reader = std::make_unique<MomentReader>(*backup_.store, plan_, *ledger_, partition);
+  }
+  return std::make_unique<BackupStream>(plan_.partitions.at(partition).mark,
+                                        IsCompacted(plan_.source.topics.at(partition.topic)), std::move(reader));
+}
+
+}  // namespace slipstream

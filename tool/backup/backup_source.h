@@ -1,0 +1,46 @@
+// A moment of a backup as a side of `verify`: it has the batches that `restore` would write.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/read/transaction_ledger.h"
+#include "tool/backup/opened_backup.h"
+#include "tool/batch_source.h"
+
+namespace slipstream {
+
+class BackupSource final : public BatchSource {
+ public:
+  // `at`: the text of --at. Without `reads_records` its streams tell only where partitions begin and end. Errors carry
+  // their exit codes.
+  static absl::StatusOr<std::unique_ptr<BackupSource>> Open(const BackupSettings& settings, const std::string& at,
+                                                            bool reads_records);
+
+  // Checks by names and sizes that the store has the objects of all moments. Errors as before.
+  absl::Status CheckAllObjects() const;
+  // Returns a line with the moment, and what it costs to compare these partitions.
+  std::string DescribeCosts(const std::vector<TopicPartition>& partitions) const;
+
+  const std::string& name() const override { return backup_.store->location(); }
+  const std::vector<TopicPartition>& partitions() const override { return partitions_; }
+  absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) override;
+  bool is_backup() const override { return true; }
+  bool live() const override { return is_latest_ && !backup_.catalog.head().header.ends_run; }
+  absl::Status StillThere(const TopicPartition&) override { return absl::OkStatus(); }
+
+ private:
+  BackupSource(OpenedBackup backup, RestorePlan plan) : backup_(std::move(backup)), plan_(std::move(plan)) {}
+
+  const OpenedBackup backup_;
+  const RestorePlan plan_;
+  std::vector<TopicPartition> partitions_;
+  std::optional<TransactionLedger> ledger_;  // read with the first records
+  bool reads_records_ = false, is_latest_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,102 @@
+#include "tool/backup/opened_backup.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "tool/backup/moment_time.h"
+#include "tool/flag_checks.h"
+#include "tool/log_lines.h"
+#include "tool/print.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+// A running backup tries for ever: see Uploader.
+constexpr std::chrono::seconds kPatienceWithStore{60};
+
+}  // namespace
+
+absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags) {
+  const WipeFreedMemory wipe;
+  BackupSettings settings;
+  SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
+  if (settings.location.empty())
+    return WithExitCode(absl::InvalidArgumentError(absl::StrCat(
+                            flags.shortcuts.contains("--to") ? "--to" : "BACKUP",
+                            " is required, or `to` in a --config file: s3://BUCKET/PREFIX, or a directory")),
+                        ExitCode::kUsage);
+  if (!settings.notice.empty()) PrintTrouble(settings.notice);
+  return settings;
+}
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
+                                                         const std::atomic<bool>* stop) {
+  static const std::atomic<bool> never = false;
+  const auto on_trouble = [location = settings.location](const absl::Status& why) {
+    if (why.ok())
+      PrintLogLine({.text = absl::StrCat(location, " works again"), .level = LogLevel::kInfo});
+    else
+      PrintTrouble(absl::StrCat(why.message(), "; trying again"));
+  };
+  absl::StatusOr<std::unique_ptr<ObjectStore>> store =
+      OpenObjectStore(settings.location, {.s3 = settings.s3,
+                                          .stop = stop != nullptr ? stop : &never,
+                                          .patience = kPatienceWithStore,
+                                          .on_trouble = on_trouble});
+  if (!store.ok()) return WithExitCode(store.status(), ExitCode::kUsage);
+  return store;
+}
+
+bool NamesBackup(const std::string& location) {
+  const std::filesystem::path directory = location;
+  return absl::StartsWithIgnoreCase(location, "s3://") || SystemFileIo().Exists(directory / kBackupFile);
+}
+
+absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise) {
+  if (absl::IsUnauthenticated(status)) return WithExitCode(status, ExitCode::kAuthentication);
+  if (absl::IsInvalidArgument(status)) return WithExitCode(status, ExitCode::kUsage);
+  return WithExitCode(status, absl::IsDataLoss(status) ? ExitCode::kDivergence : otherwise);
+}
+
+absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) {
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
+  absl::StatusOr<Catalog> catalog = Catalog::Open(*store);
+  if (!catalog.ok()) return WithBackupExitCode(catalog.status(), ExitCode::kCannotStart);
+  if (!catalog->damage().ok())
+    PrintTrouble(absl::StrCat(catalog->damage().message(), "; only the moments before it can be restored"));
+  absl::StatusOr<BackupHistory> history = ReadHistory(*catalog);
+  if (!history.ok()) return WithBackupExitCode(history.status(), ExitCode::kCannotStart);
+  return OpenedBackup{std::move(store), *std::move(catalog), *std::move(history)};
+}
+
+absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen) const {
+  SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(at));  // the flag has checked it
+  const MomentSummary* const summary = MomentAt(history, time);
+  if (summary == nullptr) {
+    const std::string why = history.moments.empty()
+                                ? " has no moment yet: the backup has not caught up once"
+                                : absl::StrCat(" has no moment at or before ", FormatMomentTime(*time),
+                                               "; its oldest is ", FormatMomentTime(history.moments.front().time));
+    return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
+  }
+  absl::StatusOr<Moment> moment = ReadMoment(catalog, *summary);
+  absl::StatusOr<RestorePlan> plan =
+      moment.ok() ? PlanRestore(catalog, *std::move(moment), is_chosen) : absl::StatusOr<RestorePlan>(moment.status());
+  if (!plan.ok()) return WithBackupExitCode(plan.status(), ExitCode::kCannotStart);
+  return plan;
+}
+
+void AddAtFlag(CLI::App& command, std::string& at) {
+  const auto check = [](const std::string& text) { return std::string(ParseMomentTime(text).status().message()); };
+  command
+      .add_option("--at", at,
+                  "the backup's last moment at or before this time, such as '2026-12-22 14:29', in this machine's time "
+                  "zone unless Z or +01:00 follows (default: latest)")
+      ->check(NotEmpty())
+      ->check(CLI::Validator(check, ""));
+}
+
+}  // namespace slipstream

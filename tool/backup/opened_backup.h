@@ -1,0 +1,42 @@
+// Opens the backup that a command line names, and finds the moment that it asks for. Errors carry their exit codes.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <atomic>
+#include <memory>
+#include <string>
+
+#include "backup/restore_plan.h"
+#include "tool/backup/backup_settings.h"
+#include "tool/exit_code.h"
+
+namespace slipstream {
+
+// Reads the settings, and prints their notice. An error if they name no location.
+absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags);
+
+// Opens a store that prints a line when it begins to fail, and one when it works again. `stop` outlives it.
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
+                                                         const std::atomic<bool>* stop = nullptr);
+
+// Returns true for an s3:// location, and for a directory with a backup.
+bool NamesBackup(const std::string& location);
+
+// Gives an error of reading a backup its exit code: kDivergence if the backup is damaged, else `otherwise`.
+absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise);
+
+struct OpenedBackup {
+  std::unique_ptr<ObjectStore> store;
+  Catalog catalog;
+  BackupHistory history;
+
+  // Warns if the catalog is damaged.
+  static absl::StatusOr<OpenedBackup> Open(const BackupSettings& settings);
+  // Plans the last moment at or before `at`, the text of --at.
+  absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen) const;
+};
+
+void AddAtFlag(CLI::App& command, std::string& at);
+
+}  // namespace slipstream

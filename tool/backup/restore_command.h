@@ -1,0 +1,25 @@
+// `slipstream restore`: writes a moment of a backup into a new log dir.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tool/backup/backup_settings.h"
+
+namespace slipstream {
+
+struct RestoreFlags {
+  BackupFlags backup;
+  std::string at, log_dir;
+  std::vector<std::string> topics, groups;
+  std::vector<int32_t> partitions;
+  bool accepts_gaps = false, dry_run = false, check = false;
+};
+
+void AddRestoreFlags(CLI::App& command, RestoreFlags& flags);
+absl::Status RunRestore(const RestoreFlags& flags);
+
+}  // namespace slipstream
