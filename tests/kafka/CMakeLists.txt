@@ -18,7 +18,7 @@ file(GLOB kafka_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} tes
 foreach(file ${kafka_tests})
   string(REGEX REPLACE "^test_(.*)\\.py$" "\\1" name ${file})
   set(version 4.1.0)
-  if(name MATCHES "^(mirror|boot|hand_over|produce|join_consumers)")
+  if(name MATCHES "^(backup|mirror|boot|hand_over|produce|join_consumers)")
     set(version 4.4.0)
   endif()
   slipstream_add_kafka_test(kafka_${name} ${version} test_${name})
@@ -32,6 +32,8 @@ slipstream_add_kafka_test(kafka_older_produce 4.1.0 test_produce.ProduceTest.tes
 slipstream_add_kafka_test(kafka_oldest_source 3.9.1
   test_follow.FollowTest.test_bytes_are_the_leaders
   test_follow.FollowTest.test_kafka_accepts_our_files)
+# Its producers keep their epoch from one transaction to the next.
+slipstream_add_kafka_test(kafka_oldest_backup_transactions 3.9.1 test_backup_transactions)
 # Its topics may have settings that later releases removed.
 slipstream_add_kafka_test(kafka_oldest_topic_settings 3.9.1
   test_topic_settings.TopicSettingsTest.test_join_keeps_what_kafka_keeps

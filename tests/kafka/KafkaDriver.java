@@ -35,6 +35,7 @@ import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -67,6 +68,7 @@ public class KafkaDriver {
   private final String bootstrap;
   private final Admin admin;
   private final Map<String, Load> loads = new HashMap<>();
+  private final Map<String, Transactions> transactions = new HashMap<>();
   private final Map<String, Reader> readers = new HashMap<>();
 
   private KafkaDriver(String bootstrap) {
@@ -131,6 +133,9 @@ public class KafkaDriver {
       case "read" -> read(topic, c.path("isolation").asText("read_uncommitted"));
       case "start_load" -> startLoad(c);
       case "stop_load" -> loads.remove(topic).finish();
+      case "start_transactions" -> startTransactions(c);
+      case "stop_transactions" -> transactions.remove(c.get("id").asText()).finish();
+      case "topic_settings" -> topicSettings(topic);
       case "fetched_bytes" -> fetchedBytes(c.get("port").asInt());
       case "start_reader" -> startReader(c);
       case "stop_reader" -> readers.remove(c.get("group").asText()).finish();
@@ -451,6 +456,71 @@ public class KafkaDriver {
     loads.put(topic, load);
     load.start();
     return null;
+  }
+
+  // Writes one transaction after the other, until finish(). Number N has the record "ID N" in each partition, and commits offset 0 with
+  // the metadata N for the group ID. Every fifth is aborted.
+  private static class Transactions extends Thread {
+    private final KafkaProducer<byte[], byte[]> producer;
+    private final String id;
+    private final String topic;
+    private final int partitions;
+    private final AtomicReference<Exception> failure = new AtomicReference<>();
+    private volatile boolean stopping;
+
+    Transactions(KafkaProducer<byte[], byte[]> producer, String id, String topic, int partitions) {
+      this.producer = producer;
+      this.id = id;
+      this.topic = topic;
+      this.partitions = partitions;
+      setDaemon(true);
+    }
+
+    @Override
+    @SuppressWarnings("removal")
+    public void run() {
+      try {
+        for (long number = 0; !stopping; number++) {
+          producer.beginTransaction();
+          byte[] value = (id + " " + number).getBytes(StandardCharsets.UTF_8);
+          for (int p = 0; p < partitions; p++) producer.send(new ProducerRecord<>(topic, p, null, value));
+          producer.sendOffsetsToTransaction(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0, Long.toString(number))),
+              new ConsumerGroupMetadata(id));
+          producer.flush();
+          if (number % 5 == 4) producer.abortTransaction();
+          else producer.commitTransaction();
+        }
+      } catch (Exception e) {
+        failure.set(e);
+      }
+    }
+
+    Object finish() throws Exception {
+      stopping = true;
+      join();
+      producer.close();
+      if (failure.get() != null) throw failure.get();
+      return null;
+    }
+  }
+
+  private Object startTransactions(JsonNode c) throws Exception {
+    String topic = c.get("topic").asText();
+    Transactions writer = new Transactions(producer(c), c.get("id").asText(), topic, describePartitions(topic).size());
+    writer.producer.initTransactions();
+    transactions.put(writer.id, writer);
+    writer.start();
+    return null;
+  }
+
+  // The settings that the topic has of its own.
+  private Object topicSettings(String topic) throws Exception {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    Map<String, String> own = new TreeMap<>();
+    for (ConfigEntry entry : admin.describeConfigs(List.of(resource)).all().get().get(resource).entries()) {
+      if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG) own.put(entry.name(), entry.value());
+    }
+    return own;
   }
 
   // How many bytes of records a broker has sent to clients, from its JMX port.

@@ -114,6 +114,17 @@ class Driver:
         """Ends the load and returns how many records were acknowledged; raises if one was refused."""
         return self.call("stop_load", topic=topic)
 
+    def start_transactions(self, topic, transactional_id):
+        """Transaction N writes "ID N" to each partition, and commits the metadata N for the group ID. Every fifth is aborted."""
+        self.call("start_transactions", topic=topic, id=transactional_id, properties={"transactional.id": transactional_id, "linger.ms": "0"})
+
+    def stop_transactions(self, transactional_id):
+        self.call("stop_transactions", id=transactional_id)
+
+    def topic_settings(self, topic):
+        """Those that the topic has of its own."""
+        return self.call("topic_settings", topic=topic)
+
     def delete_records(self, topic, partition, before):
         self.call("delete_records", topic=topic, partition=partition, before=before)
 

@@ -72,6 +72,27 @@ class HandOverTest(KafkaTestCase):
             self.driver.wait_for_leaders(topic, [2] * partitions)
         self.assertEqual(self.consumed(self.driver), before)
 
+    def test_groups_and_settings_come_along_without_internal_topics(self):
+        self.driver.create_topic("h-settings", [[1, 2]], cleanup_policy="compact", max_message_bytes=2000000, retention_ms=1000)
+        self.driver.produce("h-settings", 100, keys=100)
+        self.driver.commit_offset("h-settings", "h-behind", 40)
+        self.driver.commit_offset("h-settings", "h-ahead", 140)
+        new = KafkaCluster(self.work / "described", 1, java_options=self.java_options)
+        self.addCleanup(new.close)
+        new.start()  # only to have its files
+        new.kill(1)
+        shutil.rmtree(new.data_dir(1))
+
+        self.catch_up(new.data_dir(1), "h-settings")
+        format_log_dir(new, 1, kafka_script("run", "kafka.tools.StorageTool", "random-uuid").strip())
+        for _ in range(2):
+            self.check(EXIT_DONE, "hand-over", new.data_dir(1))
+        new.start_broker(1)
+        kafka_script("elect", "--bootstrap-server", new.address(1), "--election-type", "unclean", "--all-topic-partitions")
+        self.assertEqual(new.driver.topic_settings("h-settings"),
+                         {"cleanup.policy": "compact", "max.message.bytes": "2000000", "retention.ms": "-1", "retention.bytes": "-1"})
+        self.assertEqual([new.driver.committed_offset("h-settings", group) for group in ("h-behind", "h-ahead")], [40, 100])
+
     def test_a_new_cluster_begins_with_the_topics_of_a_copy(self):
         first = read_as_group(self.cluster, READ_BEFORE)
         before = self.consumed(self.driver)

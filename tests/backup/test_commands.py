@@ -1,0 +1,241 @@
+"""backup, restore, verify, list and prune with an embedded leader and a directory."""
+
+import gzip
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+import urllib.request
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+
+from kafka_wire import WireClient, array, int32, int64, request, string
+from log_files import read_log
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program, wait_until
+
+OFFSET_COMMIT, DELETE_RECORDS = 8, 21
+
+
+class BackupCommandsTest(ProgramTestCase):
+    def setUp(self):
+        self.home = self.work / self._testMethodName
+        self.location, self.restored = self.home / "backup", self.home / "restored"
+        self.lead("source", "--auto-create")
+
+    def lead(self, name, *flags, listen="127.0.0.1:0"):
+        self.leader = self.start("lead", "--log-dir", self.home / name, "--listen", listen, *flags)
+        self.addCleanup(self.leader.kill)
+        self.address = self.leader.wait_for_output(r"listening on (\S+)")[1]
+
+    def produce(self, topic, *lines):
+        subprocess.run([program(), "produce", "--bootstrap-server", self.address, "--topic", topic], input="\n".join(lines) + "\n", text=True,
+                       check=True, capture_output=True)
+
+    def call(self, api, version, body):
+        with WireClient(self.address) as client:
+            client.call(request(api, version, body))
+
+    def delete_records(self, topic, before):
+        self.call(DELETE_RECORDS, 1, array([string(topic) + array([int32(0) + int64(before)])]) + int32(5000))
+
+    def commit(self, group, topic, offset):
+        partitions = array([int32(0) + int64(offset) + string("note")])
+        self.call(OFFSET_COMMIT, 2, string(group) + int32(-1) + string("") + int64(-1) + array([string(topic) + partitions]))
+
+    def backup_args(self, *extra):
+        return ["backup", "--bootstrap-server", self.address, "--to", self.location, "--format", "json", *extra]
+
+    def back_up(self, *extra, expected=EXIT_DONE):
+        return self.lines(self.check(expected, *self.backup_args("--until", "caught-up", *extra)), "end")[0]["newest_moment"]
+
+    def restore(self, *extra):
+        self.restored = self.restored.with_name(self.restored.name + "+")
+        return self.check(EXIT_DONE, "restore", self.location, "--log-dir", self.restored, *extra)
+
+    def objects(self, folder):
+        return sorted(path for path in (self.location / folder).rglob("*") if path.is_file())
+
+    def test_groups_of_a_source_without_offsets_topic_come_back(self):
+        self.produce("orders", "a", "b", "c")
+        self.commit("readers", "orders", 2)
+        self.commit("others", "orders", 1)
+        before = self.back_up()
+        self.commit("readers", "orders", 3)
+        self.back_up()
+        self.restore("--at", before, "--group", "read.*")
+        self.lead(self.restored.name)
+        self.location = self.home / "of the restored"
+        self.back_up()
+        self.restore()
+        groups = json.loads((self.restored / "slipstream-source.json").read_text())["groups"]
+        self.assertEqual(groups, {"readers": {"orders-0": {"offset": 2, "metadata": "note"}}})
+
+    def test_a_range_is_a_log_file(self):
+        self.produce("orders", "a", "b")
+        self.produce("payments", "c")
+        self.back_up()
+        ranges = {each[0]: (stored["name"], *each[4:6]) for entry in self.objects("log")
+                  for stored in json.loads(gzip.decompress(entry.read_bytes()))["objects"] for each in stored["ranges"]}
+        self.assertEqual(sorted(ranges), ["orders-0", "payments-0"])
+        for partition, (name, position, size) in ranges.items():
+            content = (self.location / name).read_bytes()
+            self.assertEqual(content[position:position + size], read_log(self.home / "source" / partition))
+            self.assertIn(partition, [each[0] for each in json.loads(content.splitlines()[-1])["ranges"]])
+
+    def test_a_part_can_be_restored(self):
+        self.leader.terminate()
+        self.lead("generated", "--generate", "wide:3:100KB", "--generate", "other:1:1KB")
+        self.back_up()
+        self.restore("--topic", "wide", "--partition", 2)
+        self.assertEqual([path.name for path in self.restored.glob("*/")], ["wide-2"])
+        self.assertEqual(read_log(self.restored / "wide-2"), read_log(self.home / "generated" / "wide-2"))
+        self.assert_one_line(EXIT_CANNOT_START, ["wide"], "restore", self.location, "--check", "--topic", "wida")
+        self.assert_one_line(EXIT_CANNOT_START, ["no partition 3"], "restore", self.location, "--check", "--partition", 3)
+
+    def test_a_truncated_source_begins_a_branch(self):
+        self.leader.terminate()
+        self.lead("generated", "--generate", "cut:1:2MB")
+        before = self.back_up()
+        self.leader.terminate()
+        old = read_log(self.home / "generated" / "cut-0")
+        self.lead("generated", "--cut", "cut:500KB", "--generate", "cut:1:1MB", "--generate-epochs", 1)
+        self.back_up()
+        self.restore("--at", before)
+        self.assertEqual(read_log(self.restored / "cut-0"), old)
+        time.sleep(1)
+        self.back_up()
+        self.check(EXIT_DONE, "backup", "prune", self.location, "--keep", "1s", "--grace", 0)
+        self.restore()
+        self.leader.terminate()  # until then its file may be longer than its batches
+        self.assertEqual(read_log(self.restored / "cut-0"), read_log(self.home / "generated" / "cut-0"))
+
+    def test_a_log_that_differs_under_the_same_epochs_is_copied_again(self):
+        """As two clusters do that were restored from one backup with the same cluster id."""
+        self.produce("orders", "a")
+        self.leader.terminate()
+        subprocess.run(["cp", "-r", self.home / "source", self.home / "twin"], check=True)
+        for name in ("source", "twin"):
+            self.lead(name)
+            self.produce("orders", name.ljust(10))
+            self.back_up()
+            self.restore()
+            self.assertEqual(read_log(self.restored / "orders-0"), read_log(self.home / name / "orders-0"))
+            self.leader.terminate()
+
+    def test_prune_deletes_only_what_no_kept_moment_needs(self):
+        self.produce("forever", "old but needed")
+        self.back_up()
+        self.produce("orders", "expires")
+        gone = self.back_up()
+        self.delete_records("orders", 1)
+        self.produce("orders", "stays")
+        kept = self.back_up()
+        time.sleep(2)
+        self.produce("orders", "new")
+        self.back_up()
+        prune = ["backup", "prune", self.location, "--keep", "2s", "--format", "json"]
+        stored = self.objects("data")
+        for extra in (["--dry-run", "--grace", 0], []):
+            self.check(EXIT_DONE, *prune, *extra)
+            self.assertEqual(self.objects("data"), stored)
+        self.assert_one_line(EXIT_CANNOT_START, ["no moment at or before"], "restore", self.location, "--check", "--at", gone)
+        horizon, = self.objects("horizon")
+        note = horizon.read_bytes()
+        horizon.unlink()
+        self.restore("--at", gone)
+        horizon.write_bytes(note)
+
+        self.check(EXIT_DONE, "backup", "prune", self.location, "--keep", "1d", "--grace", "1ms")
+        self.assertEqual(self.objects("data"), stored)
+
+        end, = self.lines(self.check(EXIT_DONE, *prune, "--grace", "1ms"), "end")
+        self.check(EXIT_DONE, *prune)
+        self.assertEqual((end["deleted"], len(self.objects("data"))), (1, len(stored) - 1))
+        if end["oldest_moment"] == kept:  # a slow machine has passed the last moment too
+            self.restore("--at", kept)
+        self.back_up()
+        self.assertIn(": identical", self.check(EXIT_DONE, "verify", self.location, f"kafka://{self.address}/.*", "--records").stdout)
+
+    def test_damage_is_found_and_prune_then_deletes_nothing(self):
+        self.produce("orders", "first")
+        first = self.back_up()
+        self.produce("orders", "second")
+        self.back_up()
+        self.back_up()
+        source, data = f"kafka://{self.address}/.*", self.objects("data")[1]
+        content = data.read_bytes()
+        data.write_bytes(content[:7] + b"\x09" + content[8:])  # the offset, which no batch's CRC covers
+        self.check(EXIT_DONE, "verify", self.location, source)
+        self.check(EXIT_DIVERGENCE, "verify", self.location, source, "--records")
+        self.assert_one_line(EXIT_DIVERGENCE, [data.name, "another CRC"], "restore", self.location, "--log-dir", self.restored)
+        self.assert_one_line(EXIT_CANNOT_START, ["restore_is_unfinished"], "lead", "--log-dir", self.restored)
+        data.unlink()
+        self.assert_one_line(EXIT_DIVERGENCE, [data.name, "is missing"], "verify", self.location, source)
+        self.check(EXIT_DONE, "restore", self.location, "--check", "--at", first)
+        data.write_bytes(content)
+
+        self.objects("state")[1].write_bytes(b"damaged")  # its entries still say the same
+        self.check(EXIT_DONE, "restore", self.location, "--log-dir", self.restored)
+        self.assertEqual(read_log(self.restored / "orders-0"), read_log(self.home / "source" / "orders-0"))
+        for entry in self.objects("log"):
+            if data.parent.name.encode() in gzip.decompress(entry.read_bytes()):
+                entry.unlink()
+        self.assertIn("the catalog has lost entries", self.check(EXIT_GAP, "restore", self.location, "--check").stderr)
+        time.sleep(1)
+        self.assert_one_line(EXIT_DIVERGENCE, ["nothing is deleted"], "backup", "prune", self.location, "--keep", "1s", "--grace", 0)
+        self.assertTrue(data.exists())
+
+    def test_a_newer_format_stops_writers_and_readers(self):
+        self.produce("orders", "a")
+        self.back_up()
+        last = self.objects("log")[-1]
+        entry = json.loads(gzip.decompress(last.read_bytes()))
+        last.with_name(f"{int(last.name) + 1:020}").write_bytes(gzip.compress(json.dumps({**entry, "format": 2}).encode()))
+        self.assert_one_line(EXIT_CANNOT_START, ["format 2", "newer slipstream"], *self.backup_args())
+        self.assert_one_line(EXIT_CANNOT_START, ["format 2"], "restore", self.location, "--check")
+
+    def test_a_writer_that_was_replaced_while_it_slept_stops(self):
+        self.produce("orders", "a")
+        first = self.start(*self.backup_args("--interval", "200ms"))
+        wait_until(lambda: self.last_progress(first, "newest_moment"), lambda: f"a moment of {first}")
+        os.kill(first.process.pid, signal.SIGSTOP)
+        self.produce("orders", "b")
+        self.back_up()
+        os.kill(first.process.pid, signal.SIGCONT)
+        self.assertEqual(first.wait(), EXIT_RUNTIME, str(first))
+        self.assertIn("another backup writes", first.stderr)
+        self.assertIn(": identical", self.check(EXIT_DONE, "verify", self.location, f"kafka://{self.address}/.*", "--records").stdout)
+
+    def test_status_and_metrics_show_the_age_of_the_newest_moment(self):
+        self.produce("orders", "a")
+        backup = self.start(*self.backup_args("--http", "127.0.0.1:0"))
+        address = backup.wait_for_output(r"status on (http://\S+/)")[1]
+        wait_until(lambda: self.last_progress(backup, "newest_moment"), lambda: f"a moment of {backup}")
+        self.assertRegex(self.check(EXIT_DONE, "status", "--http", address).stdout, r"newest moment to restore: \S+, \d+ s old")
+        with urllib.request.urlopen(f"{address}metrics", timeout=30) as response:
+            self.assertRegex(response.read().decode(), r"\nslipstream_backup_age_seconds [\d.]+\n")
+        self.produce("orders", "the last one")
+        self.assertEqual(backup.terminate(), EXIT_DONE, str(backup))
+        self.restore()
+        self.assertIn(b"the last one", read_log(self.restored / "orders-0"))
+
+    def test_mistakes_are_named_and_change_nothing(self):
+        self.produce("orders", "a")
+        until = self.backup_args("--until", "caught-up")
+        self.assert_one_line(EXIT_USAGE, ["--keep", "needs a unit"], *until, "--keep", 30)
+        self.assert_one_line(EXIT_USAGE, ["--to is required"], "backup", "--bootstrap-server", self.address)
+        self.assert_one_line(EXIT_CANNOT_START, ["nothing to back up", "orders"], *until, "--topic", "order")
+        self.assert_one_line(EXIT_CANNOT_START, ["is a log dir"], "backup", "--bootstrap-server", self.address, "--to", self.home / "source")
+        self.assert_one_line(EXIT_CANNOT_START, ["holds no backup"], "restore", self.location, "--check")
+        self.assertFalse(self.location.exists())
+        self.back_up()
+        self.assert_one_line(EXIT_USAGE, ["--at", "is no time"], "restore", self.location, "--check", "--at", "14:29")
+        self.assert_one_line(EXIT_CANNOT_START, ["its oldest is"], "restore", self.location, "--check", "--at", "2020-01-01 00:00")
+        self.assert_one_line(EXIT_CANNOT_START, ["is not empty"], "restore", self.location, "--log-dir", self.home / "source")
+        self.assert_one_line(EXIT_USAGE, ["--keep 30d"], "backup", "prune", self.location)
+        self.assert_one_line(EXIT_USAGE, ["--keep", "after list or prune"], "backup", "--keep", "1d", "prune", self.location)
+        self.lead("another", "--generate", "orders:1:1KB")
+        self.assert_one_line(EXIT_CANNOT_START, ["is the backup of cluster"], *self.backup_args())
