@@ -25,10 +25,10 @@ add_custom_command(TARGET slipstream POST_BUILD
   COMMAND ${Python3_EXECUTABLE} ${packaging}/pages.py $<TARGET_FILE:slipstream> ${pages} VERBATIM)
 set_property(TARGET slipstream APPEND PROPERTY LINK_DEPENDS ${packaging}/pages.py)
 
-foreach(COMMAND follow mirror join)
+foreach(COMMAND follow mirror backup join)
   set(RELOAD "ExecReload=sh -c \"kill -HUP \${MAINPID}\"")  # reads the file again
-  if("${COMMAND}" STREQUAL "join")
-    set(RELOAD)  # it cannot
+  if("${COMMAND}" MATCHES "join|backup")
+    set(RELOAD)  # they cannot
   endif()
   configure_file(${packaging}/slipstream.service.in ${PROJECT_BINARY_DIR}/slipstream-${COMMAND}@.service @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/slipstream-${COMMAND}@.service DESTINATION lib/systemd/system COMPONENT program)
@@ -38,7 +38,7 @@ install(FILES ${pages}/slipstream DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-comp
 install(DIRECTORY ${packaging}/monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/slipstream COMPONENT program)
 install(DIRECTORY ${packaging}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 install(DIRECTORY docs/logins DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
-install(FILES docs/operating.md docs/mirroring.md docs/link.md docs/failover.md docs/settings.md docs/limits.md docs/json.md docs/performance.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
+install(FILES docs/operating.md docs/mirroring.md docs/link.md docs/failover.md docs/backup.md docs/backup-format.md docs/settings.md docs/limits.md docs/json.md docs/performance.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 
 # The licences of the libraries that are a part of the program.
 file(READ LICENSE copyright)
@@ -73,7 +73,7 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "passwd, ca-certificates, libcurl4t64 |
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${packaging}/debian/postinst ${packaging}/debian/prerm ${packaging}/debian/postrm)
 set(CPACK_COMPONENT_PROGRAM_DESCRIPTION
 "Follows the leaders of topic-partitions and keeps byte-identical copies in
-Kafka's own file format, or mirrors topics from cluster to cluster.")
+Kafka's own file format, backs them up in object storage, or mirrors them from cluster to cluster.")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libslipstream-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS

@@ -72,3 +72,21 @@ groups:
         annotations:
           summary: The offsets of consumer group {{ $labels.group }} are not copied
           runbook: "SlipstreamGroupFailed in /usr/share/doc/slipstream/operating.md"
+
+      - alert: SlipstreamBackupOld
+        expr: slipstream_backup_age_seconds > 900
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The newest moment that the backup on {{ $labels.instance }} can restore is {{ $value | humanizeDuration }} old
+          runbook: "SlipstreamBackupOld in /usr/share/doc/slipstream/operating.md"
+
+      - alert: SlipstreamBackupIncomplete
+        expr: slipstream_backup_partitions_lacking > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: The newest moment of the backup on {{ $labels.instance }} lacks records of {{ $value }} partitions
+          runbook: "SlipstreamBackupIncomplete in /usr/share/doc/slipstream/operating.md"

@@ -77,8 +77,9 @@ class MonitoringTest(KafkaTestCase):
         _, followed = self.metrics_of(*self.follow_args(self.work / "copy", "orders"), enough='consumerlag{topic="orders",partition="1"} 0\n')
         _, mirrored = self.metrics_of("mirror", "--source", source, "--target", target, "--topic", "orders", "--group", ".*",
                                       enough="slipstream_group_state{")
+        _, backed_up = self.metrics_of("backup", "--bootstrap-server", source, "--to", self.work / "backup", enough="slipstream_backup_age_seconds ")
         labels = {}
-        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored, re.MULTILINE):
+        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored + backed_up, re.MULTILINE):
             labels.setdefault(name, {"instance"}).update(re.findall(r'(\w+)="', text))
         for where, expression in expressions():
             for selector in selectors(expression):

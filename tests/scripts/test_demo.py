@@ -16,6 +16,7 @@ class DemoTest(unittest.TestCase):
 
     def test_flags_that_exclude_each_other_are_refused(self):
         self.assert_refused("--mirror", "--cluster", because="choose one")
+        self.assert_refused("--backup", "--mirror", because="choose one")
         self.assert_refused("--cluster", "--size", "1M", because="--size does not work with --cluster")
 
     def test_the_files_of_an_earlier_demo_are_kept(self):
