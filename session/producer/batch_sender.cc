@@ -127,7 +127,9 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
     if (found != metadata.topics.end()) topic->id = found->second.topic_id;
   }
   bool without_leader = false;
-  for (const auto& [name, partition] : partitions_) {
+  // Sorted, so that a partition gets the same connection in every run.
+  const std::map<TopicPartition, std::shared_ptr<Partition>> sorted(partitions_.begin(), partitions_.end());
+  for (const auto& [name, partition] : sorted) {
     const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
     std::shared_ptr<Broker> broker = leader ? ConnectionTo(leader->leader, *partition) : nullptr;
     if (broker == nullptr) {
