@@ -51,8 +51,9 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& s
 }
 
 bool NamesBackup(const std::string& location) {
-  const std::filesystem::path directory = location;
-  return absl::StartsWithIgnoreCase(location, "s3://") || SystemFileIo().Exists(directory / kBackupFile);
+  std::error_code error;  // a directory that cannot be read counts as a log dir, whose reader says why
+  return absl::StartsWithIgnoreCase(location, "s3://") ||
+         std::filesystem::exists(std::filesystem::path(location) / kBackupFile, error);
 }
 
 absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise) {
