@@ -150,12 +150,12 @@ absl::Status Backup::CheckPatterns() {
   TopicNames names;
   bool any_is_wanted = false;
   for (const auto& [name, topic] : cluster_.metadata().topics) {
-    (IsInternalTopic(name) ? names.internal : names.offered).push_back(name);
+    if (IsInternalTopic(name)) continue;
+    names.offered.push_back(name);
     SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.topics.Matches(name));
     SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.exclude.Matches(name));
-    any_is_wanted |= is_included && !is_excluded && !IsInternalTopic(name);
+    any_is_wanted |= is_included && !is_excluded;
   }
-  names.internal.clear();  // no setting adds them
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config_.topics.ExplainMisses(names));
   if (!any_is_wanted && until_caught_up_)
     return absl::NotFoundError(

@@ -5,25 +5,20 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <thread>
 
 #include "backup/write/uploader.h"
+#include "session/host_name.h"
 
 namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kLookForEntry{500}, kHeartbeatDelayMax{5'000};
 
-std::string NameOfThisHost() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
-}
-
 // Returns true if the writer was a process of this machine that has ended.
 bool IsKnownToBeDead(const BackupWriter& writer) {
-  if (writer.host != NameOfThisHost() || writer.pid <= 0) return false;
+  if (writer.host != OwnHostName().value_or("") || writer.pid <= 0) return false;
   return writer.pid == ::getpid() || (::kill(static_cast<pid_t>(writer.pid), 0) != 0 && errno == ESRCH);
 }
 
@@ -64,7 +59,7 @@ BackupWriter DescribeThisWriter(const CatalogHead& head, const BackupConfig& con
   const int64_t first_entry = head.header.number + 1;
   return {.first_entry = first_entry,
           .id = absl::StrCat(first_entry, "-", absl::Hex(static_cast<uint32_t>(Uuid::Random().low), absl::kZeroPad8)),
-          .host = NameOfThisHost(),
+          .host = OwnHostName().value_or(""),
           .pid = ::getpid(),
           .interval_ms = config.interval.count(),
           .keep_ms = config.keep.count()};
