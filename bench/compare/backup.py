@@ -11,13 +11,12 @@ import os
 import pathlib
 import shlex
 import shutil
-import statistics
 import sys
 import tempfile
 from collections.abc import Callable
 
-from comparison import ROOT, build_program, note, report
-from follow import BATCHES, GB, PARTITIONS, RECORD_BYTES, TOPIC, Contenders, Figures
+from comparison import ROOT, build_program, report
+from follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_medians
 from harness import program
 from kafka_cluster import KafkaCluster
 
@@ -66,20 +65,10 @@ def compare(options: argparse.Namespace, directory: pathlib.Path, server: S3Serv
     try:
         cluster.start()
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS)
-        size = RECORD_BYTES[options.batches]
-        note(f"writing {options.gb:g} GB")
-        properties = {"acks": "1", "buffer.memory": str(128 << 20), **BATCHES[options.batches]}
-        cluster.driver.produce(TOPIC, int(options.gb * GB / size), size=size, text=False, properties=properties)
-        listed = list_contenders(options, Contenders(cluster, directory), server)
-        rounds: dict[str, list[Figures]] = {name: [] for name in listed}
-        for number in range(options.rounds + 1):
-            for name, measure in listed.items():
-                figures = measure()
-                note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
-                rounds[name] += [figures] if number else []
+        fill_topic(cluster, options.gb, options.batches)
+        medians = measure_medians(list_contenders(options, Contenders(cluster, directory), server), options.rounds)
     finally:
         cluster.close()
-    medians = {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in rounds.items()}
     return [[name, f"{each.mb_per_second:.0f}", f"{each.cpu_per_gb:.2f}", f"{each.rss_mib:.0f}"] for name, each in medians.items()]
 
 

@@ -183,8 +183,25 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders) -> dict
     return listed
 
 
-def table_rows(rounds: dict[str, list[Figures]]) -> list[list[str]]:
-    medians = {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in rounds.items()}
+def fill_topic(cluster: KafkaCluster, gb: float, batches: str) -> None:
+    size = RECORD_BYTES[batches]
+    note(f"writing {gb:g} GB")
+    properties = {"acks": "1", "buffer.memory": str(128 << 20), **BATCHES[batches]}
+    cluster.driver.produce(TOPIC, int(gb * GB / size), size=size, text=False, properties=properties)
+
+
+def measure_medians(listed: dict[str, Callable[[], Figures]], rounds: int) -> dict[str, Figures]:
+    """Measures the contenders in turns. A round before the first warms the JVMs up, and does not count."""
+    measured: dict[str, list[Figures]] = {name: [] for name in listed}
+    for number in range(rounds + 1):
+        for name, measure in listed.items():
+            figures = measure()
+            note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
+            measured[name] += [figures] if number else []
+    return {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in measured.items()}
+
+
+def table_rows(medians: dict[str, Figures]) -> list[list[str]]:
     limit = max(figures.mb_per_second for name, figures in medians.items() if name.startswith(LOOP))
     return [
         [
@@ -206,26 +223,9 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
     cluster = KafkaCluster(directory / "kafka", 1, properties)
     try:
         cluster.start()
-        driver = cluster.driver
-        driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
-        size = RECORD_BYTES[options.batches]
-        note(f"writing {options.gb:g} GB")
-        driver.produce(
-            TOPIC,
-            int(options.gb * GB / size),
-            size=size,
-            text=False,
-            properties={"acks": "1", "buffer.memory": str(128 << 20), **BATCHES[options.batches]},
-        )
-        contenders = Contenders(cluster, directory)
-        listed = list_contenders(options, contenders)
-        rounds: dict[str, list[Figures]] = {name: [] for name in listed}
-        for number in range(options.rounds + 1):
-            for name, measure in listed.items():
-                figures = measure()
-                note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
-                rounds[name] += [figures] if number else []
-        return table_rows(rounds)
+        cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
+        fill_topic(cluster, options.gb, options.batches)
+        return table_rows(measure_medians(list_contenders(options, Contenders(cluster, directory)), options.rounds))
     finally:
         cluster.close()
 
