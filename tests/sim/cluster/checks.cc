@@ -20,11 +20,11 @@ Checks::Checks(const ClusterOptions& options, sim::Trace& trace) : trace_(trace)
 }
 
 void Checks::Look(int32_t node, Process& process, SimulatedDisk& disk) {
-  if (disk.crashed()) return;
   for (int32_t partition = 0; partition < static_cast<int32_t>(truths_.size()); ++partition) {
     const TopicPartition name{kTopic, partition};
     PartitionLog* const log = process.logs().Find(name);
-    if (log == nullptr || !log->failure().ok()) continue;
+    if (log != nullptr && disk.crashed()) CopyOf(partition, node).end_at_crash = log->log_end_offset();
+    if (log == nullptr || disk.crashed() || !log->failure().ok()) continue;
     const HostedPartition* const hosted = process.catalog().FindPartition(name);
     std::optional<LeaderEpoch> leads_in;
     if (hosted != nullptr) leads_in = hosted->leader_epoch;  // also while its last appends end
@@ -70,7 +70,9 @@ void Checks::CheckIsr(int32_t partition) {
     const Copy& copy = CopyOf(partition, member.value);
     // After a power cut it stays a member until the controller knows of the restart, or if it is the last one.
     const bool is_excused = copy.lost_power && (!copy.is_assigned || truth.last_in_isr.contains(member));
-    if (!is_excused && (last >= copy.batches.size() || copy.batches[last] != truth.committed[last]))
+    const bool has_it = last < copy.batches.size() ? copy.batches[last] == truth.committed[last]
+                                                   : copy.end_at_crash >= truth.committed[last].next;
+    if (!is_excused && !has_it)
       Report("INV-01", partition, "node ", member.value, " is in the ISR and lacks the committed ",
              truth.committed[last].ToString());
   }
@@ -182,7 +184,7 @@ void Checks::OnStarted(int32_t node, Process& process, SimulatedDisk& disk, bool
   const SimulatedDisk::Uncounted uncounted(disk);
   for (int32_t partition = 0; partition < static_cast<int32_t>(truths_.size()); ++partition) {
     Copy& copy = CopyOf(partition, node);
-    const Offset end_before = copy.end;
+    const Offset end_before = std::max(copy.end, copy.end_at_crash);
     const bool lost_before = copy.lost_power;
     copy = {.end_before_loss = lost_before ? std::max(copy.end_before_loss, end_before) : end_before,
             .outdated = copy.outdated};

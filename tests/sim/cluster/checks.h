@@ -75,7 +75,8 @@ class Checks {
     bool lost_power = false;          // and records with it; until it leads, or has caught up again
     bool is_assigned = false;         // the controller knows this process, and has given it the replica
     Offset end_before_loss{0};
-    bool outdated = false;  // has committed records that are lost by an excuse, until it truncates them
+    Offset end_at_crash{0};  // its last write may have ended with the crash; those batches are read at the next start
+    bool outdated = false;   // has committed records that are lost by an excuse, until it truncates them
   };
   struct Truth {  // about one partition
     std::vector<Batch> committed;

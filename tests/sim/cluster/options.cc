@@ -57,6 +57,14 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed) {
   if (random.Chance({1, 2})) o.cut_at_proposal = {1, static_cast<uint32_t>(random.Between(1, 3))};
   o.rack_fails_every = MaybeEvery(random, 1000, 5000);
   if (random.Chance({1, 4})) o.fails_when_elected = {1, static_cast<uint32_t>(random.Between(2, 4))};
+  if (random.Chance({1, 4}) && o.controller_delay_max <= Ms(20)) {
+    o.rack_at_proposal = {1, static_cast<uint32_t>(random.Between(2, 4))};
+    o.cut_at_proposal = {1, 1};
+    o.cut_max = Ms(1000);
+    o.session_timeout = Ms(random.Between(120, 180));  // so that they are back before the leader asks again
+    o.heartbeat_every = o.session_timeout / 4;
+    o.away_max = Ms(20);
+  }
   o.request_timeout = std::max(o.request_timeout, o.fetch_wait_max + 4 * o.delay_max);  // or no fetch would succeed
   return o;
 }
@@ -71,11 +79,12 @@ std::string ClusterOptions::ToString() const {
       crash_every.count(), " kill all ", kill_all_every.count(), " stop ", stop_every.count(), " pause ",
       pause_every.count(), " cut ", cut_every.count(), " slow disk ", slow_disk_every.count(), " move ",
       move_every.count(), " take over ", takes_over.part, "/", takes_over.of, " cut at a proposal ",
-      cut_at_proposal.part, "/", cut_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ",
-      fails_when_elected.part, "/", fails_when_elected.of, " checkpoint ", checkpoint_every.count(), ", away within ",
-      away_max.count(), " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(),
-      " ms, power cuts ", power_cut.part, "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ",
-      fetch_wait_max.count(), " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);
+      cut_at_proposal.part, "/", cut_at_proposal.of, " rack at a proposal ", rack_at_proposal.part, "/",
+      rack_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ", fails_when_elected.part, "/",
+      fails_when_elected.of, " checkpoint ", checkpoint_every.count(), ", away within ", away_max.count(),
+      " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(), " ms, power cuts ", power_cut.part,
+      "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ", fetch_wait_max.count(),
+      " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);
 }
 
 }  // namespace slipstream::cluster

@@ -39,6 +39,7 @@ struct ClusterOptions {
   Ratio power_cut{0, 1};           // of the crashes; else the page cache stays
   Ratio takes_over{0, 1};          // a replica that has just joined the ISR becomes the leader
   Ratio cut_at_proposal{0, 1};     // of a leader's ISR proposals: the followers outside the ISR are cut off from it
+  Ratio rack_at_proposal{0, 1};    // likewise: these followers lose power, and the controller is killed
   Ms rack_fails_every{0};          // the controller is killed while another broker loses power
   Ratio fails_when_elected{0, 1};  // of the elections: the new leader loses power before it hears of it
   Ms faults_last{5000};

@@ -137,7 +137,7 @@ class ClusterSimulation {
   void Observe(Node& node) {
     if (node.process == nullptr) return;
     checks_.Look(node.number, *node.process, *node.disk);
-    CutOffNewMembers(node);
+    WatchProposals(node);
     if (const ControllerService* const controller = node.process->controller(); controller != nullptr) {
       checks_.LookAtController(controller->context());
       LetNewMembersTakeOver(controller->context());
@@ -244,6 +244,12 @@ class ClusterSimulation {
     asio::post(node.io, [] {});  // a step, after which it is observed
   }
 
+  // The restarted controller cannot tell by itself that the other broker has restarted too.
+  void FailRack(Node& node) {
+    CrashNow(node, Ending::kPowerCut);
+    CrashNow(*nodes_.front(), Ending::kKill);
+  }
+
   void DrawFaults() {
     Every(options_.crash_every, [this](Node& node) { Crash(node, Ms(200)); });
     // As when somebody restarts all of them because the disks are slow.
@@ -251,11 +257,7 @@ class ClusterSimulation {
       for (const std::unique_ptr<Node>& node : nodes_) SlowDown(*node);
       scheduler_.After(random_.WaitUpTo(Ms(500)), [this] { KillAll(); });
     });
-    // The restarted controller cannot tell by itself that the other one has restarted too.
-    Every(options_.rack_fails_every, [this](Node& node) {
-      CrashNow(node, Ending::kPowerCut);
-      CrashNow(*nodes_.front(), Ending::kKill);
-    });
+    Every(options_.rack_fails_every, [this](Node& node) { FailRack(node); });
     Every(options_.stop_every, [](Node& node) {
       if (node.process != nullptr) node.process->StopCleanly();
     });
@@ -317,18 +319,26 @@ class ClusterSimulation {
     }
   }
 
-  // A follower that is proposed for the ISR keeps just the records that it had then. Without this fault its next fetch
-  // hides a proposal that came too early, or that the leader has forgotten.
-  void CutOffNewMembers(Node& leader) {
-    if (healed_ || options_.cut_at_proposal.part == 0) return;
+  void WatchProposals(Node& leader) {
+    if (healed_) return;
     for (int32_t partition = 0; partition < options_.partitions; ++partition) {
       const HostedPartition* const led = leader.process->catalog().FindPartition({kTopic, partition});
-      if (led == nullptr || !led->replicas.is_changing()) {
+      if (led == nullptr || !led->replicas.is_changing())
         leader.proposing.erase(partition);
-      } else if (leader.proposing.insert(partition).second && random_.Chance(options_.cut_at_proposal)) {
-        for (const BrokerId replica : led->replicas.set().replicas)
-          if (!led->replicas.IsInSync(replica)) Cut(replica.value, leader.number, /*out=*/false, /*in=*/true);
-      }
+      else if (leader.proposing.insert(partition).second)
+        HarmNewMembers(leader, led->replicas);
+    }
+  }
+
+  // A follower that is cut off keeps just the records that it had when it was proposed for the ISR. Otherwise its next
+  // fetch hides a proposal that came too early, or that the leader has forgotten. One that loses power has even fewer,
+  // and the leader repeats its proposal to a controller that did not see the restart.
+  void HarmNewMembers(const Node& leader, const InSyncReplicas& replicas) {
+    const bool cuts = random_.Chance(options_.cut_at_proposal), rack_fails = random_.Chance(options_.rack_at_proposal);
+    for (const BrokerId replica : replicas.set().replicas) {
+      if (replicas.IsInSync(replica)) continue;
+      if (cuts) Cut(replica.value, leader.number, /*out=*/false, /*in=*/true);
+      if (rack_fails) FailRack(*nodes_[static_cast<size_t>(replica.value) - 1]);
     }
   }
 
