@@ -58,7 +58,7 @@ asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
                             .client = config_.client,
                             .broker = config_.broker,
                             .advertised = advertised,
-                            .heartbeat_interval = config_.heartbeat_interval,
+                            .heartbeat_interval = std::min(config_.heartbeat_interval, config_.session_timeout / 4),
                             .session_timeout = config_.session_timeout,
                             .clock = &catalog_.clock()};
   link_ = std::make_unique<ControllerLink>(io_, std::move(link), notice_);

@@ -25,9 +25,10 @@ struct ClusterMemberConfig {
   bool auto_create = false;  // as the controller: create topics that clients ask for
   int32_t min_isr = 1;
   std::chrono::milliseconds replica_lag_max{30'000};
-  std::chrono::milliseconds session_timeout{3'000}, heartbeat_interval{500};
-  ClientConfig client;                  // to the other brokers
-  MakePartitionFetchers make_fetchers;  // empty: fetcher threads
+  std::chrono::milliseconds session_timeout{3'000};
+  std::chrono::milliseconds heartbeat_interval{500};  // at most a quarter of that is used
+  ClientConfig client;                                // to the other brokers
+  MakePartitionFetchers make_fetchers;                // empty: fetcher threads
 };
 
 class ClusterMember final : public Cluster {

@@ -37,8 +37,9 @@ Controller::Requests Controller::BeginElections() {
     if (!is_alive(leadership.leader)) without_leader.push_back(partition);
     // A broker that comes later may lack records. Without a living member the ISR stays: one of them has to lead then.
     if (context_.being_deleted.contains(partition.topic) || std::ranges::none_of(leadership.isr, is_alive)) continue;
-    for (const BrokerId member : leadership.isr)
-      if (!is_alive(member)) absent.push_back({partition, member});
+    // Also those outside the ISR: the leader may still propose to add them.
+    for (const BrokerId replica : context_.assignments.at(partition))
+      if (!is_alive(replica)) absent.push_back({partition, replica});
   }
   partitions_.BecomeOffline(without_leader);
   partitions_.TryAllOffline();

@@ -11,7 +11,7 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kSessionCheckInterval{100};
+constexpr std::chrono::milliseconds kSessionCheckIntervalMax{100};
 constexpr std::chrono::milliseconds kResponseCheckInterval{10};
 constexpr std::chrono::milliseconds kDeletionWaitMax{15'000};  // Kafka's clients wait for 30 s or longer
 constexpr std::chrono::milliseconds kStoreAgainAfter{1'000};
@@ -170,14 +170,7 @@ void ControllerService::Handle(const AlterPartitionRequest& request, AlterPartit
         answer.error_code = KafkaError::kUnknownTopicId;
         continue;
       }
-      // A follower that has started again since then may have lost records (KIP-903).
-      if (std::ranges::any_of(change.new_isr_with_epochs, [&](const AlterPartitionIsrMember& member) {
-            return member.broker_epoch >= 0 && !IsCurrent(member.broker_id, member.broker_epoch);
-          })) {
-        answer.error_code = KafkaError::kIneligibleReplica;
-        continue;
-      }
-      std::vector<BrokerId> isr;
+      std::vector<BrokerId> isr;  // their broker epochs are not needed: each restart begins a leader epoch (RS-08)
       for (const AlterPartitionIsrMember& member : change.new_isr_with_epochs) isr.push_back(member.broker_id);
       Controller::IsrDecision decision =
           controller_.AlterIsr({{named->first, change.partition_index}, request.broker_id}, change.leader_epoch,
@@ -196,9 +189,11 @@ void ControllerService::Handle(const AlterPartitionRequest& request, AlterPartit
 }
 
 asio::awaitable<void> ControllerService::WatchBrokers() {
+  // Below half of the timeout, or each check would look like the end of a pause.
+  const auto interval = std::clamp(config_.session_timeout / 4, std::chrono::milliseconds(1), kSessionCheckIntervalMax);
   auto begun = config_.clock->Now();
   for (auto before = begun; !closed_;) {
-    co_await pause_.For(kSessionCheckInterval);
+    co_await pause_.For(interval);
     const auto now = config_.clock->Now();
     if (store_failed_ && now >= store_again_at_) StoreAndSend(Controller::Requests{});
     // After a pause of this process nobody can have been heard.

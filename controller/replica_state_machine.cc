@@ -85,11 +85,11 @@ void ReplicaStateMachine::BecomeOffline(const Replica& replica) {
     if (other != replica.broker) batch_.AddLeaderAndIsr(other, replica.partition, false);
 }
 
-// The last member of an ISR stays: only it has all records. The partition epoch rises in any case: the leader may have
-// proposed to add the replica just before, and it may come back without its newest records.
+// The last member of an ISR stays: only it has all records. A leader epoch begins even if the replica was no member,
+// because it may come back without its newest records. The new epoch fences the fetches of its old process that are
+// still under way, and the leader's proposals to add it.
 void ReplicaStateMachine::TakeOutOfIsr(const Replica& replica, Leadership& leadership) {
   ++leadership.partition_epoch;
-  if (std::ranges::find(leadership.isr, replica.broker) == leadership.isr.end()) return;
   if (leadership.leader == replica.broker) leadership.leader = BrokerId{-1};
   if (leadership.isr.size() > 1) std::erase(leadership.isr, replica.broker);
   ++leadership.leader_epoch.value;

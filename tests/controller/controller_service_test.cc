@@ -74,21 +74,21 @@ TEST_F(ControllerServiceTest, RequestsOfAnOlderRegistrationAreStale) {
 }
 
 TEST_F(ControllerServiceTest, AFollowerThatStartedAgainIsNotInSyncOnOldOffsets) {
-  const int64_t before = epochs_[k3];
-  epochs_[k3] = Register(k3);
-  const auto propose = [&](int64_t epoch_of_3) {
-    const Leadership now = service_->context().leadership.at({"t", 0});
+  const auto propose = [&](const Leadership& known) {
     AlterPartitionRequest request;
     request.broker_id = k2;
     request.broker_epoch = epochs_[k2];
     AlterPartitionChange change{
-        .partition_index = 0, .leader_epoch = now.leader_epoch, .partition_epoch = now.partition_epoch};
-    change.new_isr_with_epochs = {{k2, epochs_[k2]}, {k3, epoch_of_3}};
+        .partition_index = 0, .leader_epoch = known.leader_epoch, .partition_epoch = known.partition_epoch};
+    change.new_isr_with_epochs = {{.broker_id = k2}, {.broker_id = k3}};
     request.topics.push_back({service_->context().topic_ids.at("t"), {change}});
     return Ask(request).topics[0].partitions[0].error_code;
   };
-  EXPECT_EQ(propose(before), KafkaError::kIneligibleReplica);
-  EXPECT_EQ(propose(epochs_[k3]), KafkaError::kNone);
+  Register(k3);
+  const Leadership without_3 = service_->context().leadership.at({"t", 0});
+  Register(k3);
+  EXPECT_EQ(propose(without_3), KafkaError::kFencedLeaderEpoch);
+  EXPECT_EQ(propose(service_->context().leadership.at({"t", 0})), KafkaError::kNone);
 }
 
 TEST_F(ControllerServiceTest, AReassignmentIsListedUntilItIsCancelled) {

@@ -100,6 +100,18 @@ TEST_F(ControllerTest, ARestartedControllerGoesOnWithWhatItStored) {
   EXPECT_GT(next.context().leadership.at(kT0).leader_epoch, Of(kT0).leader_epoch);
 }
 
+// The leader asks until it gets a response. Broker 3 has lost its power meanwhile, and the controller did not see that.
+TEST_F(ControllerTest, Rs08_AProposalFromBeforeBothRestartedIsFenced) {
+  ASSERT_EQ(Alter(kT1, k2, {k2}), KafkaError::kNone);
+  const Leadership known = Of(kT1);
+  Controller next(StoreAndLoad(controller_.context()), {});
+  next.OnBrokerStarted(k2, {{"h", 2}, 10});
+  next.BeginElections();
+  next.OnBrokerStarted(k3, {{"h", 3}, 11});
+  EXPECT_EQ(next.AlterIsr({kT1, k2}, known.leader_epoch, known.partition_epoch, {k2, k3}).error,
+            KafkaError::kFencedLeaderEpoch);
+}
+
 TEST_F(ControllerTest, AFailedLogDirTakesItsReplicasOutUntilTheBrokerStartsAgain) {
   const Controller::Requests requests = controller_.OnReplicaFailed({kT0, k1});
   EXPECT_EQ(Of(kT0).leader, k2);
