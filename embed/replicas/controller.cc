@@ -119,13 +119,16 @@ std::optional<State> BrokerStarted(const State& state, int32_t broker, const Bro
   Brokers now = alive;
   now.insert(broker);
   if (state.leader >= 0 && state.leader != broker && now.contains(state.leader)) {
-    // It may have lost its newest records, so it has to catch up first.
-    return Has(state.isr, broker) ? BrokerDied(state, broker, alive) : std::nullopt;
+    // It may have lost its newest records, so it has to catch up first. The new leader epoch fences the last fetches of
+    // its old process, and the changes of the ISR that the leader has asked for because of them.
+    std::optional<State> next = BrokerDied(state, broker, alive);
+    if (next) ++next->leader_epoch;
+    return next;
   }
-  if (state.leader == broker) {
-    const std::optional<State> without = BrokerDied(state, broker, alive);
-    if (without && without->leader >= 0) return without;
-  }
+  // For the same reason it leads only if no other member of the ISR can.
+  Brokers others = alive;
+  others.erase(broker);
+  if (const auto elected = ElectOneOf(state.replicas, Election::kOffline, state, others)) return elected;
   return ElectOneOf(state.replicas, Election::kOffline, state, now);
 }
 

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <future>
 #include <mutex>
+#include <random>
 
 #include "network.h"
 #include "text.h"
@@ -15,7 +16,10 @@
 class BrokerProcess {
  public:
   BrokerProcess(int32_t id, int controller_port, int client_port)
-      : id_(id), controller_port_(controller_port), client_port_(client_port), run_(getpid()) {}
+      : id_(id),
+        controller_port_(controller_port),
+        client_port_(client_port),
+        run_(int64_t{std::random_device()()} + 1) {}
 
   Replicas::Status Open(const std::string& directory) {
     Replicas::Options options;

@@ -1,5 +1,6 @@
 // Decides who leads. Brokers send a heartbeat five times a second, and get the state of the cluster in response:
 //   controller PORT FILE
+#include <fcntl.h>
 #include <slipstream/controller.h>
 
 #include <chrono>
@@ -18,7 +19,8 @@ class Controller {
  public:
   explicit Controller(std::string file) : file_(std::move(file)) {
     std::ifstream(file_) >> cluster_;
-    cluster_.brokers.clear();  // they come again with their next heartbeat
+    // They count as alive until they are silent. Otherwise the first one that is heard would lead everything.
+    for (const auto& [id, broker] : cluster_.brokers) heard_at_[id] = Clock::now();
   }
 
   std::string Handle(const std::string& request) {
@@ -29,9 +31,7 @@ class Controller {
     if (what == "heartbeat") OnHeartbeat(words);
     if (what == "isr") OnIsrChange(words);
     if (what == "create") Create(words);
-    std::ostringstream response;
-    response << cluster_;
-    return response.str();
+    return Store();
   }
 
   void FindDeadBrokers() {
@@ -85,17 +85,34 @@ class Controller {
     return alive;
   }
 
-  // On disk first: what a broker has heard must still hold after a restart of this process.
   void Change(const std::optional<Replicas::State>& next) {
-    if (!next) return;
-    cluster_.partitions[next->partition] = *next;
-    std::ofstream(file_ + ".new") << cluster_;
-    std::filesystem::rename(file_ + ".new", file_);
+    if (next) cluster_.partitions[next->partition] = *next;
+  }
+
+  // Returns the state as text, once it is on the disk: what a broker has heard must still hold after a power cut.
+  std::string Store() {
+    std::ostringstream text;
+    text << cluster_;
+    if (text.str() == stored_) return stored_;
+    stored_ = text.str();
+    const std::string next = file_ + ".new";
+    const bool is_written = static_cast<bool>(std::ofstream(next) << stored_ << std::flush);
+    if (is_written && Sync(next) && std::rename(next.c_str(), file_.c_str()) == 0 &&
+        Sync(std::filesystem::absolute(file_).parent_path()))
+      return stored_;
+    std::perror(file_.c_str());
+    std::_Exit(EXIT_FAILURE);
+  }
+
+  static bool Sync(const std::filesystem::path& path) {
+    const int file = open(path.c_str(), O_RDONLY);
+    return file >= 0 && fsync(file) == 0 && close(file) == 0;
   }
 
   const std::string file_;
   std::mutex mutex_;
   ClusterState cluster_;
+  std::string stored_;
   std::map<int32_t, Clock::time_point> heard_at_;
 };
 

@@ -38,7 +38,9 @@ std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& ch
 // to stop, and with the one that has started. Another in-sync replica leads, if the broker did. Without one that is
 // alive, the partition waits without a leader.
 std::optional<State> BrokerDied(const State& state, int32_t broker, const Brokers& alive);
-// A partition without a leader gets one. If nobody has noticed that the broker was down, that is made up for.
+// A partition without a leader gets one. Otherwise the broker leaves the ISR until it has caught up, and a new leader
+// epoch begins: also if nobody has noticed that it was down. A controller that restarts must go on with the `alive`
+// that it had, or the first broker to come back would lead, even if it has lost records that the others have.
 std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive);
 
 // Makes an in-sync replica the leader. nullopt: it is that already, not in sync, or not alive.

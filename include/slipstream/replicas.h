@@ -65,8 +65,8 @@ class Replicas final {
 
   // A partition as the controller has it. The controller raises partition_epoch with every change, and leader_epoch
   // with each new leader. A broker that has died may have lost its newest records: it leaves the ISR, and if it is to
-  // lead again, that is a new leader epoch. Raise partition_epoch even if it was not in the ISR, because its leader may
-  // have asked for that just before.
+  // lead again, that is a new leader epoch. When it starts again, raise both epochs even if it was not in the ISR:
+  // otherwise a late fetch of its old process, or a change that the leader has asked for, can get it into the ISR.
   struct State {
     Partition partition;
     TopicId topic_id{};                  // not all 0; a topic that is created again gets another one

@@ -66,12 +66,20 @@ TEST(ControllerTest, AnInSyncReplicaLeadsAfterADeath) {
 TEST(ControllerTest, AStartedBrokerLeadsWhereNobodyDoes) {
   EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, -1), 1, {1, 2})), "1 / 1 / 12, 6, 10");
   EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, -1), 2, {2})), "nothing") << "it lacks records";
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, 1), 2, {1, 2})), "nothing") << "it follows, and joins the ISR later";
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2, 3}, {1, 2, 3}, 3), 1, {1, 2})), "2 / 2 / 123, 6, 10") << "2 has lost nothing";
+}
+
+TEST(ControllerTest, AChangeFromBeforeARestartIsNotAccepted) {
+  const State before = Of({1, 2}, {1}, 1);
+  const Replicas::IsrChange with_2{before.partition, before.leader_epoch, before.partition_epoch, {1, 2}};
+  const std::optional<State> after = BrokerStarted(before, 2, {1, 2});
+  ASSERT_EQ(Print(after), "1 / 1 / 12, 6, 10");
+  EXPECT_EQ(Print(AcceptIsr(after.value_or(before), with_2, {1, 2})), "nothing");
 }
 
 TEST(ControllerTest, ARestartThatNobodyNoticedCountsAsADeath) {
   EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 1, {1, 2})), "2 / 2 / 12, 6, 10");
-  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 2, {1, 2})), "1 / 1 / 12, 5, 10");
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 2, {1, 2})), "1 / 1 / 12, 6, 10");
   EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, 1), 1, {1, 2})), "1 / 1 / 12, 6, 10") << "nobody else can lead";
 }
 
