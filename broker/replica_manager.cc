@@ -11,8 +11,16 @@
 namespace slipstream {
 namespace {
 
-FetcherConfig AsReplica(FetcherConfig fetcher, BrokerId self) {
-  fetcher.replica_id = self;
+// The floor keeps a tiny replica.lag.time.max.ms from making a busy loop.
+std::chrono::milliseconds HalfOfLagMax(const ReplicaManagerConfig& config) {
+  return std::max(config.replica_lag_max / 2, std::chrono::milliseconds(10));
+}
+
+FetcherConfig AsReplica(const ReplicaManagerConfig& config) {
+  FetcherConfig fetcher = config.fetcher;
+  fetcher.replica_id = config.broker;
+  // After a longer wait the leader would take this follower for late as soon as an idle partition gets a record.
+  fetcher.replica_fetch_wait_max = std::min(fetcher.replica_fetch_wait_max, HalfOfLagMax(config));
   // What the leader has deleted is gone for its replicas too. One that lacks some of it must still get in sync.
   fetcher.gap_policy = GapPolicy::kRestart;
   return fetcher;
@@ -26,7 +34,7 @@ ReplicaManager::ReplicaManager(asio::io_context& io, const ReplicaManagerConfig&
       logs_(logs),
       catalog_(catalog),
       notice_(std::move(notice)),
-      followed_(io, AsReplica(config.fetcher, config.broker), config.client, logs, notice_, config.make_fetchers),
+      followed_(io, AsReplica(config), config.client, logs, notice_, config.make_fetchers),
       proposals_(
           io, controller,
           [this](const IsrProposal& proposal, const IsrDecision& decision) { return TakeDecision(proposal, decision); },
@@ -378,7 +386,7 @@ void ReplicaManager::OnBrokersChanged() {
 
 asio::awaitable<void> ReplicaManager::ShrinkIsrs() {
   while (!closed_) {
-    co_await pause_.For(config_.replica_lag_max / 2);
+    co_await pause_.For(HalfOfLagMax(config_));
     co_await turn_.Take();
     {
       const TurnRelease release(turn_);

@@ -102,6 +102,11 @@ std::map<BrokerId, Offset> InSyncReplicas::LogEnds() const {
   return ends;
 }
 
+std::optional<Offset> InSyncReplicas::LogEndOf(BrokerId broker) const {
+  const auto found = followers_.find(broker);
+  return found == followers_.end() ? std::nullopt : std::optional(found->second.log_end);
+}
+
 bool InSyncReplicas::MayJoin(BrokerId replica, const Follower& follower, Offset high_watermark, Offset log_end) const {
   const Offset has = follower.log_end;
   return !IsInSync(replica) && has >= high_watermark && has >= epoch_start_ && has <= log_end;

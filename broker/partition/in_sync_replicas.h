@@ -82,6 +82,7 @@ class InSyncReplicas {
   Offset LowestFetched(const std::function<bool(BrokerId)>& is_alive) const;
   // Returns where the log of each follower ends; -1: it has not fetched in this leader epoch.
   std::map<BrokerId, Offset> LogEnds() const;
+  std::optional<Offset> LogEndOf(BrokerId broker) const;  // likewise; nullopt: it is no follower
   bool IsFollower(BrokerId broker) const { return followers_.contains(broker); }
   bool IsInSync(BrokerId broker) const { return std::ranges::find(set_.isr, broker) != set_.isr.end(); }
   const ReplicaSet& set() const { return set_; }

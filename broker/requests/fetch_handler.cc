@@ -29,8 +29,8 @@ KafkaError ErrorOfStranger(const FetchPartition& asked) {
 // Returns true if there is nothing to read until the partition changes, and its leader need not hear of the fetch.
 bool HasAll(const HostedPartition& partition, Offset fetch_offset, const PartitionData& data, BrokerId replica,
             bool read_committed) {
-  if (partition.replicas.IsFollower(replica))
-    return fetch_offset >= partition.log.log_end_offset() && partition.replicas.IsInSync(replica);
+  if (const std::optional<Offset> noted = partition.replicas.LogEndOf(replica))
+    return std::min(fetch_offset, *noted) >= partition.log.log_end_offset() && partition.replicas.IsInSync(replica);
   return fetch_offset >= (read_committed ? data.last_stable_offset : data.high_watermark);
 }
 
@@ -57,18 +57,20 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
                 .now = now,
                 .rights = ClientRights(authorizer_, client.identity())};
   limits.is_refused = limits.replica >= BrokerId{0} && !limits.rights.MayInCluster(AclOperation::kClusterAction);
-  if (is_current_ && limits.replica >= BrokerId{0})
-    limits.notes_offsets = is_current_(limits.replica, request.replica_state.replica_epoch);
   limits.may_read_followed = limits.replica < BrokerId{0} && version >= kReadsFollowersFromVersion;
   FetchContext context = sessions_.Open(request, version, now);
   if (context.session() != nullptr) SessionReader::Of(*context.session(), limits.replica, now);
   Pass pass;
+  bool has_noted = limits.replica < BrokerId{0};
   while (context.error() == KafkaError::kNone && !context.Superseded()) {
     FollowedReads followed;
     if (limits.may_read_followed) followed = co_await ReadFollowed(context, limits);
     if (context.Superseded()) break;
+    // This broker may learn of the follower's registration only while the fetch waits.
+    limits.notes_offsets =
+        !has_noted && (!is_current_ || is_current_(limits.replica, request.replica_state.replica_epoch));
+    has_noted |= limits.notes_offsets;
     Read(context, limits, std::move(followed), pass);
-    limits.notes_offsets = false;
     const bool enough = pass.bytes >= limits.bytes_min || pass.respond_now || context.empty();
     if (enough || delayed_.stopped() || delayed_.clock().Now() >= deadline) break;
     if (co_await Park(context, pass, limits, deadline, client) == Completion::kClientLeft) co_return;

@@ -53,7 +53,7 @@ class FetchHandler {
     bool read_committed = false;
     BrokerId replica;      // the follower that fetches; -1: a consumer
     Clock::TimePoint now;  // when the request arrived
-    // Whether to note a follower's fetch offsets: only in the first pass over a request, and from its current process.
+    // Whether to note a follower's fetch offsets: once per request, and only from its current process.
     bool notes_offsets = true;
     ClientRights rights;
     bool is_refused = false;         // says that it is a follower, and has no right to be one

@@ -55,6 +55,23 @@ TEST_F(SessionOfFetchesTest, Fs27_OnlyPartitionsWithNewsAreRead) {
   EXPECT_EQ(ReadNext(), 0u);
 }
 
+// In a KRaft cluster the leader may read of a follower's registration later than the follower itself.
+TEST_F(SessionOfFetchesTest, Hw03_AFetchCountsOnceItsProcessIsKnown) {
+  bool is_known = false;
+  handler_.CheckReplicas([&](BrokerId, int64_t) { return is_known; });
+  HostedPartition& partition = *topic_.Find(0);
+  Append(partition, 1);
+  Next({Ask(1, 1000, 0)});
+  Next({}, 3'600'000);
+  EXPECT_EQ(partition.log.high_watermark(), Offset{0});
+  is_known = true;
+  partition.OnReplicasChanged();
+  Settle();
+  EXPECT_EQ(partition.log.high_watermark(), Offset{1});
+  Append(partition, 1);
+  EXPECT_TRUE(answered_);
+}
+
 // FS-28, PG-14
 TEST_F(SessionOfFetchesTest, Fs27_EachKindOfNewsIsTold) {
   Next({Ask(0, 1000, 0), Ask(0, 1000, 1), Ask(0, 1000, 2)});
