@@ -51,8 +51,8 @@ class Cluster {
   // Calls `deleted` with each topic that this broker has deleted for the whole cluster.
   virtual void OnTopicDeleted(std::function<void(const std::string& topic)> /*deleted*/) {}
   // Returns true if it has refused the request, in `response`: clients may not write there.
-  virtual bool Refuses(const ProduceRequest& /*request*/, const ClientRights& /*rights*/,
-                       ProduceResponse& /*response*/) const {
+  virtual bool RefuseProduce(const ProduceRequest& /*request*/, const ClientRights& /*rights*/,
+                             ProduceResponse& /*response*/) const {
     return false;
   }
   // Returns the way to the coordinators of transactions; nullptr: there are no transactions.

@@ -289,7 +289,7 @@ asio::awaitable<absl::Status> LeaderService::HandleProduce(ClientRequest& from) 
   ProduceRequest request;
   SLIP_CO_RETURN_IF_ERROR(from.Decode(request));
   ProduceResponse response;
-  if (cluster_ == nullptr || !cluster_->Refuses(request, from.rights, response))
+  if (cluster_ == nullptr || !cluster_->RefuseProduce(request, from.rights, response))
     co_await produce_.Handle(request, from.header.version, from.body, from.client, response);
   if (request.acks != 0) {
     co_return from.Respond(response);

@@ -54,17 +54,17 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
 }
 
 asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
-  ControllerLinkConfig link{.controller = config_.controller.value_or(advertised),
-                            .client = config_.client,
-                            .broker = config_.broker,
-                            .advertised = advertised,
-                            .heartbeat_interval = std::min(config_.heartbeat_interval, config_.session_timeout / 4),
-                            .session_timeout = config_.session_timeout,
-                            .clock = &catalog_.clock()};
-  link_ = std::make_unique<ControllerLink>(io_, std::move(link), notice_);
+  ControllerClientConfig client{.controller = config_.controller.value_or(advertised),
+                                .client = config_.client,
+                                .broker = config_.broker,
+                                .advertised = advertised,
+                                .heartbeat_interval = std::min(config_.heartbeat_interval, config_.session_timeout / 4),
+                                .session_timeout = config_.session_timeout,
+                                .clock = &catalog_.clock()};
+  to_controller_ = std::make_unique<ControllerClient>(io_, std::move(client), notice_);
   std::string cluster_id = catalog_.cluster_id();
   if (controller_ == nullptr) {
-    const absl::StatusOr<std::string> found = co_await link_->FindClusterId();
+    const absl::StatusOr<std::string> found = co_await to_controller_->FindClusterId();
     if (!found.ok()) co_return found.status();
     cluster_id = *found;
     SLIP_CO_RETURN_IF_ERROR(logs_.BelongToCluster(cluster_id));
@@ -78,26 +78,26 @@ asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
       .make_fetchers = config_.make_fetchers,
       .is_alive = [this](BrokerId broker) { return view_.IsAlive(broker); },
   };
-  replicas_ = std::make_unique<ReplicaManager>(io_, replicas, logs_, catalog_, *link_, notice_);
+  replicas_ = std::make_unique<ReplicaManager>(io_, replicas, logs_, catalog_, *to_controller_, notice_);
   if (controller_ != nullptr) asio::co_spawn(io_, controller_->WatchBrokers(), RethrowException{});
   asio::co_spawn(io_, replicas_->ShrinkIsrs(), RethrowException{});
-  asio::co_spawn(io_, link_->Run(std::move(cluster_id)), RethrowException{});
+  asio::co_spawn(io_, to_controller_->Run(std::move(cluster_id)), RethrowException{});
   co_return absl::OkStatus();
 }
 
 asio::awaitable<void> ClusterMember::Leave() {
   is_leaving_ = true;
-  if (link_ == nullptr) co_return;
+  if (to_controller_ == nullptr) co_return;
   // Else the new leaders would wait for this broker as for one that is about to join the ISR.
   if (replicas_ != nullptr) replicas_->followed().Close();
-  co_await link_->BeginControlledShutdown();
+  co_await to_controller_->BeginControlledShutdown();
   if (controller_ != nullptr) co_await controller_->WaitForResponses();  // this broker responds too
   Close();
 }
 
 void ClusterMember::Close() {
   is_leaving_ = true;
-  if (link_ != nullptr) link_->Close();
+  if (to_controller_ != nullptr) to_controller_->Close();
   if (controller_ != nullptr) controller_->Close();
   if (replicas_ != nullptr) replicas_->Close();
 }
@@ -227,7 +227,7 @@ asio::awaitable<void> ClusterMember::Configure(const Request& request, typename 
     co_return;
   }
   absl::Status asked = absl::UnavailableError("not joined yet");
-  if (link_ != nullptr) asked = co_await link_->Ask(request, response);
+  if (to_controller_ != nullptr) asked = co_await to_controller_->Ask(request, response);
   if (asked.ok()) co_return;
   RespondWithError(request, KafkaError::kNotController, response);  // the client tries again
   for (AlterConfigsResourceResponse& refused : response.responses)
@@ -237,7 +237,7 @@ asio::awaitable<void> ClusterMember::Configure(const Request& request, typename 
 // A request to an earlier process of this broker does not count: that one may have had records that this one lacks. Nor
 // does one from before the controller declared this broker dead: newer requests may have overtaken it.
 bool ClusterMember::IsForThisRegistration(int64_t broker_epoch) const {
-  return replicas_ != nullptr && broker_epoch == link_->broker_epoch();
+  return replicas_ != nullptr && broker_epoch == to_controller_->broker_epoch();
 }
 
 // The controller has checked the settings, but it may run another release.
@@ -274,7 +274,7 @@ asio::awaitable<std::set<std::string>> ClusterMember::AskToCreate(const std::set
   // One request at a time goes to the controller.
   while (is_asking_to_create_ && !is_leaving_ && clock.Now() < end) co_await pause.For(kCreationCheckInterval);
   std::set<std::string> created;
-  if (link_ == nullptr || std::exchange(is_asking_to_create_, true)) co_return created;
+  if (to_controller_ == nullptr || std::exchange(is_asking_to_create_, true)) co_return created;
   MetadataRequest request;
   request.topics.emplace();
   for (const std::string& name : missing) request.topics->push_back({.name = name});
@@ -291,7 +291,7 @@ asio::awaitable<std::set<std::string>> ClusterMember::AskToCreate(const std::set
 
 asio::awaitable<void> ClusterMember::SendToController(MetadataRequest request,
                                                       std::shared_ptr<MetadataResponse> response) {
-  (void)co_await link_->Ask(request, *response);  // if this fails, the client's next request asks again
+  (void)co_await to_controller_->Ask(request, *response);  // if this fails, the client's next request asks again
   is_asking_to_create_ = false;
 }
 

@@ -13,7 +13,7 @@
 #include "broker/requests/broker_settings.h"
 #include "broker/topic_catalog.h"
 #include "controller/cluster_view.h"
-#include "controller/controller_link.h"
+#include "controller/controller_client.h"
 #include "controller/controller_service.h"
 
 namespace slipstream {
@@ -43,7 +43,7 @@ class ClusterMember final : public Cluster {
   asio::awaitable<absl::Status> Join(Endpoint advertised);
   // Makes a Join that still looks for the controller return kCancelled. Does nothing after that.
   void StopJoining() {
-    if (link_ != nullptr && replicas_ == nullptr) link_->Close();
+    if (to_controller_ != nullptr && replicas_ == nullptr) to_controller_->Close();
   }
   // Hands over the partitions that this broker leads, then stops following the others.
   asio::awaitable<void> Leave();
@@ -108,8 +108,8 @@ class ClusterMember final : public Cluster {
   ClusterView view_;
   std::function<void(const std::string& topic)> topic_deleted_ = [](const std::string&) {};
   std::unique_ptr<ControllerService> controller_;
-  std::unique_ptr<ControllerLink> link_;      // nullptr: before Join
-  std::unique_ptr<ReplicaManager> replicas_;  // likewise
+  std::unique_ptr<ControllerClient> to_controller_;  // nullptr: before Join
+  std::unique_ptr<ReplicaManager> replicas_;         // likewise
   bool is_asking_to_create_ = false;
   bool is_leaving_ = false;
 };

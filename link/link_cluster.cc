@@ -42,7 +42,8 @@ void LinkCluster::ChangeRequests(RequestTable& requests) {
   });
 }
 
-bool LinkCluster::Refuses(const ProduceRequest& request, const ClientRights& rights, ProduceResponse& response) const {
+bool LinkCluster::RefuseProduce(const ProduceRequest& request, const ClientRights& rights,
+                                ProduceResponse& response) const {
   const auto is_linked = [&](const TopicProduceData& topic) {
     const ClusterTopic* const known = FindTopic(topic.name, topic.topic_id);
     return IsLinked(topic.name, topic.topic_id) &&

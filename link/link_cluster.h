@@ -17,7 +17,8 @@ class LinkCluster final : public Cluster {
   absl::Status MayRespond() const override { return member_.MayRespond(); }
   // Refuses a request that names a linked topic. Its other topics get NOT_LEADER_OR_FOLLOWER, so that the client sends
   // their batches again. Clients without a right learn nothing here of what is linked.
-  bool Refuses(const ProduceRequest& request, const ClientRights& rights, ProduceResponse& response) const override;
+  bool RefuseProduce(const ProduceRequest& request, const ClientRights& rights,
+                     ProduceResponse& response) const override;
   ReplicaManager* replicas() override { return member_.replicas(); }
   absl::Status failure() const override { return member_.failure(); }
   std::optional<GroupHost> FindGroupHost() const override { return member_.FindGroupHost(); }

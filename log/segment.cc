@@ -233,6 +233,10 @@ absl::Status Segment::FinishWrite(const absl::Status& written) {
   return written;
 }
 
+// A direct write saves the copy into the page cache, which is half of the CPU time of a catch-up, but waits for the
+// disk. So large writes are direct where the file system offers that, and small ones at the tail are buffered. The
+// modes are not timed: a trial would mostly measure what else the machine does. `scripts/compare follow --settings`
+// shows them side by side.
 absl::StatusOr<bool> Segment::UseDirect(WriteHint hint) {
   const bool bulk = hint != WriteHint::kCached;
   // Direct writes end at a block boundary, which may lie beyond the largest size of a .log (LOG-72).

@@ -8,9 +8,9 @@
 namespace slipstream {
 namespace {
 
-// More than a quarter of a round spent waiting is worth a larger response. A leader that shares its cores is late now
-// and then, which a larger response does not help: so it takes kRoundsToGrow such rounds in a row, or one wait as long
-// as those of a distant leader.
+// The size grows if the lane waits for the leader more than a quarter of a round. It must do so kRoundsToGrow times in
+// a row, because a busy leader is late now and then whatever the size. One wait of kDistantWait is enough: it shows a
+// distant leader.
 constexpr int kWaitingShareMax = 4;
 constexpr int kRoundsToGrow = 4;
 constexpr std::chrono::milliseconds kDistantWait{20};

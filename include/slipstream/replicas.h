@@ -14,6 +14,7 @@
 //   if (auto status = replicas->Become(state); !status.ok()) return Fail(status.message);
 //
 // This header needs the standard library only. Errors are returned, nothing is thrown. docs/embedding.md has more.
+// It is long because it is the whole interface of a broker: every type that a call takes or returns is in it.
 #pragma once
 
 #include <array>

@@ -21,7 +21,7 @@ from tcp_proxy import TcpProxy
 
 KAFKA = ROOT / "scripts" / "kafka"
 PROXY_HOST = "127.0.0.2"  # so that a proxy has its broker's port
-DRIVER_SOURCE = pathlib.Path(__file__).resolve().parent / "KafkaDriver.java"
+DRIVER_SOURCES = [pathlib.Path(__file__).resolve().parent / name for name in ("KafkaDriver.java", "DriverClients.java")]
 
 
 _ports_given = set()
@@ -209,12 +209,12 @@ def _dotted(configs):
 
 def _driver_classes(classpath):
     """Compiled once per version of the source; the directory gets its name when it is complete."""
-    digest = hashlib.sha256(DRIVER_SOURCE.read_bytes()).hexdigest()[:16]
+    digest = hashlib.sha256(b"".join(source.read_bytes() for source in DRIVER_SOURCES)).hexdigest()[:16]
     home = pathlib.Path(classpath).parent.parent
     classes = home / f"driver-{digest}"
     if not classes.exists():
         building = tempfile.mkdtemp(prefix="driver-", dir=home)
-        subprocess.run(["javac", "-d", building, "-cp", classpath, str(DRIVER_SOURCE)], check=True)
+        subprocess.run(["javac", "-d", building, "-cp", classpath, *map(str, DRIVER_SOURCES)], check=True)
         try:
             os.rename(building, classes)
         except OSError:

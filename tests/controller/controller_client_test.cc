@@ -1,4 +1,4 @@
-#include "controller/controller_link.h"
+#include "controller/controller_client.h"
 
 #include <gtest/gtest.h>
 
@@ -43,20 +43,20 @@ class SilentController final : public RequestHandler {
   AsyncEvent left_;
 };
 
-class ControllerLinkTest : public ::testing::Test {
+class ControllerClientTest : public ::testing::Test {
  protected:
-  ControllerLinkTest() {
+  ControllerClientTest() {
     server_ = *Server::Bind(io_, {"127.0.0.1", 0}, {}, controller_);
     SLIP_CHECK(server_->Start().ok());
-    ControllerLinkConfig config;
+    ControllerClientConfig config;
     config.controller = server_->endpoint();
     config.broker = BrokerId{2};
     config.session_timeout = std::chrono::milliseconds(50);
     config.client.request_timeout = config.client.socket_connection_setup_timeout = std::chrono::hours(1);
-    link_.emplace(io_, config, [this](const std::string& line) { notices_.push_back(line); });
+    client_.emplace(io_, config, [this](const std::string& line) { notices_.push_back(line); });
   }
-  ~ControllerLinkTest() override {
-    link_->Close();
+  ~ControllerClientTest() override {
+    client_->Close();
     bool has_stopped = false;
     asio::co_spawn(io_, server_->Stop(), [&](const std::exception_ptr&) { has_stopped = true; });
     RunUntil(io_, [&] { return has_stopped; });
@@ -65,27 +65,27 @@ class ControllerLinkTest : public ::testing::Test {
   asio::io_context io_;
   SilentController controller_{io_};
   std::unique_ptr<Server> server_;
-  std::optional<ControllerLink> link_;
+  std::optional<ControllerClient> client_;
   std::vector<std::string> notices_;
 };
 
 // What happened: the broker waited for the whole request timeout, half a minute, before it stopped.
-TEST_F(ControllerLinkTest, ASilentControllerDoesNotHoldUpTheShutdown) {
+TEST_F(ControllerClientTest, ASilentControllerDoesNotHoldUpTheShutdown) {
   bool has_ended = false, has_left = false;
-  asio::co_spawn(io_, link_->Run("cluster"), [&](const std::exception_ptr&) { has_ended = true; });
-  RunUntil(io_, [&] { return link_->broker_epoch() == 7 && controller_.unanswered > 0; });
-  asio::co_spawn(io_, link_->BeginControlledShutdown(), [&](const std::exception_ptr&) { has_left = true; });
+  asio::co_spawn(io_, client_->Run("cluster"), [&](const std::exception_ptr&) { has_ended = true; });
+  RunUntil(io_, [&] { return client_->broker_epoch() == 7 && controller_.unanswered > 0; });
+  asio::co_spawn(io_, client_->BeginControlledShutdown(), [&](const std::exception_ptr&) { has_left = true; });
   RunUntil(io_, [&] { return has_left && has_ended; });
   EXPECT_EQ(notices_.size(), 1u);
 }
 
-TEST_F(ControllerLinkTest, CloseEndsAnAttemptToConnect) {
+TEST_F(ControllerClientTest, CloseEndsAnAttemptToConnect) {
   controller_.is_mute = true;
   absl::StatusOr<std::string> cluster;
-  asio::co_spawn(io_, link_->FindClusterId(),
+  asio::co_spawn(io_, client_->FindClusterId(),
                  [&](const std::exception_ptr&, absl::StatusOr<std::string> found) { cluster = std::move(found); });
   RunUntil(io_, [&] { return controller_.unanswered > 0; });
-  link_->Close();
+  client_->Close();
   RunUntil(io_, [&] { return absl::IsCancelled(cluster.status()); });
 }
 

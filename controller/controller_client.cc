@@ -1,4 +1,4 @@
-#include "controller/controller_link.h"
+#include "controller/controller_client.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -28,15 +28,15 @@ absl::Status Refused(const char* what, KafkaError error) {
 
 }  // namespace
 
-ControllerLink::ControllerLink(asio::io_context& io, ControllerLinkConfig config,
-                               std::function<void(const std::string&)> notice)
+ControllerClient::ControllerClient(asio::io_context& io, ControllerClientConfig config,
+                                   std::function<void(const std::string&)> notice)
     : io_(io),
       config_(std::move(config)),
       notice_(std::move(notice)),
       connection_(io, config_.client),
       pause_(io.get_executor(), *config_.clock) {}
 
-void ControllerLink::Report(const absl::Status& result) {
+void ControllerClient::Report(const absl::Status& result) {
   if (closed_) return;
   const Controller now = result.ok()                          ? Controller::kResponds
                          : absl::IsFailedPrecondition(result) ? Controller::kRefuses
@@ -47,7 +47,7 @@ void ControllerLink::Report(const absl::Status& result) {
                       : absl::StrCat("controller: ", result.message(), "; trying again"));
 }
 
-asio::awaitable<absl::StatusOr<std::string>> ControllerLink::FindClusterId() {
+asio::awaitable<absl::StatusOr<std::string>> ControllerClient::FindClusterId() {
   while (!closed_) {
     MetadataRequest request;
     request.topics.emplace();  // none: a controller that has just started responds at once
@@ -60,7 +60,7 @@ asio::awaitable<absl::StatusOr<std::string>> ControllerLink::FindClusterId() {
   co_return absl::CancelledError("closed");
 }
 
-asio::awaitable<void> ControllerLink::Run(std::string cluster_id) {
+asio::awaitable<void> ControllerClient::Run(std::string cluster_id) {
   while (!closed_) {
     absl::Status told;  // GCC 12 destroys the result of a conditional expression with co_await twice
     if (epoch_ < 0)
@@ -72,7 +72,7 @@ asio::awaitable<void> ControllerLink::Run(std::string cluster_id) {
   }
 }
 
-asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluster_id) {
+asio::awaitable<absl::Status> ControllerClient::Register(const std::string& cluster_id) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   BrokerRegistrationRequest request;
   request.broker_id = config_.broker;
@@ -89,7 +89,7 @@ asio::awaitable<absl::Status> ControllerLink::Register(const std::string& cluste
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> ControllerLink::SendHeartbeat(bool want_shut_down) {
+asio::awaitable<absl::Status> ControllerClient::SendHeartbeat(bool want_shut_down) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   BrokerHeartbeatRequest request;
   request.broker_id = config_.broker;
@@ -105,7 +105,7 @@ asio::awaitable<absl::Status> ControllerLink::SendHeartbeat(bool want_shut_down)
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> ControllerLink::AlterIsrs(
+asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> ControllerClient::AlterIsrs(
     std::vector<IsrProposal> proposals) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await Connect());
   AlterPartitionRequest request;
@@ -118,7 +118,7 @@ asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> ControllerLink::AlterI
   co_return DecisionsIn(response, proposals);
 }
 
-asio::awaitable<void> ControllerLink::BeginControlledShutdown() {
+asio::awaitable<void> ControllerClient::BeginControlledShutdown() {
   if (epoch_ < 0 || state_ != Controller::kResponds) co_return;
   const std::unique_ptr<Alarm> limit = config_.clock->MakeAlarm(io_.get_executor());
   limit->Set(config_.clock->Now() + config_.session_timeout, [this] {
@@ -128,7 +128,7 @@ asio::awaitable<void> ControllerLink::BeginControlledShutdown() {
   (co_await SendHeartbeat(true)).IgnoreError();
 }
 
-void ControllerLink::Close() {
+void ControllerClient::Close() {
   closed_ = true;
   pause_.Interrupt();
   connection_.Close();

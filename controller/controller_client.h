@@ -18,21 +18,21 @@
 
 namespace slipstream {
 
-struct ControllerLinkConfig {
+struct ControllerClientConfig {
   Endpoint controller;
   ClientConfig client;
   BrokerId broker;
   Endpoint advertised;                                // where clients and other brokers reach this one
   std::chrono::milliseconds heartbeat_interval{500};  // broker.heartbeat.interval.ms
   std::chrono::milliseconds session_timeout{3'000};   // broker.session.timeout.ms
-  Clock* clock = &SystemClock();                      // outlives the link
+  Clock* clock = &SystemClock();                      // outlives the client
 };
 
 // Used on one thread.
-class ControllerLink final : public IsrDecider {
+class ControllerClient final : public IsrDecider {
  public:
   // `notice` gets a line when the controller is lost, and when it is back.
-  ControllerLink(asio::io_context& io, ControllerLinkConfig config, std::function<void(const std::string&)> notice);
+  ControllerClient(asio::io_context& io, ControllerClientConfig config, std::function<void(const std::string&)> notice);
 
   // Waits until the controller responds. kCancelled: Close was called.
   asio::awaitable<absl::StatusOr<std::string>> FindClusterId();
@@ -54,7 +54,7 @@ class ControllerLink final : public IsrDecider {
     co_return asked;
   }
   // Begins a controlled shutdown: the controller gives the partitions that this broker leads to others. If it is silent
-  // for `session_timeout`, closes the link: from then on the broker counts as dead anyway.
+  // for `session_timeout`, calls Close: from then on the broker counts as dead anyway.
   asio::awaitable<void> BeginControlledShutdown();
   void Close();                                    // ends running calls
   int64_t broker_epoch() const { return epoch_; }  // of the registration; -1: not registered
@@ -67,7 +67,7 @@ class ControllerLink final : public IsrDecider {
   void Report(const absl::Status& result);
 
   asio::io_context& io_;
-  const ControllerLinkConfig config_;
+  const ControllerClientConfig config_;
   const std::function<void(const std::string&)> notice_;
   const Uuid incarnation_ = Uuid::Random();
   ReopeningConnection connection_;
