@@ -13,7 +13,7 @@ import tempfile
 import time
 
 from append_delays import percentile
-from comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, note, process_cpu, report
+from comparison import ROOT, add_beside_argument, build, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from harness import program
 from joined import Joined
 from kafka_cluster import Driver, KafkaCluster, free_port_range, wait_until
@@ -123,7 +123,7 @@ def compare_programs(options: argparse.Namespace, directory: pathlib.Path) -> li
     rows: list[list[str]] = []
     for name in in_turns(options.beside, options.rounds):
         keep(rows, slipstream_phase(pathlib.Path(tempfile.mkdtemp(dir=directory)), options, name))
-    return rows
+    return median_rows(rows)
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

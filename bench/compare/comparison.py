@@ -93,19 +93,28 @@ def machine_cpu() -> float:
 
 
 def add_beside_argument(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="measure another slipstream program in turns with this one, not Kafka")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="measure another slipstream program in turns with this one, not Kafka; the table has medians")
 
 
 def in_turns(other: pathlib.Path, rounds: int) -> Iterator[str]:
-    """Yields THIS and OTHER in turns, and makes each the program that program() returns meanwhile."""
+    """Yields THIS and OTHER in turns, and makes each the program that program() returns meanwhile. Who goes first changes with each
+    round, so that a machine or JVM that gets faster with time favours neither."""
     programs = {THIS: program(), OTHER: other.resolve()}
     try:
-        for _ in range(rounds):
-            for name, path in programs.items():
-                os.environ["SLIPSTREAM"] = str(path)
+        for number in range(rounds):
+            for name in (OTHER, THIS) if number % 2 else (THIS, OTHER):
+                os.environ["SLIPSTREAM"] = str(programs[name])
                 yield name
     finally:
         os.environ["SLIPSTREAM"] = str(programs[THIS])
+
+
+def median_rows(rows: Sequence[Sequence[str]]) -> list[list[str]]:
+    """Returns one row for each name in the first column, with the median of each other column: the upper one of an even number."""
+    named: dict[str, list[Sequence[str]]] = {}
+    for name, *figures in rows:
+        named.setdefault(name, []).append(figures)
+    return [[name, *(sorted(column, key=float)[len(column) // 2] for column in zip(*runs))] for name, runs in named.items()]
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable
 
 from append_delays import append_delays, newest_log, percentile
-from comparison import add_beside_argument, build_program, in_turns, keep, note, process_cpu, report
+from comparison import add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from harness import program
 from kafka_cluster import Driver, KafkaCluster, wait_until
 
@@ -43,7 +43,8 @@ def with_load(driver: Driver, rate: int, warm_up: int, measured: Callable[[], li
 
 
 def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, options: argparse.Namespace,
-                     name: str = "slipstream follow") -> list[str]:
+                     name: str = "slipstream follow", is_first: bool = False) -> list[str]:
+    """`is_first`: nobody has followed the idle partitions yet."""
     log_dir = directory / f"copy-{idle}"
     topics = [BUSY, IDLE] if idle else [BUSY]
     args = [program(), "follow", "--bootstrap-server", cluster.address(1), "--log-dir", log_dir,
@@ -53,7 +54,7 @@ def slipstream_phase(cluster: KafkaCluster, directory: pathlib.Path, idle: int, 
     try:
         wait_until(lambda: len(list(log_dir.glob("*-*/*.log"))) == idle + 1, "a log of each partition", 300)
         # After new topics the leader's JVM compiles for some 40 s, whoever follows.
-        return with_load(cluster.driver, options.rate, options.kafka_warm_up if idle else options.warm_up,
+        return with_load(cluster.driver, options.rate, options.kafka_warm_up if is_first else options.warm_up,
                          lambda: measure(name, idle, cluster.pid(1), process.pid, newest_log(log_dir / f"{BUSY}-0"), options.seconds))
     finally:
         process.terminate()
@@ -84,9 +85,9 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         driver.wait_for_leaders(IDLE, [1] * options.idle)
         if options.beside:
             for name in in_turns(options.beside, options.rounds):
-                keep(rows, slipstream_phase(cluster, directory, options.idle, options, name))
-            return rows
-        keep(rows, slipstream_phase(cluster, directory, options.idle, options))
+                keep(rows, slipstream_phase(cluster, directory, options.idle, options, name, is_first=not rows))
+            return median_rows(rows)
+        keep(rows, slipstream_phase(cluster, directory, options.idle, options, is_first=True))
         follower = cluster.add_broker()
         driver.reassign(BUSY, [[1, follower]])
         driver.wait_for_full_isr(BUSY)

@@ -24,13 +24,13 @@ class Section:
 
 SECTIONS = {
     "catch-up": Section("follow --gb 2", "MB/s"),
-    "catch-up-in-memory": Section("follow --gb 1 --dir /dev/shm --settings", "MB/s"),
+    "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings", "MB/s"),
     "catch-up-small": Section("follow --gb 1 --batches record --dir /dev/shm", "MB/s"),
     "idle": Section("idle", "p99, ms", names=2),
     "acks": Section("acks", "p99, ms"),
     "start": Section("start", "seconds"),
-    "mirror": Section("mirror --gb 0.8 --single-gb 0 --rounds 3", "MB/s"),
-    "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --rounds 3", "MB/s"),
+    "mirror": Section("mirror --gb 0.8 --single-gb 0", "MB/s"),
+    "mirror-small": Section("mirror --gb 0 --single-gb 0.6", "MB/s"),
     "growth": Section("growth", ""),
 }
 

@@ -14,7 +14,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from comparison import OTHER, THIS, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report
+from comparison import OTHER, THIS, add_beside_argument, build_program, in_turns, keep, median_rows, note, process_cpu, report
 from follow import peak_rss_mib
 from joined import Joined
 from kafka_cluster import KafkaCluster, wait_until
@@ -69,7 +69,7 @@ def compare_programs(options: argparse.Namespace, directory: pathlib.Path) -> li
         for name in in_turns(options.beside, options.rounds):
             for after, by in ENDS.items():
                 keep(rows, restart(cluster, f"{name} after {after}", brokers[name], joined[name], by))
-        return rows
+        return median_rows(rows)
     finally:
         for each in joined.values():
             each.end(signal.SIGKILL)

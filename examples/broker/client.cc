@@ -1,8 +1,7 @@
 // Creates a topic with three replicas; a producer and a consumer, which go on when brokers die:
 //   client CONTROLLER_PORT create TOPIC PARTITIONS
-//   client CONTROLLER_PORT produce TOPIC COUNT   writes the numbers below COUNT, and prints each once it is
-//   acknowledged client CONTROLLER_PORT consume TOPIC COUNT   prints what the topic has, until it has seen COUNT
-//   different values
+//   client CONTROLLER_PORT produce TOPIC COUNT   writes the numbers below COUNT, and prints the acknowledged ones
+//   client CONTROLLER_PORT consume TOPIC COUNT   prints the topic's values, until it has seen COUNT different ones
 #include <chrono>
 #include <cstdio>
 #include <set>
