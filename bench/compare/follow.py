@@ -12,6 +12,7 @@ import functools
 import hashlib
 import os
 import pathlib
+import random
 import resource
 import shutil
 import statistics
@@ -190,12 +191,13 @@ def fill_topic(cluster: KafkaCluster, gb: float, batches: str) -> None:
     cluster.driver.produce(TOPIC, int(gb * GB / size), size=size, text=False, properties=properties)
 
 
-def measure_medians(listed: dict[str, Callable[[], Figures]], rounds: int) -> dict[str, Figures]:
-    """Measures the contenders in turns. A round before the first warms the JVMs up, and does not count."""
+def measure_medians(listed: dict[str, Callable[[], Figures]], rounds: int, shuffled: bool = False) -> dict[str, Figures]:
+    """Measures the contenders in turns. A round before the first warms the JVMs up, and does not count. `shuffled`: each round has
+    another order, because a copy is slower while Kafka still deletes the one before."""
     measured: dict[str, list[Figures]] = {name: [] for name in listed}
     for number in range(rounds + 1):
-        for name, measure in listed.items():
-            figures = measure()
+        for name in random.Random(number).sample(list(listed), len(listed)) if shuffled else listed:
+            figures = listed[name]()
             note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
             measured[name] += [figures] if number else []
     return {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in measured.items()}
@@ -225,7 +227,7 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         cluster.start()
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
         fill_topic(cluster, options.gb, options.batches)
-        return table_rows(measure_medians(list_contenders(options, Contenders(cluster, directory)), options.rounds))
+        return table_rows(measure_medians(list_contenders(options, Contenders(cluster, directory)), options.rounds, shuffled=True))
     finally:
         cluster.close()
 

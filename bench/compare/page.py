@@ -25,7 +25,7 @@ class Section:
 SECTIONS = {
     "catch-up": Section("follow --gb 2", "MB/s"),
     "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings", "MB/s"),
-    "catch-up-small": Section("follow --gb 1 --batches record --dir /dev/shm", "MB/s"),
+    "catch-up-small": Section("follow --gb 2.5 --batches record --dir /dev/shm", "MB/s"),
     "idle": Section("idle", "p99, ms", names=2),
     "acks": Section("acks", "p99, ms"),
     "start": Section("start", "seconds"),
