@@ -93,7 +93,8 @@ def machine_cpu() -> float:
 
 
 def add_beside_argument(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="measure another slipstream program in turns with this one, not Kafka; the table has medians")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM",
+                        help="measure another slipstream program in turns with this one, not Kafka; the table has medians")
 
 
 def in_turns(other: pathlib.Path, rounds: int) -> Iterator[str]:
