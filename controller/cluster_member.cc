@@ -54,6 +54,7 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
 }
 
 asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
+  if (is_leaving_) co_return absl::CancelledError("closed");  // nobody would close its client any more
   ControllerClientConfig client{.controller = config_.controller.value_or(advertised),
                                 .client = config_.client,
                                 .broker = config_.broker,
