@@ -26,7 +26,7 @@ struct ClusterMemberConfig {
   int32_t min_isr = 1;
   std::chrono::milliseconds replica_lag_max{30'000};
   std::chrono::milliseconds session_timeout{3'000};
-  std::chrono::milliseconds heartbeat_interval{500};  // at most a quarter of that is used
+  std::chrono::milliseconds heartbeat_interval{500};  // or a quarter of session_timeout, if that is less
   ClientConfig client;                                // to the other brokers
   MakePartitionFetchers make_fetchers;                // empty: fetcher threads
 };

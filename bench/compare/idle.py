@@ -105,7 +105,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--rate", type=int, default=1000, help="records per second of the busy partition (default: 1000)")
     parser.add_argument("--seconds", type=int, default=20, help="length of each measurement (default: 20)")
     parser.add_argument("--warm-up", type=int, default=5, help="seconds of load before it (default: 5)")
-    parser.add_argument("--kafka-warm-up", type=int, default=45, help="the same with Kafka's follower or idle partitions (default: 45)")
+    parser.add_argument("--kafka-warm-up", type=int, default=45,
+                        help="the same with Kafka's follower, and once after making idle partitions (default: 45)")
     parser.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="given to slipstream follow")
     add_beside_argument(parser)
     parser.add_argument("--rounds", type=int, default=3, help="with --beside: turns of each program (default: %(default)s)")

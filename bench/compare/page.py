@@ -1,6 +1,6 @@
 """Runs the comparisons that docs/performance.md shows, and writes their tables and charts there.
 
-Run it while nothing else runs. All of them take about half an hour. Name some to measure only those; the others stay as they are.
+Run it while nothing else runs. All of them take about 45 minutes. Name some to measure only those; the others stay as they are.
 """
 
 import argparse
