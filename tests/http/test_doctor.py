@@ -171,8 +171,10 @@ class DoctorTest(ProgramTestCase):
 
     def test_a_mirror_whose_target_is_down(self):
         _, east = self.lead("alone", "--generate", "orders:1:10KB")
-        with socket.create_server(("127.0.0.1", 0)) as server:
-            closed = f"127.0.0.1:{server.getsockname()[1]}"
+        deaf = socket.socket()  # keeps the port from others, and does not listen
+        self.addCleanup(deaf.close)
+        deaf.bind(("127.0.0.1", 0))
+        closed = f"127.0.0.1:{deaf.getsockname()[1]}"
         found = self.examine_mirror(EXIT_CANNOT_START, f"east.bootstrap.servers = {east}", f"west.bootstrap.servers = {closed}")
         self.assert_found(found, ("east", "read"), "ok")
         self.assert_found(found, ("west", "port"), "failed", closed, "Connection refused")
