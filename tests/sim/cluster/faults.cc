@@ -1,0 +1,199 @@
+#include "tests/sim/cluster/faults.h"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace slipstream::cluster {
+namespace {
+
+constexpr uint64_t kNever = uint64_t{1} << 62;
+
+}  // namespace
+
+void Faults::AfterStep(const Node& node) {
+  WatchProposals(node);
+  const ControllerService* const controller = node.process->controller();
+  if (controller == nullptr) return;
+  LetNewMembersTakeOver(controller->context());
+  LetNewLeadersFail(controller->context());
+}
+
+void Faults::Every(Ms mean, std::function<void(Node&)> act) {
+  if (mean.count() == 0) return;
+  scheduler_.After(random_.WaitUpTo(2 * mean), [this, mean, act = std::move(act)] {
+    if (healed_) return;
+    act(*random_.Pick(nodes_));
+    Every(mean, act);
+  });
+}
+
+// In the middle of what it does next; or `soon`, if it does nothing.
+void Faults::Crash(Node& node, Ms soon) {
+  if (node.process == nullptr) return;
+  node.disk->CrashAfter(random_.Below(20));
+  scheduler_.After(random_.WaitUpTo(soon), [this, &node, number = node.process_number] {
+    if (!healed_ && number == node.process_number && node.process != nullptr) node.disk->CrashAfter(0);
+  });
+}
+
+// At once, also if the node is idle.
+void Faults::CrashNow(Node& node, Ending ending) {
+  if (node.process == nullptr) return;
+  node.next_crash = ending;
+  node.disk->CrashAfter(0);
+  asio::post(node.io, [] {});  // a step, after which it is observed
+}
+
+// The restarted controller cannot tell by itself that the other broker has restarted too.
+void Faults::FailRack(Node& node) {
+  CrashNow(node, Ending::kPowerCut);
+  CrashNow(*nodes_.front(), Ending::kKill);
+}
+
+void Faults::Begin() {
+  Every(options_.crash_every, [this](Node& node) { Crash(node, Ms(200)); });
+  // As when somebody restarts all of them because the disks are slow.
+  Every(options_.kill_all_every, [this](Node&) {
+    for (const std::unique_ptr<Node>& node : nodes_) SlowDown(*node);
+    scheduler_.After(random_.WaitUpTo(Ms(500)), [this] { KillAll(); });
+  });
+  Every(options_.rack_fails_every, [this](Node& node) { FailRack(node); });
+  Every(options_.stop_every, [](Node& node) {
+    if (node.process != nullptr) node.process->StopCleanly();
+  });
+  Every(options_.pause_every, [this](Node& node) {
+    if (std::exchange(node.paused, true)) return;
+    trace_.Tell("node ", node.number, " is paused");
+    scheduler_.After(random_.WaitUpTo(options_.pause_max), [this, &node] {
+      trace_.Tell("node ", node.number, " goes on");
+      node.paused = false;
+    });
+  });
+  Every(options_.cut_every, [this](Node& node) { CutOff(node); });
+  Every(options_.move_every, [this](const Node& node) {
+    const uint64_t partition = random_.Below(static_cast<uint64_t>(options_.partitions));
+    MoveLeader({kTopic, static_cast<int32_t>(partition)}, BrokerId{node.number});
+  });
+  Every(options_.slow_disk_every, [this](Node& node) { SlowDown(node); });
+}
+
+void Faults::SlowDown(Node& node) {
+  trace_.Tell("node ", node.number, "'s disk is slow");
+  node.disk_options.io_delay_max = random_.Wait(Ms(50), Ms(500));
+  scheduler_.After(random_.WaitUpTo(Ms(3000)), [this, &node] { node.disk_options = options_.disk; });
+}
+
+// They keep their power: else all members of the ISR could lose the same records.
+void Faults::KillAll() {
+  if (healed_) return;
+  trace_.Tell("all nodes are killed");
+  for (const std::unique_ptr<Node>& node : nodes_) {
+    node->next_crash = Ending::kKill;
+    Crash(*node, Ms(5));
+  }
+}
+
+// As when a broker is back, and leads again what it is the preferred leader of.
+void Faults::LetNewMembersTakeOver(const ControllerContext& context) {
+  for (const auto& [partition, leadership] : context.leadership) {
+    std::vector<BrokerId>& known = isrs_[partition];
+    if (known == leadership.isr) continue;
+    const std::vector<BrokerId> before = std::exchange(known, leadership.isr);
+    for (const BrokerId member : leadership.isr) {
+      if (healed_ || std::ranges::find(before, member) != before.end() || !random_.Chance(options_.takes_over))
+        continue;
+      scheduler_.After(random_.WaitUpTo(Ms(50)), [this, partition, member] {
+        if (!healed_) MoveLeader(partition, member);
+      });
+    }
+  }
+}
+
+// The controller then sends the request to the next process of that broker, which may lack records.
+void Faults::LetNewLeadersFail(const ControllerContext& context) {
+  for (const auto& [partition, leadership] : context.leadership) {
+    const BrokerId leader = leadership.leader;
+    const bool is_new = std::exchange(leaders_[partition], leader) != leader;
+    if (is_new && !healed_ && leader.value > Process::kController && random_.Chance(options_.fails_when_elected))
+      CrashNow(*nodes_[static_cast<size_t>(leader.value) - 1], Ending::kPowerCut);
+  }
+}
+
+void Faults::WatchProposals(const Node& leader) {
+  if (healed_) return;
+  for (int32_t partition = 0; partition < options_.partitions; ++partition) {
+    const HostedPartition* const led = leader.process->catalog().FindPartition({kTopic, partition});
+    if (led == nullptr || !led->replicas.is_changing())
+      proposing_[leader.number].erase(partition);
+    else if (proposing_[leader.number].insert(partition).second)
+      HarmNewMembers(leader, led->replicas);
+  }
+}
+
+// A follower that is cut off keeps just the records that it had when it was proposed for the ISR. Otherwise its next
+// fetch hides a proposal that came too early, or that the leader has forgotten. One that loses power has even fewer,
+// and the leader repeats its proposal to a controller that did not see the restart.
+void Faults::HarmNewMembers(const Node& leader, const InSyncReplicas& replicas) {
+  const bool cuts = random_.Chance(options_.cut_at_proposal), rack_fails = random_.Chance(options_.rack_at_proposal);
+  for (const BrokerId replica : replicas.set().replicas) {
+    if (replicas.IsInSync(replica)) continue;
+    if (cuts) Cut(replica.value, leader.number, /*out=*/false, /*in=*/true);
+    if (rack_fails) FailRack(*nodes_[static_cast<size_t>(replica.value) - 1]);
+  }
+}
+
+// As an operator who balances leaders: any replica in sync may take over at any time, from a leader that is alive.
+void Faults::MoveLeader(const TopicPartition& partition, BrokerId to) {
+  Process* const process = nodes_.front()->process.get();
+  if (process == nullptr || nodes_.front()->paused) return;
+  ControllerService& controller = *process->controller();
+  const auto assigned = controller.context().assignments.find(partition);
+  if (assigned == controller.context().assignments.end()) return;
+  std::vector<BrokerId> replicas = assigned->second;
+  const auto preferred = std::ranges::find(replicas, to);
+  if (preferred == replicas.end()) return;
+  std::iter_swap(preferred, replicas.begin());
+  AlterPartitionReassignmentsRequest order;
+  order.topics.push_back({kTopic, {{partition.partition, std::move(replicas)}}});
+  AlterPartitionReassignmentsResponse ordered;
+  controller.Handle(order, ordered);
+  ElectLeadersRequest elect;
+  elect.topic_partitions = {{{kTopic, {partition.partition}}}};
+  ElectLeadersResponse elected;
+  controller.Handle(elect, elected);
+  trace_.Tell("node ", to.value, " is the preferred leader of ", partition.ToString());
+}
+
+// From one other node or client, or from all; sometimes one way only.
+void Faults::CutOff(Node& node) {
+  const bool from_all = random_.Chance({1, 3});
+  const auto one = static_cast<int32_t>(random_.Between(kClient, options_.nodes));
+  const bool out = random_.Chance({3, 4}), in = !out || random_.Chance({3, 4});
+  for (int32_t other = kClient; other <= options_.nodes; ++other)
+    if (other != node.number && (from_all || other == one)) Cut(node.number, other, out, in);
+}
+
+void Faults::Cut(int32_t node, int32_t other, bool out, bool in) {
+  trace_.Tell("node ", node, " is cut off from ", other, out ? ", out" : "", in ? ", in" : "");
+  if (out) network_.Cut(node, other);
+  if (in) network_.Cut(other, node);
+  scheduler_.After(random_.WaitUpTo(options_.cut_max), [this, node, other] {
+    network_.Mend(node, other);
+    network_.Mend(other, node);
+  });
+}
+
+void Faults::Heal() {
+  trace_.Tell("no more faults");
+  healed_ = true;
+  network_.Heal();
+  for (const std::unique_ptr<Node>& node : nodes_) {
+    node->paused = false;
+    node->disk_options = options_.disk;
+    if (node->process != nullptr && !node->disk->crashed()) node->disk->CrashAfter(kNever);
+  }
+}
+
+}  // namespace slipstream::cluster

@@ -1,0 +1,60 @@
+// The faults of a simulated cluster: some come at times that the seed draws, others at the moments when they hurt most.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "tests/sim/cluster/node.h"
+
+namespace slipstream::cluster {
+
+class Faults {
+ public:
+  // Both outlive this.
+  Faults(World& world, const Nodes& nodes)
+      : options_(world.options),
+        random_(world.random),
+        scheduler_(world.scheduler),
+        trace_(world.trace),
+        network_(world.network),
+        nodes_(nodes) {}
+
+  void Begin();
+  // Call it after each step of a node that has a process. A node that must end has a crashed disk afterwards.
+  void AfterStep(const Node& node);
+  void Heal();  // ends all faults
+  bool healed() const { return healed_; }
+
+ private:
+  using Ms = std::chrono::milliseconds;
+
+  void Every(Ms mean, std::function<void(Node&)> act);
+  void Crash(Node& node, Ms soon);
+  void CrashNow(Node& node, Ending ending);
+  void FailRack(Node& node);
+  void SlowDown(Node& node);
+  void KillAll();
+  void LetNewMembersTakeOver(const ControllerContext& context);
+  void LetNewLeadersFail(const ControllerContext& context);
+  void WatchProposals(const Node& leader);
+  void HarmNewMembers(const Node& leader, const InSyncReplicas& replicas);
+  void MoveLeader(const TopicPartition& partition, BrokerId to);
+  void CutOff(Node& node);
+  void Cut(int32_t node, int32_t other, bool out, bool in);
+
+  const ClusterOptions& options_;
+  Random& random_;
+  sim::Scheduler& scheduler_;
+  sim::Trace& trace_;
+  Network& network_;
+  const Nodes& nodes_;
+  std::map<TopicPartition, std::vector<BrokerId>> isrs_;  // as the controller had them last
+  std::map<TopicPartition, BrokerId> leaders_;            // likewise
+  std::map<int32_t, std::set<int32_t>> proposing_;        // by node: the partitions that wait for a decision on the ISR
+  bool healed_ = false;
+};
+
+}  // namespace slipstream::cluster
