@@ -33,6 +33,8 @@ void FetcherManager::Start(const Key& key, Slot& slot, const Endpoint& endpoint)
     throw;
   }
   slot.requests = slot.bytes = OneMinuteRate(config_.clock->Now());
+  slot.bulk_bytes_taken = 0;
+  slot.bulk_fetching_taken = {};
   std::vector<InitialFetchState> partitions;
   for (const auto& [partition, initial] : slot.partitions) partitions.push_back(initial);
   if (!partitions.empty()) slot.thread->AddPartitions(std::move(partitions));
@@ -49,21 +51,26 @@ asio::awaitable<void> FetcherManager::Add(BrokerId leader, Endpoint endpoint,
     groups[key].push_back(std::move(initial));
   }
   if (!to_move.empty()) co_await Remove(std::move(to_move));
-  for (auto& [key, group] : groups) {
-    Slot& slot = threads_[key];
-    for (const InitialFetchState& initial : group) {
-      slot.partitions[initial.partition] = initial;
-      owner_[initial.partition] = key;
-    }
-    if (slot.thread == nullptr) {
-      Start(key, slot, endpoint);
-    } else if (slot.thread->endpoint() != endpoint) {
-      // The leader moved: a new thread takes over all of the old one's partitions, unlike Kafka (FM-04).
-      slot.thread.reset();
-      Start(key, slot, endpoint);
-    } else {
-      slot.thread->AddPartitions(std::move(group));
-    }
+  for (auto& [key, group] : groups) Assign(key, endpoint, std::move(group));
+  // If the leader has moved, its other threads follow too.
+  for (const auto& [key, slot] : threads_)
+    if (key.leader == leader && slot.thread->endpoint() != endpoint) Assign(key, endpoint, {});
+}
+
+void FetcherManager::Assign(const Key& key, const Endpoint& endpoint, std::vector<InitialFetchState> partitions) {
+  Slot& slot = threads_[key];
+  for (const InitialFetchState& initial : partitions) {
+    slot.partitions[initial.partition] = initial;
+    owner_[initial.partition] = key;
+  }
+  if (slot.thread == nullptr) {
+    Start(key, slot, endpoint);
+  } else if (slot.thread->endpoint() != endpoint) {
+    // The leader moved: a new thread takes over all of the old one's partitions, unlike Kafka (FM-04).
+    slot.thread.reset();
+    Start(key, slot, endpoint);
+  } else {
+    slot.thread->AddPartitions(std::move(partitions));
   }
 }
 
@@ -125,12 +132,16 @@ asio::awaitable<void> FetcherManager::Resize(int32_t num_replica_fetchers) {
 }
 
 void FetcherManager::Tend() {
+  StopEmptyThreads();
   for (auto& [key, slot] : threads_) {
     if (!slot.thread->dead()) continue;
     const Endpoint endpoint = slot.thread->endpoint();
     slot.thread.reset();
     Start(key, slot, endpoint);
   }
+}
+
+void FetcherManager::StopEmptyThreads() {
   for (auto& [key, slot] : threads_) {
     if (slot.partitions.empty()) slot.thread->Stop();
   }
@@ -147,20 +158,6 @@ size_t FetcherManager::dead_thread_count() const {
   size_t count = 0;
   for (const auto& [key, slot] : threads_) count += slot.thread->dead() ? 1 : 0;
   return count;
-}
-
-BulkLoad FetcherManager::bulk_load() const {
-  BulkLoad load{.bytes = counters_.bytes.load(std::memory_order_relaxed),
-                .fetching = std::chrono::nanoseconds(counters_.bulk_fetching_ns.load(std::memory_order_relaxed))};
-  size_t of_leader = 0;
-  BrokerId leader;
-  for (const auto& [key, slot] : threads_) {  // those of one leader follow each other
-    const size_t partitions = slot.thread->lane_counters()[static_cast<size_t>(LaneKind::kBulk)].partitions;
-    of_leader = std::exchange(leader, key.leader) == key.leader ? of_leader + partitions : partitions;
-    load.partitions_max = std::max(load.partitions_max, of_leader);
-    load.lanes += partitions > 0 ? 1 : 0;
-  }
-  return load;
 }
 
 FetcherThreadMetrics FetcherManager::MetricsOf(Slot& slot) const {

@@ -40,10 +40,14 @@ class FetcherManager {
   // Stops all threads at once, then waits for each (FM-13).
   void Close();
 
-  int32_t threads_per_leader() const { return config_.num_replica_fetchers; }
+  // A second thread for a leader, only while partitions catch up: see ScalingStep. If a thread cannot start, a notice
+  // says so and the partitions stay. REQUIRES: the size is one thread per leader; no Add or Remove is running.
+  std::map<BrokerId, LeaderLoad> TakeLoads();  // since the last call
+  asio::awaitable<void> ShareBulkPartitions(BrokerId leader);
+  asio::awaitable<void> EndSecondThread(BrokerId leader);
+
   size_t thread_count() const { return threads_.size(); }
   size_t dead_thread_count() const;
-  BulkLoad bulk_load() const;
   // Returns the current metrics. Rates are smoother if this is called every few seconds.
   FetcherMetrics Metrics();
 
@@ -57,9 +61,16 @@ class FetcherManager {
     std::unique_ptr<FetcherThread> thread;
     std::map<TopicPartition, InitialFetchState> partitions;
     OneMinuteRate requests, bytes;  // of this thread
+    uint64_t bulk_bytes_taken = 0;  // by TakeLoads
+    std::chrono::nanoseconds bulk_fetching_taken{};
   };
 
   void Start(const Key& key, Slot& slot, const Endpoint& endpoint);
+  // Starts the thread if there is none for this endpoint. REQUIRES: no other thread has the partitions.
+  void Assign(const Key& key, const Endpoint& endpoint, std::vector<InitialFetchState> partitions);
+  asio::awaitable<void> Reassign(std::vector<TopicPartition> partitions, Key from, Key to);
+  std::vector<TopicPartition> BulkPartitionsByLag(const Key& key) const;  // the largest lag first
+  void StopEmptyThreads();
   FetcherThreadMetrics MetricsOf(Slot& slot) const;
 
   asio::io_context& io_;
@@ -68,7 +79,7 @@ class FetcherManager {
   const std::string name_;
   FetchEvents& events_;
   FetchCounters& counters_;
-  std::map<Key, Slot> threads_;
+  std::map<Key, Slot> threads_;                     // invariant: those of one leader have the same endpoint
   absl::flat_hash_set<TopicPartition> leaving_;     // removed, but their thread may still use them
   absl::flat_hash_map<TopicPartition, Key> owner_;  // invariant: owner_[p] == k iff threads_[k].partitions has p
 };

@@ -38,6 +38,7 @@ struct PartitionProgress {
   std::atomic<bool> failure_reported{false};  // and OnPartitionRecovered was not called since
   std::atomic<bool> throttled{false};         // left out of fetches by its replication quota
   std::atomic<bool> has_readers{false};       // consumers that want to hear of the next rise of the high watermark
+  std::atomic<bool> is_in_bulk_lane{false};
 
   void Publish(const PartitionLog& log, FlushMode flush_mode) { Publish(Publishable(OffsetsOf(log), flush_mode)); }
   // REQUIRES: `offsets` come from Publishable().
@@ -116,7 +117,6 @@ struct PartitionProgress {
 struct FetchCounters {
   std::atomic<uint64_t> bytes{0}, records{0}, batches{0}, fetches{0}, fetch_errors{0};
   std::atomic<uint64_t> truncations{0}, truncated_offsets{0};
-  std::atomic<int64_t> bulk_fetching_ns{0};        // see BulkLoad
   std::atomic<uint64_t> stale_answers{0};          // responses, or parts of them, to a request that no longer counts
   std::atomic<uint64_t> remote_rebuilds{0};        // attempts to let a log begin after segments in remote storage
   std::atomic<uint64_t> remote_rebuild_errors{0};  // those that failed after the leader had responded

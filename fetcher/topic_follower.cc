@@ -130,7 +130,7 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       checkpoints_(io, logs_, copies_, *config_.fetcher.clock),
       refresh_sleep_(io.get_executor(), *config_.fetcher.clock),
       refresh_pause_(io.get_executor(), *config_.fetcher.clock) {
-  if (config_.scales_fetchers) scaling_.emplace();
+  if (config_.scales_fetchers) ScaleFetchers();
 }
 
 TopicFollower::~TopicFollower() = default;
@@ -234,15 +234,19 @@ asio::awaitable<void> TopicFollower::AwaitRefresh() {
     if ((move_requests_.wishes_changed() || wanted_fetchers_) && !stopping_) continue;
     std::chrono::nanoseconds left = due - clock.Now();
     if (stopping_ || refreshes_.wanted() || left.count() <= 0) co_return;
-    if (scaling_) left = std::min<std::chrono::nanoseconds>(left, scaling_->pause());
+    if (second_fetchers_) left = std::min<std::chrono::nanoseconds>(left, second_fetchers_->pause());
     co_await refresh_sleep_.For(UntilMovesAreDue(left));
   }
 }
 
 asio::awaitable<void> TopicFollower::TendFetchers() {
-  if (scaling_) wanted_fetchers_ = scaling_->ChooseThreadCount(fetchers_.bulk_load(), config_.fetcher.clock->Now());
-  const std::optional<int32_t> wanted = std::exchange(wanted_fetchers_, std::nullopt);
-  if (wanted && *wanted != fetchers_.threads_per_leader() && !stopping_) co_await fetchers_.Resize(*wanted);
+  while (wanted_fetchers_ && !stopping_) {
+    second_fetchers_.reset();
+    const FetcherCount wanted = *std::exchange(wanted_fetchers_, std::nullopt);
+    co_await fetchers_.Resize(wanted.threads);
+    if (wanted.scales) second_fetchers_.emplace(fetchers_, *config_.fetcher.clock);
+  }
+  if (second_fetchers_ && !stopping_) co_await second_fetchers_->Tend();
 }
 
 asio::awaitable<void> TopicFollower::Pause(std::chrono::nanoseconds pause) {
@@ -269,13 +273,13 @@ void TopicFollower::LookAt(const TopicPartition& partition, Look look) {
 }
 
 void TopicFollower::Resize(int32_t num_replica_fetchers) {
-  scaling_.reset();
-  wanted_fetchers_ = num_replica_fetchers;
+  wanted_fetchers_ = FetcherCount{.threads = num_replica_fetchers};
   refresh_sleep_.Interrupt();
 }
 
 void TopicFollower::ScaleFetchers() {
-  if (!scaling_) scaling_.emplace();
+  if (second_fetchers_ && !wanted_fetchers_) return;
+  wanted_fetchers_ = FetcherCount{.threads = 1, .scales = true};
   refresh_sleep_.Interrupt();
 }
 

@@ -21,6 +21,7 @@
 #include "fetcher/follow/login_watch.h"
 #include "fetcher/follow/move_requests.h"
 #include "fetcher/follow/refresh_schedule.h"
+#include "fetcher/follow/second_fetchers.h"
 #include "fetcher/follow/troubled_copies.h"
 #include "fetcher/follow_config.h"
 #include "session/cluster_client.h"
@@ -72,6 +73,10 @@ class TopicFollower final : public LogOwner {
 
  private:
   class Events;
+  struct FetcherCount {
+    int32_t threads;  // per leader
+    bool scales = false;
+  };
 
   TopicFollower(asio::io_context& io, LogManager& logs, FollowConfig config, TopicPatterns topics, NoticeSink notice);
   void LookAt(const TopicPartition& partition, Look look) override;
@@ -131,8 +136,8 @@ class TopicFollower final : public LogOwner {
 
   RefreshSchedule refreshes_;
   InterruptibleSleep refresh_sleep_, refresh_pause_;
-  std::optional<int32_t> wanted_fetchers_;  // threads per leader, from Resize; nullopt: no change
-  std::optional<FetcherScaling> scaling_;   // nullopt: the user has chosen their number
+  std::optional<FetcherCount> wanted_fetchers_;    // nullopt: no change
+  std::optional<SecondFetchers> second_fetchers_;  // nullopt: the user has chosen the number of threads
   bool until_caught_up_ = false;
   bool found_topics_ = false;
   bool replacing_ = false;  // copies are being replaced: until the new ones begin, these partitions are not followed

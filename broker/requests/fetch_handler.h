@@ -54,7 +54,7 @@ class FetchHandler {
     BrokerId replica;      // the follower that fetches; -1: a consumer
     Clock::TimePoint now;  // when the request arrived
     // Whether to note a follower's fetch offsets: once per request, and only from its current process.
-    bool notes_offsets = true;
+    bool notes_offsets = false;
     ClientRights rights;
     bool is_refused = false;         // says that it is a follower, and has no right to be one
     bool may_read_followed = false;  // a consumer that knows of other replicas than the leader

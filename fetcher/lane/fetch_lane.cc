@@ -149,8 +149,8 @@ asio::awaitable<void> FetchLane::FinishFetch() {
   if (MayFetchAhead() && undisturbed) StartFetch();
   for (const FetchedRecords& records : *fetched) StartWrite(records);
   if (kind_ == LaneKind::kBulk)
-    reports_.counters.bulk_fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - began).count(),
-                                                 std::memory_order_relaxed);
+    reports_.lane.fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - began).count(),
+                                        std::memory_order_relaxed);
   while (writes_ > 0) co_await run_.progress.Wait();
   fetch.exchange.frame.reset();
 }

@@ -24,6 +24,8 @@ class LaneGroup final : SiblingLanes {
   // nothing is in flight.
   asio::awaitable<void> Run();
   void Stop();
+  // Lets the next response call FetchEvents::OnLeaderReached.
+  void ReportNextResponse() { leader_reached_ = false; }
 
   // As FetchLane::Add and Remove.
   void Add(InitialFetchState initial);

@@ -10,7 +10,9 @@ void LaneTransfers::Insert(std::unique_ptr<FollowedPartition> partition) {
     partition->by_activity = by_activity_.insert(by_activity_.end(), partition.get());
   }
   partition->lane = kind_;
+  PartitionProgress& progress = *partition->initial.progress;
   partitions_.Insert(std::move(partition));
+  progress.is_in_bulk_lane = kind_ == LaneKind::kBulk;
 }
 
 std::unique_ptr<FollowedPartition> LaneTransfers::Extract(FollowedPartition& partition) {

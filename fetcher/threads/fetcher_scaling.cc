@@ -1,43 +1,89 @@
 #include "fetcher/threads/fetcher_scaling.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "log/check.h"
 
 namespace slipstream {
 namespace {
 
 // The pauses are short when a catch-up begins: at 2 GB/s each millisecond counts.
-constexpr std::chrono::milliseconds kLookPauseMin{4}, kLookPauseMax{500};
-constexpr uint64_t kWindowBytesMin = 24 << 20;  // several responses, so that one slow write decides nothing
-// The part of its time that a thread spends fetching, in percent: above the first a second thread starts, and below the
-// second it is of no use. On a disk of 2 GB/s a thread waits about half of its time, and two still copy more. It ends
-// after kKeptWithoutUse without use.
-constexpr int kPercentToStart = 30, kPercentToKeep = 12;
-constexpr std::chrono::seconds kKeptWithoutUse{5};
+constexpr std::chrono::milliseconds kPauseMin{2};
+constexpr uint64_t kWindowBytesMin = 12 << 20;  // three responses, so that one slow write decides nothing
+// The part of its time that a lane spends fetching. On a disk of 2 GB/s that is about half, and two threads still copy
+// more than one. Two threads at the disk's limit each fetch half as long as one did, so kPercentToKeep is below half of
+// kPercentToShare: otherwise the second thread would end and start in turns.
+constexpr int kPercentToShare = 30, kPercentToKeep = 12;
+// A partition that changes its thread loses a compaction that is under way. So the hold doubles with each share, and
+// bursts that repeat soon find the second thread still there.
+constexpr std::chrono::seconds kHoldMin{5}, kHoldMax{600};
+// A second thread may get no records, as when the leader limits connections. Its partitions then return to the first.
+constexpr std::chrono::seconds kFirstRecordWithin{10}, kPauseAfterFailure{60};
 
 }  // namespace
 
-int32_t FetcherScaling::ChooseThreadCount(const BulkLoad& load, TimePoint now) {
-  const bool is_behind = load.partitions_max >= 2;
-  pause_ = is_behind && !was_behind_ ? kLookPauseMin
-                                     : std::min(pause_ + pause_ / 4 + std::chrono::milliseconds(1), kLookPauseMax);
-  if (!is_behind || !was_behind_) {
-    BeginWindow(load, now);
-  } else if (load.bytes - window_start_.bytes >= kWindowBytesMin) {
-    const auto fetching = load.fetching - window_start_.fetching;
-    const auto all = (now - window_began_at_) * static_cast<int64_t>(load.lanes);
-    is_useful_ = fetching * 100 > all * (threads_ == 1 ? kPercentToStart : kPercentToKeep);
-    BeginWindow(load, now);
+ScalingStep FetcherScaling::Decide(const LeaderLoad& load, TimePoint now) {
+  Measure(load, now);
+  const auto& [first, second] = load;
+  const bool may_share = percent_fetching_ > kPercentToShare && now >= next_share_at_;
+  if (state_ == State::kOne) return may_share ? BecomeStarting(now) : ScalingStep::kNone;
+  if (!second.is_running) return BecomeOne(state_ == State::kStarting ? now + kPauseAfterFailure : now);
+  if (state_ == State::kStarting) {
+    if (second.bytes > 0) return BecomeTwo(now);
+    return now - shared_at_ < kFirstRecordWithin ? ScalingStep::kNone : BecomeOne(now + kPauseAfterFailure);
   }
-  was_behind_ = is_behind;
-  is_useful_ = is_useful_ && is_behind;
-  if (is_useful_) useful_at_ = now;
-  threads_ = is_useful_ || (threads_ == 2 && now - useful_at_ < kKeptWithoutUse) ? 2 : 1;
-  return threads_;
+  if (percent_fetching_ > kPercentToKeep) useful_at_ = now;
+  if (now - useful_at_ >= hold_) return BecomeOne(now);
+  const bool one_is_free = first.partitions == 0 || second.partitions == 0;
+  return may_share && one_is_free ? Share(now) : ScalingStep::kNone;
 }
 
-void FetcherScaling::BeginWindow(const BulkLoad& load, TimePoint now) {
-  window_start_ = load;
-  window_began_at_ = now;
+void FetcherScaling::Measure(const LeaderLoad& load, TimePoint now) {
+  const std::chrono::nanoseconds passed = now - std::exchange(looked_at_, now);
+  const bool was_behind = std::exchange(is_behind_, load[0].partitions + load[1].partitions >= 2);
+  const std::chrono::milliseconds longer = pause_ + pause_ / 4 + std::chrono::milliseconds(1);
+  pause_ = is_behind_ && !was_behind ? kPauseMin : std::min(longer, kPauseMax);
+  if (!is_behind_ || !was_behind) {
+    window_ = {};
+    percent_fetching_ = 0;
+    return;
+  }
+  for (const BulkLoad& lane : load) {
+    window_.bytes += lane.bytes;
+    window_.fetching += lane.fetching;
+    if (lane.partitions > 0) window_.lane_time += passed;
+  }
+  if (window_.bytes < kWindowBytesMin || window_.lane_time.count() == 0) return;
+  percent_fetching_ = window_.fetching * 100 / window_.lane_time;
+  window_ = {};
+}
+
+ScalingStep FetcherScaling::BecomeStarting(TimePoint now) {
+  SLIP_CHECK(state_ == State::kOne);
+  state_ = State::kStarting;
+  return Share(now);
+}
+
+ScalingStep FetcherScaling::BecomeTwo(TimePoint now) {
+  SLIP_CHECK(state_ == State::kStarting);
+  state_ = State::kTwo;
+  useful_at_ = now;
+  return ScalingStep::kNone;
+}
+
+ScalingStep FetcherScaling::BecomeOne(TimePoint next_share_at) {
+  SLIP_CHECK(state_ != State::kOne);
+  state_ = State::kOne;
+  next_share_at_ = std::max(next_share_at_, next_share_at);
+  return ScalingStep::kEndSecond;
+}
+
+ScalingStep FetcherScaling::Share(TimePoint now) {
+  hold_ = std::clamp(2 * hold_, kHoldMin, kHoldMax);
+  shared_at_ = now;
+  next_share_at_ = now + hold_;
+  return ScalingStep::kShare;
 }
 
 }  // namespace slipstream

@@ -1,41 +1,65 @@
-// Decides whether each leader gets one fetcher thread or two. Pure: times are arguments.
+// Decides whether one leader gets one fetcher thread or two. Pure: times are arguments.
 //
 // A leader serves a connection with one thread, and one fetcher thread receives, checks and writes in turn. While
 // partitions catch up, a second pair of them therefore copies up to twice as much, unless the disk or a rate limit is
 // what they wait for. Otherwise the second thread only costs memory, a connection and a fetch session.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 
 namespace slipstream {
 
-// What the bulk lanes of all fetcher threads do.
+// The work of a fetcher thread's bulk lane since the last look.
 struct BulkLoad {
-  size_t partitions_max = 0;            // of one leader
-  size_t lanes = 0;                     // that have partitions
-  uint64_t bytes = 0;                   // so far
-  std::chrono::nanoseconds fetching{};  // so far: all their time but the waits for the disk and for rate limits
+  size_t partitions = 0;  // in the lane now
+  uint64_t bytes = 0;
+  std::chrono::nanoseconds fetching{};  // the lane's time without its waits for the disk and for rate limits
+  bool is_running = false;              // the thread exists, and has not died
+};
+using LeaderLoad = std::array<BulkLoad, 2>;  // of a leader's first and second thread
+
+enum class ScalingStep {
+  kNone,
+  kShare,      // give half of the busier thread's bulk partitions to the other, and start that if need be
+  kEndSecond,  // give all partitions of the second thread to the first
 };
 
 class FetcherScaling {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
+  static constexpr std::chrono::milliseconds kPauseMax{500};
 
-  // Returns the number of threads per leader from now on. Call it again after pause().
-  int32_t ChooseThreadCount(const BulkLoad& load, TimePoint now);
+  // Returns what to do now. Call it again after pause().
+  ScalingStep Decide(const LeaderLoad& load, TimePoint now);
   std::chrono::milliseconds pause() const { return pause_; }
 
  private:
-  void BeginWindow(const BulkLoad& load, TimePoint now);
+  enum class State {
+    kOne,
+    kStarting,  // the second thread has partitions, and its bulk lane has not copied a record yet
+    kTwo,
+  };
+  struct Window {
+    uint64_t bytes = 0;
+    std::chrono::nanoseconds fetching{}, lane_time{};
+  };
 
-  int32_t threads_ = 1;
+  void Measure(const LeaderLoad& load, TimePoint now);
+  ScalingStep BecomeStarting(TimePoint now);
+  ScalingStep BecomeTwo(TimePoint now);
+  ScalingStep BecomeOne(TimePoint next_share_at);
+  ScalingStep Share(TimePoint now);
+
+  State state_ = State::kOne;
   std::chrono::milliseconds pause_{1};
-  bool was_behind_ = false;
-  bool is_useful_ = false;  // a second thread, by the last window: over a slow link the next one takes long
-  BulkLoad window_start_;
-  TimePoint window_began_at_, useful_at_;
+  bool is_behind_ = false;  // two or more partitions catch up
+  Window window_;
+  int64_t percent_fetching_ = 0;  // in the last whole window of this catch-up
+  std::chrono::seconds hold_{0};  // how long a share stays as it is, at least
+  TimePoint looked_at_, shared_at_, next_share_at_, useful_at_;
 };
 
 }  // namespace slipstream

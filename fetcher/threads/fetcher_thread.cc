@@ -80,6 +80,8 @@ void FetcherThread::Main(const LeaderEndpointFactory& make_leader) {
 void FetcherThread::AddPartitions(std::vector<InitialFetchState> partitions) {
   asio::post(io_, [this, partitions = std::move(partitions)]() mutable {
     if (work_ == nullptr) return;
+    // Their last thread may have reported the leader as lost, and will not report that it is back.
+    work_->lanes.ReportNextResponse();
     for (InitialFetchState& partition : partitions) work_->lanes.Add(std::move(partition));
   });
 }

@@ -86,7 +86,7 @@ absl::StatusOr<std::unique_ptr<IoRing>> IoRing::Create(asio::io_context& io, uns
 }
 
 asio::awaitable<absl::Status> IoRing::Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) {
-  if (IsWrittenFasterAtOnce(file, bytes.size(), hint)) co_return file.WriteAt(bytes, at);
+  if (ShouldWriteInline(file, bytes.size(), hint)) co_return file.WriteAt(bytes, at);
   while (!bytes.empty()) {
     const bool uncached = hint != WriteHint::kCached && uncached_writes_;
     RingRequest request;

@@ -16,7 +16,7 @@ namespace slipstream {
 // A file system in memory never waits for a disk, and has no direct writes. Another thread would do the same copy, but
 // from another core's cache and after two wake-ups: a catch-up into tmpfs took 0.87 CPU-seconds per GB that way, and
 // takes 0.77 this way. The bound keeps the other lanes of the thread from waiting more than about 2 ms.
-bool IsWrittenFasterAtOnce(const File& file, size_t bytes, WriteHint hint) {
+bool ShouldWriteInline(const File& file, size_t bytes, WriteHint hint) {
   constexpr size_t kInMemoryBytesMax = 4 << 20;
   if (hint == WriteHint::kCached && bytes <= kWriteNowBytesMax) return true;
   struct statfs system {};
@@ -26,7 +26,7 @@ bool IsWrittenFasterAtOnce(const File& file, size_t bytes, WriteHint hint) {
 ThreadedIoQueue::ThreadedIoQueue() : IoQueue(kWriteNowBytesMax) {}
 
 asio::awaitable<absl::Status> ThreadedIoQueue::Write(File& file, ByteSpan bytes, FilePosition at, WriteHint hint) {
-  if (IsWrittenFasterAtOnce(file, bytes.size(), hint)) co_return file.WriteAt(bytes, at);
+  if (ShouldWriteInline(file, bytes.size(), hint)) co_return file.WriteAt(bytes, at);
   co_return co_await OnDiskThread([&] { return file.WriteAt(bytes, at); });
 }
 

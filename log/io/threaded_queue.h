@@ -20,7 +20,7 @@ class ThreadedIoQueue final : public IoQueue {
 // Up to this size a write into the page cache takes less time than waking another thread.
 inline constexpr size_t kWriteNowBytesMax = 64 << 10;
 // Returns true if the calling thread should write these bytes itself.
-bool IsWrittenFasterAtOnce(const File& file, size_t bytes, WriteHint hint);
+bool ShouldWriteInline(const File& file, size_t bytes, WriteHint hint);
 
 // Does SyncAll for queues whose Sync does not block: begins all at once.
 asio::awaitable<absl::Status> SyncTogether(IoQueue& queue, std::span<const std::shared_ptr<File>> files);

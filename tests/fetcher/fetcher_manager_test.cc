@@ -66,7 +66,8 @@ class Board {
   }
 
   std::map<std::pair<BrokerId, TopicPartition>, std::vector<std::byte>>
-      first_records;  // given at offset 0; set before threads run
+      first_records;          // given at offset 0; set before threads run
+  int64_t lag_per_index = 0;  // partition N has the high watermark (N + 1) times this; set before threads run
   // A leader counts itself in and leaves Close once `close_together` have: true when they were there in time.
   bool CloseTogether() {
     std::unique_lock lock(mutex_);
@@ -80,6 +81,7 @@ class Board {
   std::atomic<int> closed_alone{0};  // in vain waited for the others
   std::atomic<int> deaths_to_come{0};
   std::atomic<int> throws_to_come{0};
+  bool refuses_threads = false;
 
  private:
   std::mutex mutex_;
@@ -112,6 +114,7 @@ class SilentLeader final : public NoQuestionsLeader {
         const auto records = board_.first_records.find({id_, name});
         if (records == board_.first_records.end() || asked.fetch_offset != Offset{0}) continue;
         data.records.bytes = records->second;
+        data.high_watermark = Offset{board_.lag_per_index * (asked.partition + 1)};
         news = true;
       }
     }
@@ -133,6 +136,15 @@ class SilentLeader final : public NoQuestionsLeader {
   bool closed_ = false;
 };
 
+// The factory of leaders is copied for each new thread. This part of it throws then, as std::thread does at a limit.
+struct ThreadLimit {
+  explicit ThreadLimit(const Board& of) : board(of) {}
+  ThreadLimit(const ThreadLimit& other) : board(other.board) {
+    if (board.refuses_threads) throw std::runtime_error("no thread left");
+  }
+  const Board& board;
+};
+
 class FetcherManagerTest : public ::testing::Test {
  protected:
   void Make(int32_t threads_per_leader = 1) {
@@ -140,7 +152,7 @@ class FetcherManagerTest : public ::testing::Test {
     config.num_replica_fetchers = threads_per_leader;
     manager_ = std::make_unique<FetcherManager>(
         io_, config,
-        [this](asio::io_context& io, BrokerId leader, const Endpoint& endpoint) {
+        [this, limit = ThreadLimit(board_)](asio::io_context& io, BrokerId leader, const Endpoint& endpoint) {
           if (board_.deaths_to_come.fetch_sub(1) > 0) throw std::runtime_error("no memory for a leader");
           return std::make_unique<SilentLeader>(io, leader, endpoint, board_);
         },
@@ -164,6 +176,20 @@ class FetcherManagerTest : public ::testing::Test {
       initial.push_back({partition, Uuid{1, static_cast<uint64_t>(partition.topic[0])}, LeaderEpoch{epoch},
                          &Log(partition), std::make_shared<PartitionProgress>()});
     return initial;
+  }
+  // Adds partitions of kOne, and waits until all are in its bulk lane.
+  void AddFarBehind(const std::vector<TopicPartition>& partitions) {
+    board_.lag_per_index = 1000;
+    for (const TopicPartition& partition : partitions)
+      board_.first_records[{kOne, partition}] = MakeBatch({.leader_epoch = 5, .value_bytes = 600'000});
+    std::vector<InitialFetchState> initial = Initial(partitions, 5);
+    Run(manager_->Add(kOne, kHere, initial));
+    const auto give_up_at = std::chrono::steady_clock::now() + kPatience;
+    for (const InitialFetchState& added : initial) {
+      while (!added.progress->is_in_bulk_lane && std::chrono::steady_clock::now() < give_up_at)
+        std::this_thread::yield();
+      ASSERT_TRUE(added.progress->is_in_bulk_lane);
+    }
   }
   // A thread that is about to write its first records to a log stops there until GoOn.
   void HoldTheFirstAppend() {
@@ -332,6 +358,45 @@ TEST_F(FetcherManagerTest, Fm11_Pf12_Rel22_AResizeWaitsForAnAppendAndGoesOnBehin
   EXPECT_EQ(first.asked, (std::map<TopicPartition, int64_t>{{moves, 3}}));
   manager_->Close();
   EXPECT_EQ(Log(moves).log_end_offset(), Offset{3});
+}
+
+// With two brokers, Kafka gives one of them all even partitions. By hash they would all have the same thread.
+TEST_F(FetcherManagerTest, BulkPartitionsAreSharedByLagAndReturned) {
+  Make();
+  const TopicPartition p2{"orders", 2}, p4{"orders", 4}, p6{"orders", 6};
+  AddFarBehind({kP0, p2, p4, p6});
+  Add(kOne, kHere, {{"idle", 0}, {"idle", 1}});
+  Add(kTwo, kThere, {{"other", 0}, {"other", 1}});
+  const auto first = board_.WaitFor([](const Board::Fetch& f) { return f.leader == kOne; });
+  Run(manager_->ShareBulkPartitions(kOne));
+  const auto second =
+      board_.WaitFor([&](const Board::Fetch& f) { return f.leader == kOne && f.thread != first.thread; });
+  EXPECT_EQ(second.asked, (std::map<TopicPartition, int64_t>{{kP0, 1}, {p4, 1}}));
+  EXPECT_EQ(manager_->thread_count(), 3u);
+
+  Run(manager_->EndSecondThread(kOne));
+  EXPECT_EQ(manager_->thread_count(), 2u);
+  Add(kOne, kThere, {{"idle", 0}});  // a new thread, whose first fetch shows what it has
+  board_.WaitFor([](const Board::Fetch& f) { return f.leader == kOne && f.endpoint == kThere && f.asked.size() == 6; });
+}
+
+TEST_F(FetcherManagerTest, PartitionsStayIfTheSecondThreadIsRefused) {
+  Make();
+  AddFarBehind({kP0, kP1});
+  board_.refuses_threads = true;
+  Run(manager_->ShareBulkPartitions(kOne));
+  EXPECT_THAT(events_.notices, ::testing::ElementsAre(::testing::HasSubstr("leader 1: no thread left")));
+  const LeaderLoad load = manager_->TakeLoads().at(kOne);
+  EXPECT_EQ(load[0].partitions, 2u);
+  EXPECT_FALSE(load[1].is_running);
+}
+
+TEST_F(FetcherManagerTest, Fm04_TheSecondThreadFollowsALeaderThatMoved) {
+  Make();
+  AddFarBehind({kP0, kP1});
+  Run(manager_->ShareBulkPartitions(kOne));
+  Add(kOne, kThere, {kP1});
+  board_.WaitFor([](const Board::Fetch& f) { return f.endpoint == kThere && f.asked.contains(kP0); });
 }
 
 TEST_F(FetcherManagerTest, Fm13_Rel22_Pf16_ClosingDoesNotWaitForLeadersThatNeverAnswer) {

@@ -2,55 +2,131 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace slipstream {
 namespace {
 
 class FetcherScalingTest : public ::testing::Test {
  protected:
-  // Lets this many partitions catch up. Each thread fetches for `percent` of its time.
-  int32_t ThreadsAfter(std::chrono::milliseconds duration, size_t partitions, int percent) {
+  void FallBehind(size_t on_first, size_t on_second = 0) {
+    load_[0].partitions = on_first;
+    load_[1].partitions = on_second;
+  }
+  // Each thread with bulk partitions fetches for `percent` of its time.
+  int ThreadsAfter(std::chrono::milliseconds duration, int percent) {
     for (const auto end = now_ + duration; now_ < end;) {
       const std::chrono::nanoseconds pause = scaling_.pause();
       now_ += pause;
-      load_.partitions_max = partitions;
-      load_.lanes = std::min(partitions, static_cast<size_t>(threads_));
-      if (partitions > 0) load_.bytes += static_cast<uint64_t>(pause.count()) / ns_per_byte_;
-      load_.fetching += pause * percent / 100 * static_cast<int64_t>(load_.lanes);
-      threads_ = scaling_.ChooseThreadCount(load_, now_);
+      for (BulkLoad& lane : load_) {
+        const bool copies = lane.partitions > 0 && (&lane == load_.data() || second_gets_records_);
+        lane.bytes = copies ? static_cast<uint64_t>(pause.count()) / ns_per_byte_ : 0;
+        lane.fetching = copies ? pause * percent / 100 : std::chrono::nanoseconds(0);
+      }
+      Apply(scaling_.Decide(load_, now_));
     }
-    return threads_;
+    return load_[1].is_running ? 2 : 1;
+  }
+  void Apply(ScalingStep step) {
+    const size_t partitions = load_[0].partitions + load_[1].partitions;
+    if (step == ScalingStep::kShare) {
+      ++shares_;
+      load_[1].is_running = second_can_start_;
+      if (second_can_start_) FallBehind(partitions - partitions / 2, partitions / 2);
+    } else if (step == ScalingStep::kEndSecond) {
+      load_[1] = {};
+      FallBehind(partitions);
+    }
   }
 
   FetcherScaling scaling_;
-  BulkLoad load_;
-  int32_t threads_ = 1;
+  LeaderLoad load_{{{.is_running = true}, {}}};
+  int shares_ = 0;
   uint64_t ns_per_byte_ = 1;
+  bool second_can_start_ = true, second_gets_records_ = true;
   FetcherScaling::TimePoint now_{std::chrono::hours(1)};
 };
 
 TEST_F(FetcherScalingTest, ABusyThreadGetsASecondOneAtOnce) {
-  EXPECT_EQ(ThreadsAfter(std::chrono::milliseconds(40), 8, 95), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 8, 40), 2);
+  FallBehind(8);
+  EXPECT_EQ(ThreadsAfter(std::chrono::milliseconds(20), 95), 2);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 40), 2);
+  EXPECT_EQ(shares_, 1);
 }
 
 TEST_F(FetcherScalingTest, AThreadThatWaitsForTheDiskStaysAlone) {
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 8, 20), 1);
+  FallBehind(8);
+  ThreadsAfter(std::chrono::seconds(60), 20);
+  EXPECT_EQ(shares_, 0);
 }
 
 TEST_F(FetcherScalingTest, OverASlowLinkTheSecondThreadStays) {
   ns_per_byte_ = 1000;
-  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(30), 8, 95), 2);
-  for (int second = 0; second < 60; ++second) EXPECT_EQ(ThreadsAfter(std::chrono::seconds(1), 8, 95), 2);
+  FallBehind(8);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(90), 95), 2);
+  EXPECT_EQ(shares_, 1);
 }
 
-TEST_F(FetcherScalingTest, OnePartitionNeedsOneThread) { EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 1, 95), 1); }
+TEST_F(FetcherScalingTest, OnePartitionNeedsOneThread) {
+  FallBehind(1);
+  ThreadsAfter(std::chrono::seconds(60), 95);
+  EXPECT_EQ(shares_, 0);
+}
 
-TEST_F(FetcherScalingTest, TheSecondThreadEndsWhenItDoesNotHelp) {
-  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 8, 95), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(3), 0, 0), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(3), 0, 0), 1);
-  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 8, 95), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(7), 8, 10), 1);
+TEST_F(FetcherScalingTest, TheSecondThreadEndsAfterTheCatchUp) {
+  FallBehind(8);
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 95), 2);
+  FallBehind(0);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(3), 0), 2);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(3), 0), 1);
+}
+
+TEST_F(FetcherScalingTest, TheSecondThreadEndsWhenBothWaitForTheDisk) {
+  FallBehind(8);
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 95), 2);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(7), 10), 1);
+}
+
+TEST_F(FetcherScalingTest, AThreadThatHasCaughtUpHelpsTheOther) {
+  FallBehind(8);
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(10), 95), 2);
+  FallBehind(0, 4);
+  ThreadsAfter(std::chrono::seconds(1), 95);
+  EXPECT_EQ(load_[0].partitions, 2u);
+}
+
+TEST_F(FetcherScalingTest, RepeatedBurstsStopChangingThreads) {
+  for (int burst = 0; burst < 100; ++burst) {
+    FallBehind(load_[1].is_running ? 4 : 8, load_[1].is_running ? 4 : 0);
+    ThreadsAfter(std::chrono::seconds(2), 95);
+    FallBehind(0);
+    ThreadsAfter(std::chrono::seconds(15), 0);
+  }
+  EXPECT_EQ(shares_, 3);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(20), 0), 1);
+}
+
+TEST_F(FetcherScalingTest, ARefusedThreadIsTriedOnceAMinute) {
+  second_can_start_ = false;
+  FallBehind(8);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(90), 95), 1);
+  EXPECT_EQ(shares_, 2);
+}
+
+TEST_F(FetcherScalingTest, AThreadWithoutRecordsReturnsItsPartitions) {
+  second_gets_records_ = false;
+  FallBehind(8);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(9), 95), 2);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(2), 95), 1);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(55), 95), 1);
+}
+
+TEST_F(FetcherScalingTest, ADeadThreadReturnsItsPartitionsAtOnce) {
+  FallBehind(8);
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 95), 2);
+  load_[1].is_running = false;
+  ThreadsAfter(std::chrono::milliseconds(1), 95);
+  EXPECT_EQ(load_[0].partitions, 8u);
 }
 
 }  // namespace
