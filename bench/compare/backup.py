@@ -16,7 +16,7 @@ import tempfile
 from collections.abc import Callable
 
 from comparison import ROOT, build_program, report
-from follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_medians
+from follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_rounds, medians_of
 from harness import program
 from kafka_cluster import KafkaCluster
 
@@ -66,7 +66,7 @@ def compare(options: argparse.Namespace, directory: pathlib.Path, server: S3Serv
         cluster.start()
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS)
         fill_topic(cluster, options.gb, options.batches)
-        medians = measure_medians(list_contenders(options, Contenders(cluster, directory), server), options.rounds)
+        medians = medians_of(measure_rounds(list_contenders(options, Contenders(cluster, directory), server), options.rounds))
     finally:
         cluster.close()
     return [[name, f"{each.mb_per_second:.0f}", f"{each.cpu_per_gb:.2f}", f"{each.rss_mib:.0f}"] for name, each in medians.items()]
@@ -82,7 +82,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def main(options: argparse.Namespace) -> None:
-    build_program("build", "test")
+    build_program("build", "test", "compare")
     with tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as name, S3Server(pathlib.Path(name) / "s3") as server:
         server.create_bucket(BUCKET)
         os.environ.update(server.environment())

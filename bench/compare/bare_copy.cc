@@ -1,5 +1,6 @@
 // The least that any follower does: fetches from a leader, checks the CRC of each batch, and writes the responses to a
-// file. It has no logs, indexes, sessions or errors, so its rate is a limit for all who have. For scripts/compare.
+// file. It has no logs, indexes, sessions or errors, so its rate is about the most that a real follower can reach.
+// For scripts/compare.
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -145,6 +146,7 @@ void Copy(const Job& job, int number) {
   Fetcher fetcher(job, number);
   const size_t buffer_bytes = RoundUp(static_cast<size_t>(job.response_bytes) + kBeyondRequestBytes, kPageBytes);
   (job.is_direct ? CopyDirect : CopyBuffered)(fetcher, file, buffer_bytes);
+  Require(::fdatasync(file) == 0, "fdatasync");  // as `follow` does before it ends
 }
 
 }  // namespace

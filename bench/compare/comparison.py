@@ -3,15 +3,16 @@
 import argparse
 import contextlib
 import mmap
-import multiprocessing
 import os
 import pathlib
-import resource
+import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from program_runs import program
 
@@ -35,19 +36,31 @@ def build_program(*packages: str) -> None:
         build("slipstream", *packages)
 
 
-def run_measured(args: Sequence[object], log: pathlib.Path) -> resource.struct_rusage:
+class Usage(NamedTuple):
+    cpu_seconds: float
+    rss_mib: int  # the peak
+
+
+def run_measured(args: Sequence[object], log: pathlib.Path) -> Usage:
     """Runs a program to its end and returns what it used. Its output is added to the file `log`."""
-    with open(log, "ab") as out:
-        process = subprocess.Popen([*map(str, args)], stdin=subprocess.DEVNULL, stdout=out, stderr=out)
-    try:
-        _, status, usage = os.wait4(process.pid, 0)
-    except KeyboardInterrupt:
-        process.kill()
-        process.wait()  # it still writes
-        raise
-    if status:
-        raise SystemExit(f"{' '.join(map(str, args))} failed: {pathlib.Path(log).read_text()[-1000:]}")
-    return usage
+    # A child inherits its parent's peak RSS, and Python's is above that of many programs here. So the small program `time` starts them.
+    with open(log, "ab") as out, tempfile.NamedTemporaryFile("r") as rss_kib:
+        process = subprocess.Popen(["time", "--format=%M", f"--output={rss_kib.name}", *map(str, args)],
+                                   stdin=subprocess.DEVNULL, stdout=out, stderr=out, start_new_session=True)
+        try:
+            _, status, usage = os.wait4(process.pid, 0)
+        except KeyboardInterrupt:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+            raise
+        if status:
+            raise SystemExit(f"{' '.join(map(str, args))} failed: {pathlib.Path(log).read_text()[-1000:]}")
+        return Usage(usage.ru_utime + usage.ru_stime, int(rss_kib.read()) // 1024)
+
+
+def memory_mib(pid: int, field: str) -> int:
+    """Returns a field of /proc/PID/status, such as VmRSS."""
+    return int(pathlib.Path(f"/proc/{pid}/status").read_text().partition(f"{field}:")[2].split()[0]) // 1024
 
 
 def settle(bytes_needed: float) -> None:
@@ -57,13 +70,6 @@ def settle(bytes_needed: float) -> None:
     """
     os.sync()
     pages = min(int(bytes_needed) // mmap.PAGESIZE + 1, os.sysconf("SC_AVPHYS_PAGES") // 2)
-    # In a process of its own: the peak RSS of this one would count as that of each program that it starts.
-    user = multiprocessing.get_context("fork").Process(target=use_memory, args=(pages,))
-    user.start()
-    user.join()
-
-
-def use_memory(pages: int) -> None:
     with mmap.mmap(-1, pages * mmap.PAGESIZE, flags=mmap.MAP_PRIVATE) as memory:
         with contextlib.suppress(OSError):  # a kernel without huge pages only takes longer
             memory.madvise(mmap.MADV_HUGEPAGE)
@@ -131,7 +137,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
 
 @dataclass(frozen=True)
 class Report:
-    what: str  # was measured, and on which system
+    what: str  # the data, the rounds and the system
     head: Sequence[str]
     rows: Sequence[Sequence[str]]
 

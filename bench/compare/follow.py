@@ -1,10 +1,10 @@
 """Measures how fast Kafka's own follower and `slipstream follow` catch up, with the same data and leader.
 
 A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 KB. In each round all contenders copy them, one after the
-other; the table has the median of each. The limit is a bare loop that fetches from the same leader, checks the CRCs and writes, with one
-connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
-user and system time per GB copied, of the follower, the leader and the whole machine.
-A round before the first warms the JVMs up. Each copy of Slipstream's is compared with the leader's files.
+other; the table has the median of each, and the range of its MB/s. The limit is a bare loop that fetches from the same leader, checks the
+CRCs and writes, with one connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
+user and system time per GB copied, of the follower, the leader and the whole machine. A round before the first warms the JVMs up. Each copy
+of Slipstream's is compared with the leader's files.
 """
 
 import argparse
@@ -13,7 +13,6 @@ import hashlib
 import os
 import pathlib
 import random
-import resource
 import shutil
 import statistics
 import subprocess
@@ -22,12 +21,12 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from comparison import OTHER, ROOT, build, build_program, machine_cpu, note, process_cpu, report, run_measured, settle
+from comparison import OTHER, ROOT, build, build_program, machine_cpu, memory_mib, note, process_cpu, report, run_measured, settle
 from harness import program
 from kafka_cluster import KafkaCluster, wait_until
 from log_files import directory_bytes
 
-HEAD = ["follower", "MB/s", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "machine CPU-s/GB", "seconds", "peak RSS MiB"]
+HEAD = ["follower", "MB/s", "range", "% of the loop", "CPU-s/GB", "leader CPU-s/GB", "machine CPU-s/GB", "seconds", "peak RSS MiB"]
 TOPIC = "compare"
 PARTITIONS = 8
 RECORD_BYTES = {"100KB": 10_000, "record": 1_000}
@@ -51,8 +50,7 @@ OTHER_SETTINGS = (
 
 
 def peak_rss_mib(pid: int) -> int:
-    status = pathlib.Path(f"/proc/{pid}/status").read_text()
-    return int(status.partition("VmHWM:")[2].split()[0]) // 1024
+    return memory_mib(pid, "VmHWM")
 
 
 class Figures(NamedTuple):
@@ -95,12 +93,8 @@ class Contenders:
         return Figures(gigabytes * 1000 / seconds, cpu / gigabytes, leader / gigabytes, machine / gigabytes, seconds, rss_mib)
 
     def run(self, args: Sequence[object], check: Callable[[], None] = lambda: None) -> Figures:
-        def work() -> tuple[float, int]:
-            usage: resource.struct_rusage = run_measured(args, self.directory / "contenders.log")
-            return usage.ru_utime + usage.ru_stime, usage.ru_maxrss // 1024
-
         self.copy.mkdir()
-        figures = self.measure(work)
+        figures = self.measure(lambda: run_measured(args, self.directory / "contenders.log"))
         check()
         shutil.rmtree(self.copy)
         return figures
@@ -159,9 +153,9 @@ class Contenders:
         )
 
     def fio(self) -> Figures:
-        return self.run(
-            ["fio", "--name=write", f"--directory={self.copy}", "--rw=write", f"--bs={RESPONSE_BYTES}", f"--size={self.total}", "--direct=1"]
-        )
+        """Writes as much at a time as two fetcher threads do."""
+        return self.run(["fio", "--name=write", f"--directory={self.copy}", "--rw=write", f"--bs={RESPONSE_BYTES}", f"--size={self.total}",
+                         "--direct=1", "--ioengine=io_uring", "--iodepth=2", "--end_fsync=1"])
 
 
 def is_in_memory(directory: pathlib.Path) -> bool:
@@ -174,7 +168,9 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders) -> dict
         listed[OTHER] = functools.partial(contenders.slipstream, options.beside, options.property)
     for setting in OTHER_SETTINGS if options.settings else ():
         listed[setting] = functools.partial(contenders.slipstream, program(), [*options.property, setting])
-    listed["Kafka's follower"] = functools.partial(contenders.kafka, contenders.cluster.add_broker())
+    for fetchers in options.fetchers or (1, 2):
+        follower = contenders.cluster.add_broker(f"num.replica.fetchers={fetchers}")
+        listed[f"Kafka's follower, {fetchers} fetcher{'s' * (fetchers > 1)}"] = functools.partial(contenders.kafka, follower)
     # On a disk, what a buffered loop leaves in the page cache is not written yet.
     mode = "buffered" if is_in_memory(contenders.directory) else "direct"
     for connections, name in ((1, "one connection"), (2, "two connections")):
@@ -191,7 +187,7 @@ def fill_topic(cluster: KafkaCluster, gb: float, batches: str) -> None:
     cluster.driver.produce(TOPIC, int(gb * GB / size), size=size, text=False, properties=properties)
 
 
-def measure_medians(listed: dict[str, Callable[[], Figures]], rounds: int, shuffled: bool = False) -> dict[str, Figures]:
+def measure_rounds(listed: dict[str, Callable[[], Figures]], rounds: int, shuffled: bool = False) -> dict[str, list[Figures]]:
     """Measures the contenders in turns. A round before the first warms the JVMs up, and does not count. `shuffled`: each round has
     another order, because a copy is slower while Kafka still deletes the one before."""
     measured: dict[str, list[Figures]] = {name: [] for name in listed}
@@ -200,15 +196,21 @@ def measure_medians(listed: dict[str, Callable[[], Figures]], rounds: int, shuff
             figures = listed[name]()
             note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
             measured[name] += [figures] if number else []
+    return measured
+
+
+def medians_of(measured: dict[str, list[Figures]]) -> dict[str, Figures]:
     return {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in measured.items()}
 
 
-def table_rows(medians: dict[str, Figures]) -> list[list[str]]:
+def table_rows(measured: dict[str, list[Figures]]) -> list[list[str]]:
+    medians = medians_of(measured)
     limit = max(figures.mb_per_second for name, figures in medians.items() if name.startswith(LOOP))
     return [
         [
             name,
             f"{figures.mb_per_second:.0f}",
+            f"{min(measured[name]).mb_per_second:.0f}-{max(measured[name]).mb_per_second:.0f}",
             f"{100 * figures.mb_per_second / limit:.0f}",
             f"{figures.cpu_per_gb:.2f}",
             f"{figures.leader_cpu_per_gb:.2f}",
@@ -221,13 +223,13 @@ def table_rows(medians: dict[str, Figures]) -> list[list[str]]:
 
 
 def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
-    properties = ["log.segment.delete.delay.ms=500", "file.delete.delay.ms=500", f"num.replica.fetchers={options.fetchers}"]
+    properties = ["log.segment.delete.delay.ms=500", "file.delete.delay.ms=500"]
     cluster = KafkaCluster(directory / "kafka", 1, properties)
     try:
         cluster.start()
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
         fill_topic(cluster, options.gb, options.batches)
-        return table_rows(measure_medians(list_contenders(options, Contenders(cluster, directory)), options.rounds, shuffled=True))
+        return table_rows(measure_rounds(list_contenders(options, Contenders(cluster, directory)), options.rounds, shuffled=True))
     finally:
         cluster.close()
 
@@ -238,7 +240,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--rounds", type=int, default=5, help="catch-ups of each (default: 5)")
     parser.add_argument("--settings", action="store_true", help="measure slipstream follow with ten other settings too")
     parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program to measure in turn with this one")
-    parser.add_argument("--fetchers", type=int, default=1, help="num.replica.fetchers of Kafka's follower (default: 1, Kafka's own)")
+    parser.add_argument("--fetchers", type=int, action="append",
+                        help="num.replica.fetchers of Kafka's follower; up to three times (default: 1, which is Kafka's own, and 2)")
     parser.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="given to slipstream follow")
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes; takes three times --gb (default: %(default)s)")
 

@@ -2,7 +2,7 @@
 
 `slipstream lead` is the source, and the target of the mirror. Each row has both sizes, and the factor between them. A factor clearly above
 10 is a cost that grows faster than the work. More records per batch are the same bytes, so they should cost no more.
-A longer idle time should take no more memory.
+A longer idle time should take no more memory. Memory is the peak RSS; for idle time it is the RSS at the end. Each figure is of one run.
 """
 
 import argparse
@@ -12,16 +12,16 @@ import socket
 import struct
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from comparison import build_program, keep, process_cpu, report, run_measured
+from comparison import build_program, keep, memory_mib, process_cpu, report, run_measured
 from follow import peak_rss_mib
 from followed import Followed
 from harness import program
 from program_runs import Slipstream, wait_until
 
-HEAD = ["what grows", "command", "CPU-seconds", "then", "factor", "peak RSS MiB", "then"]
+HEAD = ["what grows", "command", "CPU-s, small", "CPU-s, large", "factor", "MiB, small", "MiB, large"]
 OFFSET_COMMIT = 8
 Costs = dict[str, tuple[float, int]]  # CPU-seconds and MiB, by command
 
@@ -73,22 +73,30 @@ def commit_offsets(address: str, groups: int) -> None:
 
 
 def measure(directory: pathlib.Path, load: Load) -> Costs:
-    def run(*args: object) -> tuple[float, int]:
-        usage = run_measured([program(), *args], directory / "commands.log")
-        return usage.ru_utime + usage.ru_stime, usage.ru_maxrss // 1024
+    costs: Costs = {}
+
+    def serve(name: str, work: Callable[[], None]) -> None:
+        before = process_cpu(source.process.pid)
+        work()
+        costs[f"lead, serving {name}"] = process_cpu(source.process.pid) - before, peak_rss_mib(source.process.pid)
+
+    def run(name: str, *args: object) -> None:
+        costs[name] = run_measured([program(), *args], directory / "commands.log")
 
     source, address = start_lead(directory, "source", generate_flags(load))
     try:
         target, target_address = start_lead(directory, "target")
         try:
-            generated = process_cpu(source.process.pid)
-            commit_offsets(address, load.groups)
             follow = ("follow", "--bootstrap-server", address, "--topic", "t.*", "--log-dir", directory / "copy", "--until", "caught-up")
-            costs = {} if load.groups else {
-                "follow": run(*follow), "follow, started again": run(*follow), "verify": run("verify", f"kafka://{address}/t.*", directory / "copy")}
-            costs["mirror"] = run("mirror", "--source", address, "--target", target_address, "--topic", "t.*", "--until", "caught-up",
-                                  *(("--group", "g.*") if load.groups else ()))
-            costs["lead, their source"] = process_cpu(source.process.pid) - generated, peak_rss_mib(source.process.pid)
+            mirror = ["mirror", "--source", address, "--target", target_address, "--topic", "t.*", "--until", "caught-up"]
+            if load.groups:
+                serve("commits", lambda: commit_offsets(address, load.groups))
+                mirror += ["--group", "g.*"]
+            else:
+                serve("follow", lambda: run("follow", *follow))
+                run("follow, started again", *follow)
+                serve("verify", lambda: run("verify", "verify", f"kafka://{address}/t.*", directory / "copy"))
+            serve("mirror", lambda: run("mirror", *mirror))
             costs["lead, the mirror's target"] = process_cpu(target.process.pid), peak_rss_mib(target.process.pid)
             return costs
         finally:
@@ -110,7 +118,7 @@ def measure_idle(directory: pathlib.Path, seconds: int) -> list[Costs]:
             costs = []
             for pause in (seconds, 9 * seconds):
                 time.sleep(pause)
-                costs.append({name: (process_cpu(pid) - before[name], peak_rss_mib(pid)) for name, pid in pids.items()})
+                costs.append({name: (process_cpu(pid) - before[name], memory_mib(pid, "VmRSS")) for name, pid in pids.items()})
             return costs
     finally:
         lead.kill()
@@ -122,7 +130,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def main(options: argparse.Namespace) -> None:
-    build_program("build")
+    build_program("build", "compare")
     rows: list[list[str]] = []
 
     def keep_rows(what: str, small: Costs, large: Costs) -> None:

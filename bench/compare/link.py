@@ -90,8 +90,8 @@ def catch_up(milliseconds: int, directory: pathlib.Path, options: argparse.Names
         proxy.close()
     size = sum(path.stat().st_size for path in copy.glob("link-*/*.log"))
     shutil.rmtree(copy)
-    cpu = usage.ru_utime + usage.ru_stime
-    return [f"{milliseconds} ms", f"{size / 1e6 / seconds:.0f}", f"{cpu / (size / 1e9):.2f}", f"{seconds:.2f}", str(usage.ru_maxrss // 1024)]
+    cpu = usage.cpu_seconds
+    return [f"{milliseconds} ms", f"{size / 1e6 / seconds:.0f}", f"{cpu / (size / 1e9):.2f}", f"{seconds:.2f}", str(usage.rss_mib)]
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -102,7 +102,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def main(options: argparse.Namespace) -> None:
-    build_program()
+    build_program("compare")
     with tempfile.TemporaryDirectory(prefix="slipstream-compare-") as directory:
         rows = [catch_up(delay, pathlib.Path(directory), options) for delay in options.delay or [0, 50]]
     report(f"{options.size} in {options.partitions} partitions, proxy, leader and follower on {os.cpu_count()} cores", HEAD, rows)

@@ -2,9 +2,9 @@
 
 `slipstream mirror --mode link` is there too, beside a broker of Kafka that becomes a replica inside the source: both copy batches as they
 are. Two Kafka 4.4 clusters. One topic has batches of 100 KB, the other batches of one record of 1 KB. Each mirror
-copies them into topics of its own, in turns with the others. The table shows the medians of the rate from the first to the last byte at the
-target, and of the mirror's CPU time per GB over its whole life, the start of its JVM included. MirrorMaker 2 copies each topic only once: it
-takes as long as all rounds of the others.
+copies them into topics of its own, in turns with the others. The table shows the medians of the rate from the first byte at the target, or in
+a link's log, to the last byte at the target, and of the mirror's CPU time per GB over its whole life, the start of its JVM included.
+MirrorMaker 2 copies each topic only once: it takes as long as all rounds of the others.
 """
 
 import argparse
@@ -12,6 +12,7 @@ import functools
 import itertools
 import os
 import pathlib
+import random
 import shutil
 import statistics
 import subprocess
@@ -146,19 +147,21 @@ def measure(clusters: Clusters, name: str, topic: str) -> Figures:
                 raise SystemExit(f"{name} ended with exit code {process.returncode}; its log is in {clusters.directory}")
             return sum(directory_bytes(p) for p in data.glob(f"{there}-*"))
 
-        wait_until(lambda: at_target() > 0, f"{name} to begin", 180, 0.01)
+        def in_link() -> int:
+            return sum(directory_bytes(p) for p in (clusters.link_dir / "link").glob(f"*{topic}-*"))
+
+        wait_until(lambda: at_target() > 0 or in_link() > 0, f"{name} to begin", 180, 0.01)
         began = time.monotonic()
         # Joined batches are smaller. A link's are not, and its end offsets say nothing about the target's own broker.
         near_end = clusters.source_bytes(topic) * (1 if start is start_link else 0.9)
         wait_until(lambda: at_target() >= near_end or process.poll() is not None, f"{name} to get near the end", 3600, 0.05)
         wait_until(lambda: clusters.records_at_target(there) >= total, f"{name} to copy everything", 600, 0.02)
         seconds = time.monotonic() - began
-        if process.poll() is None:
-            cpu, rss = process_cpu(process.pid), peak_rss_mib(process.pid)
-            process.terminate()
-            process.wait(60)
-        else:
-            cpu, rss = 0.0, 0
+        if process.poll() is not None:
+            raise SystemExit(f"{name} has ended by itself, so its CPU time is unknown; its log is in {clusters.directory}")
+        cpu, rss = process_cpu(process.pid), peak_rss_mib(process.pid)
+        process.terminate()
+        process.wait(60)
     finally:
         if process.poll() is None:
             process.kill()
@@ -170,23 +173,22 @@ def measure(clusters: Clusters, name: str, topic: str) -> Figures:
 
 
 def measure_replica(clusters: Clusters, topic: str) -> Figures:
-    """Lets the source's second broker copy the topic from the first."""
+    """Lets the source's second broker copy the topic from the first. That broker is the target, and there is no mirror."""
     source, total = clusters.source, clusters.source_bytes(topic)
     gigabytes = total / GB
     settle(1.5 * total)
-    own, leader = process_cpu(source.pid(2)), process_cpu(source.pid(1))
+    own = process_cpu(source.pid(2))
     source.driver.reassign(topic, [[1, 2]] * PARTITIONS)
     replicas = [source.data_dir(2) / f"{topic}-{partition}" for partition in range(PARTITIONS)]
     wait_until(lambda: any(map(directory_bytes, replicas)), "the replica to begin", 180, 0.01)
     began = time.monotonic()
     wait_until(lambda: sum(map(directory_bytes, replicas)) >= total, "the replica", 1800, 0.05)
     seconds = time.monotonic() - began
-    own, leader = process_cpu(source.pid(2)) - own, process_cpu(source.pid(1)) - leader
-    rss = peak_rss_mib(source.pid(2))
+    own = process_cpu(source.pid(2)) - own
     source.driver.wait_for_full_isr(topic)
     source.driver.reassign(topic, [[1]] * PARTITIONS)
     wait_until(lambda: not any(p.exists() for p in replicas), "the replica's removal", 120)
-    return Figures(gigabytes * 1000 / seconds, own / gigabytes, leader / gigabytes, rss)
+    return Figures(gigabytes * 1000 / seconds, 0, own / gigabytes, 0)
 
 
 def compare(clusters: Clusters, topic: str, names: list[str], rounds: int, warm_up_rounds: int) -> dict[str, Figures]:
@@ -194,7 +196,7 @@ def compare(clusters: Clusters, topic: str, names: list[str], rounds: int, warm_
     contenders = {name: functools.partial(measure, clusters, name) for name in names} | {REPLICATION: functools.partial(measure_replica, clusters)}
     measured: dict[str, list[Figures]] = {name: [] for name in contenders}
     for number in range(1 - warm_up_rounds, rounds + 1):
-        for name, copy in contenders.items():
+        for name, copy in random.Random(number).sample(list(contenders.items()), len(contenders)):
             if name == MIRROR_MAKER and number != rounds:
                 continue
             figures = copy(topic)
@@ -226,8 +228,8 @@ def main(options: argparse.Namespace) -> None:
             chosen = [name for name in MIRRORS if not options.only or options.only in name]
             for topic in gigabytes:
                 for name, median in compare(clusters, topic, chosen, options.rounds, 0 if rows else WARM_UP_ROUNDS).items():
-                    keep(rows, [name, TOPICS[topic], f"{median.mb_per_second:.0f}", f"{median.cpu_per_gb:.2f}", f"{median.broker_cpu_per_gb:.2f}",
-                                f"{median.rss_mib:.0f}"])
+                    cpu, rss = ("-", "-") if name == REPLICATION else (f"{median.cpu_per_gb:.2f}", f"{median.rss_mib:.0f}")
+                    keep(rows, [name, TOPICS[topic], f"{median.mb_per_second:.0f}", cpu, f"{median.broker_cpu_per_gb:.2f}", rss])
         finally:
             clusters.close()
     report(f"{PARTITIONS} partitions, loopback, {os.cpu_count()} cores shared by both brokers and the mirror, median of {options.rounds}", HEAD, rows)

@@ -16,7 +16,7 @@ PAGE = ROOT / "docs" / "performance.md"
 
 @dataclass(frozen=True)
 class Section:
-    """What stands between <!-- NAME --> and <!-- end of NAME --> on the page."""
+    """The text between <!-- NAME --> and <!-- end of NAME --> on the page."""
     command: str    # behind scripts/compare
     charted: str    # the column of the table that the chart shows; "": no chart
     names: int = 1  # how many columns name a bar

@@ -43,7 +43,7 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         began = time.monotonic()
         usage = run_measured([executable, "mirror", "--source", source.bootstrap, "--target", target.bootstrap, "--topic", "idle-.*",
                               "--until", "caught-up"], directory / "mirror.log")
-        return time.monotonic() - began, usage.ru_utime + usage.ru_stime
+        return time.monotonic() - began, usage.cpu_seconds
 
     try:
         source.start()
@@ -79,7 +79,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def main(options: argparse.Namespace) -> None:
-    build_program("build", "test")
+    build_program("build", "test", "compare")
     os.environ["SLIPSTREAM_KAFKA_VERSION"] = "4.4.0"
     with tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as directory:
         rows = compare(options, pathlib.Path(directory))

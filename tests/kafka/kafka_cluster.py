@@ -250,9 +250,9 @@ class KafkaCluster:
             self.proxies = [TcpProxy(port, port, PROXY_HOST) for port in range(self.port + 1, self.port + self.brokers + 1)]
         kafka_script("start", self.directory, self.port, self.brokers, "--advertise", self._host, *self._properties, *self._java_options)
 
-    def add_broker(self):
+    def add_broker(self, *properties):
         """REQUIRES: at most three more than at the start."""
-        self.brokers = int(kafka_script("add", self.directory, *self._properties))
+        self.brokers = int(kafka_script("add", self.directory, *self._properties, *(word for one in properties for word in ("--property", one))))
         return self.brokers
 
     def kill(self, broker):
