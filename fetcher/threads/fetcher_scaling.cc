@@ -11,10 +11,11 @@ namespace {
 // The pauses are short when a catch-up begins: at 2 GB/s each millisecond counts.
 constexpr std::chrono::milliseconds kPauseMin{2};
 constexpr uint64_t kWindowBytesMin = 12 << 20;  // three responses, so that one slow write decides nothing
-// The part of its time that a lane spends fetching. On a disk of 2 GB/s that is about half, and two threads still copy
-// more than one. Two threads at the disk's limit each fetch half as long as one did, so kPercentToKeep is below half of
-// kPercentToShare: otherwise the second thread would end and start in turns.
-constexpr int kPercentToShare = 30, kPercentToKeep = 12;
+// The part of its time that a lane spends fetching. The disk has no work from that lane meanwhile: on a disk of 1.7
+// GB/s one thread fetched for under 30 % of its time and copied 0.9 GB/s, and two copied 1.3 GB/s. Two threads at the
+// disk's limit each fetch half as long as one did, so kPercentToKeep is below half of kPercentToShare: otherwise the
+// second thread would end and start in turns.
+constexpr int kPercentToShare = 10, kPercentToKeep = 4;
 // A partition that changes its thread loses a compaction that is under way. So the hold doubles with each share, and
 // bursts that repeat soon find the second thread still there.
 constexpr std::chrono::seconds kHoldMin{5}, kHoldMax{600};

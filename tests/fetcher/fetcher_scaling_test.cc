@@ -50,13 +50,13 @@ class FetcherScalingTest : public ::testing::Test {
 TEST_F(FetcherScalingTest, ABusyThreadGetsASecondOneAtOnce) {
   FallBehind(8);
   EXPECT_EQ(ThreadsAfter(std::chrono::milliseconds(20), 95), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 40), 2);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(60), 6), 2);
   EXPECT_EQ(shares_, 1);
 }
 
 TEST_F(FetcherScalingTest, AThreadThatWaitsForTheDiskStaysAlone) {
   FallBehind(8);
-  ThreadsAfter(std::chrono::seconds(60), 20);
+  ThreadsAfter(std::chrono::seconds(60), 8);
   EXPECT_EQ(shares_, 0);
 }
 
@@ -84,7 +84,7 @@ TEST_F(FetcherScalingTest, TheSecondThreadEndsAfterTheCatchUp) {
 TEST_F(FetcherScalingTest, TheSecondThreadEndsWhenBothWaitForTheDisk) {
   FallBehind(8);
   ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 95), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(7), 10), 1);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(7), 3), 1);
 }
 
 TEST_F(FetcherScalingTest, AThreadThatHasCaughtUpHelpsTheOther) {
