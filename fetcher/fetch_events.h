@@ -27,7 +27,8 @@ class FetchEvents {
   // The leader could not be reached, or did not respond to a fetch. Called for each failure, also for the first one
   // that a retry may end, and before OnLeaderInDoubt.
   virtual void OnNoResponse(BrokerId /*leader*/) {}
-  // The leader responds. Called for a fetcher thread's first response after it got partitions, and after OnLeaderLost.
+  // The leader responds. Called for the first response to a fetcher thread, for the first one after OnLeaderLost, and
+  // for the first one after another thread of this leader has ended.
   virtual void OnLeaderReached(BrokerId leader, const Endpoint& endpoint) = 0;
   // The copy had diverged from the leader's log and was truncated: its log end was `from` and is now `to`.
   // `below_high_watermark`: committed records were truncated, which only an unclean election can cause.

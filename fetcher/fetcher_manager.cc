@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include "fetcher/threads/fetcher_id.h"
 
@@ -33,8 +34,7 @@ void FetcherManager::Start(const Key& key, Slot& slot, const Endpoint& endpoint)
     throw;
   }
   slot.requests = slot.bytes = OneMinuteRate(config_.clock->Now());
-  slot.bulk_bytes_taken = 0;
-  slot.bulk_fetching_taken = {};
+  slot.taken = {};
   std::vector<InitialFetchState> partitions;
   for (const auto& [partition, initial] : slot.partitions) partitions.push_back(initial);
   if (!partitions.empty()) slot.thread->AddPartitions(std::move(partitions));
@@ -142,10 +142,16 @@ void FetcherManager::Tend() {
 }
 
 void FetcherManager::StopEmptyThreads() {
+  std::set<BrokerId> leaders;
   for (auto& [key, slot] : threads_) {
-    if (slot.partitions.empty()) slot.thread->Stop();
+    if (!slot.partitions.empty()) continue;
+    slot.thread->Stop();
+    leaders.insert(key.leader);
   }
   std::erase_if(threads_, [](const auto& entry) { return entry.second.partitions.empty(); });
+  // A thread that has ended may have reported its leader as lost, and cannot report that it is back.
+  for (auto& [key, slot] : threads_)
+    if (leaders.contains(key.leader)) slot.thread->ReportNextResponse();
 }
 
 void FetcherManager::Close() {

@@ -40,9 +40,10 @@ class FetcherManager {
   // Stops all threads at once, then waits for each (FM-13).
   void Close();
 
-  // A second thread for a leader, only while partitions catch up: see ScalingStep. If a thread cannot start, a notice
-  // says so and the partitions stay. REQUIRES: the size is one thread per leader; no Add or Remove is running.
-  std::map<BrokerId, LeaderLoad> TakeLoads();  // since the last call
+  // Returns what each leader's threads have done since the last call. REQUIRES: num_replica_fetchers is 1.
+  std::map<BrokerId, LeaderLoad> TakeLoads();
+  // Do what ScalingStep says. If a thread cannot start, a notice says so and the partitions stay where they are.
+  // REQUIRES: num_replica_fetchers is 1; no Add or Remove is running.
   asio::awaitable<void> ShareBulkPartitions(BrokerId leader);
   asio::awaitable<void> EndSecondThread(BrokerId leader);
 
@@ -57,12 +58,15 @@ class FetcherManager {
     int32_t fetcher_id = 0;
     auto operator<=>(const Key&) const = default;
   };
+  struct Taken {  // a thread's counters at the last TakeLoads
+    uint64_t bytes = 0, leader_losses = 0;
+    std::chrono::nanoseconds fetching{};
+  };
   struct Slot {
     std::unique_ptr<FetcherThread> thread;
     std::map<TopicPartition, InitialFetchState> partitions;
     OneMinuteRate requests, bytes;  // of this thread
-    uint64_t bulk_bytes_taken = 0;  // by TakeLoads
-    std::chrono::nanoseconds bulk_fetching_taken{};
+    Taken taken;
   };
 
   void Start(const Key& key, Slot& slot, const Endpoint& endpoint);

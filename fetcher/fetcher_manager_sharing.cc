@@ -13,13 +13,15 @@ std::map<BrokerId, LeaderLoad> FetcherManager::TakeLoads() {
   std::map<BrokerId, LeaderLoad> loads;
   for (auto& [key, slot] : threads_) {
     const LaneCounters& bulk = slot.thread->lane_counters()[static_cast<size_t>(LaneKind::kBulk)];
-    const uint64_t bytes = bulk.bytes;
-    const std::chrono::nanoseconds fetching(bulk.fetching_ns);
+    Taken now{.bytes = bulk.bytes, .fetching = std::chrono::nanoseconds(bulk.fetching_ns)};
+    for (const LaneCounters& lane : slot.thread->lane_counters()) now.leader_losses += lane.leader_losses;
+    const Taken before = std::exchange(slot.taken, now);
     loads[key.leader].at(static_cast<size_t>(key.fetcher_id)) = {
         .partitions = bulk.partitions,
-        .bytes = bytes - std::exchange(slot.bulk_bytes_taken, bytes),
-        .fetching = fetching - std::exchange(slot.bulk_fetching_taken, fetching),
-        .is_running = !slot.thread->dead()};
+        .bytes = now.bytes - before.bytes,
+        .fetching = now.fetching - before.fetching,
+        .is_running = !slot.thread->dead(),
+        .has_lost_leader = now.leader_losses > before.leader_losses};
   }
   return loads;
 }
@@ -34,6 +36,7 @@ asio::awaitable<void> FetcherManager::ShareBulkPartitions(BrokerId leader) {
   std::vector<TopicPartition> half;  // every second one, so that both threads get about the same lag
   for (size_t i = 1; i < busier.size(); i += 2) half.push_back(std::move(busier[i]));
   co_await Reassign(std::move(half), from, to);
+  Tend();  // they may have gone to a dead thread
 }
 
 asio::awaitable<void> FetcherManager::EndSecondThread(BrokerId leader) {
@@ -43,7 +46,7 @@ asio::awaitable<void> FetcherManager::EndSecondThread(BrokerId leader) {
   std::vector<TopicPartition> all;
   for (const auto& [partition, initial] : found->second.partitions) all.push_back(partition);
   co_await Reassign(std::move(all), second, first);
-  StopEmptyThreads();
+  Tend();
 }
 
 std::vector<TopicPartition> FetcherManager::BulkPartitionsByLag(const Key& key) const {
@@ -73,7 +76,6 @@ asio::awaitable<void> FetcherManager::Reassign(std::vector<TopicPartition> parti
   states.reserve(partitions.size());
   for (const TopicPartition& partition : partitions) states.push_back(source.partitions.at(partition));
   co_await Remove(std::move(partitions));
-  if (source.partitions.empty()) threads_.erase(from);  // first, so that its last event is older than those of `to`
   Assign(to, endpoint, std::move(states));
 }
 

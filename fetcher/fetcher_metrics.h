@@ -15,11 +15,12 @@ namespace slipstream {
 
 // Written by the lane, read by any thread. Requests and bytes only grow.
 struct LaneCounters {
-  std::atomic<uint64_t> requests{0};    // fetches begun, including those that failed
-  std::atomic<uint64_t> bytes{0};       // of records appended
-  std::atomic<int64_t> fetching_ns{0};  // see BulkLoad; only the bulk lane counts it
+  std::atomic<uint64_t> requests{0};  // fetches begun, including those that failed
+  std::atomic<uint64_t> bytes{0};     // of records appended
   std::atomic<size_t> partitions{0};
-  std::atomic<size_t> left_out{0};  // how many of them wait for their replication quota
+  std::atomic<size_t> left_out{0};         // how many of them wait for their replication quota
+  std::atomic<int64_t> fetching_ns{0};     // see BulkLoad; only the bulk lane counts it
+  std::atomic<uint64_t> leader_losses{0};  // calls of FetchEvents::OnLeaderLost
 };
 using ThreadCounters = std::array<LaneCounters, kLaneKinds>;  // in the order of LaneKind
 

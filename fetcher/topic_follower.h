@@ -89,7 +89,7 @@ class TopicFollower final : public LogOwner {
   asio::awaitable<void> AwaitRefresh();                         // returns when a refresh is due
   asio::awaitable<void> Pause(std::chrono::nanoseconds pause);  // ends early if there is news; tends moves meanwhile
   void RefreshSoon();
-  asio::awaitable<void> TendFetchers();  // resizes them if that is wanted
+  asio::awaitable<void> TendFetchers();  // resizes them if that is wanted; starts and ends second threads
 
   // --- makes the fetchers match the metadata
   asio::awaitable<void> Reconcile();

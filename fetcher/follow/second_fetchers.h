@@ -12,10 +12,11 @@ namespace slipstream {
 
 class SecondFetchers {
  public:
-  // Both outlive this. REQUIRES: the size of `fetchers` is one thread per leader.
+  // Both outlive this. REQUIRES: num_replica_fetchers of `fetchers` is 1.
   SecondFetchers(FetcherManager& fetchers, Clock& clock) : fetchers_(fetchers), clock_(clock) {}
 
-  // Call it again after pause(). REQUIRES: no Add or Remove of the manager is running.
+  // Decides for each leader, and does that. Call it again after pause(). REQUIRES: no Add or Remove of the manager is
+  // running.
   asio::awaitable<void> Tend();
   std::chrono::milliseconds pause() const;
 

@@ -31,6 +31,7 @@ class LaneReports {
   }
   void LeaderLost(const absl::Status& why) {
     leader_reached_ = false;
+    lane.leader_losses.fetch_add(1, std::memory_order_relaxed);
     events.OnLeaderLost(leader_.broker_id(), why);
   }
   uint64_t responses() const { return responses_; }  // to fetches of this lane

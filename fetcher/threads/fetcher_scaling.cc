@@ -19,8 +19,8 @@ constexpr int kPercentToShare = 10, kPercentToKeep = 4;
 // A partition that changes its thread loses a compaction that is under way. So the hold doubles with each share, and
 // bursts that repeat soon find the second thread still there.
 constexpr std::chrono::seconds kHoldMin{5}, kHoldMax{600};
-// A second thread may get no records, as when the leader limits connections. Its partitions then return to the first.
-constexpr std::chrono::seconds kFirstRecordWithin{10}, kPauseAfterFailure{60};
+// A leader may limit connections, and the system threads. Then one thread may work where two do not.
+constexpr std::chrono::seconds kPauseAfterFailure{60};
 
 }  // namespace
 
@@ -28,12 +28,8 @@ ScalingStep FetcherScaling::Decide(const LeaderLoad& load, TimePoint now) {
   Measure(load, now);
   const auto& [first, second] = load;
   const bool may_share = percent_fetching_ > kPercentToShare && now >= next_share_at_;
-  if (state_ == State::kOne) return may_share ? BecomeStarting(now) : ScalingStep::kNone;
-  if (!second.is_running) return BecomeOne(state_ == State::kStarting ? now + kPauseAfterFailure : now);
-  if (state_ == State::kStarting) {
-    if (second.bytes > 0) return BecomeTwo(now);
-    return now - shared_at_ < kFirstRecordWithin ? ScalingStep::kNone : BecomeOne(now + kPauseAfterFailure);
-  }
+  if (state_ == State::kOne) return may_share ? BecomeTwo(now) : ScalingStep::kNone;
+  if (!second.is_running || first.has_lost_leader || second.has_lost_leader) return BecomeOne(now + kPauseAfterFailure);
   if (percent_fetching_ > kPercentToKeep) useful_at_ = now;
   if (now - useful_at_ >= hold_) return BecomeOne(now);
   const bool one_is_free = first.partitions == 0 || second.partitions == 0;
@@ -60,28 +56,22 @@ void FetcherScaling::Measure(const LeaderLoad& load, TimePoint now) {
   window_ = {};
 }
 
-ScalingStep FetcherScaling::BecomeStarting(TimePoint now) {
+ScalingStep FetcherScaling::BecomeTwo(TimePoint now) {
   SLIP_CHECK(state_ == State::kOne);
-  state_ = State::kStarting;
+  state_ = State::kTwo;
+  useful_at_ = now;
   return Share(now);
 }
 
-ScalingStep FetcherScaling::BecomeTwo(TimePoint now) {
-  SLIP_CHECK(state_ == State::kStarting);
-  state_ = State::kTwo;
-  useful_at_ = now;
-  return ScalingStep::kNone;
-}
-
 ScalingStep FetcherScaling::BecomeOne(TimePoint next_share_at) {
-  SLIP_CHECK(state_ != State::kOne);
+  SLIP_CHECK(state_ == State::kTwo);
   state_ = State::kOne;
   next_share_at_ = std::max(next_share_at_, next_share_at);
   return ScalingStep::kEndSecond;
 }
 
 ScalingStep FetcherScaling::Share(TimePoint now) {
-  hold_ = std::clamp(2 * hold_, kHoldMin, kHoldMax);
+  hold_ = now - shared_at_ > 2 * kHoldMax ? kHoldMin : std::clamp(2 * hold_, kHoldMin, kHoldMax);
   shared_at_ = now;
   next_share_at_ = now + hold_;
   return ScalingStep::kShare;

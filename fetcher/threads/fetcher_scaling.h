@@ -12,18 +12,19 @@
 
 namespace slipstream {
 
-// The work of a fetcher thread's bulk lane since the last look.
+// The work of a fetcher thread's bulk lane since the last Decide.
 struct BulkLoad {
   size_t partitions = 0;  // in the lane now
   uint64_t bytes = 0;
   std::chrono::nanoseconds fetching{};  // the lane's time without its waits for the disk and for rate limits
   bool is_running = false;              // the thread exists, and has not died
+  bool has_lost_leader = false;         // any lane of the thread has reported that
 };
 using LeaderLoad = std::array<BulkLoad, 2>;  // of a leader's first and second thread
 
 enum class ScalingStep {
   kNone,
-  kShare,      // give half of the busier thread's bulk partitions to the other, and start that if need be
+  kShare,      // give half of the busier thread's bulk partitions to the other, which starts if it is not running
   kEndSecond,  // give all partitions of the second thread to the first
 };
 
@@ -37,18 +38,13 @@ class FetcherScaling {
   std::chrono::milliseconds pause() const { return pause_; }
 
  private:
-  enum class State {
-    kOne,
-    kStarting,  // the second thread has partitions, and its bulk lane has not copied a record yet
-    kTwo,
-  };
+  enum class State { kOne, kTwo };
   struct Window {
     uint64_t bytes = 0;
     std::chrono::nanoseconds fetching{}, lane_time{};
   };
 
   void Measure(const LeaderLoad& load, TimePoint now);
-  ScalingStep BecomeStarting(TimePoint now);
   ScalingStep BecomeTwo(TimePoint now);
   ScalingStep BecomeOne(TimePoint next_share_at);
   ScalingStep Share(TimePoint now);
@@ -58,7 +54,7 @@ class FetcherScaling {
   bool is_behind_ = false;  // two or more partitions catch up
   Window window_;
   int64_t percent_fetching_ = 0;  // in the last whole window of this catch-up
-  std::chrono::seconds hold_{0};  // how long a share stays as it is, at least
+  std::chrono::seconds hold_{0};  // until the next share, and how long the second thread stays without use
   TimePoint looked_at_, shared_at_, next_share_at_, useful_at_;
 };
 

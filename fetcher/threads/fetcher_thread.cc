@@ -80,8 +80,6 @@ void FetcherThread::Main(const LeaderEndpointFactory& make_leader) {
 void FetcherThread::AddPartitions(std::vector<InitialFetchState> partitions) {
   asio::post(io_, [this, partitions = std::move(partitions)]() mutable {
     if (work_ == nullptr) return;
-    // Their last thread may have reported the leader as lost, and will not report that it is back.
-    work_->lanes.ReportNextResponse();
     for (InitialFetchState& partition : partitions) work_->lanes.Add(std::move(partition));
   });
 }
@@ -93,6 +91,12 @@ void FetcherThread::RemovePartitions(std::vector<TopicPartition> partitions, std
     } else {
       work_->lanes.Remove(partitions, removed);
     }
+  });
+}
+
+void FetcherThread::ReportNextResponse() {
+  asio::post(io_, [this] {
+    if (work_ != nullptr) work_->lanes.ReportNextResponse();
   });
 }
 

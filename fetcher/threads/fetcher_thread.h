@@ -36,7 +36,8 @@ class FetcherThread {
   // Calls `look` on the fetcher thread, or on the one that calls Join if the thread has ended; with nullptr if the
   // thread does not have the partition, or is dead.
   void LookAt(const TopicPartition& partition, LogOwner::Look look);
-  void Stop();  // returns at once
+  void ReportNextResponse();  // by FetchEvents::OnLeaderReached
+  void Stop();                // returns at once
   void Join();
   // True if the loop ended without Stop, by an error (FM-16).
   bool dead() const { return dead_.load(std::memory_order_acquire); }

@@ -19,7 +19,7 @@ class FetcherScalingTest : public ::testing::Test {
       const std::chrono::nanoseconds pause = scaling_.pause();
       now_ += pause;
       for (BulkLoad& lane : load_) {
-        const bool copies = lane.partitions > 0 && (&lane == load_.data() || second_gets_records_);
+        const bool copies = lane.partitions > 0;
         lane.bytes = copies ? static_cast<uint64_t>(pause.count()) / ns_per_byte_ : 0;
         lane.fetching = copies ? pause * percent / 100 : std::chrono::nanoseconds(0);
       }
@@ -43,7 +43,7 @@ class FetcherScalingTest : public ::testing::Test {
   LeaderLoad load_{{{.is_running = true}, {}}};
   int shares_ = 0;
   uint64_t ns_per_byte_ = 1;
-  bool second_can_start_ = true, second_gets_records_ = true;
+  bool second_can_start_ = true;
   FetcherScaling::TimePoint now_{std::chrono::hours(1)};
 };
 
@@ -104,6 +104,12 @@ TEST_F(FetcherScalingTest, RepeatedBurstsStopChangingThreads) {
   }
   EXPECT_EQ(shares_, 3);
   EXPECT_EQ(ThreadsAfter(std::chrono::seconds(20), 0), 1);
+
+  ThreadsAfter(std::chrono::hours(1), 0);  // makes the hold short again
+  FallBehind(8);
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(2), 95), 2);
+  FallBehind(0);
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(7), 0), 1);
 }
 
 TEST_F(FetcherScalingTest, ARefusedThreadIsTriedOnceAMinute) {
@@ -113,12 +119,15 @@ TEST_F(FetcherScalingTest, ARefusedThreadIsTriedOnceAMinute) {
   EXPECT_EQ(shares_, 2);
 }
 
-TEST_F(FetcherScalingTest, AThreadWithoutRecordsReturnsItsPartitions) {
-  second_gets_records_ = false;
+TEST_F(FetcherScalingTest, AConnectionFailureOfEitherThreadEndsTheSecond) {
   FallBehind(8);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(9), 95), 2);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(2), 95), 1);
-  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(55), 95), 1);
+  for (BulkLoad& refused : load_) {
+    ASSERT_EQ(ThreadsAfter(std::chrono::seconds(10), 95), 2);
+    refused.has_lost_leader = true;
+    EXPECT_EQ(ThreadsAfter(std::chrono::milliseconds(1), 95), 1);
+    refused.has_lost_leader = false;
+    EXPECT_EQ(ThreadsAfter(std::chrono::seconds(55), 95), 1);
+  }
 }
 
 TEST_F(FetcherScalingTest, ADeadThreadReturnsItsPartitionsAtOnce) {

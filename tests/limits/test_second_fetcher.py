@@ -1,6 +1,7 @@
 """`follow` starts a second fetcher thread while partitions catch up, and does without it if the leader limits connections."""
 
 import pathlib
+import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
@@ -8,33 +9,54 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support
 from program_runs import EXIT_DONE, ProgramTestCase
 from tcp_proxy import TcpProxy
 
+PARTITIONS = 8
+
 
 class SecondFetcherTest(ProgramTestCase):
-    def catch_up(self, name, lead_flags=(), follow_flags=()):
-        """Copies a topic over a slow link. Returns the names of the threads that copied in bulk."""
+    def follow_slow_leader(self, name, settings="", lead_flags=()):
         proxy = TcpProxy(0)
         self.addCleanup(proxy.close)
         proxy.delay = 0.05
-        address, leader_dir, copy = f"127.0.0.1:{proxy.port}", self.work / f"{name}-leader", self.work / f"{name}-copy"
-        lead = self.start("lead", "--log-dir", leader_dir, "--listen", "127.0.0.1:0", "--advertise", address, "--generate", "orders:8:80M",
-                          *lead_flags)
-        proxy.server_port = int(lead.wait_for_output(r"listening on \S+:(\d+)")[1])
-        follow = self.check(EXIT_DONE, "follow", "--bootstrap-server", address, "--topic", "orders", "--log-dir", copy,
-                            "--until", "caught-up", "--format", "json", "--property", "progress.interval.ms=10",
-                            "--property", "replica.fetch.response.max.bytes=2MiB", "--property", "log.write.mode=buffered", *follow_flags)
-        self.assertEqual(self.lines(follow, "end")[0]["caught_up"], 8, str(follow))  # partitions of a lost leader do not count
-        self.assertEqual(lead.terminate(), EXIT_DONE)
-        for partition in range(8):
-            [theirs], [ours] = ((directory / f"orders-{partition}").glob("*.log") for directory in (leader_dir, copy))
-            self.assertTrue(theirs.read_bytes() == ours.read_bytes(), ours)
-        threads = (thread for line in self.lines(follow, "progress") for thread in line["fetchers"]["threads"])
-        return {thread["name"].rpartition("-")[0] for thread in threads if thread["lanes"]["bulk"]["bytes"] > 0}
+        address = f"127.0.0.1:{proxy.port}"
+        self.leader_dir, self.copy, self.config = (self.work / f"{name}-{part}" for part in ("leader", "copy", "config"))
+        self.lead = self.start("lead", "--log-dir", self.leader_dir, "--listen", "127.0.0.1:0", "--advertise", address,
+                               "--generate", f"orders:{PARTITIONS}:160M", *lead_flags)
+        proxy.server_port = int(self.lead.wait_for_output(r"listening on \S+:(\d+)")[1])
+        self.config.write_text(settings)
+        self.follow = self.start("follow", "--bootstrap-server", address, "--topic", "orders", "--log-dir", self.copy, "--config", self.config,
+                                 "--format", "json", "--property", "progress.interval.ms=20", "--property", "log.write.mode=buffered",
+                                 "--property", "replica.fetch.response.max.bytes=2MiB")
 
-    def test_two_threads_share_the_partitions(self):
-        self.assertEqual(self.catch_up("shared"), {"fetcher-0", "fetcher-1"})
+    def thread_counts(self):
+        return [len(line["fetchers"]["threads"]) for line in self.lines(self.follow, "progress")]
+
+    def wait_for_threads(self, count):
+        self.wait_while_running(self.follow, lambda: self.thread_counts()[-1:] == [count], f"{count} threads")
+
+    def assert_copies_all(self):
+        # Partitions of a leader that counts as lost are not caught up.
+        self.wait_while_running(self.follow, lambda: self.last_progress(self.follow, "caught_up") == PARTITIONS, "the whole copy")
+        self.assertEqual((self.follow.terminate(), self.lead.terminate()), (EXIT_DONE, EXIT_DONE))
+        for partition in range(PARTITIONS):
+            [theirs], [ours] = ((directory / f"orders-{partition}").glob("*.log") for directory in (self.leader_dir, self.copy))
+            self.assertTrue(theirs.read_bytes() == ours.read_bytes(), ours)
+
+    def test_two_threads_share_the_partitions_until_a_reload_sets_one(self):
+        self.follow_slow_leader("shared")
+        self.wait_for_threads(2)
+        self.config.write_text("num.replica.fetchers=1\n")
+        self.follow.process.send_signal(signal.SIGHUP)
+        self.wait_for_threads(1)
+        self.assert_copies_all()
 
     def test_a_given_number_of_threads_wins(self):
-        self.assertEqual(self.catch_up("given", follow_flags=("--property", "num.replica.fetchers=1")), {"fetcher-0"})
+        self.follow_slow_leader("given", "num.replica.fetchers=1\n")
+        self.assert_copies_all()
+        self.assertEqual(max(self.thread_counts()), 1)
 
-    def test_a_leader_that_limits_connections_is_copied_by_one_thread(self):
-        self.assertEqual(self.catch_up("limited", lead_flags=("--property", "max.connections.per.ip=4")), {"fetcher-0"})
+    def test_a_leader_that_limits_connections_is_copied_whole(self):
+        for limit in 4, 5, 6:  # one thread needs 4; the second is refused its bulk lane, or a tail lane
+            with self.subTest(limit=limit):
+                self.follow_slow_leader(f"limit-{limit}", lead_flags=("--property", f"max.connections.per.ip={limit}"))
+                self.assert_copies_all()
+                self.assertEqual(max(self.thread_counts()), 2)
