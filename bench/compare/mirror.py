@@ -34,7 +34,7 @@ MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
 MIRROR_MAKER_HEAP = "2g"
 REPLICATION = "Kafka's replication in one cluster"
 QUICK_DELETION = ("log.segment.delete.delay.ms=200", "file.delete.delay.ms=200")
-WARM_UP_ROUNDS = 2  # the brokers' JVMs compile what writes and what replicates
+WARM_UP_ROUNDS = 8  # after six, the target's JVM still spent a fifth of its time compiling
 
 
 class Figures(NamedTuple):

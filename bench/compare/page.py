@@ -1,6 +1,6 @@
 """Runs the comparisons that docs/performance.md shows, and writes their tables and charts there.
 
-Run it while nothing else runs. All of them take about 45 minutes. Name some to measure only those; the others stay as they are.
+Run it while nothing else runs. All of them take about an hour. Name some to measure only those; the others stay as they are.
 """
 
 import argparse
@@ -29,8 +29,8 @@ SECTIONS = {
     "idle": Section("idle", "p99, ms", names=2),
     "acks": Section("acks", "p99, ms"),
     "start": Section("start", "seconds"),
-    "mirror": Section("mirror --gb 0.8 --single-gb 0", "MB/s"),
-    "mirror-small": Section("mirror --gb 0 --single-gb 0.6", "MB/s"),
+    "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm", "MB/s"),
+    "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm", "MB/s"),
     "growth": Section("growth", ""),
 }
 
