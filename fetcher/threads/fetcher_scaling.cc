@@ -11,6 +11,9 @@ namespace {
 // The pauses are short when a catch-up begins: at 2 GB/s each millisecond counts.
 constexpr std::chrono::milliseconds kPauseMin{2};
 constexpr uint64_t kWindowBytesMin = 12 << 20;  // three responses, so that one slow write decides nothing
+// A partition that has caught up stays in the bulk lane until its next record. So a window that does not fill in this
+// time shows that the catch-up is over, or too slow to need a second thread.
+constexpr std::chrono::seconds kWindowTimeMax{5};
 // The part of its time that a lane spends fetching. The disk has no work from that lane meanwhile: on a disk of 1.7
 // GB/s one thread fetched for under 30 % of its time and copied 0.9 GB/s, and two copied 1.3 GB/s. Two threads at the
 // disk's limit each fetch half as long as one did, so kPercentToKeep is below half of kPercentToShare: otherwise the
@@ -46,13 +49,16 @@ void FetcherScaling::Measure(const LeaderLoad& load, TimePoint now) {
     percent_fetching_ = 0;
     return;
   }
+  int lanes = 0;
   for (const BulkLoad& lane : load) {
     window_.bytes += lane.bytes;
     window_.fetching += lane.fetching;
-    if (lane.partitions > 0) window_.lane_time += passed;
+    lanes += lane.partitions > 0 ? 1 : 0;
   }
-  if (window_.bytes < kWindowBytesMin || window_.lane_time.count() == 0) return;
-  percent_fetching_ = window_.fetching * 100 / window_.lane_time;
+  window_.lane_time += passed * lanes;
+  const bool is_full = window_.bytes >= kWindowBytesMin && window_.lane_time.count() > 0;
+  if (!is_full && window_.lane_time < kWindowTimeMax * lanes) return;
+  percent_fetching_ = is_full ? window_.fetching * 100 / window_.lane_time : 0;
   window_ = {};
 }
 

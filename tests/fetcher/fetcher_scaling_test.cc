@@ -61,7 +61,7 @@ TEST_F(FetcherScalingTest, AThreadThatWaitsForTheDiskStaysAlone) {
 }
 
 TEST_F(FetcherScalingTest, OverASlowLinkTheSecondThreadStays) {
-  ns_per_byte_ = 1000;
+  ns_per_byte_ = 200;
   FallBehind(8);
   EXPECT_EQ(ThreadsAfter(std::chrono::seconds(90), 95), 2);
   EXPECT_EQ(shares_, 1);
@@ -79,6 +79,15 @@ TEST_F(FetcherScalingTest, TheSecondThreadEndsAfterTheCatchUp) {
   FallBehind(0);
   EXPECT_EQ(ThreadsAfter(std::chrono::seconds(3), 0), 2);
   EXPECT_EQ(ThreadsAfter(std::chrono::seconds(3), 0), 1);
+}
+
+TEST_F(FetcherScalingTest, PartitionsThatRestInTheBulkLaneNeedOneThread) {
+  FallBehind(8);
+  ASSERT_EQ(ThreadsAfter(std::chrono::seconds(1), 95), 2);
+  ns_per_byte_ = 1'000'000'000;  // no records: the lanes wait in long polls
+  EXPECT_EQ(ThreadsAfter(std::chrono::seconds(12), 100), 1);
+  ThreadsAfter(std::chrono::hours(1), 100);
+  EXPECT_EQ(shares_, 1);
 }
 
 TEST_F(FetcherScalingTest, TheSecondThreadEndsWhenBothWaitForTheDisk) {

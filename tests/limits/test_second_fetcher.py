@@ -49,6 +49,12 @@ class SecondFetcherTest(ProgramTestCase):
         self.wait_for_threads(1)
         self.assert_copies_all()
 
+    def test_the_second_thread_ends_after_the_catch_up(self):
+        self.follow_slow_leader("ended")
+        self.wait_for_threads(2)
+        self.wait_for_threads(1)
+        self.assert_copies_all()
+
     def test_a_given_number_of_threads_wins(self):
         self.follow_slow_leader("given", "num.replica.fetchers=1\n")
         self.assert_copies_all()
