@@ -10,7 +10,7 @@ namespace {
 // A response with half of this from one partition is bulk.
 constexpr int32_t kTailPartitionBytes = 1 << 20;
 // Small enough for the processor's cache to hold what is received, checked and written, large enough that a write costs
-// little per byte: with 1 MiB a catch-up into memory is a fifth slower (`scripts/compare follow --settings`).
+// little per byte: with 512 KiB a catch-up into memory is a fifth slower (`scripts/compare follow --settings`).
 constexpr int32_t kResponseBytes = 4 << 20;
 // A partition that has just become active joins the next request of the tail lane: the one under way must end soon.
 constexpr std::chrono::milliseconds kTailWaitMax{20};
