@@ -5,48 +5,22 @@ import hashlib
 import json
 import os
 import pathlib
-import random
 import shlex
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))  # for all modules here
 
+from ports import free_port_range
 from program_runs import ROOT, wait_until
 from tcp_proxy import TcpProxy
 
 KAFKA = ROOT / "scripts" / "kafka"
 PROXY_HOST = "127.0.0.2"  # so that a proxy has its broker's port
 DRIVER_SOURCES = [pathlib.Path(__file__).resolve().parent / name for name in ("KafkaDriver.java", "DriverClients.java")]
-
-
-_ports_given = set()
-
-
-def free_port_range(count):
-    """First of `count` neighbouring free ports, below the range from which the system draws ports for clients."""
-    draw = random.SystemRandom()
-    for _ in range(200):
-        base = draw.randrange(20000, 32000 - count)
-        sockets = []
-        try:
-            if not _ports_given.isdisjoint(range(base, base + count)):
-                continue
-            for port in range(base, base + count):
-                sockets.append(socket.socket())
-                sockets[-1].bind(("127.0.0.1", port))
-            _ports_given.update(range(base, base + count))
-            return base
-        except OSError:
-            continue
-        finally:
-            for s in sockets:
-                s.close()
-    raise RuntimeError(f"no {count} neighbouring free ports")
 
 
 def kafka_script(*args, **options):
