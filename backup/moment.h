@@ -1,5 +1,5 @@
 // A moment of the source that a backup can restore: its topics, where each partition began and ended, its groups.
-// Plain data. docs/backup-format.md has the same as JSON.
+// Plain data. docs/reference/backup-format.md has the same as JSON.
 #pragma once
 
 #include <cstdint>

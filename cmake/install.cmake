@@ -12,7 +12,7 @@ install(TARGETS slipstream_log slipstream_throttle slipstream_session slipstream
   EXPORT slipstream ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} ${not_by_default})
 install(DIRECTORY include/slipstream/ ${PROJECT_BINARY_DIR}/released/ log throttle session fetcher broker DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/slipstream
   ${not_by_default} FILES_MATCHING PATTERN "*.h")
-install(FILES docs/embedding.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
+install(FILES docs/develop/embedding.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/slipstream)

@@ -7,14 +7,15 @@
 namespace slipstream {
 namespace {
 
+constexpr char kTroubleshooting[] = "docs/operate/troubleshooting.md";
+
 std::string Describe(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target) {
   const int64_t next = position.source_next.value, end = position.target_end.value;
   switch (position.question) {
     case OpenQuestion::kNone: break;
     case OpenQuestion::kNoPlace:
       return absl::StrCat("the last records of the target's ", target.ToString(), " are not in the source's ",
-                          source.ToString(), ", or several times: something else has written to the target, or the ",
-                          "source has lost them, or created the topic again; the target's log ends at offset ", end);
+                          source.ToString(), ", or are there several times; the target's log ends at offset ", end);
     case OpenQuestion::kNewTopic:
       return absl::StrCat("topic ", source.topic, " was deleted and created again at the source");
     case OpenQuestion::kSourceLostRecords:
@@ -22,8 +23,7 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
           "the source lost records that were copied already: its log differs from the copy from offset ", next, " on");
     case OpenQuestion::kOthersWrote:
       return absl::StrCat("something else has written to the target's ", target.ToString(),
-                          " since its records were copied up to offset ", next,
-                          " of the source; if clients have moved there in a failover, exchange source and target");
+                          " since its records were copied up to offset ", next, " of the source");
     case OpenQuestion::kTargetLacksRecords:
       return absl::StrCat(
           "the target's ", target.ToString(),
@@ -37,10 +37,9 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
 std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
   return absl::StrCat("the target's ", target.ToString(), " has records from offset ", position.ahead_from.value,
                       " to ", position.target_end.value - 1,
-                      " that were never copied. If it was the source before a failover, ",
-                      "use --start-at common-end: they stay there, are kept in files too, and the copy goes on behind ",
-                      "them, from offset ", position.source_next.value, " of the source on. If source and target are ",
-                      "swapped, exchange them: nothing was changed");
+                      " that were never copied. After a failover, --start-at common-end keeps them and resumes at ",
+                      "offset ", position.source_next.value,
+                      " of the source; if source and target are swapped, exchange them");
 }
 
 }  // namespace
@@ -48,13 +47,16 @@ std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& 
 std::string DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
                              const ClusterMetadata& target_cluster) {
   if (position.question == OpenQuestion::kAhead) return DescribeAhead(position, target);
-  const bool knows_place = position.question != OpenQuestion::kNoPlace && position.question != OpenQuestion::kNewTopic;
-  const std::string answer =
-      knows_place
-          ? absl::StrCat("--start-at common-end copies from offset ", position.source_next.value, " on")
-          : absl::StrCat("--start-at '", source.topic, "=beginning' copies all of it, also what is there already");
-  return absl::StrCat(Describe(position, source, target), "; ", answer, ", behind the records that the target has; or ",
-                      HowToCopyAgain(target.topic, target_cluster));
+  const std::string what = Describe(position, source, target);
+  if (position.question == OpenQuestion::kNewTopic)
+    return absl::StrCat(what, "; --start-at '", source.topic, "=beginning' appends the new topic to the copy; or ",
+                        HowToCopyAgain(target.topic, target_cluster));
+  if (position.question == OpenQuestion::kNoPlace)
+    return absl::StrCat(what, ". Check that source and target are not swapped, then see ", kTroubleshooting);
+  const char* const unless_moved =
+      position.question == OpenQuestion::kOthersWrote ? "After a failover, exchange source and target; otherwise " : "";
+  return absl::StrCat(what, ". ", unless_moved, "--start-at common-end resumes at offset ", position.source_next.value,
+                      " and appends to the target: see ", kTroubleshooting);
 }
 
 }  // namespace slipstream

@@ -37,8 +37,7 @@ install(DIRECTORY ${pages}/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT p
 install(FILES ${pages}/slipstream DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT program)
 install(DIRECTORY ${packaging}/monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/slipstream COMPONENT program)
 install(DIRECTORY ${packaging}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
-install(DIRECTORY docs/logins DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
-install(FILES docs/operating.md docs/mirroring.md docs/link.md docs/failover.md docs/backup.md docs/backup-format.md docs/settings.md docs/limits.md docs/json.md docs/performance.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 
 # The licences of the libraries that are a part of the program.
 file(READ LICENSE copyright)

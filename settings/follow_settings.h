@@ -60,7 +60,7 @@ std::vector<std::string> HeldUntilRestart(const FollowSettings& running, const F
 void AddConnectionProperties(PropertyTable& table, ClientConfig& client);
 // Adds the settings of fetches that `join` has too. REQUIRES: `fetcher` outlives the table.
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher);
-// For docs/settings.md.
+// For docs/reference/settings.md.
 std::vector<SettingDescription> DescribeFollowSettings();
 
 }  // namespace slipstream

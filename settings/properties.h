@@ -23,7 +23,7 @@ struct WrittenSetting {
   std::string place;  // "--property", "follow.properties line 3"
 };
 
-// A setting as docs/settings.md lists it.
+// A setting as docs/reference/settings.md lists it.
 struct SettingDescription {
   std::string name, by_default, accepted, help;  // accepted: "1ms to 1h"; empty: `help` says it
   std::vector<std::string> aliases;

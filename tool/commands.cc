@@ -96,7 +96,7 @@ constexpr char kRestoreExamples[] =
     "Examples:\n"
     "  slipstream restore s3://bucket/east --at '2026-12-22 14:29' --log-dir /data/kafka\n"
     "  slipstream restore s3://bucket/east --check\n\n"
-    "docs/backup.md says how the log dir becomes a new cluster, or how its topics get into a live one.\n";
+    "docs/guides/restore.md says how the log dir becomes a new cluster, or how its topics get into a live one.\n";
 constexpr char kLeadExamples[] =
     "Examples:\n"
     "  slipstream lead --log-dir /data/copy\n"
@@ -111,7 +111,7 @@ constexpr char kJoinExamples[] =
 constexpr char kHandOverExamples[] =
     "Example:\n"
     "  slipstream hand-over /data/kafka\n\n"
-    "Run it before the first start of the new cluster. docs/operating.md has all steps, under \"A new cluster\".\n";
+    "Run it before the first start of the new cluster. docs/guides/restore.md has all steps.\n";
 constexpr char kProduceExamples[] =
     "Examples:\n"
     "  echo 'hello' | slipstream produce --bootstrap-server broker1:9092 --topic greetings\n"

@@ -32,7 +32,7 @@ struct ConsumeSettings {
 
 void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags);
 std::string ConsumePropertiesHelp();
-// For docs/settings.md.
+// For docs/reference/settings.md.
 std::vector<SettingDescription> DescribeConsumerSettings();
 std::vector<SettingDescription> DescribeRecordSettings();
 // Returns the properties for lines, then those of the consumer, and where they are from.

@@ -21,7 +21,7 @@ struct JoinFlags {
 
 void AddJoinFlags(CLI::App& command, JoinFlags& flags);
 std::string JoinPropertiesHelp();
-std::vector<SettingDescription> DescribeJoinSettings();  // for docs/settings.md
+std::vector<SettingDescription> DescribeJoinSettings();  // for docs/reference/settings.md
 // Runs until SIGINT or SIGTERM, then hands over and closes the logs cleanly. Prints "joined cluster ..." on stdout once
 // this broker takes part.
 absl::Status RunJoin(const JoinFlags& flags);

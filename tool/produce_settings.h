@@ -32,7 +32,7 @@ struct ProduceSettings {
 
 void AddProduceFlags(CLI::App& command, ProduceFlags& flags);
 std::string ProducePropertiesHelp();
-// For docs/settings.md.
+// For docs/reference/settings.md.
 std::vector<SettingDescription> DescribeProducerSettings();
 std::vector<SettingDescription> DescribeLineSettings();
 // Returns the properties for lines, then those of the producer, and where they are from.

@@ -1,4 +1,4 @@
-// The generated part of docs/settings.md.
+// The generated part of docs/reference/settings.md.
 #pragma once
 
 #include <string>

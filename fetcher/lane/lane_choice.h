@@ -1,5 +1,5 @@
 // Decides which of a fetcher thread's lanes a partition belongs in, and how much each lane asks for. Pure.
-// docs/architecture.md explains why there are three lanes.
+// docs/develop/architecture.md explains why there are three lanes.
 #pragma once
 
 #include <chrono>

@@ -7,7 +7,8 @@
 //   std::unique_ptr<slipstream::Follower> follower;
 //   if (auto status = slipstream::Follower::Start(options, follower); !status.ok()) return Fail(status.message);
 //
-// This header needs the standard library only. Errors are returned, nothing is thrown. docs/embedding.md has more.
+// This header needs the standard library only. Errors are returned, nothing is thrown.
+// docs/develop/embedding.md has more.
 #pragma once
 
 #include <chrono>

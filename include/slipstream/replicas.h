@@ -13,7 +13,8 @@
 //   // Leader or follower, as the controller has decided:
 //   if (auto status = replicas->Become(state); !status.ok()) return Fail(status.message);
 //
-// This header needs the standard library only. Errors are returned, nothing is thrown. docs/embedding.md has more.
+// This header needs the standard library only. Errors are returned, nothing is thrown.
+// docs/develop/embedding.md has more.
 // It is long because it is the whole interface of a broker: every type that a call takes or returns is in it.
 #pragma once
 
@@ -106,7 +107,7 @@ class Replicas final {
     std::string cluster_id;                       // the same for all brokers of the cluster
     std::vector<std::filesystem::path> log_dirs;  // created when absent; new partitions are spread over them
     std::string listen;                           // "IP:PORT" where followers fetch; port 0: any free one
-    // Settings by Kafka's names: {"min.insync.replicas", "2"}. docs/embedding.md says which.
+    // Settings by Kafka's names: {"min.insync.replicas", "2"}. docs/develop/embedding.md says which.
     std::map<std::string, std::string> properties;
     // Called with the changes of the ISR that are wanted now. When the controller has decided, pass its state to
     // Become. A controller that refuses a change raises partition_epoch and leaves the ISR as it is. Until Become the

@@ -13,14 +13,13 @@ using ::testing::HasSubstr;
 
 TEST(SettingsPageTest, TheManualHasWhatTheProgramPrints) {
   const absl::StatusOr<std::string> manual =
-      ReadWholeFile(SystemFileIo(), TestData() + "/../docs/settings.md", 1 << 20);
+      ReadWholeFile(SystemFileIo(), TestData() + "/../docs/reference/settings.md", 1 << 20);
   ASSERT_TRUE(manual.ok()) << manual.status();
   const std::string page = SettingsPage();
   const size_t at = manual->find(page.substr(0, page.find('\n')));
   ASSERT_NE(at, std::string::npos);
-  EXPECT_EQ(manual->substr(at), page)
-      << "write it again: sed -i '/^<!-- Printed/,$d' docs/settings.md; build/release/slipstream settings >> "
-         "docs/settings.md";
+  EXPECT_EQ(manual->substr(at), page) << "write it again: sed -i '/^<!-- Printed/,$d' docs/reference/settings.md; "
+                                         "build/release/slipstream settings >> docs/reference/settings.md";
 }
 
 TEST(SettingsPageTest, BoundsComeFromTheChecksInTheUnitOfTheDefault) {

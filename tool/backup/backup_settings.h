@@ -44,7 +44,7 @@ void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help)
 absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings);
 
 std::string BackupPropertiesHelp();
-std::vector<SettingDescription> DescribeBackupSettings();                          // for docs/settings.md
+std::vector<SettingDescription> DescribeBackupSettings();                          // for `slipstream settings`
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags);  // for `slipstream config`
 
 }  // namespace slipstream

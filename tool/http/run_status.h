@@ -23,7 +23,7 @@ struct PartitionStatus {
   std::string flow;                                 // of a mirror with a configuration file: "east->west"
   TopicPartition partition;                         // of a mirror: at the source
   std::optional<TopicPartition> target;             // of a mirror: where its records go
-  absl::string_view state;                          // a word of docs/json.md; lives as long as the program
+  absl::string_view state;                          // a word of docs/reference/json.md; lives as long as the program
   NoticeSeverity severity = NoticeSeverity::kInfo;  // kWarning: stands still; kError: somebody has to act
   std::string reason;                               // why it is in this state; "": all is well
   std::optional<std::chrono::system_clock::time_point> since;

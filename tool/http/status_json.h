@@ -7,7 +7,7 @@
 
 namespace slipstream {
 
-// One object, with the words of docs/json.md. What is unknown is left out.
+// One object, with the words of docs/reference/json.md. What is unknown is left out.
 std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_point now);
 
 }  // namespace slipstream
