@@ -1,4 +1,4 @@
-"""Runs the comparisons that docs/performance.md shows, and writes their tables and charts there.
+"""Runs the comparisons that docs/develop/performance.md shows, and writes their tables and charts there.
 
 Run it while nothing else runs. All of them take about an hour. Name some to measure only those; the others stay as they are.
 """
@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from comparison import ROOT, Report, reports, table
 
-PAGE = ROOT / "docs" / "performance.md"
+PAGE = ROOT / "docs" / "develop" / "performance.md"
 
 
 @dataclass(frozen=True)

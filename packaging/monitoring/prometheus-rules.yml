@@ -1,4 +1,4 @@
-# Alerts on the metrics that slipstream serves with --http. docs/operating.md says what each one means and what to do.
+# Alerts on the metrics that slipstream serves with --http. docs/operate/monitoring.md says what each one means and what to do.
 groups:
   - name: slipstream
     rules:
@@ -9,7 +9,7 @@ groups:
           severity: critical
         annotations:
           summary: Slipstream on {{ $labels.instance }} does not run, or its metrics cannot be reached
-          runbook: "SlipstreamDown in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamDown in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamRestarts
         expr: changes(slipstream_start_time_seconds[30m]) > 2
@@ -17,7 +17,7 @@ groups:
           severity: warning
         annotations:
           summary: Slipstream on {{ $labels.instance }} has started {{ $value }} times in 30 minutes
-          runbook: "SlipstreamRestarts in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamRestarts in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamPartitionFailed
         expr: count without (partition) (slipstream_partition_state{state=~"failed|offline|diverged"}) > 0
@@ -26,7 +26,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.topic }} are not copied: {{ $labels.state }}"
-          runbook: "SlipstreamPartitionFailed in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamPartitionFailed in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamGap
         expr: count without (partition) (slipstream_partition_state{state=~"gap|stopped_by_gap"}) > 0
@@ -34,7 +34,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.topic }}: the source deleted records before they were copied"
-          runbook: "SlipstreamGap in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamGap in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamLag
         expr: max without (partition) (slipstream_partition_lag_seconds) > 300
@@ -43,7 +43,7 @@ groups:
           severity: warning
         annotations:
           summary: The copy of {{ $labels.topic }} lacks records that are {{ $value | humanizeDuration }} old
-          runbook: "SlipstreamLag in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamLag in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamNoLeader
         expr: count without (partition) (slipstream_partition_awaits_leader == 1) > 0
@@ -52,7 +52,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.topic }}: their leaders do not respond, or refuse the records"
-          runbook: "SlipstreamNoLeader in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamNoLeader in /usr/share/doc/slipstream/operate/monitoring.md"
 
       # Kafka's own brokers may have the first metric too.
       - alert: SlipstreamNotCaughtUp
@@ -62,7 +62,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.topic }} have not caught up since the start of slipstream"
-          runbook: "SlipstreamNotCaughtUp in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamNotCaughtUp in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamGroupFailed
         expr: slipstream_group_state{state="failed"} > 0
@@ -71,7 +71,7 @@ groups:
           severity: warning
         annotations:
           summary: The offsets of consumer group {{ $labels.group }} are not copied
-          runbook: "SlipstreamGroupFailed in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamGroupFailed in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamBackupOld
         expr: slipstream_backup_age_seconds > 900
@@ -80,7 +80,7 @@ groups:
           severity: critical
         annotations:
           summary: The newest moment that the backup on {{ $labels.instance }} can restore is {{ $value | humanizeDuration }} old
-          runbook: "SlipstreamBackupOld in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamBackupOld in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamBackupIncomplete
         expr: slipstream_backup_partitions_lacking > 0
@@ -89,4 +89,4 @@ groups:
           severity: critical
         annotations:
           summary: The newest moment of the backup on {{ $labels.instance }} lacks records of {{ $value }} partitions
-          runbook: "SlipstreamBackupIncomplete in /usr/share/doc/slipstream/operating.md"
+          runbook: "SlipstreamBackupIncomplete in /usr/share/doc/slipstream/operate/monitoring.md"

@@ -99,7 +99,7 @@ class MonitoringTest(KafkaTestCase):
         wait_until(lambda: counted("SlipstreamNoLeader", read()) == 2, "both partitions counted by the alert")
 
     def test_every_state_exists(self):
-        rows = [line for line in (DOCS / "json.md").read_text().splitlines() if line.startswith(("| `state`", "| `groups`"))]
+        rows = [line for line in (DOCS / "reference" / "json.md").read_text().splitlines() if line.startswith(("| `state`", "| `groups`"))]
         states = set(re.findall(r"`(\w+)`", "\n".join(rows)))
         named = {state for _, expression in expressions() for selector in selectors(expression)
                  for matcher in selector.matchers.matchers if matcher.name == "state" for state in matcher.value.split("|")}
@@ -107,5 +107,5 @@ class MonitoringTest(KafkaTestCase):
         self.assertLessEqual(named, states)
 
     def test_the_manual_explains_every_alert(self):
-        explained = re.findall(r"\n\n`(Slipstream\w+)`: [^`\n]{20}", (DOCS / "operating.md").read_text())
+        explained = re.findall(r"\n\n`(Slipstream\w+)`: [^`\n]{20}", (DOCS / "operate" / "monitoring.md").read_text())
         self.assertEqual(explained, [rule["alert"] for rule in ALERTS])

@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-import paths  # noqa: F401  isort: skip
+from paths import PACKAGING  # isort: skip
 
 from program_runs import EXIT_CANNOT_START, ProgramTestCase, program
 
@@ -39,6 +39,19 @@ class PackageTest(ProgramTestCase):
         self.assertIn("libssl3", needed)
         self.assertNotRegex(needed, "absl|rocksdb")
         self.assertEqual(output_of(self.root / "usr/bin/slipstream", "--version"), output_of(program(), "--version"))
+
+    def test_it_has_the_whole_manual(self):
+        docs, installed = PACKAGING.parent / "docs", self.root / "usr/share/doc/slipstream"
+        names = [path.relative_to(docs) for path in docs.rglob("*") if path.is_file()]
+        self.assertIn("guides/mirror.md", map(str, names))
+        for name in names:
+            self.assertEqual((installed / name).read_bytes(), (docs / name).read_bytes(), name)
+
+    def test_services_and_alerts_name_pages_that_it_has(self):
+        for pattern in ("*.service", "prometheus-rules.yml"):
+            pages = {page for path in self.root.rglob(pattern) for page in re.findall(r"/(usr/share/doc/\S+\.md)", path.read_text())}
+            self.assertTrue(pages, pattern)
+            self.assertEqual([page for page in pages if not (self.root / page).is_file()], [])
 
     def test_man_pages_have_every_flag(self):
         self.assertIn("follow", self.commands)
