@@ -1,8 +1,12 @@
 """One client costs the others nothing: what `lead` does with requests that are cheap to send and could be dear to answer."""
 
 import contextlib
+import os
 import pathlib
 import resource
+import select
+import signal
+import socket
 import ssl
 import sys
 import time
@@ -63,7 +67,7 @@ class LimitsTest(LimitsChecks, ProgramTestCase):
         address = lead.wait_for_output(r"listening on (\S+)")[1]
         for count, gets_response in (1000, True), (3000, False):  # 32 and 96 MB
             names = array([string(str(number).ljust(32_000, "x")) for number in range(count)])
-            with self.subTest(count=count), WireClient(address, 60) as client:
+            with self.subTest(count=count), WireClient(address) as client:
                 self.assertEqual(client.call(request(METADATA, 1, names)) is not None, gets_response)
                 self.assertLess(peak_memory_mb(lead.process), MEMORY_MB)
         lead.wait_for_output("Metadata request of .* bytes; at most 33554432")
@@ -88,14 +92,21 @@ class LimitsTest(LimitsChecks, ProgramTestCase):
             self.assertIsNotNone(client.call(request(API_VERSIONS, 0)))
             new = [stack.enter_context(WireClient(address)) for _ in range(1000)]
             hello = first_message(context)
+            # The broker finds all of it at once, the request last. epoll lists sockets in the order in which their responses came.
+            responses = stack.enter_context(select.epoll())
+            lead.process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, lead.process.pid, os.WSTOPPED)
             for each in new:
                 each.send(hello)
-            begin = time.monotonic()
-            self.assertIsNotNone(client.call(request(API_VERSIONS, 0)))
-            waited = time.monotonic() - begin
-            for each in new:
-                self.assertTrue(each.socket.recv(1))
-            self.assertLess(waited, (time.monotonic() - begin) / 4)
+            client.send(request(API_VERSIONS, 0))
+            for each in (*new, client):
+                responses.register(each.socket, select.EPOLLIN)
+            lead.process.send_signal(signal.SIGCONT)
+            for each in (*new, client):
+                self.assertTrue(socket.socket.recv(each.socket, 1, socket.MSG_PEEK))  # below TLS
+            order = [descriptor for descriptor, _ in responses.poll(0, len(new) + 1)]
+            self.assertLess(order.index(client.socket.fileno()), len(new) / 4, "handshakes before the response")
+            self.assertIsNotNone(client.receive())
 
 
 def first_message(context):

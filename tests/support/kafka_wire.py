@@ -64,7 +64,7 @@ def request(api, version, body=b""):
 class WireClient:
     """One connection that sends frames as they are."""
 
-    def __init__(self, address, seconds=10):
+    def __init__(self, address, seconds=60):
         host, port = address.rsplit(":", 1)
         self.socket = socket.create_connection((host, int(port)), timeout=seconds)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

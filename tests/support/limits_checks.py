@@ -1,20 +1,23 @@
-"""What holds while a client sends a costly request: the response comes in time, memory stays bounded, others are served."""
+"""What holds while a client sends a costly request: it costs the broker little CPU time and memory, and others are served.
+
+`scripts/compare limits` measures how much it delays them."""
 
 import contextlib
 import pathlib
 import re
 import time
 
-from client_delays import another_client
 from costly_requests import COSTLY, PASSWORD, USER
-from kafka_wire import METADATA, WireClient, int32, request
+from kafka_wire import METADATA, WireClient, array, int32, request, string
 
-RESPONSE_SECONDS = 1
+RESPONSE_CPU_SECONDS = 1
 MEMORY_MB = 256
-# A loaded machine delays a client by this much now and then, whatever the broker does.
-DELAY_SECONDS_ALWAYS_ALLOWED = 0.02
-MEASURED_SECONDS = 1
-TRIES = 4  # other programs on this machine delay a client too
+ROUNDS = 3  # memory that a request leaves behind adds up
+
+
+def cpu_seconds(process):
+    """Returns user and system time so far, of all threads. Other programs on the machine do not add to it."""
+    return time.clock_gettime(~process.pid << 3 | 2)  # the id that clock_getcpuclockid(3) returns
 
 
 def peak_memory_mb(process):
@@ -44,56 +47,47 @@ class LimitsChecks:
                 client = stack.enter_context(WireClient(address, 0.05))
                 with contextlib.suppress(TimeoutError):  # the broker stops reading
                     client.send(requests)
-            with another_client(address, self.topic) as other:
-                time.sleep(MEASURED_SECONDS)
-                self.assertLess(other.stop(), RESPONSE_SECONDS)
+            time.sleep(1)  # lets the broker read as much as it wants to
+            self.assert_is_served(stack.enter_context(WireClient(address)))
         self.assertLess(peak_memory_mb(process), MEMORY_MB, "peak memory in MB")
+
+    def assert_is_served(self, client):
+        self.assertIn(string(self.topic), client.call(request(METADATA, 1, array([string(self.topic)]))) or b"")
 
     def check_costly(self, row):
         address, process = self.address(row.logs_in), self.broker(row.logs_in).process
-        with WireClient(address, 60) as client:
-            for frame in row.prepare():
-                self.assertIsNotNone(client.call(frame), "the preparation has failed")
-        frames = row.frames()
+        frames = self.prepare(row)
         forget_peak_memory(process)
-        for _ in range(TRIES):
-            usual, during, response = self.compare_delays(row, address, frames)
-            if during < max(2 * usual, DELAY_SECONDS_ALWAYS_ALLOWED) and response < RESPONSE_SECONDS:
-                break
-        else:
-            self.fail(f"the other client's p99 rose from {usual:.3f} to {during:.3f} s, and the response took {response:.3f} s")
+        with WireClient(address) as other:
+            if row.logs_in:
+                other.log_in(USER, PASSWORD)
+            for _ in range(ROUNDS):
+                with self.costly_clients(row, frames, lambda: cpu_seconds(process)) as longest:
+                    self.assertLess(longest, RESPONSE_CPU_SECONDS, "CPU seconds for one response")
+                    self.assert_is_served(other)
         self.assertLess(peak_memory_mb(process), MEMORY_MB, "peak memory in MB")
 
-    def compare_delays(self, row, address, frames):
-        """Returns the 99th percentile of another client's delays before and while the row is sent, and the slowest response to it."""
-        login = (USER, PASSWORD) if row.logs_in else ()
-        with another_client(address, self.topic, login) as other:
-            time.sleep(MEASURED_SECONDS)
-            usual = other.stop()
-        with another_client(address, self.topic, login) as other:
-            stop = time.monotonic() + MEASURED_SECONDS
-            slowest = 0
-            while True:  # at least once
-                slowest = max(slowest, self.send_costly(row, address, frames))
-                if time.monotonic() > stop:
-                    return usual, other.stop(), slowest
+    def prepare(self, row):
+        """Sends what the row needs beforehand, and returns its frames."""
+        with WireClient(self.address(row.logs_in)) as client:
+            for frame in row.prepare():
+                self.assertIsNotNone(client.call(frame), "the preparation has failed")
+        return row.frames()
 
-    def send_costly(self, row, address, frames):
-        """Returns the seconds until the slowest response."""
-        clients, slowest = [], 0
-        try:
+    @contextlib.contextmanager
+    def costly_clients(self, row, frames, clock):
+        """Sends the frames on each connection of the row, and keeps these open. Yields the longest time of a response on `clock`."""
+        address, longest = self.address(row.logs_in), 0
+        with contextlib.ExitStack() as stack:
             for _ in range(row.connections):
-                clients.append(WireClient(address))
+                client = stack.enter_context(WireClient(address))
                 for frame in frames:
-                    begin = time.monotonic()
-                    response = clients[-1].call(frame)
-                    slowest = max(slowest, time.monotonic() - begin)
+                    begin = clock()
+                    response = client.call(frame)
+                    longest = max(longest, clock() - begin)
                 if row.closes:
                     self.assertIsNone(response)
                 else:
                     self.assertIsNotNone(response, "the connection was closed")
                     row.check(response)
-            return slowest
-        finally:
-            for client in clients:
-                client.socket.close()
+            yield longest

@@ -1,10 +1,12 @@
-"""How long another client waits for its responses meanwhile. A process of its own, so that it does not wait for the test's thread."""
+"""How long another client waits for its responses meanwhile. A process of its own, so that it does not wait for the comparison's thread."""
 
 import contextlib
+import os
 import select
 import subprocess
 import sys
 import time
+from collections.abc import Iterator, Sequence
 
 from kafka_wire import METADATA, WireClient, array, request, string
 
@@ -14,12 +16,13 @@ PAUSE_SECONDS = 0.002  # between two requests
 class ClientDelays:
     """Asks a broker for the metadata of one topic, again and again. `login`: user and password, if the broker wants them."""
 
-    def __init__(self, address, topic, login=()):
+    def __init__(self, address: str, topic: str, login: Sequence[str]) -> None:
         self.process = subprocess.Popen([sys.executable, "-B", __file__, address, topic, *login], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        text=True)
+                                        text=True, env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
+        assert self.process.stdout
         self.process.stdout.readline()  # it is connected
 
-    def stop(self):
+    def stop(self) -> float:
         """Returns the 99th percentile in seconds."""
         output, _ = self.process.communicate("")
         if self.process.returncode != 0:
@@ -29,19 +32,16 @@ class ClientDelays:
 
 
 @contextlib.contextmanager
-def another_client(address, topic, login=()):
+def another_client(address: str, topic: str, login: Sequence[str]) -> Iterator[ClientDelays]:
     delays = ClientDelays(address, topic, login)
-    try:
-        yield delays
-    finally:
-        if delays.process.poll() is None:
+    with delays.process:
+        try:
+            yield delays
+        finally:
             delays.process.kill()
-            delays.process.wait()
-        delays.process.stdin.close()
-        delays.process.stdout.close()
 
 
-def main():
+def main() -> None:
     address, topic, *login = sys.argv[1:]
     delays = []
     with WireClient(address, 30) as client:
