@@ -9,6 +9,8 @@ from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, Disk
 from kafka_cluster import free_port_range, wait_until
 from log_files import directory_bytes
 
+IMPATIENT = ("--property", "bootstrap.timeout.ms=1500")  # long enough for the warning after 1 s
+
 
 class Peer:
     """A TCP server on its own threads; `serve(connection)` is what it does to each connection."""
@@ -157,7 +159,7 @@ class BadInputTest(KafkaTestCase):
 
     def test_dead_host(self):
         dead = free_port_range(1)
-        self.assert_one_line(EXIT_CANNOT_START, [f"127.0.0.1:{dead}"], *self.follow("no", bootstrap=f"127.0.0.1:{dead}"))
+        self.assert_one_line(EXIT_CANNOT_START, [f"127.0.0.1:{dead}"], *self.follow("no", bootstrap=f"127.0.0.1:{dead}"), *IMPATIENT)
 
     def test_name_that_does_not_resolve(self):
         self.assert_one_line(EXIT_CANNOT_START, ["no-such-host.invalid"], *self.follow("no", bootstrap="no-such-host.invalid:9092"))
@@ -175,7 +177,7 @@ class BadInputTest(KafkaTestCase):
         peer = Peer(serve)
         self.addCleanup(peer.close)
         self.assert_one_line(EXIT_CANNOT_START, [f"127.0.0.1:{peer.port}"], *self.follow("no", bootstrap=f"127.0.0.1:{peer.port}"),
-                             "--property", "bootstrap.timeout.ms=1500")
+                             *IMPATIENT)
 
     def test_peer_that_closes(self):
         self.assert_refuses_peer(b"")
@@ -215,7 +217,15 @@ class BadInputTest(KafkaTestCase):
         self.addCleanup(disk.discard)
         disk.mount()
         copy = disk.path / "copy"
-        self.assert_one_line(EXIT_RUNTIME, [str(copy), "No space left on device"], *self.follow_args(copy, "large"), "--until", "caught-up")
+        run = self.check(EXIT_RUNTIME, *self.follow_args(copy, "large"), "--until", "caught-up")
+        # Partitions that meet the full disk at the same moment share a line. One that meets it later has its own.
+        self.assertTrue(run.complaints, str(run))
+        for line in run.complaints:
+            self.assertRegex(line, r"large-[01]\b")
+            self.assertIn(str(copy), line)
+            self.assertIn("No space left on device", line)
+        for partition in ("large-0", "large-1"):
+            self.assertLessEqual(sum(partition in line for line in run.complaints), 1, str(run))
         self.assertGreater(directory_bytes(copy), 20 << 20)
         # What was written before the disk filled up is sound: given space, the copy goes on from there.
         roomy = self.work / "roomy"

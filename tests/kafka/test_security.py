@@ -77,8 +77,7 @@ class SecurityTest(KafkaTestCase):
             self.assert_same_bytes(TOPIC, copy)
             self.assertNotIn("canary", self.check(EXIT_DONE, "verify", "--config", config, f"kafka://{self.address(listener)}/{TOPIC}", copy).output)
         else:
-            self.assertEqual(len(run.complaints), 1, run)
-            self.assertIn(self.address(listener), run.stderr)
+            self.assert_line_of_error(run, [self.address(listener)])
         return run.stderr
 
     def test_tls_copies_and_verifies(self):

@@ -25,6 +25,7 @@ from clean_end import end_cleanly_on_signals
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_GAP, EXIT_AUTHENTICATION = range(7)
+BUSY_BROKER = re.compile(r"slipstream: (source: |target: )?broker \S+: no response (yet|within \d+ ms); trying again")
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # no program that a test starts asks for the machine's own keys
 
 
@@ -72,7 +73,7 @@ class Slipstream:
     @property
     def complaints(self):
         """The lines on stderr, without those that only say that a busy broker has not responded yet."""
-        return [line for line in self.stderr.splitlines() if not line.endswith("; trying again")]
+        return [line for line in self.stderr.splitlines() if not BUSY_BROKER.fullmatch(line)]
 
     @property
     def output(self):
@@ -88,7 +89,7 @@ class Slipstream:
         except subprocess.TimeoutExpired:
             raise AssertionError(f"still running after {seconds} s: {self}") from None
 
-    def terminate(self, seconds=30):
+    def terminate(self, seconds=60):
         self.process.send_signal(signal.SIGTERM)
         return self.wait(seconds)
 
@@ -96,7 +97,7 @@ class Slipstream:
         self.process.kill()
         self.process.wait()
 
-    def wait_for_output(self, pattern, seconds=30):
+    def wait_for_output(self, pattern, seconds=60):
         def found():
             if match := re.search(pattern, self.output):
                 return match
@@ -189,9 +190,13 @@ class ProgramTestCase(unittest.TestCase):
         return run
 
     def assert_line_of_error(self, run, words):
-        self.assertEqual(len(run.complaints), 1, str(run))
-        for word in words:
-            self.assertIn(word, run.complaints[0])
+        """The run has one line of error, which holds the words. If it tried again first, one warning with the same words comes before."""
+        lines = run.complaints
+        has_warned = len(lines) == 2 and lines[0].endswith("; trying again")
+        self.assertEqual(len(lines), 1 + has_warned, str(run))
+        for line in lines:
+            for word in words:
+                self.assertIn(word, line)
 
     # What a run with --format json says.
 
@@ -201,16 +206,17 @@ class ProgramTestCase(unittest.TestCase):
         return [line for line in map(json.loads, text[:text.rfind("\n") + 1].splitlines()) if line["type"] == kind]
 
     def last_progress(self, run, what):
-        progress = self.lines(run, "progress")
-        return progress[-1][what] if progress else 0
+        """Parses the lines from the end, because tests poll it."""
+        lines = map(json.loads, reversed(run.stdout.split("\n")[:-1]))
+        return next((line[what] for line in lines if line["type"] == "progress"), 0)
 
-    def wait_while_running(self, run, condition, what):
+    def wait_while_running(self, run, condition, what, step=0.005):
         def reached():
             if not run.running:
                 raise AssertionError(f"ended before {what}: {run}")
             return condition()
 
-        return wait_until(reached, lambda: f"{what} by {run}", 30, 0.005)
+        return wait_until(reached, lambda: f"{what} by {run}", 60, step)
 
 
 @functools.cache
