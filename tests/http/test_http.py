@@ -8,6 +8,7 @@ import urllib.error
 import urllib.request
 
 from browser import Browser
+from ports import free_port_range
 from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, wait_until
 
 METRIC = re.compile(r'([a-z_]+)(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? -?[0-9.e+-]+')
@@ -16,7 +17,7 @@ METRIC = re.compile(r'([a-z_]+)(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? -?[0-9.e+
 class HttpTest(ProgramTestCase):
     @classmethod
     def set_up_class(cls):
-        cls.source, cls.source_address = cls.lead("source", "127.0.0.1:0", "orders:3:1MB", "other:1:1MB", "clash:1:100KB")
+        cls.source, cls.source_address = cls.lead("source", f"127.0.0.1:{free_port_range(1)}", "orders:3:1MB", "other:1:1MB", "clash:1:100KB")
         cls.target, cls.target_address = cls.lead("target", "127.0.0.1:0", "clash:1:200KB")
         cls.mirror = cls.start("mirror", "--source", cls.source_address, "--target", cls.target_address, "--topic", "orders,other",
                                "--http", "127.0.0.1:0")
@@ -176,7 +177,7 @@ class HttpTest(ProgramTestCase):
         self.assertTrue(run.stdout.startswith("mirror: 4 partitions, 4 caught up, lag 0, 0 failed\n"), run.stdout)
 
     def test_mistakes_are_one_line(self):
-        with socket.create_server(("127.0.0.1", 0)) as other:
+        with socket.create_server(("127.0.0.1", free_port_range(1))) as other:
             used = f"127.0.0.1:{other.getsockname()[1]}"
             mirror = ("mirror", "--source", self.source_address, "--target", self.target_address, "--topic", "orders", "--http")
             self.assert_one_line(EXIT_CANNOT_START, [used, "in use"], *mirror, used)

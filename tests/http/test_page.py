@@ -71,10 +71,14 @@ class PageTest(ProgramTestCase):
     def first_row(self):
         return self.browser.run("document.querySelector('tbody tr.info, tbody tr.error').innerText.split('\\t')")
 
-    def milliseconds(self, action):
-        """How long the page takes from an action to its new layout: the best of fifty, because other programs run too."""
-        script = f"(() => {{ const began = performance.now(); {action}; document.body.offsetHeight; return performance.now() - began; }})()"
-        return min(self.browser.run(script) for _ in range(50))
+    def cpu_milliseconds(self, action):
+        """Returns the CPU time of the page's thread from an action to its new layout. Other programs do not add to it."""
+        def used():
+            return next(each["value"] for each in self.browser.call("Performance.getMetrics")["metrics"] if each["name"] == "ThreadTime")
+
+        began = used()
+        self.browser.run(f"{action}; document.body.offsetHeight")
+        return 1000 * (used() - began)
 
     def test_a_failed_partition_comes_first_with_its_reason(self):
         self.assertEqual(self.first_row()[:2], ["topic-388-17", "failed"])
@@ -102,13 +106,15 @@ class PageTest(ProgramTestCase):
         self.assertEqual(shown, ["0", "unknown", "at least 1,200"])
 
     def test_ten_thousand_partitions_are_sorted_and_filtered_within_100_ms(self):
+        self.browser.call("Performance.enable")
         for action in ("document.querySelector('th[data-field=lag] button').click()",
                        "document.querySelector('th[data-field=partition] button').click()",
                        "document.querySelector('th[data-field=state] button').click()",
                        "document.querySelector('#filter').value += '7'; document.querySelector('#filter').oninput()",
                        "document.querySelector('#filter').value = ''; document.querySelector('#filter').oninput()",
                        "document.querySelector('#scroll').scrollTop += 90000; document.querySelector('#scroll').onscroll()"):
-            took = self.milliseconds(action)
+            # The page may load a new status meanwhile, so the best try counts.
+            took = min(self.cpu_milliseconds(action) for _ in range(10))
             print(f"{took:6.1f} ms: {action}")
             self.assertLess(took, 100, action)
 

@@ -52,6 +52,12 @@ class SubcommandsTest(ProgramTestCase):
         # The target of a mirror may have topics of its own.
         self.check(EXIT_DONE, "verify", "--records", *reversed(both))
 
+    def test_consume_prints_what_produce_wrote(self):
+        topic = ("--bootstrap-server", self.lead("echo", "--auto-create")[1], "--topic", "echo")
+        subprocess.run([program(), "produce", *topic, "--property", "parse.key=true"], input="a\tone\nb\ttwo\n", text=True, check=True)
+        run = self.check(EXIT_DONE, "consume", *topic, "--from-beginning", "--max-messages", 2, "--property", "print.key=true")
+        self.assertEqual(run.stdout, "a\tone\nb\ttwo\n")
+
     def test_a_copy_with_records_of_its_own_does_not_get_those_of_the_source_behind_them(self):
         """What happened: both sides were written to in a leader epoch of the same number, and the copy seemed to be complete."""
 

@@ -30,12 +30,16 @@ class SecondFetcherTest(ProgramTestCase):
     def thread_counts(self):
         return [len(line["fetchers"]["threads"]) for line in self.lines(self.follow, "progress")]
 
-    def wait_for_threads(self, count):
-        self.wait_while_running(self.follow, lambda: self.thread_counts()[-1:] == [count], f"{count} threads")
+    def wait_for_one_thread(self):
+        self.wait_while_running(self.follow, lambda: self.thread_counts()[-1:] == [1], "one thread", 0.05)
+
+    def wait_for_second_thread(self):
+        """It may have ended again before this process gets to look."""
+        self.wait_while_running(self.follow, lambda: 2 in self.thread_counts(), "a second thread", 0.05)
 
     def assert_copies_all(self):
         # Partitions of a leader that counts as lost are not caught up.
-        self.wait_while_running(self.follow, lambda: self.last_progress(self.follow, "caught_up") == PARTITIONS, "the whole copy")
+        self.wait_while_running(self.follow, lambda: self.last_progress(self.follow, "caught_up") == PARTITIONS, "the whole copy", 0.05)
         self.assertEqual((self.follow.terminate(), self.lead.terminate()), (EXIT_DONE, EXIT_DONE))
         for partition in range(PARTITIONS):
             [theirs], [ours] = ((directory / f"orders-{partition}").glob("*.log") for directory in (self.leader_dir, self.copy))
@@ -43,16 +47,16 @@ class SecondFetcherTest(ProgramTestCase):
 
     def test_two_threads_share_the_partitions_until_a_reload_sets_one(self):
         self.follow_slow_leader("shared")
-        self.wait_for_threads(2)
+        self.wait_for_second_thread()
         self.config.write_text("num.replica.fetchers=1\n")
         self.follow.process.send_signal(signal.SIGHUP)
-        self.wait_for_threads(1)
+        self.wait_for_one_thread()
         self.assert_copies_all()
 
     def test_the_second_thread_ends_after_the_catch_up(self):
         self.follow_slow_leader("ended")
-        self.wait_for_threads(2)
-        self.wait_for_threads(1)
+        self.wait_for_second_thread()
+        self.wait_for_one_thread()
         self.assert_copies_all()
 
     def test_a_given_number_of_threads_wins(self):

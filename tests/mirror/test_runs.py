@@ -1,5 +1,6 @@
 """`slipstream mirror` between embedded leaders."""
 
+import contextlib
 import pathlib
 import re
 import shutil
@@ -13,8 +14,8 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 from kafka_wire import crc32c, int8, int16, int32, int64, varint  # noqa: E402
+from ports import free_port_range  # noqa: E402
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, ProgramTestCase, program, wait_until  # noqa: E402
-from tcp_proxy import TcpProxy  # noqa: E402
 
 PRODUCE, FETCH = 0, 1
 TRANSACTIONAL, CONTROL = 0x10, 0x20  # attributes of a batch
@@ -69,7 +70,12 @@ class Gate:
             held, kind = [], None if self.passes_new else self.kind
             for work in ((self._read_requests, client, held, kind), (self._send_requests, server, held, kind),
                          (self._return_responses, server, client)):
-                threading.Thread(target=work[0], args=work[1:], daemon=True).start()
+                threading.Thread(target=self._until_closed, args=work, daemon=True).start()
+
+    @staticmethod
+    def _until_closed(work, *arguments):
+        with contextlib.suppress(OSError):  # the mirror or the test has ended
+            work(*arguments)
 
     def _read_requests(self, client, held, kind):
         stream = client.makefile("rb")
@@ -101,18 +107,15 @@ class Gate:
         return kind is not None and request[4:6] == struct.pack(">h", kind)
 
     def _return_responses(self, server, client):
-        try:
-            while (data := server.recv(1 << 16)) and server not in self.breaking:
-                client.sendall(data)
-            client.shutdown(socket.SHUT_WR)
-        except OSError:
-            pass  # the mirror has ended
+        while (data := server.recv(1 << 16)) and server not in self.breaking:
+            client.sendall(data)
+        client.shutdown(socket.SHUT_WR)
 
 
 class MirrorRunsTest(ProgramTestCase):
     @classmethod
     def lead(cls, name, *flags):
-        run = cls.start("lead", "--log-dir", cls.work / name, "--listen", "127.0.0.1:0", *flags)
+        run = cls.start("lead", "--log-dir", cls.work / name, "--listen", f"127.0.0.1:{free_port_range(1)}", *flags)  # some restart
         return run.wait_for_output(r"listening on (\S+)")[1]
 
     @classmethod
@@ -176,8 +179,9 @@ class MirrorRunsTest(ProgramTestCase):
                           "--uncopied-dir", self.work / uncopied, *flags)
 
     def records(self, address, topic):
-        run = self.check(EXIT_DONE, "consume", "--bootstrap-server", address, "--topic", topic, "--from-beginning", "--timeout-ms", "1000",
-                         "--property", "print.key=true", "--property", "print.headers=true", "--property", "print.timestamp=true")
+        """Reads up to the log end offset. `slipstream consume` could only wait for a pause, which a busy machine causes too."""
+        run = self.check(EXIT_DONE, "-C", "-e", "-q", "-b", address, "-t", topic, "-f", r"%T\t%h\t%k\t%s\n", "-X", "fetch.wait.max.ms=10",
+                         "-X", "isolation.level=read_uncommitted", "-X", "check.crcs=true", command="kcat")
         return run.stdout.splitlines()
 
     def test_the_way_back_after_an_unplanned_failover(self):
@@ -391,23 +395,26 @@ class MirrorRunsTest(ProgramTestCase):
         self.assertEqual(values, ["only-in-the-old", "after-the-failover", "and-another"])
 
     def test_a_distant_target_keeps_up_with_small_batches(self):
+        """Batches that pile up while requests are on their way share the next requests."""
         source = self.lead("live", "--generate", "live:1:1000")
-        proxy = TcpProxy(0)
-        self.addCleanup(proxy.close)
-        proxy.delay = 0.05
-        target = self.lead("distant", "--advertise", f"127.0.0.1:{proxy.port}")
-        proxy.server_port = int(target.split(":")[1])
-        run = self.start("mirror", "--source", source, "--target", f"127.0.0.1:{proxy.port}", "--topic", "live")
+        gate = Gate(0, PRODUCE)
+        self.addCleanup(gate.close)
+        target = self.lead("distant", "--advertise", gate.address)
+        gate.open(target)
+        run = self.start("mirror", "--source", source, "--target", gate.address, "--topic", "live")
         run.wait_for_output("1/1 partitions caught up")
+        gate.requests = 10_000
         produce = [program(), "produce", "--bootstrap-server", source, "--topic", "live", "--producer-property", "linger.ms=0"]
         with subprocess.Popen(produce, stdin=subprocess.PIPE, text=True, bufsize=1) as producer:
             for number in range(3000):  # each becomes a batch of its own
                 producer.stdin.write(f"{number}\n")
                 time.sleep(0.001)
         self.assertEqual(producer.returncode, EXIT_DONE)
+        gate.let_all_pass()
         clusters = (f"kafka://{source}/live", f"kafka://{target}/live")
         wait_until(lambda: self.start("verify", "--records", "--max-lag", "0", *clusters).wait() == EXIT_DONE,
-                   lambda: f"all records at the target of {run}", seconds=8)
+                   lambda: f"all records at the target of {run}")
+        self.assertLess(gate.seen, 100, "produce requests")
 
     def test_a_first_batch_on_its_way_is_not_written_again_by_the_next_mirror(self):
         source = self.lead("shared", "--generate", "shared:2:100KB")
@@ -453,7 +460,7 @@ class MirrorRunsTest(ProgramTestCase):
 
     def test_a_lost_source_and_its_return_are_reported_once(self):
         flags = ("lead", "--log-dir", self.work / "lost", "--listen")
-        source = self.start(*flags, "127.0.0.1:0", "--generate", "few:1:1MB")
+        source = self.start(*flags, f"127.0.0.1:{free_port_range(1)}", "--generate", "few:1:1MB")
         address = source.wait_for_output(r"listening on (\S+)")[1]
         run = self.start("mirror", "--source", address, "--target", self.lead("lonely"), "--topic", "few")
         run.wait_for_output("1/1 partitions caught up")
