@@ -31,6 +31,7 @@ class Result:
     test: str
     outcome: str  # pass, fail or skip
     output: str
+    tries: int = 1  # above 1: it passed only at this try
 
 
 @dataclasses.dataclass(frozen=True)
@@ -68,21 +69,31 @@ class Suite:
         return {**os.environ, **self.environment, "PATH": f"{STAND_INS}:{os.environ['PATH']}", "SLIPSTREAM_SUITE_BROKERS": str(work)}
 
 
+def go(*arguments: str | pathlib.Path, folder: pathlib.Path | None = None, environment: Mapping[str, str] | None = None) -> str:
+    """Runs Go's tool and returns its output. Ends the program if it fails."""
+    result = subprocess.run(["go", *arguments], cwd=folder, env={**os.environ, **(environment or {})}, capture_output=True, text=True)
+    if result.returncode == 0:
+        return result.stdout
+    output = result.stdout + result.stderr
+    if re.search("requires go >= |module requires Go |invalid go version|toolchain not available", output):
+        sys.exit(f"{output}tests/suites/run: Go is too old for this suite. Put a current one from https://go.dev/dl first in PATH.")
+    sys.exit(f"{output}tests/suites/run: go {arguments[0]} has failed")
+
+
 @dataclasses.dataclass(frozen=True)
 class GoSuite(Suite):
     tests: str = "."  # folder of the module
     tags: str = ""
 
     def fetch(self) -> pathlib.Path:
-        module = subprocess.run(["go", "mod", "download", "-json", self.package], check=True, stdout=subprocess.PIPE)
-        return pathlib.Path(json.loads(module.stdout)["Dir"])
+        return pathlib.Path(json.loads(go("mod", "download", "-json", self.package))["Dir"])
 
     def prepare(self, folder: pathlib.Path, work: pathlib.Path) -> None:
         for name in ("go.mod", "go.sum"):  # they may lack what only tests need, and a package of the registry is read-only
             shutil.copyfile(folder / name, work / name)
-        subprocess.run(["go", "test", "-c", f"-modfile={work}/go.mod", "-mod=mod", f"-tags={self.tags}", "-vet=off", "-o", work / "tests",
-                        f"./{self.tests}"], cwd=folder, check=True)
-        subprocess.run(["go", "build", "-o", work / "test2json", "cmd/test2json"], check=True)
+        go("test", "-c", f"-modfile={work}/go.mod", "-mod=mod", f"-tags={self.tags}", "-vet=off", "-o", work / "tests", f"./{self.tests}",
+           folder=folder)
+        go("build", "-o", work / "test2json", "cmd/test2json")
 
     def run(self, folder: pathlib.Path, work: pathlib.Path, only: str, skip: str, seconds: int) -> list[Result]:
         with open(work / "events", "wb") as events:
@@ -111,7 +122,7 @@ class SaramaSuite(GoSuite):
 
     def prepare(self, folder: pathlib.Path, work: pathlib.Path) -> None:
         super().prepare(folder, work)
-        subprocess.run(["go", "install", self.toxiproxy], env={**os.environ, "GOBIN": str(work / "toxiproxy")}, check=True)
+        go("install", self.toxiproxy, environment={"GOBIN": str(work / "toxiproxy")})
 
     def start_helpers(self, work: pathlib.Path) -> None:
         proxies = [{"name": f"kafka{broker}", "listen": f"127.0.0.1:{port}", "upstream": self.brokers.listen_address(port), "enabled": True}
