@@ -59,7 +59,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public class KafkaDriver {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration CONSUME_LIMIT = Duration.ofMinutes(3);
-  private static final Duration METADATA_LIMIT = Duration.ofSeconds(30);
+  private static final Duration METADATA_LIMIT = Duration.ofSeconds(60);
+  private static final String FETCH_WAIT_MS = "20";  // a consumer's close() waits for its last fetch
 
   private final String bootstrap;
   private final Admin admin;
@@ -151,12 +152,13 @@ public class KafkaDriver {
     return result;
   }
 
-  // assignment: one list of brokers a partition, its first the preferred leader.
+  // assignment: one list of brokers a partition, its first the preferred leader. If it is empty, the brokers' defaults apply.
   private Object createTopic(JsonNode c) throws Exception {
     Map<Integer, List<Integer>> assignment = new HashMap<>();
     for (JsonNode replicas : c.get("assignment")) assignment.put(assignment.size(), ints(replicas));
     String topic = c.get("topic").asText();
-    admin.createTopics(List.of(new NewTopic(topic, assignment).configs(strings(c.get("configs"))))).all().get();
+    NewTopic wanted = assignment.isEmpty() ? new NewTopic(topic, Optional.empty(), Optional.empty()) : new NewTopic(topic, assignment);
+    admin.createTopics(List.of(wanted.configs(strings(c.get("configs"))))).all().get();
     // Each question may reach another broker, and they learn of a topic one after the other.
     for (int complete = 0; complete < 5; Thread.sleep(20)) {
       complete = describePartitions(topic).stream().allMatch(p -> p.leader() != null) ? complete + 1 : 0;
@@ -311,7 +313,7 @@ public class KafkaDriver {
   // From the beginning of each partition to the end that it has now.
   private void readAll(String topic, String isolation, Consumer<ConsumerRecord<byte[], byte[]>> use) {
     Map<String, Object> props = Map.of("bootstrap.servers", bootstrap, "isolation.level", isolation, "enable.auto.commit", "false",
-        "auto.offset.reset", "earliest", "check.crcs", "true", "max.poll.records", "5000");
+        "auto.offset.reset", "earliest", "check.crcs", "true", "max.poll.records", "5000", "fetch.max.wait.ms", FETCH_WAIT_MS);
     try (var consumer = new KafkaConsumer<byte[], byte[]>(props, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       List<TopicPartition> partitions = consumer.partitionsFor(topic).stream().map(p -> new TopicPartition(topic, p.partition())).toList();
       consumer.assign(partitions);
@@ -324,7 +326,7 @@ public class KafkaDriver {
           for (TopicPartition p : partitions) reached.put(p, consumer.position(p));
           throw new IllegalStateException("not at the end within " + CONSUME_LIMIT + ": " + ends + ", reached " + reached);
         }
-        consumer.poll(Duration.ofMillis(200)).forEach(use);
+        consumer.poll(Duration.ofMillis(20)).forEach(use);
       }
     }
   }
@@ -332,7 +334,7 @@ public class KafkaDriver {
   // A member of a group that reads at least this many records, commits and leaves. Returns the values in order of arrival.
   private Object readInGroup(String topic, String group, long records) {
     Map<String, Object> props = Map.of("bootstrap.servers", bootstrap, "group.id", group, "enable.auto.commit", "false",
-        "auto.offset.reset", "earliest", "isolation.level", "read_committed", "max.poll.records", "100");
+        "auto.offset.reset", "earliest", "isolation.level", "read_committed", "max.poll.records", "100", "fetch.max.wait.ms", FETCH_WAIT_MS);
     List<String> values = new ArrayList<>();
     try (var consumer = new KafkaConsumer<byte[], byte[]>(props, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       consumer.subscribe(List.of(topic));

@@ -7,7 +7,7 @@ import struct
 import sys
 
 from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import KafkaCluster, kafka_script
+from kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
 from log_files import batches, read_log
 from test_hand_over import format_log_dir
 
@@ -44,19 +44,7 @@ def committed_values(partition_dir):
 
 
 class BackupTestCase(KafkaTestCase):
-    """cls.cluster is the source; cls.s3 has the bucket "backups"."""
-
-    @classmethod
-    def set_up_class(cls):
-        cls.s3 = S3Server(cls.work / "s3")
-        cls.addClassCleanup(cls.s3.stop)
-        cls.s3.start()
-        cls.s3.create_bucket("backups")
-        super().set_up_class()
-
-    @classmethod
-    def start(cls, *args, **options):
-        return super().start(*args, **{"prefix": with_environment(cls.s3.environment()), **options})
+    """cls.cluster is the source."""
 
     def backup_args(self, location, *extra):
         return ["backup", "--bootstrap-server", self.cluster.bootstrap, "--to", location, *extra]
@@ -83,7 +71,23 @@ class BackupTestCase(KafkaTestCase):
         return new
 
     def hand_over(self, new):
-        format_log_dir(new, 1, kafka_script("run", "kafka.tools.StorageTool", "random-uuid").strip())
+        format_log_dir(new, 1, new_cluster_id())
         self.check(EXIT_DONE, "hand-over", new.data_dir(1))
         new.start_broker(1)
         kafka_script("elect", "--bootstrap-server", new.address(1), "--election-type", "unclean", "--all-topic-partitions")
+
+
+class S3BackupTestCase(BackupTestCase):
+    """cls.s3 has the bucket "backups"."""
+
+    @classmethod
+    def set_up_class(cls):
+        cls.s3 = S3Server(cls.work / "s3")
+        cls.addClassCleanup(cls.s3.stop)
+        cls.s3.start()
+        cls.s3.create_bucket("backups")
+        super().set_up_class()
+
+    @classmethod
+    def start(cls, *args, **options):
+        return super().start(*args, **{"prefix": with_environment(cls.s3.environment()), **options})

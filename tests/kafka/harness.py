@@ -1,12 +1,16 @@
-"""What the real-Kafka tests share: a test case with a cluster of its own. Runs of the program: tests/support/program_runs.py."""
+"""What the real-Kafka tests share: a test case with a cluster. Runs of the program: tests/support/program_runs.py."""
 
 import pathlib
 
-from kafka_cluster import KafkaCluster, free_port_range
+from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, free_port_range
 from disks import Disk, what_is_missing  # noqa: F401
 from log_files import position_of_batch, read_log
 from program_runs import (
     EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program)
+from shared_clusters import SharedCluster
+
+# scripts/kafka sets 6 s, for tests that wait until a killed broker is fenced. With this, load cannot get a live one fenced.
+LONG_SESSIONS = "broker.session.timeout.ms=30000"
 
 
 def write_config(work, name, controllers, node, **settings):
@@ -26,17 +30,30 @@ class KafkaTestCase(ProgramTestCase):
 
     brokers = 1
     properties = ()
-    # They live for seconds: the JVM's second compiler would only cost time.
-    java_options = ("-XX:TieredStopAtLevel=1",)
+    java_options = SHORT_LIVED_JVM
     behind_proxies = False
+    # True: classes of one process that ask for the same brokers and properties get the same cluster, one after the other. Each
+    # finds no topics, but must leave no ACLs or settings of brokers, and no proxies are possible.
+    shares_clusters = False
 
     @classmethod
     def set_up_class(cls):
-        cls.cluster = KafkaCluster(cls.work / "kafka", cls.brokers, cls.properties, cls.java_options, cls.behind_proxies)
-        cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.start()
+        cls.cluster = cls.running_cluster("kafka", cls.brokers, cls.properties)
         cls.driver = cls.cluster.driver
         cls.set_up_topics()
+
+    @classmethod
+    def running_cluster(cls, name, brokers, properties):
+        """Returns a cluster that this class has until its end. A single broker is the controller too, so no test waits for its session."""
+        properties = (LONG_SESSIONS, *properties) if brokers == 1 else tuple(properties)
+        if cls.shares_clusters:
+            shared = SharedCluster.take(brokers, properties, cls.java_options)
+            cls.addClassCleanup(lambda: shared.give_back(cls.failed))
+            return shared.cluster
+        cluster = KafkaCluster(cls.work / name, brokers, properties, cls.java_options, cls.behind_proxies)
+        cls.addClassCleanup(cluster.close)
+        cluster.start()
+        return cluster
 
     @classmethod
     def set_up_topics(cls):

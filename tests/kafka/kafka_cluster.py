@@ -1,6 +1,7 @@
 """Real Kafka for the tests: clusters by scripts/kafka, and one long-lived JVM for small acts on each."""
 
 import atexit
+import base64
 import hashlib
 import json
 import os
@@ -21,6 +22,8 @@ from tcp_proxy import TcpProxy
 KAFKA = ROOT / "scripts" / "kafka"
 PROXY_HOST = "127.0.0.2"  # so that a proxy has its broker's port
 DRIVER_SOURCES = [pathlib.Path(__file__).resolve().parent / name for name in ("KafkaDriver.java", "DriverClients.java")]
+# For JVMs that live a few minutes on a busy machine: the second compiler and G1's threads would only cost CPU time.
+SHORT_LIVED_JVM = ("-XX:TieredStopAtLevel=1", "-XX:-UseG1GC", "-XX:+UseSerialGC", "-Xms256m")
 
 
 def kafka_script(*args, **options):
@@ -30,18 +33,27 @@ def kafka_script(*args, **options):
     return result.stdout
 
 
+def archive_options(classpath):
+    """Returns the options with which a JVM maps Kafka's classes from the archive that scripts/kafka has written."""
+    archive = pathlib.Path(classpath).parent.parent / "classes.jsa"
+    return [f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off", "-Xlog:cds+dynamic=off"] if archive.exists() else []
+
+
+def new_cluster_id():
+    return base64.b64encode(os.urandom(16), altchars=b"ab").decode().rstrip("=")
+
+
 class Driver:
     """A KafkaDriver JVM. Each method is one command of it; record options of produce and start_load: size, keys, text,
     headers, nulls, partition, seed, first (sequence number), first_timestamp (of sequence number 0), properties (of the producer)."""
 
-    def __init__(self, bootstrap, log):
+    def __init__(self, bootstrap, log, java_options=SHORT_LIVED_JVM):
         classpath = kafka_script("classpath").strip()
-        archive = pathlib.Path(classpath).parent.parent / "classes.jsa"  # scripts/kafka tells of it
-        archive_options = [f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off", "-Xlog:cds+dynamic=off"] if archive.exists() else []
         self._log = open(log, "ab")
         self._process = subprocess.Popen(
-            ["java", "-Xmx512m", "-XX:+UseSerialGC", *archive_options, f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml",
-             "-Dkafka.log.level=ERROR", "-cp", f"{classpath}:{_driver_classes(classpath)}", "KafkaDriver", bootstrap],
+            ["java", "-Xmx512m", "-XX:+UseSerialGC", *java_options, *archive_options(classpath),
+             f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-Dkafka.log.level=ERROR",
+             "-cp", f"{classpath}:{_driver_classes(classpath)}", "KafkaDriver", bootstrap],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, bufsize=1)
 
     def call(self, command, **arguments):
@@ -55,11 +67,21 @@ class Driver:
         return answer["ok"]
 
     def create_topic(self, topic, assignment, **configs):
-        """assignment: a list of broker ids a partition, the preferred leader first. segment_bytes=1 means segment.bytes=1."""
+        """assignment: a list of broker ids a partition, the preferred leader first; empty: the controller chooses.
+        segment_bytes=1 means segment.bytes=1."""
         self.call("create_topic", topic=topic, assignment=assignment, configs=_dotted(configs))
 
     def delete_topic(self, topic):
         self.call("delete_topic", topic=topic)
+
+    def delete_all_topics(self):
+        """Spares the internal ones. Kafka deletes the offsets of groups with their topics."""
+        for topic in self.topics():
+            try:
+                self.delete_topic(topic)
+            except RuntimeError as error:  # the broker that listed it may not have heard of an earlier deletion yet
+                if "UnknownTopicOrPartition" not in str(error):
+                    raise
 
     def describe(self, topic):
         return self.call("describe", topic=topic)
@@ -209,6 +231,7 @@ class KafkaCluster:
         ports |= {f"spare{i}": self.port + brokers + i for i in range(1, 5)}
         self._properties = [word for p in properties for word in ("--property", p.format(**ports))]
         self._java_options = [word for option in java_options for word in ("--java-option", option)]
+        self._driver_options = [option for option in java_options if option in SHORT_LIVED_JVM]
         self._host = PROXY_HOST if behind_proxies else "127.0.0.1"
         self.proxies = []
         self._driver = None
@@ -257,7 +280,7 @@ class KafkaCluster:
     @property
     def driver(self):
         if not self._driver:
-            self._driver = Driver(self.bootstrap, self.directory / "driver.log")
+            self._driver = Driver(self.bootstrap, self.directory / "driver.log", self._driver_options)
         return self._driver
 
     def data_dir(self, broker):

@@ -4,7 +4,7 @@ import pathlib
 import re
 import subprocess
 
-from kafka_cluster import ROOT, free_port_range, kafka_script
+from kafka_cluster import ROOT, SHORT_LIVED_JVM, archive_options, free_port_range, kafka_script
 from program_runs import wait_until
 
 CLUSTER_ID = "c2xpcHN0cmVhbS1xdW9ydQ"
@@ -33,7 +33,7 @@ class KafkaQuorum:
 
     def _start_node(self, node):
         log = open(self.directory / f"{node}.log", "ab")
-        self._nodes[node] = subprocess.Popen(self._java("512m", "kafka.Kafka", self._properties(node)), stdin=subprocess.DEVNULL, stdout=log,
+        self._nodes[node] = subprocess.Popen(self._java("kafka.Kafka", self._properties(node)), stdin=subprocess.DEVNULL, stdout=log,
                                              stderr=log)
         log.close()
 
@@ -65,14 +65,12 @@ advertised.listeners=PLAINTEXT://{self.addresses[node]}
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 log.dirs={self.directory / f"data{node}"}
-broker.session.timeout.ms=4000
-replica.lag.time.max.ms=4000
 offsets.topic.num.partitions=1
 """)
 
-    def _java(self, heap, *arguments):
-        return ["java", f"-Xmx{heap}", "-XX:TieredStopAtLevel=1", f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-cp",
-                self._classpath, *map(str, arguments)]
+    def _java(self, *arguments):
+        return ["java", "-Xmx512m", *SHORT_LIVED_JVM, *archive_options(self._classpath),
+                f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-cp", self._classpath, *map(str, arguments)]
 
     def _run(self, *arguments):
-        return subprocess.run(self._java("128m", *arguments), stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return subprocess.run(self._java(*arguments), stdin=subprocess.DEVNULL, capture_output=True, text=True)

@@ -6,10 +6,10 @@ from kafka_cluster import Driver, free_port_range
 from program_runs import ProgramTestCase
 
 ALL = {1, 2, 3}
-SETTINGS = ("min.insync.replicas=2", "broker.session.timeout.ms=1500", "replica.lag.time.max.ms=3000")
 
 
 class OwnClusterTestCase(ProgramTestCase):
+    timeouts = ("broker.session.timeout.ms=1500", "replica.lag.time.max.ms=3000")  # for pauses that are to outlast them
     seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "40"))
 
     @classmethod
@@ -38,7 +38,7 @@ class OwnClusterTestCase(ProgramTestCase):
     @classmethod
     def start_broker(cls, broker):
         role = ("--controller",) if broker == 1 else ("--join", cls.address(1), "--broker-id", broker)
-        settings = [word for setting in SETTINGS for word in ("--property", setting)]
+        settings = [word for setting in ("min.insync.replicas=2", *cls.timeouts) for word in ("--property", setting)]
         cls.brokers[broker] = cls.start("lead", "--log-dir", cls.work / f"broker{broker}", "--listen", cls.listen_address(broker),
                                         "--advertise", cls.address(broker), *role, *settings)
         cls.brokers[broker].wait_for_output("listening on")

@@ -4,7 +4,7 @@ import datetime
 import re
 import shutil
 
-from backups import BackupTestCase
+from backups import S3BackupTestCase
 from dump_log import dump_log_complaints
 from harness import EXIT_CANNOT_START, EXIT_DONE, write_config
 from kafka_cluster import KAFKA, Driver, KafkaCluster, wait_until
@@ -26,7 +26,7 @@ def state_of(driver, topics, prefix=""):
         "settings": {topic: driver.topic_settings(prefix + topic) for topic in topics}}
 
 
-class BackupTest(BackupTestCase):
+class BackupTest(S3BackupTestCase):
     # The records of "plain" are older than its retention. The source must not delete them between two looks; the other clusters might.
     properties = ("log.initial.task.delay.ms=3600000",)
     maxDiff = None

@@ -6,15 +6,15 @@ import random
 import re
 import time
 
-from backups import BackupTestCase, FaultyProxy, with_environment
+from backups import FaultyProxy, S3BackupTestCase, with_environment
 from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP
 from kafka_cluster import wait_until
 from log_files import copied_end_offsets, read_log
 
 
-class BackupTroublesTest(BackupTestCase):
+class BackupTroublesTest(S3BackupTestCase):
     brokers = 3
-    properties = ("broker.session.timeout.ms=3000", "replica.lag.time.max.ms=5000", "log.cleaner.backoff.ms=200")
+    properties = ("log.cleaner.backoff.ms=200",)
     seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "30"))
 
     def setUp(self):

@@ -17,6 +17,8 @@ TOPICS = {"c-plain": 1, "c-zstd": 2, "c-transactions": 1}
 
 
 class CompactionTest(KafkaTestCase):
+    shares_clusters = True
+
     @classmethod
     def set_up_topics(cls):
         driver = cls.driver

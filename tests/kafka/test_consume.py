@@ -12,6 +12,7 @@ PARTS = [word for part in ("timestamp", "partition", "offset", "headers", "key")
 
 class ConsumeTest(KafkaTestCase):
     brokers = 2
+    shares_clusters = True
 
     @classmethod
     def set_up_topics(cls):
@@ -41,7 +42,7 @@ class ConsumeTest(KafkaTestCase):
 
     def test_ends_when_nothing_comes(self):
         self.assertEqual(self.consume("orders", "--timeout-ms", 1500), [])  # by default only new records are read
-        self.assertEqual(len(self.consume("orders", "--from-beginning", "--timeout-ms", 3000)), 3000)
+        self.assertEqual(len(self.consume("orders", "--from-beginning", "--timeout-ms", 10_000)), 3000)
 
     def test_a_missing_topic_is_not_created(self):
         self.assertIn("no topic nowhere", self.consume("nowhere", exit_code=EXIT_CANNOT_START))

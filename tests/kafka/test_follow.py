@@ -4,7 +4,7 @@ import json
 import shutil
 
 from dump_log import dump_log_complaints
-from harness import EXIT_DIVERGENCE, EXIT_DONE, KafkaTestCase
+from harness import EXIT_DIVERGENCE, EXIT_DONE, LONG_SESSIONS, KafkaTestCase
 from kafka_cluster import wait_until
 from log_files import batches, read_log
 
@@ -17,7 +17,7 @@ PARTITION = "[0-9]*"
 class FollowTest(KafkaTestCase):
     brokers = 3
     # The cleaner looks often and at little, so that compaction happens within the test.
-    properties = ("log.cleaner.backoff.ms=200", "log.cleaner.threads=1", "log.retention.check.interval.ms=1000")
+    properties = ("log.cleaner.backoff.ms=200", "log.cleaner.threads=1", "log.retention.check.interval.ms=1000", LONG_SESSIONS)
 
     @classmethod
     def set_up_topics(cls):
@@ -113,17 +113,6 @@ class FollowTest(KafkaTestCase):
         segment = sorted(self.copy.glob("t-zstd-0/*.log"))[0]
         run = self.check(EXIT_DONE, "dump", segment)
         self.assertGreaterEqual(len(run.stdout.splitlines()), len(list(batches(segment.read_bytes()))))
-
-    def test_second_run_copies_only_what_is_new(self):
-        copy = self.work / "twice"
-        self.driver.create_topic("later", [[1, 2], [2, 1]])
-        self.driver.produce("later", 3000, size=100)
-        self.catch_up(copy, "later")
-        self.driver.produce("later", 2000, size=100, properties={"compression.type": "zstd"})
-        self.driver.produce_transactions("later", [(50, True), (50, False)], "later-writer")
-        self.catch_up(copy, "later")
-        self.verify(copy, "later")
-        self.assert_same_bytes("later", copy)
 
     def test_verify_finds_a_changed_byte(self):
         damaged = self.work / "damaged"

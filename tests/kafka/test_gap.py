@@ -9,6 +9,8 @@ from log_files import base_offset, read_log
 
 
 class GapTest(KafkaTestCase):
+    shares_clusters = True
+
     def follow_then_delete(self, topic, copied, written, deleted_before):
         """We hold [0, copied); the source keeps [deleted_before, written)."""
         copy = self.work / topic
@@ -71,6 +73,7 @@ class SetAsideTest(KafkaTestCase):
     """gap.policy=set-aside: the old copy is kept where it is in nobody's way."""
 
     brokers = 2
+    shares_clusters = True
 
     @classmethod
     def set_up_topics(cls):

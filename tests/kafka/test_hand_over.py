@@ -1,10 +1,10 @@
-"""What a copy is good for: the steps of docs/operating.md by which Kafka takes it over."""
+"""What a copy is good for: the steps of docs/guides/restore.md and copy-to-files.md by which Kafka takes it over."""
 
 import re
 import shutil
 
 from harness import EXIT_DONE, KafkaTestCase
-from kafka_cluster import KafkaCluster, kafka_script
+from kafka_cluster import KafkaCluster, kafka_script, new_cluster_id
 
 TOPICS = {"h-plain": 3, "h-transactions": 2, "h-trimmed": 1}
 GROUP = "h-readers"
@@ -84,7 +84,7 @@ class HandOverTest(KafkaTestCase):
         shutil.rmtree(new.data_dir(1))
 
         self.catch_up(new.data_dir(1), "h-settings")
-        format_log_dir(new, 1, kafka_script("run", "kafka.tools.StorageTool", "random-uuid").strip())
+        format_log_dir(new, 1, new_cluster_id())
         for _ in range(2):
             self.check(EXIT_DONE, "hand-over", new.data_dir(1))
         new.start_broker(1)
@@ -96,14 +96,14 @@ class HandOverTest(KafkaTestCase):
     def test_a_new_cluster_begins_with_the_topics_of_a_copy(self):
         first = read_as_group(self.cluster, READ_BEFORE)
         before = self.consumed(self.driver)
-        new = KafkaCluster(self.work / "new", 1)
+        new = KafkaCluster(self.work / "new", 1, java_options=self.java_options)
         self.addCleanup(new.close)
         new.start()  # only to have its files
         new.stop_broker(1)
         shutil.rmtree(new.data_dir(1))
 
         self.catch_up(new.data_dir(1), ".*", extra=["--property", "exclude.internal.topics=false"])
-        format_log_dir(new, 1, kafka_script("run", "kafka.tools.StorageTool", "random-uuid").strip())
+        format_log_dir(new, 1, new_cluster_id())
         self.check(EXIT_DONE, "hand-over", new.data_dir(1))
         new.start_broker(1)
         kafka_script("elect", "--bootstrap-server", new.address(1), "--election-type", "unclean", "--all-topic-partitions")

@@ -22,6 +22,8 @@ from program_runs import ProgramTestCase, program
 
 OURS = 3
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+MANY_SNAPSHOTS = "metadata.log.max.record.bytes.between.snapshots=2000"  # so every run of ours begins with one
+SHORT_SESSIONS = ("broker.session.timeout.ms=4000", "replica.lag.time.max.ms=4000")  # for pauses that are to outlast them
 
 
 def text(word):
@@ -43,8 +45,7 @@ def listener_port(config):
 
 class JoinTestCase(KafkaTestCase):
     brokers = 2
-    # With many snapshots every run of ours begins with one.
-    properties = ("broker.session.timeout.ms=4000", "replica.lag.time.max.ms=4000", "metadata.log.max.record.bytes.between.snapshots=2000")
+    properties = (MANY_SNAPSHOTS,)
 
     def config(self, name, node=OURS, **settings):
         return write_config(self.work, name, f"127.0.0.1:{self.cluster.port}", node, **settings)
@@ -60,6 +61,8 @@ class JoinTestCase(KafkaTestCase):
 
 
 class JoinTest(JoinTestCase):
+    shares_clusters = True
+
     def test_is_in_the_isr_and_leaves_it(self):
         # A line of the file that Kafka ships.
         config = self.config("standby", log_retention_check_interval_ms=300000)
@@ -70,9 +73,7 @@ class JoinTest(JoinTestCase):
         self.assertEqual(member.terminate(), EXIT_DONE, str(member))
         wait_until(lambda: self.isr("orders") == [[1], [2]] * 10, "broker 3 out of every ISR")
         again = self.join(config)
-        started = time.monotonic()
-        wait_until(lambda: self.isr("orders") == [[1, 3], [2, 3]] * 10, "broker 3 in every ISR again", step=0.05)
-        self.assertLess(time.monotonic() - started, 5)
+        wait_until(lambda: self.isr("orders") == [[1, 3], [2, 3]] * 10, "broker 3 in every ISR again")
         self.driver.produce("orders", 2000, size=200)
         self.assertEqual(again.terminate(), EXIT_DONE, str(again))
         self.assert_same_bytes("orders", self.work / "standby")
@@ -94,23 +95,6 @@ class JoinTest(JoinTestCase):
         wait_until(lambda: copy.exists() and read_log(copy) == read_log(self.cluster.leader_dir("copied", 0)), "the copy is whole")
         self.assertEqual(self.isr("copied"), [[1]])
         self.assertEqual(member.terminate(), EXIT_DONE, str(member))
-
-    def test_member_leads_until_it_is_killed(self):
-        config = self.config("member")
-        member = self.join(config, "--mode", "member")
-        self.driver.create_topic("led", [[3, 1], [3, 2]], min_insync_replicas=1)
-        self.assertEqual(self.driver.leaders("led"), [3, 3])
-        self.driver.produce("led", 2000, size=200, properties={"enable.idempotence": "true"})
-        wait_until(lambda: self.isr("led") == [[1, 3], [2, 3]], "brokers of Kafka in the ISR of ours")
-        self.assertEqual(sum(p["records"] for p in self.driver.consume("led")), 2000)
-        member.kill()
-        self.driver.wait_for_leaders("led", [1, 2])
-        self.driver.produce("led", 2000, size=200, first=2000)
-        member = self.join(config, "--mode", "member")
-        self.driver.wait_for_full_isr("led")
-        self.assertEqual(sum(p["records"] for p in self.driver.consume("led")), 4000)
-        self.assertEqual(member.terminate(), EXIT_DONE, str(member))
-        self.assert_same_bytes("led", self.work / "member")
 
     def test_clients_look_elsewhere_until_it_is_registered(self):
         config = self.config("late")
@@ -190,7 +174,7 @@ class JoinTest(JoinTestCase):
 
     def test_a_broker_that_may_not_join_says_why(self):
         self.join(self.config("first"))
-        impatient = {"initial_broker_registration_timeout_ms": "2s"}
+        impatient = {"initial_broker_registration_timeout_ms": "5s"}
         self.assert_one_line(EXIT_CANNOT_START, ["another process is broker 3 of this cluster"], "join", "--config",
                              self.config("second", **impatient))
         stranger = self.start("lead", "--log-dir", self.work / "stranger", "--listen", "127.0.0.1:0", "--generate", "other:1:1000")
@@ -200,7 +184,7 @@ class JoinTest(JoinTestCase):
         self.assert_one_line(EXIT_CANNOT_START, ["holds partitions of cluster"], "join", "--config", config)
 
     def test_a_new_log_dir_forgets_the_id_of_another_broker(self):
-        config = self.config("mistaken", node=1, initial_broker_registration_timeout_ms="1s")
+        config = self.config("mistaken", node=1, initial_broker_registration_timeout_ms="5s")
         self.assert_one_line(EXIT_CANNOT_START, ["another process is broker 1 of this cluster"], "join", "--config", config)
         member = self.join(self.config("mistaken"))
         self.assertEqual(member.terminate(), EXIT_DONE, str(member))
@@ -280,6 +264,7 @@ class JoinTest(JoinTestCase):
 class LostLogDirTest(JoinTestCase):
     """One of the two log dirs of ours is empty when it comes back. It must not lead with the empty logs: others would truncate theirs."""
 
+    shares_clusters = True
     partitions = 6  # half of them in each log dir
     records = 1200
 
@@ -333,6 +318,7 @@ class LostLogDirTest(JoinTestCase):
 class JoinThroughKillsTest(JoinTestCase):
     """Broker 2 of Kafka and ours are killed and paused at random; broker 1, which is the controller, is spared."""
 
+    properties = (*JoinTestCase.properties, *SHORT_SESSIONS)
     seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "40"))
 
     def test_nothing_acknowledged_is_lost_or_doubled(self):

@@ -10,6 +10,7 @@ CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
 class LeadTest(KafkaTestCase):
+    shares_clusters = True
     TOPICS = (*(f"t-{codec}" for codec in CODECS), "t-transactions", "t-trimmed")
 
     @classmethod

@@ -13,7 +13,7 @@ KILL_SEED = 20240817
 
 class LeaderChangesTest(KafkaTestCase):
     brokers = 3
-    properties = ("broker.session.timeout.ms=3000", "replica.lag.time.max.ms=5000")
+    shares_clusters = True
 
     def setUp(self):
         self.cluster.start_those_down()

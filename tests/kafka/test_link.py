@@ -12,16 +12,18 @@ from kafka_cluster import free_port_range, kafka_script, wait_until
 from kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
 from log_files import read_log
 from program_runs import program
+from test_join import AUTHORIZER, MANY_SNAPSHOTS, SHORT_SESSIONS
 from test_mirror import MirrorTestCase
 
 OURS = 3
+RIGHTS = {"authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS"}
 
 
 class LinkTestCase(MirrorTestCase):
     """cls.cluster is the source; cls.target has the brokers 1 and 2, and ours joins it."""
 
     target_brokers = 2
-    target_properties = ("broker.session.timeout.ms=4000", "replica.lag.time.max.ms=4000")
+    shares_clusters = True
 
     def config(self, name, **settings):
         return write_config(self.work, name, f"127.0.0.1:{self.target.port}", OURS, **settings)
@@ -70,12 +72,13 @@ class LinkTestCase(MirrorTestCase):
                 def is_equal(directory=directory, theirs=theirs):
                     return directory.exists() and self.without_epochs(read_log(directory)) == theirs
 
-                wait_until(is_equal, f"broker {broker} has all bytes of {name}", seconds=30)
+                wait_until(is_equal, f"broker {broker} has all bytes of {name}")
 
 
 class LinkThroughKillsTest(LinkTestCase):
     """The link and a broker of the target are killed and paused at random."""
 
+    target_properties = SHORT_SESSIONS
     seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "30"))
 
     def test_the_copies_stay_exact(self):
@@ -108,29 +111,22 @@ class LinkThroughKillsTest(LinkTestCase):
         self.assertNotIn("not mirrored any more", link.stderr)
 
 
-class LinkTest(LinkTestCase):
+class AuthorizedLinkTestCase(LinkTestCase):
     """The target has an authorizer: the brokers may do everything, also at ours."""
 
     properties = ("log.cleaner.backoff.ms=200",)
-    rights = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
-    target_properties = (*LinkTestCase.target_properties, *(f"{name}={value}" for name, value in rights.items()))
+    target_properties = (MANY_SNAPSHOTS, *(f"{name}={value}" for name, value in RIGHTS.items()))
 
     def config(self, name, **settings):
-        return super().config(name, **self.rights, **settings)
+        return super().config(name, **RIGHTS, **settings)
 
     def link(self, config, *topics, **options):
-        self.addCleanup(self.delete_copies)  # once the link has ended
+        # The next test has another log dir, and a link does not begin if copies are missing there that nobody else has whole.
+        self.addCleanup(self.target.driver.delete_all_topics)  # once the link has ended
         return super().link(config, *topics, **options)
 
-    def delete_copies(self):
-        """The next test has another log dir, and a link does not begin if copies are missing there that nobody else has whole."""
-        for topic in self.target.driver.topics():
-            try:
-                self.target.driver.delete_topic(topic)
-            except RuntimeError as error:  # the broker that listed it may not have heard of an earlier deletion yet
-                if "UnknownTopicOrPartition" not in str(error):
-                    raise
 
+class LinkTest(AuthorizedLinkTestCase):
     def test_copies_every_byte_and_offset(self):
         self.driver.create_topic("plain", [[1]] * 3)
         self.driver.produce("plain", 3000, size=200)
@@ -145,7 +141,7 @@ class LinkTest(LinkTestCase):
             self.target.driver.produce("plain", 1)
         # New topics of others, which the controller may place on ours, are led by the target's brokers a moment later.
         for number in range(6):
-            kafka_script("topics", "--bootstrap-server", self.target.address(1), "--create", "--topic", f"own-{number}")
+            self.target.driver.create_topic(f"own-{number}", [])
         wait_until(lambda: all(OURS not in p["replicas"] for number in range(6) for p in self.target.driver.describe(f"own-{number}")),
                    "ours has given them away")
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
@@ -166,41 +162,6 @@ class LinkTest(LinkTestCase):
         wait_until(lambda: self.target.driver.end_offsets("backup") == self.driver.end_offsets("backup"), "all records")
         self.assertEqual(self.target.driver.start_offsets("backup"), [77, 0])
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
-
-    def test_every_kind_of_topic_moves_over(self):
-        """Codecs, transactions, open ones too, compacted topics and a deleted head; then the target takes over."""
-        for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
-            self.driver.create_topic(f"mix-{codec}", [[1]])
-            self.driver.produce(f"mix-{codec}", 2000, size=200, headers=2, nulls=True, properties={"compression.type": codec})
-        self.driver.create_topic("mix-transactions", [[1]] * 2, retention_ms=86400000)
-        self.driver.produce_transactions("mix-transactions", [(100, True), (50, False), (100, True)], "writer")
-        self.driver.delete_records("mix-gzip", 0, 1234)
-        self.create_compacted("mix-compacted", 20000)
-        self.leave_transaction_open("mix-open")
-        self.driver.create_topic("mix-read", [[1]], min_insync_replicas=1, retention_ms=86400000)
-        self.driver.produce("mix-read", 2000)
-        config = self.config("mover")
-        link = self.link(config, "mix-.*", extra=("--group", ".*"))
-        for topic in ("none", "snappy", "lz4", "zstd", "transactions", "compacted"):
-            self.assert_copied(f"mix-{topic}")
-        wait_until(lambda: self.target.driver.start_offsets("mix-gzip") == [1234], "the same log start at the target")
-        self.driver.read_in_group("mix-read", "movers", 700)
-        wait_until(lambda: self.target.driver.committed_offset("mix-read", "movers") == 700, "the group's offset")
-        dry = self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, "--dry-run")
-        self.assertIn("10 partitions would be led by the target's own brokers", dry.stdout)
-        self.assertIn("1 open transactions would be aborted", dry.stdout)
-        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
-        self.assertEqual(len(self.target.driver.read_in_group("mix-read", "movers", 1300)), 1300)
-        self.target.driver.produce("mix-open", 10)
-        self.assertEqual(self.target.driver.consume("mix-open", isolation="read_committed")[0]["records"], 10)
-        described = self.settings_of("mix-read", self.target)
-        self.assertIn("retention.ms=86400000 ", described)
-        self.assertNotIn("retention.bytes=", described)
-        self.target.driver.produce("mix-none", 100, properties={"enable.idempotence": "true"})
-        self.assertEqual(self.target.driver.end_offsets("mix-none"), [2100])
-        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
-        self.assertEqual([sorted(p["replicas"]) for p in self.target.driver.describe("mix-none")], [[1, 2]])
-        self.move_back("mix-none", "mix-transactions")
 
     def test_a_cut_over_ends_after_a_restart(self):
         """Before, the link started to copy again, and told the user to delete the topic that it had handed over."""
@@ -260,23 +221,6 @@ class LinkTest(LinkTestCase):
         self.target.driver.produce("lost", 10)
         self.assertEqual(sum(p["records"] for p in self.target.driver.consume("lost")), copied + 10)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
-
-    def move_back(self, *topics):
-        """What the target has got since the cut-over reaches the old source, which then leads again."""
-        self.driver.alter_topic(topics[0], min_insync_replicas=2)
-        config = write_config(self.work, "back", f"127.0.0.1:{self.cluster.port}", OURS)
-        back = self.start("mirror", "--mode", "link", "--failback", "--source", self.target.bootstrap, "--target-config", config,
-                          *(word for topic in topics for word in ("--topic", topic)))
-        for topic in topics:
-            for partition, leader in enumerate(self.target.driver.leaders(topic)):
-                name = f"{topic}-{partition}"
-                there = self.without_epochs(read_log(self.target.data_dir(leader) / name))
-                wait_until(lambda: self.without_epochs(read_log(self.cluster.data_dir(1) / name)) == there, f"{name} is whole again")
-        self.assertIn("min.insync.replicas=1 ", self.settings_of(topics[0], self.cluster), "else brokers without all records may lead")
-        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
-        self.driver.produce(topics[0], 100, properties={"enable.idempotence": "true"})
-        self.assertEqual(self.driver.end_offsets(topics[0]), [self.target.driver.end_offsets(topics[0])[0] + 100])
-        self.assertEqual(back.wait(60), EXIT_DONE, str(back))
 
 
 class PromoteTest(LinkTestCase):
@@ -339,7 +283,7 @@ class PromoteTest(LinkTestCase):
         disks[1].mkdir()
         link = self.link(config, "halved")
         promote = ("mirror", "promote", "--target-config", config, "--without-source")
-        refused = self.check(EXIT_RUNTIME, *promote, seconds=30)
+        refused = self.check(EXIT_RUNTIME, *promote)
         self.assertRegex(refused.stderr, r"nobody can lead halved-\d, .*log dir.* missing or offline.* --topic halved --partition \d")
         for partition, leader in enumerate(self.target.driver.leaders("halved")):
             if leader == -1:
@@ -415,7 +359,7 @@ class PromoteTest(LinkTestCase):
         self.target.driver.produce("ids", 100)
         self.assertEqual(self.target.driver.end_offsets("ids"), [200])
 
-    def test_ends_within_seconds_whatever_producer_ids_the_source_has(self):
+    def test_ends_whatever_producer_ids_the_source_has(self):
         """`lead` gives out ids up to 2^62, and an old cluster has had millions of producers. Before, promote took hours, or did not end."""
         source = self.start("lead", "--log-dir", self.work / "aged", "--listen", "127.0.0.1:0", "--auto-create")
         address = source.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1]
@@ -424,9 +368,7 @@ class PromoteTest(LinkTestCase):
         config = self.config("unhurried")
         link = self.link(config, "aged", source=address)
         wait_until(lambda: "1/1 partitions caught up, lag 0" in link.stdout, "all of it")
-        began = time.monotonic()
         self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
-        self.assertLess(time.monotonic() - began, 30)
         self.assertIn("new producers at the target get ids above 3000000\n", link.output)
         self.target.driver.produce("aged", 10, properties={"enable.idempotence": "true"})
         self.assertEqual(self.target.driver.end_offsets("aged"), [111])

@@ -14,7 +14,7 @@ PARTITIONS = 3
 
 class LogDirMovesTest(KafkaTestCase):
     brokers = 3
-    properties = ("broker.session.timeout.ms=3000", "replica.lag.time.max.ms=5000")
+    shares_clusters = True
 
     def setUp(self):
         self.cluster.start_those_down()
@@ -80,13 +80,14 @@ class LogDirMovesTest(KafkaTestCase):
         self.check(EXIT_DONE, *self.args(), "--until", "caught-up")
         for moment in range(4):
             target = self.dirs[(moment + 1) % 2]
-            self.wish(target, "replica.alter.log.dirs.io.max.bytes.per.second=20MB/s")
+            self.wish(target, "replica.alter.log.dirs.io.max.bytes.per.second=6MB/s")  # leaves seconds for the kill
             there = draw.randrange(1 << 20, 24 << 20)
             with self.subTest(moment=moment, there=there):
                 follower = self.start(*self.args())
                 self.wait_while_running(follower, lambda: self.bytes_in(target) >= there, f"{there} bytes in {target}")
                 follower.kill()
                 self.assertFalse(self.moved_to(target), "the kill came too late for a move")
+                self.wish(target, "replica.alter.log.dirs.io.max.bytes.per.second=20MB/s")
                 follower = self.start(*self.args())
                 self.wait_until_moved(target)
                 self.assertEqual(follower.terminate(), EXIT_DONE, str(follower))

@@ -205,8 +205,8 @@ class LoginsTest(KafkaTestCase):
         given = self.oidc.tokens_given(), self.realm.tickets_given()
         self.driver.start_load("busy", 500, size=200)
         time.sleep(3.5 * LIFETIME)  # what is tested is that this time passes
+        wait_until(lambda: min(self.oidc.tokens_given() - given[0], self.realm.tickets_given() - given[1]) >= 3 * 3, "nine renewals of each kind")
         self.driver.stop_load("busy")
-        self.assertGreaterEqual(min(self.oidc.tokens_given() - given[0], self.realm.tickets_given() - given[1]), 3 * 3)
         ends = self.driver.end_offsets("busy")
         for source in configs:
             wait_until(lambda source=source: target.driver.end_offsets(f"{source}.busy") == ends, f"all records of {source} at the target")
@@ -233,7 +233,7 @@ class LoginsTest(KafkaTestCase):
             for _ in range(12):
                 before = copied_bytes(copies["lasting"])
                 time.sleep(5)
-                self.assertGreater(copied_bytes(copies["lasting"]), before, runs["lasting"])
+                wait_until(lambda: copied_bytes(copies["lasting"]) > before, lambda: f"more records by {runs['lasting']}")
         finally:
             self.oidc.start()
             self.driver.stop_load("steady")

@@ -5,7 +5,7 @@ import signal
 import time
 
 from harness import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, KafkaTestCase
-from kafka_cluster import KafkaCluster, kafka_script
+from kafka_cluster import kafka_script
 from program_runs import wait_until
 
 OLD = 1_600_000_000_000  # a timestamp that is years ago
@@ -20,9 +20,7 @@ class MirrorTestCase(KafkaTestCase):
     @classmethod
     def set_up_class(cls):
         super().set_up_class()
-        cls.target = KafkaCluster(cls.work / "target", cls.target_brokers, cls.target_properties, cls.java_options, cls.behind_proxies)
-        cls.addClassCleanup(cls.target.close)
-        cls.target.start()
+        cls.target = cls.running_cluster("target", cls.target_brokers, cls.target_properties)
 
     def mirror_args(self, *topics, extra=()):
         return ["mirror", "--source", self.cluster.bootstrap, "--target", self.target.bootstrap,
@@ -72,29 +70,6 @@ class MirrorTest(MirrorTestCase):
         """Until SIGCONT."""
         run.process.send_signal(signal.SIGSTOP)
         time.sleep(1)  # a fetch that waits at the source ends after 500 ms
-
-    def test_every_kind_of_topic(self):
-        for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
-            self.driver.create_topic(f"kind-{codec}", [[1], [1]])
-            self.driver.produce(f"kind-{codec}", 5000, size=300, keys=100, headers=True, nulls=True,
-                                properties={"compression.type": codec})
-        self.driver.create_topic("kind-single", [[1]])
-        self.driver.produce("kind-single", 3000, size=50, properties={"batch.size": "0"})
-        self.driver.create_topic("kind-single-zstd", [[1]])
-        self.driver.produce("kind-single-zstd", 1000, size=200, properties={"batch.size": "0", "compression.type": "zstd"})
-        self.driver.create_topic("kind-transactions", [[1], [1]])
-        self.driver.produce_transactions("kind-transactions", [(50, True), (30, False), (1, True), (200, False), (70, True)], "t1")
-        self.driver.create_topic("kind-append-time", [[1]], message_timestamp_type="LogAppendTime")
-        self.driver.produce("kind-append-time", 1000, size=100, properties={"compression.type": "lz4"})
-        self.driver.create_topic("kind-large", [[1]], max_message_bytes=11 << 20)
-        self.driver.produce("kind-large", 4, size=10 << 20, text=False, properties={"max.request.size": str(11 << 20)})
-        self.create_compacted("kind-compacted", 20000)
-        run = self.mirror("kind-.*")
-        self.assertIn("caught up", run.stdout)
-        for topic in ("compacted", "none", "gzip", "snappy", "lz4", "zstd", "single", "single-zstd", "transactions", "append-time", "large"):
-            self.assert_same_records(f"kind-{topic}")
-        again = self.mirror("kind-.*")
-        self.assertIn("caught up: 0 B", again.stdout)
 
     def test_records_that_are_all_alike_are_not_doubled(self):
         self.driver.create_topic("alike", [[1]])
@@ -168,7 +143,7 @@ class MirrorTest(MirrorTestCase):
         wait_until(lambda: "created topic east.grown" in run.output, lambda: str(run), 30)
         self.driver.create_topic("later", [[1], [1]])
         self.driver.produce("later", 500)
-        run.wait_for_output("created topic east.later", 10)
+        run.wait_for_output("created topic east.later")
         wait_until(lambda: sum(self.target.driver.end_offsets("east.later")) == 500, lambda: str(run), 30)
         self.assertEqual(run.terminate(), EXIT_DONE, str(run))
         self.assert_same_records("grown", "east.grown")

@@ -1,6 +1,6 @@
 """Two mirrors of a group between two clusters while mirrors, brokers and connections fail at random.
 
-Environment: SLIPSTREAM_KILL_SECONDS, and SLIPSTREAM_KILL_SEED, which each run prints."""
+Environment: SLIPSTREAM_KILL_SECONDS, and SLIPSTREAM_KILL_SEED for other failures than the usual ones. Each run prints its seed."""
 
 import os
 import random
@@ -13,11 +13,13 @@ from harness import EXIT_DONE
 from program_runs import wait_until
 from test_mirror import MirrorTestCase
 
+SEED = 16  # its first 40 s have each kind of failure
+
 
 class MirrorThroughKillsTest(MirrorTestCase):
     brokers = target_brokers = 2
     properties = target_properties = storm.BROKER_PROPERTIES
-    java_options = ("-XX:TieredStopAtLevel=1", "-Xmx320m")
+    java_options = (*MirrorTestCase.java_options, "-Xmx320m")
     behind_proxies = True
     seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "40"))
 
@@ -55,7 +57,7 @@ class MirrorThroughKillsTest(MirrorTestCase):
             self.chance.choice([self.kill_a_mirror, self.kill_a_mirror, self.kill_a_broker, self.cut_connections, self.cut_connections])()
 
     def test_nothing_is_lost_or_doubled_whatever_fails(self):
-        seed = int(os.environ.get("SLIPSTREAM_KILL_SEED") or random.randrange(1 << 32))
+        seed = int(os.environ.get("SLIPSTREAM_KILL_SEED") or SEED)
         print(f"SLIPSTREAM_KILL_SEED={seed}, files in {self.work}", file=sys.stderr, flush=True)
         self.chance, self.acts = random.Random(seed), []
         storm.create_topics(self.driver, self.target.driver)

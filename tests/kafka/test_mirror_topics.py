@@ -18,7 +18,7 @@ class MirrorTopicsTest(MirrorTestCase):
         return ["mirror", "--source", source.bootstrap, "--target", target.bootstrap, "--topic", "ring", *args]
 
     def test_a_circle_over_a_third_cluster_is_refused(self):
-        third = KafkaCluster(self.work / "third", 1, (), java_options=["-XX:TieredStopAtLevel=1"])
+        third = KafkaCluster(self.work / "third", 1, (), self.java_options)
         self.addCleanup(third.close)
         third.start()
         self.driver.create_topic("ring", [[1]])

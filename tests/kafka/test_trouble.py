@@ -20,6 +20,8 @@ def old_message(value):
 
 
 class TroubleTest(KafkaTestCase):
+    shares_clusters = True
+
     @classmethod
     def set_up_topics(cls):
         driver, copy = cls.driver, cls.work / "copy"

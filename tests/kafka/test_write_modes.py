@@ -21,6 +21,8 @@ class WriteModesTest(KafkaTestCase):
     """What the brokers' clients wrote is copied once, and served to the followers under test by our own leader: it can lose
     records, as an unclean election does, and be written to again."""
 
+    shares_clusters = True
+
     @classmethod
     def set_up_topics(cls):
         for codec in CODECS:
