@@ -1,20 +1,22 @@
-"""Groups, topic settings, a cluster of three and a link, as earlier releases stored them, open whole and go on.
+"""What earlier releases stored opens whole and continues, with Kafka's clients and brokers.
 
-tests/released/write_log_dirs.py wrote the archive, which never changes."""
+tests/released/write_log_dirs.py wrote the archives, which never change. The tests that need no JVM are in that folder too."""
 
 import shutil
 import tarfile
 
-from harness import EXIT_DONE, ProgramTestCase, write_config
+from harness import EXIT_DONE, KafkaTestCase, ProgramTestCase, write_config
 from kafka_cluster import Driver, KafkaCluster, free_port_range, kafka_script
 from log_files import read_log
 from program_runs import ROOT, wait_until
 
 
-class ReleasedLogDirsTest(ProgramTestCase):
+class ArchiveTestCase(ProgramTestCase):
+    archive = None
+
     @classmethod
     def set_up_class(cls):
-        with tarfile.open(ROOT / "tests" / "released" / "log_dirs_2.tar.xz") as archive:
+        with tarfile.open(ROOT / "tests" / "released" / cls.archive) as archive:
             archive.extractall(cls.work, filter="data")
 
     def lead(self, name, port, *words):
@@ -26,6 +28,41 @@ class ReleasedLogDirsTest(ProgramTestCase):
         driver = Driver(f"127.0.0.1:{port}", self.work / f"driver-{port}.log")
         self.addCleanup(driver.close)
         return driver
+
+    def start_stored_kafka(self):
+        """Returns a cluster of one broker, which runs on the archive's log dir `target`."""
+        kafka = KafkaCluster(self.work / "kafka", 1, java_options=KafkaTestCase.java_options)
+        self.addCleanup(kafka.close)
+        kafka.start()
+        kafka.kill(1)
+        shutil.rmtree(kafka.data_dir(1))
+        (self.work / "target").rename(kafka.data_dir(1))
+        kafka.start_broker(1)
+        return kafka
+
+    def assert_link_resumes(self, target):
+        """The link copies more records after those in its log dir, and then lets the target take over."""
+        port = free_port_range(1)
+        self.lead("source", port)
+        source = self.driver(port)
+        logs = [self.work / "link" / f"orders-{partition}" for partition in (0, 1)]
+        before = [read_log(log) for log in logs]
+        config = write_config(self.work, "link", f"127.0.0.1:{target.port}", 2)
+        link = self.start("mirror", "--mode", "link", "--source", f"127.0.0.1:{port}", "--target-config", config, "--topic", "orders")
+        link.wait_for_output(r"joined cluster \S+ as broker 2")
+        source.produce("orders", 20)
+        wait_until(lambda: sum(target.driver.end_offsets("orders")) == 220, lambda: f"the new records are copied by {link}")
+        for log, content in zip(logs, before):
+            self.assertTrue(content)
+            self.assertTrue(read_log(log).startswith(content), f"{log} does not go on where it ended")
+        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
+        self.assertEqual(link.wait(), EXIT_DONE, str(link))
+        target.driver.wait_for_leaders("orders", [1, 1])
+        self.assertEqual(target.driver.consume("orders"), source.consume("orders"))
+
+
+class SecondArchiveTest(ArchiveTestCase):
+    archive = "log_dirs_2.tar.xz"
 
     def assert_settings(self, port, topic, *settings):
         described = kafka_script("configs", "--bootstrap-server", f"127.0.0.1:{port}", "--describe", "--topic", topic)
@@ -58,22 +95,29 @@ class ReleasedLogDirsTest(ProgramTestCase):
         self.assertEqual(sum(partition["records"] for partition in driver.consume("shared")), 330)
 
     def test_a_link_goes_on_where_it_was(self):
+        self.assert_link_resumes(self.start_stored_kafka())
+
+
+class ThirdArchiveTest(ArchiveTestCase):
+    archive = "log_dirs_3.tar.xz"
+
+    def assert_backup_resumes(self, kafka):
+        backup, restored = self.work / "backup-of-kafka", self.work / "restored"
+        before = read_log(kafka.data_dir(1) / "ledger-0")
+        kafka.driver.produce_transactions("ledger", [(2, False), (6, True)], "bookkeeper", size=20)
+        wait_until(lambda: kafka.driver.end_offsets("ledger") == [25], "the last commit marker is written")
+        kafka.driver.commit_offset("ledger", "readers", 20)
+        self.check(EXIT_DONE, "backup", "--bootstrap-server", kafka.bootstrap, "--to", backup, "--topic", "ledger", "--until", "caught-up")
+        self.check(EXIT_DONE, "restore", backup, "--log-dir", restored)
+        self.assertTrue(read_log(restored / "ledger-0").startswith(before))
+        self.assertEqual(read_log(restored / "ledger-0"), read_log(kafka.data_dir(1) / "ledger-0"))
         port = free_port_range(1)
-        self.lead("source", port)
-        target = KafkaCluster(self.work / "kafka", 1)
-        self.addCleanup(target.close)
-        target.start()
-        target.stop_broker(1)
-        shutil.rmtree(target.data_dir(1))
-        (self.work / "target").rename(target.data_dir(1))
-        target.start_broker(1)
-        logs = [self.work / "link" / f"orders-{partition}" for partition in (0, 1)]
-        before = [read_log(log) for log in logs]
-        config = write_config(self.work, "link", f"127.0.0.1:{target.port}", 2)
-        link = self.start("mirror", "--mode", "link", "--source", f"127.0.0.1:{port}", "--target-config", config, "--topic", "orders")
-        self.driver(port).produce("orders", 20)
-        wait_until(lambda: sum(target.driver.end_offsets("orders")) == 220, lambda: f"the new records are copied by {link}")
-        for log, content in zip(logs, before):
-            self.assertTrue(content)
-            self.assertTrue(read_log(log).startswith(content), f"{log} does not go on where it ended")
-        self.assertEqual(link.terminate(60), EXIT_DONE, str(link))
+        self.lead("restored", port)
+        self.assertEqual(self.driver(port).committed_offset("ledger", "readers"), 20)
+
+    def test_a_link_and_a_backup_of_kafka_resume(self):
+        kafka = self.start_stored_kafka()
+        with self.subTest("link"):
+            self.assert_link_resumes(kafka)
+        with self.subTest("backup"):
+            self.assert_backup_resumes(kafka)

@@ -1,43 +1,40 @@
-"""What the tests in this folder share: they run the program that is their first argument."""
+"""What the tests in this folder share. They run the program that SLIPSTREAM names, by default build/release/slipstream."""
 
 import subprocess
-import sys
-import tempfile
-import unittest
+import tarfile
 from pathlib import Path
 
-_program = ""
+from client import Client
+from program_runs import EXIT_DONE, ProgramTestCase, program
 
 
 def run(*words, **options):
-    return subprocess.run(
-        [_program, *map(str, words)], capture_output=True, text=True, timeout=120, check=False, **options
-    )
+    return subprocess.run([program(), *map(str, words)], capture_output=True, text=True, timeout=120, check=False, **options)
 
 
-def main():
-    global _program
-    _program = sys.argv.pop(1)
-    unittest.main()
+class ProgramTest(ProgramTestCase):
+    """Each test has a directory of its own, `dir`, with the files of `archive` in it."""
 
+    archive: str | None = None
 
-class ProgramTest(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="slipstream-released-")
-        self.addCleanup(folder.cleanup)
-        self.dir = Path(folder.name)
+        self.dir = self.work / self._testMethodName
+        self.dir.mkdir()
+        if self.archive:
+            with tarfile.open(Path(__file__).with_name(self.archive)) as archive:
+                archive.extractall(self.dir, filter="data")
 
     def lead(self, name, *words):
-        """Starts a leader; returns it and its address."""
-        leader = subprocess.Popen(
-            [_program, "lead", "--log-dir", self.dir / name, "--listen", "127.0.0.1:0", *words],
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        self.addCleanup(leader.stdout.close)
-        self.addCleanup(leader.wait)
-        self.addCleanup(leader.terminate)
-        for line in leader.stdout:
-            if line.startswith("listening on "):
-                return leader, line.split()[-1]
-        self.fail("the leader does not listen")
+        """Starts a leader. Returns it and its address."""
+        leader = self.start("lead", "--log-dir", self.dir / name, "--listen", "127.0.0.1:0", *words)
+        self.addCleanup(leader.kill)
+        return leader, leader.wait_for_output(r"listening on (\S+)\n")[1]
+
+    def serve(self, name, *words):
+        """Starts a leader. Returns it and a client of it."""
+        leader, address = self.lead(name, *words)
+        return leader, Client(address)
+
+    def stop(self, *leaders):
+        for leader in leaders:
+            self.assertEqual(leader.terminate(), EXIT_DONE, str(leader))

@@ -2,39 +2,31 @@
 
 log_dirs.tar.xz holds two of them, which never change: `led`, written by `lead`, with a truncation and several leader
 epochs, and `copied`, a copy of it, written by `follow`.
-
-    test_log_dirs.py PROGRAM
 """
 
-import tarfile
-from pathlib import Path
-
-from program import ProgramTest, main, run
+from program import ProgramTest, run
 
 
 class LogDirsTest(ProgramTest):
-    def setUp(self):
-        super().setUp()
-        with tarfile.open(Path(__file__).with_name("log_dirs.tar.xz")) as archive:
-            archive.extractall(self.dir, filter="data")
+    archive = "log_dirs.tar.xz"
 
     def records(self, name):
         """The bytes of all .log files, by path."""
         return {path: path.read_bytes() for path in (self.dir / name).rglob("*.log")}
 
-    def check(self, *words, **options):
+    def output_of(self, *words, **options):
         ended = run(*words, **options)
         self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
         return ended.stdout
 
     def check_identical(self):
-        self.assertIn(": identical\n", self.check("verify", self.dir / "led", self.dir / "copied"))
+        self.assertIn(": identical\n", self.output_of("verify", self.dir / "led", self.dir / "copied"))
 
     def test_reading(self):
         self.check_identical()
         for name in ("led", "copied"):
             with self.subTest(name=name):
-                self.check("dump", self.dir / name, "--deep")
+                self.output_of("dump", self.dir / name, "--deep")
 
     def test_leading(self):
         for name in ("led", "copied"):
@@ -42,26 +34,20 @@ class LogDirsTest(ProgramTest):
                 before = self.records(name)
                 self.assertTrue(before)
                 leader, _ = self.lead(name)
-                leader.terminate()
-                self.assertEqual(leader.wait(), 0)
+                self.stop(leader)
                 self.assertEqual(self.records(name), before)
 
     def test_following(self):
         before = self.records("copied")
         leader, address = self.lead("led")
-        self.check("produce", "--bootstrap-server", address, "--topic", "lines", input="one more\n")
-        self.check(
+        self.output_of("produce", "--bootstrap-server", address, "--topic", "lines", input="one more\n")
+        self.output_of(
             "follow", "--bootstrap-server", address, "--topic", "orders,other,lines", "--log-dir", self.dir / "copied",
             "--until", "caught-up",
         )  # fmt: skip
-        leader.terminate()
-        self.assertEqual(leader.wait(), 0)
+        self.stop(leader)
         after = self.records("copied")
         for path, content in before.items():
             self.assertTrue(after[path].startswith(content), f"{path} does not go on where it ended")
         self.assertIn(b"one more", b"".join(after.values()))
         self.check_identical()
-
-
-if __name__ == "__main__":
-    main()

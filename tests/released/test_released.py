@@ -1,15 +1,12 @@
 """What the first release offered goes on working: its flags, settings, JSON fields and exit codes.
 
 The lists hold what was there then. Nothing is taken off them; what came later has tests of its own.
-
-    test_released.py PROGRAM
 """
 
 import json
-import signal
 import socket
 
-from program import ProgramTest, main, run
+from program import ProgramTest, run
 
 # Of each setting, values that were taken then.
 LOG_SETTINGS = {
@@ -127,8 +124,7 @@ class ReleasedTest(ProgramTest):
                 config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()), encoding="utf-8")
                 properties = [word for key, value in settings.items() for word in ("--property", f"{key}={value}")]
                 leader, _ = self.lead(f"lead-{number}", "--config", config, *properties)
-                leader.send_signal(signal.SIGTERM)
-                self.assertEqual(leader.wait(), 0)
+                self.stop(leader)
 
     def test_flags_fields_and_exit_codes(self):
         first, address = self.lead(
@@ -136,8 +132,7 @@ class ReleasedTest(ProgramTest):
             "--generate-batch-bytes", "16384", "--generate-epochs", "2", "--segment-bytes", "1048576", "--auto-create",
         )  # fmt: skip
         self.assertNotEqual(address, "")
-        first.terminate()
-        self.assertEqual(first.wait(), 0)
+        self.stop(first)
         leader, address = self.lead("leader", "--cut", "orders:64K", "--generate", "orders:2:1M")
         follow = ["follow", "--bootstrap-server", address, "--topic", "orders", "--topic", "oth.r"]
         follow += ["--log-dir", self.dir / "copy-1", "--log-dir", self.dir / "copy-2", "--until", "caught-up"]
@@ -183,9 +178,4 @@ class ReleasedTest(ProgramTest):
         self.assertEqual(run("follow", "--bogus").returncode, 2)
         self.assertEqual(run("--version").returncode, 0)
 
-        leader.send_signal(signal.SIGTERM)
-        self.assertEqual(leader.wait(), 0)
-
-
-if __name__ == "__main__":
-    main()
+        self.stop(leader)

@@ -1,9 +1,14 @@
 #!/usr/bin/env python3
-"""Writes the log dirs that tests/kafka/test_released_log_dirs.py opens, with the program of a release, and packs them.
+"""Runs the program of a release, and packs what it has stored into an archive for the tests of later releases.
 
-The archive of a release never changes. Run this for a new release, under a name of its own, and add that name to the test.
+    write_log_dirs.py PROGRAM ARCHIVE.tar.xz        needs real Kafka (scripts/kafka install) and unshare
 
-    write_log_dirs.py PROGRAM ARCHIVE.tar.xz        needs real Kafka (scripts/kafka install)
+An archive never changes. For a new release write one with a new name, and add a subclass for it to each test class in
+test_stored_*.py and tests/kafka/test_released_log_dirs.py.
+
+    log_dirs.tar.xz      the first release: lead and follow (not written by this script)
+    log_dirs_2.tar.xz    79ebcfd0: groups and settings as text, a cluster, a link (written by this script as it was then)
+    log_dirs_3.tar.xz    a7fe40ca
 """
 
 import os
@@ -14,81 +19,221 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "kafka"))
 
-from harness import EXIT_DONE, ProgramTestCase, write_config
-from kafka_cluster import Driver, KafkaCluster, free_port_range
-from log_files import read_log
-from program_runs import wait_until
+from client import BROKER, Client
+from harness import write_config
+from kafka_cluster import Driver, KafkaCluster
+from log_files import copied_end_offset
+from program_runs import EXIT_DONE, ProgramTestCase, Slipstream, wait_until
+
+CENTURY_MS = 100 * 365 * 86_400_000  # nothing may expire while the tests are in use
+# A backup stores the name of its machine.
+ON_NEUTRAL_HOST = ("unshare", "--user", "--map-root-user", "--uts", "sh", "-c", 'hostname released && exec "$@"', "sh")
 
 
 class Writer(ProgramTestCase):
     """Starts the processes as the tests do, but keeps what they stored."""
 
-    def lead(self, name: str, port: int, *words: str) -> None:
-        started = self.start("lead", "--log-dir", self.work / "stored" / name, "--listen", f"127.0.0.1:{port}", *words)
-        started.wait_for_output("listening on")
+    work: Path
+    runs: list[Slipstream]
+
+    @property
+    def stored(self) -> Path:
+        return self.work / "stored"
+
+    def lead(self, name: str, *words: str) -> tuple[Slipstream, Client]:
+        started = self.start("lead", "--log-dir", self.stored / name, "--listen", "127.0.0.1:0", *words)
+        return started, Client(started.wait_for_output(r"listening on (\S+)\n")[1])
+
+    def driver(self, client: Client) -> Driver:
+        driver = Driver(client.address, self.work / "driver.log")
+        self.addCleanup(driver.close)
+        return driver
 
     def stop_all(self) -> None:
         for started in reversed(self.runs):
             if started.running:
                 assert started.terminate(60) == EXIT_DONE, str(started)
 
-    def write_groups_and_settings(self) -> None:
-        port = free_port_range(1)
-        self.lead("single", port)
-        driver = Driver(f"127.0.0.1:{port}", self.work / "single.log")
-        driver.create_topic("kept", [[1]], retention_ms=-1, segment_bytes=1 << 20)
-        driver.create_topic("latest", [[1]], cleanup_policy="compact", min_compaction_lag_ms=1000)
-        driver.create_topic("short", [[1]] * 2, retention_ms=86_400_000, max_message_bytes=2000)
-        for topic in ("kept", "latest", "short"):
-            driver.produce(topic, 100, size=50, keys=10)
-        driver.read_in_group("short", "readers", 100)
-        driver.commit_offset("kept", "auditors", 42)
-        driver.close()
+    def back_up(self, address: str, name: str, *words: str) -> str:
+        """Adds a restore point, and returns its time."""
+        run = self.check(EXIT_DONE, "backup", "--bootstrap-server", address, "--to", self.stored / name, "--until", "caught-up",
+                         "--format", "json", *words, prefix=ON_NEUTRAL_HOST)
+        return self.lines(run, "end")[0]["newest_moment"]
+
+    def write_single(self) -> None:
+        """Writes `single` with lead, and its copy `followed` with follow."""
+        _, client = self.lead("single")
+        driver = self.driver(client)
+        client.set("1", "log.cleaner.backoff.ms", 100, BROKER)
+        client.set("1", "leader.replication.throttled.rate", 50_000_000, BROKER)
+        driver.create_topic("orders", [[1]] * 2, retention_ms=CENTURY_MS, max_message_bytes=2000)
+        driver.create_topic("latest", [[1]], cleanup_policy="compact", segment_ms=1, min_cleanable_dirty_ratio=0.01)
+        driver.create_topic("idempotent", [[1]])
+        driver.create_topic("deleted", [[1]], max_message_bytes=3000)
+        for partition in (0, 1):
+            client.produce("orders", partition, range(20))
+        driver.read_in_group("orders", "readers", 40)
+        client.commit("auditors", "orders", 0, 7, "replaced")
+        client.commit("auditors", "orders", 0, 12, "a note")
+        client.commit("patient", "orders", 1, 3, retention_ms=CENTURY_MS)
+        client.delete_records("orders", 0, 5)
+        driver.delete_topic("deleted")
+        for first in (0, 10, 20):  # a segment each, because the call of the driver takes more than segment.ms
+            client.produce("latest", 0, range(first, first + 10))
+            driver.produce("idempotent", 10, size=20, first=first)
+        wait_until(lambda: min(client.read("latest", 0)) == 10, "the first segment is compacted away")
+        self.stop_all()
+        _, client = self.lead("single")  # in the next leader epoch
+        client.produce("orders", 0, range(20, 30))
+        self.check(EXIT_DONE, "follow", "--bootstrap-server", client.address, "--topic", "orders", "--log-dir", self.stored / "followed",
+                   "--until", "caught-up")
         self.stop_all()
 
     def write_cluster(self) -> None:
-        port = free_port_range(3)
-        for broker in (1, 2, 3):
-            role = ("--controller",) if broker == 1 else ("--join", f"127.0.0.1:{port}", "--broker-id", str(broker))
-            self.lead(f"broker{broker}", port + broker - 1, *role)
-        driver = Driver(f"127.0.0.1:{port}", self.work / "cluster.log")
-        driver.create_topic("shared", [[1, 2, 3], [2, 3, 1], [3, 1, 2]], min_insync_replicas=2, retention_ms=-1)
-        driver.produce("shared", 300, size=50)
-        driver.wait_for_full_isr("shared")
-        driver.commit_offset("shared", "auditors", 17)
-        driver.close()
+        """Writes `broker1` to `broker3`. Broker 3 is killed, and misses records, a deletion and a reassignment."""
+        _, controller = self.lead("broker1", "--controller")
+        brokers = {broker: self.lead(f"broker{broker}", "--join", controller.address, "--broker-id", str(broker)) for broker in (2, 3)}
+        clients = {1: controller} | {broker: client for broker, (_, client) in brokers.items()}
+        driver = self.driver(controller)
+        driver.create_topic("shared", [[1, 2, 3], [2, 3, 1], [3, 1, 2]], min_insync_replicas=2, retention_ms=CENTURY_MS)
+        driver.create_topic("deleted", [[1, 2, 3]])
+        driver.create_topic("reassigned", [[1, 2]])
+
+        def produce(topic: str, numbers: range) -> None:
+            for index, partition in enumerate(controller.topics()[topic]):
+                leader = clients[partition.leader]
+                wait_until(lambda: leader.topics()[topic][index].leader == partition.leader, "the leader knows that it leads")
+                leader.produce(topic, index, numbers)
+
+        for topic in ("shared", "deleted", "reassigned"):
+            driver.wait_for_full_isr(topic)
+            produce(topic, range(20))
+        controller.commit("auditors", "shared", 2, 17, "a note")
+        brokers[3][0].kill()
+        driver.reassign("reassigned", [[1, 3]])  # while its session lasts
+        wait_until(lambda: all(each.isr == [1, 2] for each in controller.topics()["shared"]), "broker 3 has left the ISR")
+        produce("shared", range(20, 30))
+        driver.delete_topic("deleted")
         self.stop_all()
 
-    def write_link(self) -> None:
-        port = free_port_range(1)
-        self.lead("source", port)
-        driver = Driver(f"127.0.0.1:{port}", self.work / "source.log")
-        driver.create_topic("orders", [[1]] * 2, retention_ms=-1)
-        driver.produce("orders", 200, size=50)
-        target = KafkaCluster(self.work / "target", 1)
-        target.start()
-        config = write_config(self.work / "stored", "link", f"127.0.0.1:{target.port}", 2)
-        link = self.start(
-            "mirror", "--mode", "link", "--source", f"127.0.0.1:{port}", "--target-config", config, "--topic", "orders"
-        )
-        for partition in ("orders-0", "orders-1"):
-            size = len(read_log(self.work / "stored" / "source" / partition))
-            for copy in (self.work / "stored" / "link" / partition, target.data_dir(1) / partition):
-                wait_until(lambda copy=copy, size=size: copy.exists() and len(read_log(copy)) == size, f"{copy} is complete")
-        assert link.terminate(60) == EXIT_DONE, str(link)
-        target.stop_broker(1)
-        config.unlink()
-        os.rename(target.data_dir(1), self.work / "stored" / "target")
-        target.close()
-        driver.close()
+    def write_backup(self) -> None:
+        """Writes `backup`, its source `backed-up`, and the times of its restore points in `restore-points`."""
+        leader, client = self.lead("backed-up")
+        driver = self.driver(client)
+        driver.create_topic("pruned", [[1]])
+        client.produce("pruned", 0, range(10))
+        self.back_up(client.address, "backup")
+        driver.delete_topic("pruned")
+
+        driver.create_topic("orders", [[1]] * 2, retention_ms=CENTURY_MS, max_message_bytes=2000)
+        driver.create_topic("deleted", [[1]])
+        for topic, partition in (("orders", 0), ("orders", 1), ("deleted", 0)):
+            client.produce(topic, partition, range(10))
+        client.commit("readers", "orders", 0, 4, "first")
+        times = [self.back_up(client.address, "backup")]
+        # This leaves a note in horizon/: the restore point before is gone, and its objects wait for the next prune.
+        prune = ("backup", "prune", self.stored / "backup", "--keep", "1s", "--format", "json")
+        wait_until(lambda: self.lines(self.check(EXIT_DONE, *prune), "end")[0]["oldest_moment"] == times[0], "it is a second old")
+
+        driver.create_topic("truncated", [[1]])
+        client.produce("truncated", 0, range(10))
+        client.produce("truncated", 0, range(10, 20))
+        client.produce("orders", 0, range(10, 20))
+        client.set("orders", "max.message.bytes", 3000)
+        client.commit("readers", "orders", 0, 15, "second")
+        client.commit("auditors", "orders", 1, 2)
+        times.append(self.back_up(client.address, "backup"))
+
+        driver.delete_topic("deleted")
+        assert leader.terminate() == EXIT_DONE, str(leader)
+        _, client = self.lead("backed-up", "--cut", "truncated:1")  # its last batch, so that the backup begins a branch
+        client.produce("truncated", 0, range(10, 13))
+        client.produce("orders", 1, range(10, 20))
+        client.delete_records("orders", 0, 10)
+        times.append(self.back_up(client.address, "backup"))
+        (self.stored / "restore-points").write_text("".join(f"{time}\n" for time in times))
         self.stop_all()
+
+    def write_mirror(self) -> None:
+        """Writes `mirror-source` and `mirror-target`. Record N of the source has offset N - 10 at the target."""
+        (_, source), (_, target) = self.lead("mirror-source"), self.lead("mirror-target")
+        self.driver(source).create_topic("orders", [[1]] * 2, retention_ms=CENTURY_MS)
+        for partition in (0, 1):
+            source.produce("orders", partition, range(10))
+            source.produce("orders", partition, range(10, 30))
+            source.delete_records("orders", partition, 10)
+        source.commit("readers", "orders", 0, 15)
+        mirror = ("mirror", "--source", source.address, "--target", target.address, "--topic", "orders", "--group", "readers")
+        self.check(EXIT_DONE, *mirror, "--until", "caught-up")
+
+        # A second run is killed, so that the target has more of partition 0 than the stored position says.
+        killed = self.start(*mirror)
+        source.produce("orders", 0, range(30, 35))
+        wait_until(lambda: target.offset("orders", 0) == 25, f"{killed} has copied the records", step=0.01)
+        killed.kill()
+        # The target keeps no record of partition 1, so that only the stored position tells where its copy ends.
+        target.delete_records("orders", 1, 20)
+
+        # The mirror asks the broker to keep its positions for ten years. The same text, committed again, stays for a century.
+        (group,) = (name for name in target.groups() if name.startswith("slipstream-mirror-positions."))
+        for (topic, partition), (offset, position) in target.committed(group).items():
+            assert position.split()[3:5] == ["30", "20"], f"the mirror stored a position before it was killed; run this again: {position}"
+            target.commit(group, topic, partition, offset, position, retention_ms=CENTURY_MS)
+        self.stop_all()
+
+    def write_link(self, target: KafkaCluster) -> None:
+        """Writes `link`, and its source `source`."""
+        _, source = self.lead("source")
+        driver = self.driver(source)
+        driver.create_topic("orders", [[1]] * 2, retention_ms=-1)
+        driver.produce("orders", 200, size=20)
+        config = write_config(self.stored, "link", f"127.0.0.1:{target.port}", 2)
+        self.start("mirror", "--mode", "link", "--source", source.address, "--target-config", config, "--topic", "orders")
+        for partition in (0, 1):
+            for log_dir in (self.stored / "link", target.data_dir(1)):
+                copy, end = log_dir / f"orders-{partition}", source.offset("orders", partition)
+                wait_until(lambda: copied_end_offset(copy) == end, f"{copy} is complete")
+        self.stop_all()
+        config.unlink()
+
+    def write_backup_of_kafka(self, kafka: KafkaCluster) -> None:
+        """Writes `backup-of-kafka`. Unlike a backup of lead, it has transactions, __transaction_state and __consumer_offsets."""
+        kafka.driver.create_topic("ledger", [[1]], retention_ms=-1)
+        kafka.driver.produce_transactions("ledger", [(5, True), (3, False), (4, True)], "bookkeeper", size=20)
+        wait_until(lambda: kafka.driver.end_offsets("ledger") == [15], "the last commit marker is written")
+        kafka.driver.commit_offset("ledger", "readers", 6)
+        self.back_up(kafka.bootstrap, "backup-of-kafka", "--topic", "ledger")
+
+    def write_with_kafka(self) -> None:
+        """Writes `target`, the log dir of a Kafka broker, and all that needs one."""
+        kafka = KafkaCluster(self.work / "kafka", 1)
+        self.addCleanup(kafka.close)
+        kafka.start()
+        self.write_backup_of_kafka(kafka)
+        self.write_link(kafka)
+        kafka.stop_broker(1)
+        kafka.data_dir(1).rename(self.stored / "target")
+
+    def pack(self) -> None:
+        def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
+            member.uid = member.gid = 0
+            member.uname = member.gname = ""
+            return member
+
+        for path in self.stored.rglob("*"):
+            if path.is_file():
+                assert bytes(self.work) not in path.read_bytes(), f"{path} names a directory of this machine"
+        with tarfile.open(archive, "x:xz") as packed:
+            for path in sorted(self.stored.iterdir()):
+                packed.add(path, arcname=path.name, filter=without_owner)
 
     def runTest(self) -> None:
-        self.write_groups_and_settings()
+        self.write_single()
         self.write_cluster()
-        self.write_link()
-        with tarfile.open(archive, "w:xz") as packed:
-            packed.add(self.work / "stored", arcname="")
+        self.write_backup()
+        self.write_mirror()
+        self.write_with_kafka()
+        self.pack()
 
 
 if __name__ == "__main__":
@@ -96,5 +241,7 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     os.environ["SLIPSTREAM"] = str(Path(sys.argv[1]).resolve())
     archive = Path(sys.argv[2]).resolve()
+    if archive.exists():
+        sys.exit(f"{archive} exists, and an archive never changes; choose another name")
     result = unittest.TextTestRunner().run(unittest.TestSuite([Writer()]))
     sys.exit(0 if result.wasSuccessful() else 1)

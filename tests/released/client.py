@@ -1,0 +1,226 @@
+"""A small Kafka client, so that the tests of stored files need no JVM."""
+
+import io
+import struct
+import sys
+import time
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import NamedTuple, TypeVar
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))  # for all modules here
+
+from kafka_wire import (
+    DESCRIBE_CONFIGS,
+    INCREMENTAL_ALTER_CONFIGS,
+    METADATA,
+    OFFSET_COMMIT,
+    OFFSET_FETCH,
+    PRODUCE,
+    WireClient,
+    array,
+    crc32c,
+    data,
+    int8,
+    int16,
+    int32,
+    int64,
+    request,
+    string,
+    varint,
+)
+from log_files import BATCH_HEADER, batches
+
+FETCH, LIST_OFFSETS, LIST_GROUPS, DELETE_RECORDS = 1, 2, 16, 21
+TOPIC, BROKER = 2, 4  # what has settings
+SET_BY_CLIENT = (1, 2)  # the sources of a setting: DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG
+EARLIEST, LATEST = -2, -1
+TIMEOUT_MS = 30_000
+
+Item = TypeVar("Item")
+
+
+class KafkaError(AssertionError):
+    """A response has an error code."""
+
+
+class Partition(NamedTuple):
+    leader: int
+    replicas: list[int]
+    isr: list[int]
+
+
+def numbered(topic: str, partition: int, numbers: Iterable[int]) -> dict[int, str]:
+    """Returns the values that Client.produce writes, by their offset in the cluster that they are written to."""
+    return {number: f"record {number} of {topic}-{partition}" for number in numbers}
+
+
+class Reader(io.BytesIO):
+    def numbers(self, layout: str) -> tuple[int, ...]:
+        return struct.unpack(">" + layout, self.read(struct.calcsize(">" + layout)))
+
+    def number(self, layout: str) -> int:
+        return self.numbers(layout)[0]
+
+    def varint(self) -> int:
+        value = shift = 0
+        while True:
+            byte = self.number("B")
+            value |= (byte & 127) << shift
+            shift += 7
+            if byte < 128:
+                return value >> 1 ^ -(value & 1)
+
+    def string(self) -> str:
+        return self.read(max(self.number("h"), 0)).decode()
+
+    def array(self, read_item: Callable[[], Item]) -> list[Item]:
+        return [read_item() for _ in range(self.number("i"))]
+
+    def check_error(self) -> None:
+        if code := self.number("h"):
+            raise KafkaError(f"error code {code}")
+
+    def check_only_partition(self) -> None:
+        """Reads the response about one partition up to and including its error code."""
+        self.number("i")
+        self.string()
+        self.numbers("ii")
+        self.check_error()
+
+
+def only_partition(topic: str, partition: int, fields: bytes) -> bytes:
+    return array([string(topic) + array([int32(partition) + fields])])
+
+
+def record_batch(keys_and_values: list[tuple[str, str]]) -> bytes:
+    records = b""
+    for delta, pair in enumerate(keys_and_values):
+        record = int8(0) + varint(0) + varint(delta) + b"".join(varint(len(text)) + text.encode() for text in pair) + varint(0)
+        records += varint(len(record)) + record
+    count, now = len(keys_and_values), int64(time.time_ns() // 1_000_000)
+    no_producer = int64(-1) + int16(-1) + int32(-1)
+    content = int16(0) + int32(count - 1) + now + now + no_producer + int32(count) + records
+    return int64(0) + data(int32(-1) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
+
+
+def values_in(log: bytes) -> dict[int, str]:
+    """Returns the values of uncompressed record batches, by offset."""
+    values = {}
+    for at, base_offset, size in batches(log):
+        records = Reader(log[at + BATCH_HEADER - 4:at + size])
+        for _ in range(records.number("i")):
+            record = Reader(records.read(records.varint()))
+            _attributes, _time, offset = record.read(1), record.varint(), base_offset + record.varint()
+            record.read(max(record.varint(), 0))  # the key
+            assert offset not in values, f"offset {offset} is there twice"
+            values[offset] = record.read(record.varint()).decode()
+    return values
+
+
+class Client:
+    """Sends every request to one broker. The caller must choose the partition's leader, or the group's coordinator."""
+
+    def __init__(self, address: str) -> None:
+        self.address = address
+
+    def _call(self, api: int, version: int, body: bytes = b"") -> Reader:
+        with WireClient(self.address, seconds=60) as connection:
+            response = connection.call(request(api, version, body))
+        if response is None:
+            raise ConnectionResetError(f"{self.address} closed the connection at a request with API key {api}")
+        return Reader(response)
+
+    def topics(self) -> dict[str, list[Partition]]:
+        response = self._call(METADATA, 1, int32(-1))
+        response.array(lambda: (response.number("i"), response.string(), response.number("i"), response.string()))  # brokers
+        response.number("i")  # the controller
+
+        def brokers() -> list[int]:
+            return response.array(lambda: response.number("i"))
+
+        def partition() -> tuple[int, Partition]:
+            _error, index, leader = response.numbers("hii")
+            return index, Partition(leader, brokers(), sorted(brokers()))
+
+        def topic() -> tuple[str, list[Partition]]:
+            _error, name, _is_internal = response.number("h"), response.string(), response.number("b")
+            return name, [each for _, each in sorted(response.array(partition))]
+
+        return dict(response.array(topic))
+
+    def produce(self, topic: str, partition: int, numbers: range) -> None:
+        """Writes one batch with acks=all. The key is the number's last digit. REQUIRES: the log ends at the first number."""
+        batch = record_batch([(str(number % 10), value) for number, value in numbered(topic, partition, numbers).items()])
+        response = self._call(PRODUCE, 3, int16(-1) + int16(-1) + int32(TIMEOUT_MS) + only_partition(topic, partition, data(batch)))
+        response.check_only_partition()
+        offset = response.number("q")
+        assert offset == numbers[0], f"{topic}-{partition} ended at {offset}, not at {numbers[0]}"
+
+    def offset(self, topic: str, partition: int, which: int = LATEST) -> int:
+        response = self._call(LIST_OFFSETS, 1, int32(-1) + only_partition(topic, partition, int64(which)))
+        response.check_only_partition()
+        return response.numbers("qq")[1]
+
+    def read(self, topic: str, partition: int) -> dict[int, str]:
+        """Returns the values from the log start offset to the high watermark, by offset."""
+        values: dict[int, str] = {}
+        position, end = self.offset(topic, partition, EARLIEST), self.offset(topic, partition)
+        while position < end:
+            wanted = only_partition(topic, partition, int64(position) + int32(1 << 20))
+            response = self._call(FETCH, 4, int32(-1) + int32(0) + int32(0) + int32(1 << 20) + int8(0) + wanted)
+            response.number("i")  # throttle time
+            response.check_only_partition()
+            response.numbers("qq")  # high watermark, last stable offset
+            response.array(lambda: response.numbers("qq"))  # aborted transactions
+            fetched = {offset: value for offset, value in values_in(response.read(response.number("i"))).items() if offset >= position}
+            assert fetched, f"{topic}-{partition} has no records from {position} on, but ends at {end}"
+            values |= fetched
+            position = max(fetched) + 1
+        return values
+
+    def delete_records(self, topic: str, partition: int, before: int) -> None:
+        self._call(DELETE_RECORDS, 1, only_partition(topic, partition, int64(before)) + int32(TIMEOUT_MS))
+        assert self.offset(topic, partition, EARLIEST) == before
+
+    def groups(self) -> list[str]:
+        response = self._call(LIST_GROUPS, 0)
+        response.check_error()
+        return sorted(name for name, _protocol in response.array(lambda: (response.string(), response.string())))
+
+    def commit(self, group: str, topic: str, partition: int, offset: int, metadata: str = "", retention_ms: int = -1) -> None:
+        committed = only_partition(topic, partition, int64(offset) + string(metadata))
+        self._call(OFFSET_COMMIT, 2, string(group) + int32(-1) + string("") + int64(retention_ms) + committed).check_only_partition()
+
+    def committed(self, group: str) -> dict[tuple[str, int], tuple[int, str]]:
+        """Returns offset and metadata by topic and partition."""
+        response = self._call(OFFSET_FETCH, 2, string(group) + int32(-1))
+        offsets = {}
+        for _ in range(response.number("i")):
+            topic = response.string()
+            for _ in range(response.number("i")):
+                partition, offset = response.numbers("iq")
+                offsets[topic, partition] = offset, response.string()
+                response.check_error()
+        response.check_error()
+        return offsets
+
+    def settings(self, name: str, kind: int = TOPIC) -> dict[str, str]:
+        """Returns the settings that clients have given to the topic or broker."""
+        response = self._call(DESCRIBE_CONFIGS, 1, array([int8(kind) + string(name) + int32(-1)]) + int8(0))
+        response.numbers("ii")  # throttle time, number of results
+        response.check_error()
+        _message, _kind, _name = response.string(), response.number("b"), response.string()
+        settings = {}
+        for _ in range(response.number("i")):
+            key, value = response.string(), response.string()
+            _read_only, source, _sensitive, _synonyms = response.numbers("bbbi")
+            if source in SET_BY_CLIENT:
+                settings[key] = value
+        return settings
+
+    def set(self, name: str, key: str, value: object, kind: int = TOPIC) -> None:
+        change = array([string(key) + int8(0) + string(str(value))])
+        response = self._call(INCREMENTAL_ALTER_CONFIGS, 0, array([int8(kind) + string(name) + change]) + int8(0))
+        response.numbers("ii")  # throttle time, number of results
+        response.check_error()
