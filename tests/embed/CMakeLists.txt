@@ -1,4 +1,4 @@
-# Projects that use an installed Slipstream, as a broker's would. Built and run by the test "embed".
+# Programs that use an installed Slipstream, as a broker would. `tests/embed/run BUILD_DIR rest` builds and runs them.
 cmake_minimum_required(VERSION 3.25)
 project(embed LANGUAGES CXX)
 

@@ -1,4 +1,4 @@
-// The headers of the first release that have moved since: each can still be included by its first path.
+// Every header that has moved since it was released, by its old path. Never remove a line.
 #include <fetcher/fetch_error.h>
 #include <fetcher/fetch_lane.h>
 #include <fetcher/fetcher_id.h>
@@ -9,6 +9,48 @@
 #include <fetcher/lane_partitions.h>
 #include <fetcher/lane_quota.h>
 #include <fetcher/lane_run.h>
+#include <fetcher/leader/append_turn.h>
+#include <fetcher/leader/configs_handler.h>
+#include <fetcher/leader/coordinator_handler.h>
+#include <fetcher/leader/create_topics_handler.h>
+#include <fetcher/leader/delayed_operation.h>
+#include <fetcher/leader/delete_records_handler.h>
+#include <fetcher/leader/delete_topics_handler.h>
+#include <fetcher/leader/error_responses.h>
+#include <fetcher/leader/exchange.h>
+#include <fetcher/leader/fetch_handler.h>
+#include <fetcher/leader/find_coordinator.h>
+#include <fetcher/leader/followed_partitions.h>
+#include <fetcher/leader/generated_run.h>
+#include <fetcher/leader/groups/consumer_group.h>
+#include <fetcher/leader/groups/group_coordinator.h>
+#include <fetcher/leader/groups/group_offsets.h>
+#include <fetcher/leader/hosted_partition.h>
+#include <fetcher/leader/in_sync_replicas.h>
+#include <fetcher/leader/leader_service.h>
+#include <fetcher/leader/log_dirs_handler.h>
+#include <fetcher/leader/log_responses.h>
+#include <fetcher/leader/metadata_handler.h>
+#include <fetcher/leader/named_once.h>
+#include <fetcher/leader/offsets_handler.h>
+#include <fetcher/leader/partition_use.h>
+#include <fetcher/leader/partition_watchers.h>
+#include <fetcher/leader/produce_checks.h>
+#include <fetcher/leader/produce_handler.h>
+#include <fetcher/leader/producer_ids.h>
+#include <fetcher/leader/producer_sequence.h>
+#include <fetcher/leader/recent_records.h>
+#include <fetcher/leader/record_generator.h>
+#include <fetcher/leader/request_rights.h>
+#include <fetcher/leader/session_watch.h>
+#include <fetcher/leader/timing_wheel.h>
+#include <fetcher/leader/topic_catalog.h>
+#include <fetcher/leader/topic_name.h>
+#include <fetcher/leader/topic_settings.h>
+#include <fetcher/leader/topic_settings_file.h>
+#include <fetcher/leader/topic_settings_table.h>
+#include <fetcher/leader/transactions.h>
+#include <fetcher/leader/txn_markers_handler.h>
 #include <fetcher/leader_news.h>
 #include <fetcher/leader_watch.h>
 #include <fetcher/log_answers.h>
@@ -22,3 +64,4 @@
 
 static_assert(sizeof(slipstream::FetchLane) > 0 && sizeof(slipstream::FetcherThread) > 0);
 static_assert(sizeof(slipstream::LeaderWatch) > 0 && sizeof(slipstream::RefreshSchedule) > 0);
+static_assert(sizeof(slipstream::LeaderService) > 0 && sizeof(slipstream::GroupCoordinator) > 0);
