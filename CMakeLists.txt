@@ -92,8 +92,8 @@ function(slipstream_precompiled target from)
   endif()
 endfunction()
 
-# One library per folder; arrows go one way: tool -> {mirror, kraft, controller} -> broker -> fetcher -> {session, throttle} -> log. Parts
-# of a folder that others than those who link the folder need, or do without, are libraries too.
+# One library per folder, which links only folders below it (scripts/check-includes has the order). The files in `parts` are libraries
+# of their own, so that a program can link them without their folder, or the folder without them.
 function(slipstream_folder name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${name}/*.cc)
   list(REMOVE_ITEM sources ${PROJECT_SOURCE_DIR}/${name}/main.cc ${parts})

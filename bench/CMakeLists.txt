@@ -7,7 +7,9 @@ function(slipstream_benchmarks folder library)
   if(NOT sources)
     return()
   endif()
-  add_executable(${folder}_bench ${sources} ${ARGN})
+  slipstream_group_sources(grouped ${folder}_bench ${sources})
+  add_executable(${folder}_bench ${grouped} ${ARGN})
+  slipstream_precompiled(${folder}_bench slipstream_log)
   target_link_libraries(${folder}_bench PRIVATE ${library} slipstream_options benchmark::benchmark_main)
   # Every benchmark runs as a test, so that none of them rots. Sizes and arguments that would take long are left out.
   add_test(NAME ${folder}_bench_smoke

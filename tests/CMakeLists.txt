@@ -1,42 +1,99 @@
 # One test program per folder under test; a test file mirrors the header it tests.
+#
+# scripts/test selects tests by their labels:
+#   cxx    unit tests and simulators, which --long runs under the sanitizers
+#   all    only --all runs it
+#   kafka  needs a JVM
+#   disk   needs root and loop devices
+# The COST of a test is about the seconds that it takes. ctest starts the most costly tests first.
 find_package(GTest REQUIRED)
-include(GoogleTest)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-# Half of a test file's time goes into optimising code that runs once.
-add_compile_options($<$<CONFIG:Release>:-O1>)
-
-# A test that hangs should fail and say so. The slowest, log, takes two minutes in a debug build on two idle cores, and eight
-# times as long under a sanitizer.
-set(unit_test_seconds 900)
+# The time limits end a test that hangs. They leave room for a machine that is busy with other work.
+set(cxx_test_seconds 900)
 if(SLIPSTREAM_SANITIZE)
-  set(unit_test_seconds 3600)
+  set(cxx_test_seconds 7200)
 endif()
+set(python_test_seconds 600)
 
-file(GLOB support CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
-# The only file that knows where the sources are: a compiler cache so serves other clones too.
+add_custom_target(cxx_tests)  # the programs of all tests with the label cxx
+function(slipstream_cxx_test name cost program)  # then its arguments
+  add_dependencies(cxx_tests ${program})
+  add_test(NAME ${name} COMMAND ${program} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS cxx COST ${cost} TIMEOUT ${cxx_test_seconds})
+endfunction()
+
+# Runs unittest in the calling folder, on MODULES or else on every test_*.py.
+function(slipstream_python_test name cost)
+  cmake_parse_arguments(PARSE_ARGV 2 test "" "PYTHON" "MODULES;LABELS;ENVIRONMENT")
+  if(NOT test_PYTHON)
+    set(test_PYTHON ${Python3_EXECUTABLE})
+  endif()
+  math(EXPR own_seconds "${python_test_seconds} - 40")  # the test ends its processes before ctest kills it
+  list(APPEND test_ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:slipstream> SLIPSTREAM_TEST_SECONDS=${own_seconds})
+  add_test(NAME ${name} COMMAND ${test_PYTHON} -B -m unittest -v ${test_MODULES} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES
+    LABELS "${test_LABELS}" COST ${cost} TIMEOUT ${python_test_seconds} ENVIRONMENT "${test_ENVIRONMENT}")
+endfunction()
+
+# Most tests run their code once, and optimizing it would take longer than running it.
+set(unoptimized -O0 -U_FORTIFY_SOURCE)
+
+# The only file that knows where the sources are, so that a compiler cache serves other clones too.
 set(test_data ${CMAKE_CURRENT_SOURCE_DIR}/support/test_data.cc)
-list(REMOVE_ITEM support ${test_data})
 set_source_files_properties(${test_data} PROPERTIES
   COMPILE_DEFINITIONS SLIPSTREAM_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}" SKIP_PRECOMPILE_HEADERS ON)
-slipstream_group_sources(grouped support ${support})
-add_library(slipstream_test_support STATIC ${grouped} ${test_data})
-target_link_libraries(slipstream_test_support PUBLIC slipstream_fetcher slipstream_options GTest::gmock)
+set(test_run ${CMAKE_CURRENT_SOURCE_DIR}/support/run.cc)
+# It also has the precompiled headers for unoptimized code: g++ cannot use those of another level.
+add_library(slipstream_test_base STATIC ${test_run} ${test_data})
+target_compile_options(slipstream_test_base PRIVATE ${unoptimized})
+target_link_libraries(slipstream_test_base PUBLIC slipstream_log slipstream_options GTest::gmock)
 if(SLIPSTREAM_PRECOMPILE)
-  target_precompile_headers(slipstream_test_support PRIVATE ${precompiled} <gmock/gmock.h> <gtest/gtest.h>)
+  target_precompile_headers(slipstream_test_base PRIVATE ${precompiled} <gmock/gmock.h> <gtest/gtest.h>)
 endif()
 
-function(slipstream_tests folder library)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
-  if(NOT sources)
-    return()
+# Optimized, because the simulators and the crash tests spend their time in it.
+file(GLOB support CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
+list(REMOVE_ITEM support ${test_run} ${test_data})
+slipstream_library(test_support "${support}" slipstream_fetcher slipstream_test_base)
+
+# Builds NAME_tests and adds it as the test NAME. OPTIMIZED is for tests that repeat their code thousands of times.
+function(slipstream_test_program name cost)
+  cmake_parse_arguments(PARSE_ARGV 2 test "OPTIMIZED" "" "SOURCES;LIBRARIES")
+  slipstream_group_sources(grouped ${name}_tests ${test_SOURCES})
+  add_executable(${name}_tests ${grouped})
+  target_link_libraries(${name}_tests PRIVATE ${test_LIBRARIES} slipstream_test_support GTest::gtest_main)
+  if(test_OPTIMIZED)
+    slipstream_precompiled(${name}_tests slipstream_log)
+  else()
+    target_compile_options(${name}_tests PRIVATE ${unoptimized})
+    slipstream_precompiled(${name}_tests slipstream_test_base)
   endif()
-  slipstream_group_sources(grouped ${folder}_tests ${sources})
-  add_executable(${folder}_tests ${grouped})
-  target_link_libraries(${folder}_tests PRIVATE ${library} slipstream_test_support slipstream_options GTest::gmock GTest::gtest_main)
-  slipstream_precompiled(${folder}_tests slipstream_test_support)
-  add_test(NAME ${folder} COMMAND ${folder}_tests)
-  set_tests_properties(${folder} PROPERTIES TIMEOUT ${unit_test_seconds})
+  slipstream_cxx_test(${name} ${cost} ${name}_tests)
 endfunction()
+
+file(GLOB crash_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/log/crash/*_test.cc)
+slipstream_test_program(log_crash 30 OPTIMIZED SOURCES ${crash_tests} LIBRARIES slipstream_log)
+
+function(slipstream_tests folder cost)  # then the libraries under test
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
+  list(REMOVE_ITEM sources ${crash_tests})
+  slipstream_test_program(${folder} ${cost} SOURCES ${sources} LIBRARIES ${ARGN})
+endfunction()
+
+slipstream_tests(log 30 slipstream_state)
+slipstream_tests(throttle 1 slipstream_throttle)
+slipstream_tests(session 10 slipstream_broker)  # these two have a broker of ours to talk to
+slipstream_tests(fetcher 30 slipstream_broker)
+slipstream_tests(broker 10 slipstream_broker)
+slipstream_tests(controller 1 slipstream_controller)
+slipstream_tests(settings 1 slipstream_settings)
+slipstream_tests(library 1 slipstream_embed_replicas slipstream_embed_records)
+slipstream_tests(kraft 1 slipstream_kraft)
+slipstream_tests(mirror 1 slipstream_mirror)
+slipstream_tests(link 1 slipstream_link)
+slipstream_tests(backup 5 slipstream_backup)
+slipstream_tests(tool 5 slipstream_tool)
 
 # Consumer groups once more, with the address sanitizer: their requests wait for each other, and keep references meanwhile.
 # Only what uses the groups is compiled for it, in one file. Since 2023 abseil's hash tables have another layout with the sanitizer, and
@@ -46,29 +103,16 @@ if(NOT SLIPSTREAM_SANITIZE AND absl_VERSION VERSION_LESS 20230125)
     ${PROJECT_SOURCE_DIR}/log/state/state_*.cc
     ${CMAKE_CURRENT_SOURCE_DIR}/broker/groups/*_test.cc)
   slipstream_group_sources(grouped groups_sanitized_tests ${groups} ${PROJECT_SOURCE_DIR}/broker/partition/delayed_operation.cc
-    ${PROJECT_SOURCE_DIR}/broker/partition/timing_wheel.cc ${CMAKE_CURRENT_SOURCE_DIR}/support/run.cc)
+    ${PROJECT_SOURCE_DIR}/broker/partition/timing_wheel.cc ${test_run})
   add_executable(groups_sanitized_tests ${grouped} ${test_data})
-  target_compile_options(groups_sanitized_tests PRIVATE -fsanitize=address -fno-omit-frame-pointer -U_FORTIFY_SOURCE)
+  target_compile_options(groups_sanitized_tests PRIVATE -fsanitize=address -fno-omit-frame-pointer ${unoptimized})
   # Abseil's trees have another layout with the sanitizer too. So the state backend is compiled once more, and used instead of the library's.
   target_link_options(groups_sanitized_tests PRIVATE -fsanitize=address -Wl,--allow-multiple-definition)
   target_link_libraries(groups_sanitized_tests PRIVATE slipstream_session slipstream_options GTest::gmock GTest::gtest_main)
-  add_test(NAME groups_sanitized COMMAND groups_sanitized_tests)
-  set_tests_properties(groups_sanitized PROPERTIES TIMEOUT ${unit_test_seconds} ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)
+  slipstream_cxx_test(groups_sanitized 1 groups_sanitized_tests)
+  set_tests_properties(groups_sanitized PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)
 endif()
 
-slipstream_tests(log slipstream_state)
-slipstream_tests(throttle slipstream_throttle)
-slipstream_tests(session slipstream_broker)  # these two have a broker of ours to talk to
-slipstream_tests(fetcher slipstream_broker)
-slipstream_tests(broker slipstream_broker)
-slipstream_tests(controller slipstream_controller)
-slipstream_tests(settings slipstream_settings)
-slipstream_tests(library "slipstream_embed_replicas;slipstream_embed_records")
-slipstream_tests(kraft slipstream_kraft)
-slipstream_tests(mirror slipstream_mirror)
-slipstream_tests(link slipstream_link)
-slipstream_tests(backup slipstream_backup)
-slipstream_tests(tool slipstream_tool)
 add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(kafka)
@@ -78,15 +122,12 @@ add_subdirectory(http)
 add_subdirectory(limits)
 add_subdirectory(mirror)
 add_subdirectory(packaging)
+add_subdirectory(released)
+add_subdirectory(scripts)
 add_subdirectory(suites)
 
-add_test(NAME embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR})
-set_tests_properties(embed PROPERTIES TIMEOUT 900)
-
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME released COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/released/test_released.py $<TARGET_FILE:slipstream>)
-add_test(NAME released_log_dirs COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/released/test_log_dirs.py $<TARGET_FILE:slipstream>)
-set_tests_properties(released released_log_dirs PROPERTIES TIMEOUT 300)
-
-add_test(NAME scripts COMMAND ${Python3_EXECUTABLE} -B -m unittest discover --start-directory ${CMAKE_CURRENT_SOURCE_DIR}/scripts)
-set_tests_properties(scripts PROPERTIES TIMEOUT 300)
+# tests/embed is a project of its own, which uses an installed Slipstream.
+add_test(NAME embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR} installed)
+add_test(NAME embed_rest COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR} rest)
+set_tests_properties(embed PROPERTIES COST 60 TIMEOUT 900)
+set_tests_properties(embed_rest PROPERTIES COST 60 TIMEOUT 900 LABELS all)

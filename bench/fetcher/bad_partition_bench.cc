@@ -27,7 +27,6 @@ enum class Trouble { kNone, kDamagedBatch, kEndlessDivergence, kFullDisk };
 constexpr int kPartitions = 1000;
 constexpr int64_t kRoundsPerTurn = 20;  // some 70 ms: several tries of the bad partition
 constexpr int32_t kBad = 0;
-const Uuid kTopicId{1, 2};
 
 // One record at a time for each partition that is asked for, answers in place.
 class GenerousLeader final : public NoQuestionsLeader {

@@ -19,7 +19,6 @@ namespace slipstream {
 namespace {
 
 constexpr int64_t kWarmUpPasses = 2000, kPassesUncounted = 100;
-const Uuid kTopicId{1, 2};
 
 // Each fetch that asks for the busy partition gets one more record of it at once, any other waits; in a full request
 // each partition has no news. Answers are made in place.

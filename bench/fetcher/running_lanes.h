@@ -13,6 +13,8 @@
 
 namespace slipstream {
 
+inline const Uuid kTopicId{1, 2};
+
 // They begin with the next io.run(), and end with the object. All arguments outlive it.
 class RunningLanes {
  public:

@@ -16,7 +16,7 @@ namespace slipstream {
 namespace {
 
 constexpr int16_t kVersion = 17;
-const Uuid kTopicId{1, 2};
+const Uuid kFetchedTopicId{1, 2};
 
 class NoClient final : public WaitingClient {
  public:
@@ -66,7 +66,7 @@ class Fetcher {
 void BM_SessionFetch(benchmark::State& state) {
   const TempDir dir;
   const auto partitions = static_cast<int32_t>(state.range(0)) + 1;
-  FillIdle(dir.path(), partitions, kTopicId);
+  FillIdle(dir.path(), partitions, kFetchedTopicId);
   LogManagerConfig config;
   config.log_dirs = {dir.path()};
   const std::unique_ptr<LogManager> logs = *LogManager::Open(SystemFileIo(), config);
@@ -82,12 +82,12 @@ void BM_SessionFetch(benchmark::State& state) {
   };
   const auto run = [&]() -> asio::awaitable<void> {
     FetchRequest all;
-    FetchTopic& topic = all.topics.emplace_back(FetchTopic{.topic_id = kTopicId});
+    FetchTopic& topic = all.topics.emplace_back(FetchTopic{.topic_id = kFetchedTopicId});
     for (int32_t p = 0; p < partitions; ++p) topic.partitions.push_back(ask(p, kIdleLogEnd));
     const FetchResponse opened = co_await fetcher.Fetch(std::move(all));
     SLIP_CHECK(opened.responses.at(0).partitions.size() == static_cast<size_t>(partitions));
     FetchRequest next;
-    next.topics.push_back({.topic_id = kTopicId, .partitions = {ask(0, kIdleLogEnd - 1)}});
+    next.topics.push_back({.topic_id = kFetchedTopicId, .partitions = {ask(0, kIdleLogEnd - 1)}});
     co_await fetcher.Fetch(next);
     for (auto _ : state) {
       const FetchResponse response = co_await fetcher.Fetch(next);

@@ -1,0 +1,2 @@
+# The project's own scripts, and its manual.
+slipstream_python_test(scripts 20)
