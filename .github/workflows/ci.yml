@@ -43,7 +43,19 @@ jobs:
       - name: Install the package in a fresh Debian
         run: tests/packaging/in_fresh_debian
 
-  # The other systems that README names. The job above has Debian 13 too.
+  # The other systems that README names.
+  debian-13:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:13
+      options: --privileged
+    steps:
+      - name: Install git
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD" && scripts/test --unit
+
   ubuntu-24:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

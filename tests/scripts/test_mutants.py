@@ -1,4 +1,4 @@
-"""The simulator must find each mistake in tests/sim/mutants. These are patches, and must still apply after a change of the code."""
+"""The patches in tests/sim/mutants still apply to the code. `scripts/test --long mutants` checks that the simulators find them."""
 
 import subprocess
 import unittest

@@ -44,7 +44,7 @@ class SetupTest(unittest.TestCase):
         self.assertEqual(self.installed(boost=107400), ["libboost-dev"])
 
     def test_no_package_for_building_has_a_version_in_its_name(self):
-        packages = re.search(r"^build_packages=\((.*?)\)", COMMAND.read_text(), re.MULTILINE | re.DOTALL)[1].split()
+        packages = re.search(r"^program_packages=\((.*?)\)", COMMAND.read_text(), re.MULTILINE | re.DOTALL)[1].split()
         self.assertIn("g++", packages)
         self.assertEqual([name for name in packages if re.search(r"\d\.\d|-\d+$", name)], [])
 

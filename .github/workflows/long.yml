@@ -1,0 +1,50 @@
+name: Long tests
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [asan, tsan, mutants, fuzz, soak]
+    container:
+      image: debian:12
+      # For io_uring, which Docker blocks by default, and for the loop device of the soak run.
+      options: --privileged
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - name: Install git
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - name: Compiler cache, Kafka and the fuzzers' inputs
+        uses: actions/cache@v4
+        with:
+          path: |
+            build/cache
+            build/fuzz/inputs
+          key: long-${{ matrix.part }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: long-${{ matrix.part }}-
+      - name: scripts/test --long ${{ matrix.part }}
+        run: |
+          git config --global --add safe.directory "$PWD"  # another user's, seen from the container
+          # The sanitizers of g++ 12 do not start with the 32 random address bits of Ubuntu's kernel.
+          echo 28 > /proc/sys/vm/mmap_rnd_bits
+          export XDG_CACHE_HOME=$PWD/build/cache CCACHE_MAXSIZE=2G SLIPSTREAM_SOAK_MINUTES=60
+          scripts/test --long ${{ matrix.part }}
+      - name: Keep the inputs that a fuzzer failed on
+        if: failure() && matrix.part == 'fuzz'
+        uses: actions/upload-artifact@v4
+        with:
+          name: fuzz-findings
+          path: build/fuzz/found
