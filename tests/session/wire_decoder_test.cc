@@ -81,20 +81,36 @@ TEST(WireDecoder, Bad03To05_DamagedFramesNeverCrash) {
 }
 
 // BAD-20
-TEST(WireDecoder, RandomBytesNeverCrash) {
-  ForEachVersion([]<class M>(int16_t version) {
+TEST(WireDecoder, RandomBytesAreRefusedOrAValidMessage) {
+  int refused = 0, decoded = 0;
+  ForEachVersion([&]<class M>(int16_t version) {
     std::mt19937_64 random(static_cast<uint64_t>(version));
     for (int round = 0; round < 100; ++round) {
+      // Large lengths end the decoding at once, so every other body has only small bytes.
       std::vector<std::byte> body(random() % 200);
-      for (std::byte& byte : body) byte = static_cast<std::byte>(random());
+      for (std::byte& byte : body) byte = static_cast<std::byte>(random() % (round % 2 == 0 ? 256 : 3));
       M message;
+      absl::Status status;
       if constexpr (testing_wire::IsRequest<M>) {
-        (void)DecodeRequestBody(ByteSpan(body), version, message);
+        status = DecodeRequestBody(ByteSpan(body), version, message);
       } else {
-        (void)DecodeResponse(ByteSpan(body), version, 0, message);
+        body.insert(body.begin(), sizeof(int32_t), std::byte{0});  // the correlation id
+        status = DecodeResponse(ByteSpan(body), version, 0, message);
       }
+      if (!status.ok()) {
+        ++refused;
+        ASSERT_EQ(status.code(), absl::StatusCode::kDataLoss) << M::kName << " v" << version << ": " << status;
+        continue;
+      }
+      ++decoded;
+      M again;
+      const std::vector<std::byte> frame = EncodeAny(message, version);
+      ASSERT_EQ(DecodeAny(frame, version, again), absl::OkStatus()) << M::kName << " v" << version;
+      ASSERT_EQ(EncodeAny(again, version), frame) << M::kName << " v" << version;
     }
   });
+  EXPECT_GT(refused, 1000);
+  EXPECT_GT(decoded, 1000);
 }
 
 TEST(WireDecoder, Bad02_HostileCountsTakeNoMemory) {
