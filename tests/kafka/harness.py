@@ -9,7 +9,9 @@ from program_runs import (
     EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program)
 from shared_clusters import SharedCluster
 
-# scripts/kafka sets 6 s, for tests that wait until a killed broker is fenced. With this, load cannot get a live one fenced.
+# A broker can register again only after its last session has expired, even if it stopped cleanly. Tests that restart brokers wait for that.
+USUAL_SESSIONS = "broker.session.timeout.ms=6000"  # as scripts/kafka sets it
+# For all other tests: load cannot get a live broker fenced.
 LONG_SESSIONS = "broker.session.timeout.ms=30000"
 
 
@@ -44,7 +46,7 @@ class KafkaTestCase(ProgramTestCase):
 
     @classmethod
     def running_cluster(cls, name, brokers, properties):
-        """Returns a cluster that this class has until its end. A single broker is the controller too, so no test waits for its session."""
+        """Returns a cluster that this class has until its end. A single broker has long sessions, unless `properties` say otherwise."""
         properties = (LONG_SESSIONS, *properties) if brokers == 1 else tuple(properties)
         if cls.shares_clusters:
             shared = SharedCluster.take(brokers, properties, cls.java_options)

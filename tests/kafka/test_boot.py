@@ -4,7 +4,7 @@ import re
 
 from broker_files import CLEAN_MARK, aborted, assert_same_producers, entries, newest_snapshot, producers, replace_partitions
 from dump_log import dump_log_complaints
-from harness import LONG_SESSIONS, KafkaTestCase
+from harness import KafkaTestCase
 from kafka_cluster import wait_until
 
 TOPICS = {"b-plain": 3, "b-idempotent": 2, "b-transactions": 2, "b-rolled": 2, "b-trimmed": 1, "b-empty": 1}
@@ -18,7 +18,6 @@ EMPTY = "b-empty"  # is always "truncated" to 0, with no effect
 
 class BootTest(KafkaTestCase):
     brokers = 2
-    properties = (LONG_SESSIONS,)
 
     @classmethod
     def set_up_topics(cls):

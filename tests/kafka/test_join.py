@@ -13,7 +13,7 @@ import subprocess
 import time
 
 from broker_files import CLEAN_MARK
-from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, KafkaTestCase, write_config
+from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_USAGE, USUAL_SESSIONS, KafkaTestCase, write_config
 from kafka_cluster import Driver, kafka_script, wait_until
 from kafka_quorum import KafkaQuorum
 from log_files import read_log
@@ -45,7 +45,7 @@ def listener_port(config):
 
 class JoinTestCase(KafkaTestCase):
     brokers = 2
-    properties = (MANY_SNAPSHOTS,)
+    properties = (MANY_SNAPSHOTS, USUAL_SESSIONS)
 
     def config(self, name, node=OURS, **settings):
         return write_config(self.work, name, f"127.0.0.1:{self.cluster.port}", node, **settings)

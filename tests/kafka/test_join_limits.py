@@ -4,11 +4,12 @@ import kafka_cluster  # first, for the path of the others
 from costly_requests import PASSWORD, USER
 from harness import write_config
 from limits_checks import LimitsChecks
-from test_join import OURS, JoinTestCase
+from test_join import MANY_SNAPSHOTS, OURS, JoinTestCase
 
 
 class JoinLimitsTest(LimitsChecks, JoinTestCase):
     brokers = 1
+    properties = (MANY_SNAPSHOTS,)
     topic = "orders"
 
     @classmethod

@@ -6,7 +6,7 @@ from harness import EXIT_AUTHENTICATION, EXIT_CANNOT_START, EXIT_DONE
 from kafka_cluster import Driver, free_port_range, kafka_script, wait_until
 from log_files import read_log
 from program_runs import make_certificates, program
-from test_join import OURS, JoinTestCase, ask
+from test_join import MANY_SNAPSHOTS, OURS, JoinTestCase, ask
 
 
 class JoinOverTlsTest(JoinTestCase):
@@ -21,7 +21,7 @@ class JoinOverTlsTest(JoinTestCase):
                    "ssl.truststore.location": files / "ca.pem", "ssl.truststore.type": "PEM", "inter.broker.listener.name": "TLS",
                    "listener.security.protocol.map": "CONTROLLER:SSL,PLAINTEXT:PLAINTEXT,TLS:SSL"}
         for_all = "PLAINTEXT://127.0.0.1:{broker1},TLS://127.0.0.1:{spare1}"
-        cls.properties = (*JoinTestCase.properties, f"listeners={for_all},CONTROLLER://127.0.0.1:{{controller}}",
+        cls.properties = (MANY_SNAPSHOTS, f"listeners={for_all},CONTROLLER://127.0.0.1:{{controller}}",
                           f"advertised.listeners={for_all}", *(f"{name}={value}" for name, value in cls.tls.items()))
         super().set_up_class()
 
@@ -62,7 +62,7 @@ class JoinWithSaslTest(JoinTestCase):
                     "listener.name.users.sasl.enabled.mechanisms": "SCRAM-SHA-512",
                     "listener.name.users.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;"}
         for_all = "PLAINTEXT://127.0.0.1:{broker1},BROKERS://127.0.0.1:{spare1},USERS://127.0.0.1:{spare2}"
-        cls.properties = (*JoinTestCase.properties, f"listeners={for_all},CONTROLLER://127.0.0.1:{{controller}}",
+        cls.properties = (MANY_SNAPSHOTS, f"listeners={for_all},CONTROLLER://127.0.0.1:{{controller}}",
                           f"advertised.listeners={for_all}", *(f"{name}={value}" for name, value in cls.sasl.items()))
         super().set_up_class()
         kafka_script("configs", "--bootstrap-server", cls.cluster.bootstrap, "--alter", "--entity-type", "users", "--entity-name", "alice",
@@ -97,7 +97,7 @@ class JoinWithAclsTest(JoinTestCase):
                       "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT",
                       "listener.name.users.sasl.enabled.mechanisms": "PLAIN", "listener.name.users.plain.sasl.jaas.config": users}
         for_all = "PLAINTEXT://127.0.0.1:{broker1},USERS://127.0.0.1:{spare1}"
-        cls.properties = (*JoinTestCase.properties, f"listeners={for_all},CONTROLLER://127.0.0.1:{{controller}}",
+        cls.properties = (MANY_SNAPSHOTS, f"listeners={for_all},CONTROLLER://127.0.0.1:{{controller}}",
                           f"advertised.listeners={for_all}", *(f"{name}={value}" for name, value in cls.rights.items()))
         super().set_up_class()
 

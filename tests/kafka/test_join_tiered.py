@@ -1,6 +1,6 @@
 """A broker of ours leads a topic whose old records Kafka has moved to remote storage: all of them are still there afterwards."""
 
-from harness import EXIT_DONE, LONG_SESSIONS, KafkaTestCase, write_config
+from harness import EXIT_DONE, KafkaTestCase, write_config
 from kafka_cluster import wait_until
 from test_tiered import tiered_storage
 
@@ -14,7 +14,7 @@ class JoinTieredTest(KafkaTestCase):
 
     @classmethod
     def set_up_class(cls):
-        cls.properties = (*tiered_storage(cls.work / "storage", cls.brokers), LONG_SESSIONS)
+        cls.properties = tiered_storage(cls.work / "storage", cls.brokers)
         super().set_up_class()
 
     @classmethod

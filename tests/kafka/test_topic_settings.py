@@ -2,7 +2,7 @@
 
 import os
 
-from harness import EXIT_DONE, KafkaTestCase, write_config
+from harness import EXIT_DONE, USUAL_SESSIONS, KafkaTestCase, write_config
 from kafka_cluster import Driver, wait_until
 
 OURS = 3
@@ -59,7 +59,7 @@ COMPACTED = {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0", "seg
 
 
 class TopicSettingsTest(KafkaTestCase):
-    properties = ("log.retention.check.interval.ms=500", "log.initial.task.delay.ms=500", "log.cleaner.backoff.ms=500")
+    properties = ("log.retention.check.interval.ms=500", "log.initial.task.delay.ms=500", "log.cleaner.backoff.ms=500", USUAL_SESSIONS)
 
     @classmethod
     def set_up_topics(cls):
@@ -112,7 +112,7 @@ class TopicSettingsTest(KafkaTestCase):
     def lead(self, name):
         """Like a broker of Kafka, it deletes after a week by default."""
         run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", "--property", "log.retention.hours=168",
-                         "--property", "log.cleaner.backoff.ms=500")
+                         "--property", "log.cleaner.backoff.ms=500", USUAL_SESSIONS)
         driver = Driver(run.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1], self.work / f"{name}.log")
         self.addCleanup(driver.close)
         return run, driver
