@@ -26,6 +26,7 @@ SUITES: Mapping[str, Suite] = {
     ),
     "kafka-go": GoSuite(
         package="github.com/segmentio/kafka-go@v0.4.51",
+        flags=("-test.parallel=8",),  # its tests mostly wait, and Go would run one for each core
         brokers=Brokers(secured={"SASL_PLAINTEXT": 9093}, users={"adminplain": "admin-secret"}),
         fails_on_lead={
             "TestConn/test_delete_topics*": "its last request creates the deleted topics again; lead describes them at once, Kafka only next time",

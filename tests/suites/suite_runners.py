@@ -84,6 +84,7 @@ def go(*arguments: str | pathlib.Path, folder: pathlib.Path | None = None, envir
 class GoSuite(Suite):
     tests: str = "."  # folder of the module
     tags: str = ""
+    flags: tuple[str, ...] = ()  # of the test program
 
     def fetch(self) -> pathlib.Path:
         return pathlib.Path(json.loads(go("mod", "download", "-json", self.package))["Dir"])
@@ -98,7 +99,7 @@ class GoSuite(Suite):
     def run(self, folder: pathlib.Path, work: pathlib.Path, only: str, skip: str, seconds: int) -> list[Result]:
         with open(work / "events", "wb") as events:
             subprocess.run([work / "test2json", work / "tests", "-test.v=test2json", f"-test.timeout={seconds}s", f"-test.run={only}",
-                            f"-test.skip={skip}"], cwd=folder / self.tests, env=self.environment_in(work), stdout=events)
+                            f"-test.skip={skip}", *self.flags], cwd=folder / self.tests, env=self.environment_in(work), stdout=events)
         outputs: dict[str, str] = {}
         results = []
         for event in map(json.loads, (work / "events").read_text().splitlines()):
