@@ -19,7 +19,8 @@ class Login;
 
 enum class SecurityProtocol { kPlaintext, kSsl, kSaslPlaintext, kSaslSsl };
 enum class SaslMechanism { kPlain, kScramSha256, kScramSha512, kOauthBearer, kGssapi, kAwsMskIam };
-inline constexpr char kSaslMechanismNames[] = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI or AWS_MSK_IAM";
+inline constexpr absl::string_view kSaslMechanismNames =
+    "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI or AWS_MSK_IAM";
 
 // Our own listeners accept only these. The others are for connections to other brokers.
 constexpr bool UsesPassword(SaslMechanism mechanism) {
