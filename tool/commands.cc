@@ -301,7 +301,7 @@ ExitCode Run(const CommandLine& chosen) {
 }  // namespace
 
 int RunSlipstream(int argc, char** argv) {
-  CLI::App app("Copies Kafka topic-partitions into Kafka-format logs, byte for byte.", "slipstream");
+  CLI::App app("Copies Kafka topics to files, to object storage, or to another cluster.", "slipstream");
   app.set_version_flag("-v,--version", SLIPSTREAM_VERSION);
   app.require_subcommand(1);
   app.formatter_fn(HelpText);  // subcommands inherit it

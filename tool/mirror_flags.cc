@@ -173,9 +173,8 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
   command
       .add_option("--start-at", flags.start_at,
                   "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "
-                  "TOPIC-PARTITION=... for one of them, which may also be an offset. common-end answers a question: go "
-                  "on where "
-                  "both logs are alike last. May be repeated")
+                  "TOPIC-PARTITION=... for one of them, which may also be an offset. common-end resumes a stopped "
+                  "partition after the last record that both clusters have. May be repeated")
       ->allow_extra_args(false)
       ->check(NotEmpty());
   command
