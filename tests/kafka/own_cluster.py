@@ -1,16 +1,16 @@
 """A test case with a cluster of three brokers of ours."""
 
-import os
 
 from kafka_cluster import Driver, free_port_range
 from program_runs import ProgramTestCase
+from random_faults import fault_seconds
 
 ALL = {1, 2, 3}
 
 
 class OwnClusterTestCase(ProgramTestCase):
     timeouts = ("broker.session.timeout.ms=1500", "replica.lag.time.max.ms=3000")  # for pauses that are to outlast them
-    seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "40"))
+    seconds = fault_seconds(40)
 
     @classmethod
     def set_up_class(cls):

@@ -1,8 +1,6 @@
 """What happens to a backup in ordinary life: kills, a store that fails, elections, gaps, and a second backup. Nothing is lost, mixed or
 doubled, and each trouble is one line."""
 
-import os
-import random
 import re
 import time
 
@@ -10,12 +8,13 @@ from backups import FaultyProxy, S3BackupTestCase, with_environment
 from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP
 from kafka_cluster import wait_until
 from log_files import copied_end_offsets, read_log
+from random_faults import fault_chance, fault_seconds
 
 
 class BackupTroublesTest(S3BackupTestCase):
     brokers = 3
     properties = ("log.cleaner.backoff.ms=200",)
-    seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "30"))
+    seconds = fault_seconds(30)
 
     def setUp(self):
         self.cluster.start_those_down()
@@ -42,7 +41,7 @@ class BackupTroublesTest(S3BackupTestCase):
             runs.append(self.start(*self.backup_args(location, "--topic", topic, "--interval", "500ms", "--format", "json"),
                                    prefix=with_environment(proxy.environment())))
 
-        runs, acts, chance = [], [], random.Random(50)
+        runs, acts, chance = [], [], fault_chance(50)
         start()
         end = time.monotonic() + self.seconds
         while time.monotonic() < end:

@@ -218,7 +218,7 @@ class BadInputTest(KafkaTestCase):
         disk.mount()
         copy = disk.path / "copy"
         run = self.check(EXIT_RUNTIME, *self.follow_args(copy, "large"), "--until", "caught-up")
-        # Partitions that meet the full disk at the same moment share a line. One that meets it later has its own.
+        # Partitions that hit the full disk at the same moment share a line. One that hits it later has its own.
         self.assertTrue(run.complaints, str(run))
         for line in run.complaints:
             self.assertRegex(line, r"large-[01]\b")

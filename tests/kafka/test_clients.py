@@ -98,7 +98,7 @@ class ClientsTest(ProgramTestCase):
         result = client.run(self.address, command, "made")
         self.assertNotEqual(result.returncode, 0, result.stdout)
         self.assertNotIn("gave up", result.stderr)
-        wait_until(lambda: words in self.leader.stderr[before:], f"'{words}' said to a client with {result.stderr}", 10, 0.02)
+        wait_until(lambda: words in self.leader.stderr[before:], f"'{words}' said to a client with {result.stderr}", step=0.02)
 
     def test_confluent_kafka(self):
         self.exercise(self.confluent, "confluent")

@@ -1,7 +1,6 @@
 """A three-broker cluster keeps each record it confirmed to Kafka's own clients, and keeps it once, while brokers die."""
 
 import json
-import random
 import signal
 import time
 
@@ -10,6 +9,7 @@ from kafka_cluster import free_port_range, kafka_script
 from log_files import read_log
 from own_cluster import ALL, OwnClusterTestCase
 from program_runs import ProgramTestCase, wait_until
+from random_faults import fault_chance
 
 
 class ClusterTest(OwnClusterTestCase):
@@ -129,7 +129,7 @@ class ClusterThroughKillsTest(OwnClusterTestCase):
         self.driver.create_topic("storm", [[2, 3, 1], [3, 2, 1], [2, 1, 3], [3, 1, 2]])
         patient = {"delivery.timeout.ms": "120000", "request.timeout.ms": "5000", "max.block.ms": "120000"}
         self.driver.start_load("storm", 2000, size=300, properties=patient)
-        chance = random.Random(7)
+        chance = fault_chance(7)
         end = time.monotonic() + self.seconds
         while time.monotonic() < end:
             time.sleep(chance.uniform(0.5, 4))  # any moment will do

@@ -5,7 +5,6 @@ Each record that a client got confirmed is there, once."""
 import contextlib
 import json
 import os
-import random
 import signal
 import subprocess
 import threading
@@ -16,6 +15,7 @@ from kafka_cluster import KAFKA, free_port_range
 from log_files import read_log
 from own_cluster import ALL, OwnClusterTestCase
 from program_runs import wait_until
+from random_faults import fault_chance
 from tcp_proxy import TcpProxy
 
 PATIENT = {"delivery.timeout.ms": 300000, "request.timeout.ms": 5000, "max.block.ms": 300000, "acks": "all", "enable.idempotence": "true"}
@@ -101,7 +101,7 @@ class ClientsThroughFaultsTest(OwnClusterTestCase):
         performed, verified, piped = 500 * self.seconds, 200 * self.seconds, 100 * self.seconds
         clients = {"performance": self.start_performance_producer(performed), "verifiable": self.start_verifiable_producer(verified),
                    "kcat": self.start_kcat(piped)}
-        chance = random.Random(26)
+        chance = fault_chance(26)
         end = time.monotonic() + self.seconds
         while time.monotonic() < end:
             time.sleep(chance.uniform(0.5, 4))  # any moment will do

@@ -3,7 +3,6 @@
 import contextlib
 import json
 import os
-import random
 import re
 import shutil
 import signal
@@ -19,10 +18,11 @@ from kafka_quorum import KafkaQuorum
 from log_files import read_log
 from notify_socket import NotifySocket
 from program_runs import ProgramTestCase, program
+from random_faults import fault_chance, fault_seconds
 
 OURS = 3
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-MANY_SNAPSHOTS = "metadata.log.max.record.bytes.between.snapshots=2000"  # so every run of ours begins with one
+MANY_SNAPSHOTS = "metadata.log.max.record.bytes.between.snapshots=2000"  # so every start of our broker reads one
 SHORT_SESSIONS = ("broker.session.timeout.ms=4000", "replica.lag.time.max.ms=4000")  # for pauses that are to outlast them
 
 
@@ -242,6 +242,8 @@ class JoinTest(JoinTestCase):
         port = listener_port(config)
         self.assertNotEqual(self.change_all_brokers(port, "log.cleaner.threads", "many"), 0)
         self.assertEqual(self.change_all_brokers(port, "log.cleaner.threads", "2"), 0)
+        self.addCleanup(kafka_script, "configs", "--bootstrap-server", self.cluster.address(1), "--alter", "--entity-type", "brokers",
+                        "--entity-default", "--delete-config", "log.cleaner.threads")
         show = ("configs", "--bootstrap-server", self.cluster.bootstrap, "--describe", "--entity-type", "brokers", "--entity-default")
         wait_until(lambda: "log.cleaner.threads=2" in kafka_script(*show), "Kafka's brokers know the setting", step=0.5)
 
@@ -319,7 +321,8 @@ class JoinThroughKillsTest(JoinTestCase):
     """Broker 2 of Kafka and ours are killed and paused at random; broker 1, which is the controller, is spared."""
 
     properties = (*JoinTestCase.properties, *SHORT_SESSIONS)
-    seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "40"))
+    shares_clusters = False
+    seconds = fault_seconds(40)
 
     def test_nothing_acknowledged_is_lost_or_doubled(self):
         config = self.config("ours")
@@ -327,7 +330,7 @@ class JoinThroughKillsTest(JoinTestCase):
         self.driver.create_topic("storm", [[3, 2, 1], [2, 3, 1], [1, 3, 2], [3, 1, 2]], min_insync_replicas=2)
         patient = {"delivery.timeout.ms": "300000", "request.timeout.ms": "5000", "max.block.ms": "300000"}
         self.driver.start_load("storm", 2000, size=300, properties=patient)
-        chance = random.Random(27)
+        chance = fault_chance(27)
         end = time.monotonic() + self.seconds
         while time.monotonic() < end:
             time.sleep(chance.uniform(0.5, 6))  # any moment will do

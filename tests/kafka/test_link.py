@@ -1,7 +1,6 @@
 """`slipstream mirror --mode link`: exact copies of a cluster's topics inside another cluster of real Kafka brokers."""
 
 import os
-import random
 import shutil
 import signal
 import subprocess
@@ -12,6 +11,7 @@ from kafka_cluster import free_port_range, kafka_script, wait_until
 from kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
 from log_files import read_log
 from program_runs import program
+from random_faults import fault_chance, fault_seconds
 from test_join import AUTHORIZER, MANY_SNAPSHOTS, SHORT_SESSIONS
 from test_mirror import MirrorTestCase
 
@@ -79,14 +79,15 @@ class LinkThroughKillsTest(LinkTestCase):
     """The link and a broker of the target are killed and paused at random."""
 
     target_properties = SHORT_SESSIONS
-    seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "30"))
+    shares_clusters = False
+    seconds = fault_seconds(30)
 
     def test_the_copies_stay_exact(self):
         self.driver.create_topic("storm", [[1]] * 4)
         self.driver.start_load("storm", 2000, size=300, properties={"compression.type": "lz4"})
         config = self.config("stormy")
         link = self.link(config, "storm")
-        chance = random.Random(25)
+        chance = fault_chance(25)
         end = time.monotonic() + self.seconds
         while time.monotonic() < end:
             time.sleep(chance.uniform(0.5, 5))  # any moment will do
@@ -283,7 +284,7 @@ class PromoteTest(LinkTestCase):
         disks[1].mkdir()
         link = self.link(config, "halved")
         promote = ("mirror", "promote", "--target-config", config, "--without-source")
-        refused = self.check(EXIT_RUNTIME, *promote)
+        refused = self.check(EXIT_RUNTIME, *promote, seconds=55)  # before that wait would end
         self.assertRegex(refused.stderr, r"nobody can lead halved-\d, .*log dir.* missing or offline.* --topic halved --partition \d")
         for partition, leader in enumerate(self.target.driver.leaders("halved")):
             if leader == -1:

@@ -1,9 +1,5 @@
-"""Two mirrors of a group between two clusters while mirrors, brokers and connections fail at random.
+"""Two mirrors of a group between two clusters while mirrors, brokers and connections fail at random."""
 
-Environment: SLIPSTREAM_KILL_SECONDS, and SLIPSTREAM_KILL_SEED for other failures than the usual ones. Each run prints its seed."""
-
-import os
-import random
 import sys
 import time
 import unittest
@@ -11,6 +7,7 @@ import unittest
 import storm
 from harness import EXIT_DONE
 from program_runs import wait_until
+from random_faults import fault_chance, fault_seconds
 from test_mirror import MirrorTestCase
 
 SEED = 16  # its first 40 s have each kind of failure
@@ -21,7 +18,7 @@ class MirrorThroughKillsTest(MirrorTestCase):
     properties = target_properties = storm.BROKER_PROPERTIES
     java_options = (*MirrorTestCase.java_options, "-Xmx320m")
     behind_proxies = True
-    seconds = int(os.environ.get("SLIPSTREAM_KILL_SECONDS", "40"))
+    seconds = fault_seconds(40)
 
     def act(self, what):
         self.acts.append(what)
@@ -57,9 +54,7 @@ class MirrorThroughKillsTest(MirrorTestCase):
             self.chance.choice([self.kill_a_mirror, self.kill_a_mirror, self.kill_a_broker, self.cut_connections, self.cut_connections])()
 
     def test_nothing_is_lost_or_doubled_whatever_fails(self):
-        seed = int(os.environ.get("SLIPSTREAM_KILL_SEED") or SEED)
-        print(f"SLIPSTREAM_KILL_SEED={seed}, files in {self.work}", file=sys.stderr, flush=True)
-        self.chance, self.acts = random.Random(seed), []
+        self.chance, self.acts = fault_chance(SEED), []
         storm.create_topics(self.driver, self.target.driver)
         clients = storm.Clients(self.driver, self.seconds)
         options = ("--group", "reader-.*", "--on-gap", "continue")

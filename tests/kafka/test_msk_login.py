@@ -131,7 +131,7 @@ class MskLoginTest(ProgramTestCase):
             prefix=self.environment(f"AWS_CONTAINER_CREDENTIALS_FULL_URI=http://{self.aws.address}/keys"),
         )
         wait_until(lambda: len({json.loads(login)["x-amz-security-token"] for login in list(self.gate.logins)}) > 6, "logins with seven keys")
-        wait_until(lambda: b"canary" not in memory_for_core_files(run.process.pid), "no secret in the memory", 3, 0.3)
+        wait_until(lambda: b"canary" not in memory_for_core_files(run.process.pid), "no secret in the memory", step=0.3)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{page}/metrics") as metrics:
             self.assertNotIn(b"canary", metrics.read())
         self.assertEqual(run.terminate(), EXIT_DONE, run)

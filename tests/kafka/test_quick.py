@@ -17,13 +17,13 @@ MOMENTS = 100
 WRITERS = ("first", "second", "third")
 
 
-class OnThePair:
+class SharedBrokerPair:
     brokers = 2
     properties = AuthorizedLinkTestCase.target_properties
     shares_clusters = True
 
 
-class BackupTest(OnThePair, BackupTestCase):
+class BackupTest(SharedBrokerPair, BackupTestCase):
     """Transactions over two partitions on two brokers, written as fast as they can be: at every moment each is whole or not there."""
 
     def test_a_transaction_is_whole_or_not_there(self):
@@ -66,7 +66,7 @@ class BackupTest(OnThePair, BackupTestCase):
         wait_until(lambda: all(self.driver.committed_offsets(writer) for writer in WRITERS), "a transaction of each writer")
 
 
-class FollowTest(OnThePair, KafkaTestCase):
+class FollowTest(SharedBrokerPair, KafkaTestCase):
     def test_second_run_copies_only_what_is_new(self):
         copy = self.work / "twice"
         self.driver.create_topic("later", [[1, 2], [2, 1]])
@@ -79,7 +79,7 @@ class FollowTest(OnThePair, KafkaTestCase):
         self.assert_same_bytes("later", copy)
 
 
-class JoinTest(OnThePair, JoinTestCase):
+class JoinTest(SharedBrokerPair, JoinTestCase):
     def test_member_leads_until_it_is_killed(self):
         config = self.config("member", **RIGHTS)
         member = self.join(config, "--mode", "member")
@@ -160,7 +160,7 @@ class LinkTest(AuthorizedLinkTestCase):
 
 class MirrorTest(MirrorTestCase):
     properties = AuthorizedLinkTestCase.properties
-    target_brokers, target_properties = OnThePair.brokers, OnThePair.properties
+    target_brokers, target_properties = SharedBrokerPair.brokers, SharedBrokerPair.properties
     shares_clusters = True
 
     def test_every_kind_of_topic(self):

@@ -112,7 +112,7 @@ class TopicSettingsTest(KafkaTestCase):
     def lead(self, name):
         """Like a broker of Kafka, it deletes after a week by default."""
         run = self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", "--property", "log.retention.hours=168",
-                         "--property", "log.cleaner.backoff.ms=500", USUAL_SESSIONS)
+                         "--property", "log.cleaner.backoff.ms=500")
         driver = Driver(run.wait_for_output(r"listening on (127\.0\.0\.1:[0-9]+)")[1], self.work / f"{name}.log")
         self.addCleanup(driver.close)
         return run, driver

@@ -394,7 +394,7 @@ class MirrorRunsTest(ProgramTestCase):
         values = [line.split("\t")[-1] for line in self.records(old, "exact")[-3:]]
         self.assertEqual(values, ["only-in-the-old", "after-the-failover", "and-another"])
 
-    def test_a_distant_target_keeps_up_with_small_batches(self):
+    def test_waiting_batches_share_produce_requests(self):
         """Batches that pile up while requests are on their way share the next requests."""
         source = self.lead("live", "--generate", "live:1:1000")
         gate = Gate(0, PRODUCE)

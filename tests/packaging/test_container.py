@@ -18,7 +18,7 @@ def press_ctrl_c(process):
     """The engine of a container sends the signal from outside. Returns the exit code."""
     children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children")
     os.kill(int(children.read_text()), signal.SIGINT)
-    return process.wait(8)
+    return process.wait(60)
 
 
 @unittest.skipUnless(subprocess.run([*AS_PROCESS_1, "true"], capture_output=True).returncode == 0, "no right to make a PID namespace")

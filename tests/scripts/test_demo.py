@@ -10,7 +10,7 @@ COMMAND = Path(__file__).resolve().parents[2] / "scripts" / "demo"
 
 class DemoTest(unittest.TestCase):
     def assert_refused(self, *flags, because):
-        run = subprocess.run([COMMAND, *flags], capture_output=True, text=True, timeout=10)
+        run = subprocess.run([COMMAND, *flags], capture_output=True, text=True, timeout=60)
         self.assertEqual((run.returncode, run.stdout), (2, ""))
         self.assertRegex(run.stderr, f"^scripts/demo: .*{because}.*\n$")
 

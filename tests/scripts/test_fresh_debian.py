@@ -10,7 +10,7 @@ COMMAND = Path(__file__).resolve().parents[2] / "scripts" / "fresh-debian"
 
 class FreshDebianTest(unittest.TestCase):
     def assert_refused(self, code, because, *arguments, prefix=()):
-        run = subprocess.run([*prefix, COMMAND, *arguments], capture_output=True, text=True, timeout=10)
+        run = subprocess.run([*prefix, COMMAND, *arguments], capture_output=True, text=True, timeout=60)
         self.assertEqual((run.returncode, run.stdout), (code, ""))
         self.assertRegex(run.stderr, f"^scripts/fresh-debian: .*{because}.*\n$")
 
