@@ -14,7 +14,6 @@ set(cxx_test_seconds 900)
 if(SLIPSTREAM_SANITIZE)
   set(cxx_test_seconds 7200)
 endif()
-set(python_test_seconds 600)
 
 add_custom_target(cxx_tests)  # the programs of all tests with the label cxx
 function(slipstream_cxx_test name cost program)  # then its arguments
@@ -29,11 +28,17 @@ function(slipstream_python_test name cost)
   if(NOT test_PYTHON)
     set(test_PYTHON ${Python3_EXECUTABLE})
   endif()
-  math(EXPR own_seconds "${python_test_seconds} - 40")  # the test ends its processes before ctest kills it
+  math(EXPR seconds "600 + 3 * ${cost}")
+  math(EXPR own_seconds "${seconds} - 40")  # the test ends its processes before ctest kills it
   list(APPEND test_ENVIRONMENT SLIPSTREAM=$<TARGET_FILE:slipstream> SLIPSTREAM_TEST_SECONDS=${own_seconds})
   add_test(NAME ${name} COMMAND ${test_PYTHON} -B -m unittest -v ${test_MODULES} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES
-    LABELS "${test_LABELS}" COST ${cost} TIMEOUT ${python_test_seconds} ENVIRONMENT "${test_ENVIRONMENT}")
+  set_tests_properties(${name} PROPERTIES LABELS "${test_LABELS}" COST ${cost} TIMEOUT ${seconds} ENVIRONMENT "${test_ENVIRONMENT}")
+endfunction()
+
+# Lets only one of these tests run at a time. It is for tests that load all cores with compilers, and for those that such a load
+# can break: their brokers have sessions of a few seconds, or their clients such deadlines.
+function(slipstream_keep_apart)
+  set_tests_properties(${ARGN} PROPERTIES RESOURCE_LOCK cores)
 endfunction()
 
 # Most tests run their code once, and optimizing it would take longer than running it.
@@ -131,3 +136,4 @@ add_test(NAME embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINA
 add_test(NAME embed_rest COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/run ${PROJECT_BINARY_DIR} rest)
 set_tests_properties(embed PROPERTIES COST 60 TIMEOUT 900)
 set_tests_properties(embed_rest PROPERTIES COST 60 TIMEOUT 900 LABELS all)
+slipstream_keep_apart(embed embed_rest)

@@ -29,6 +29,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # scripts/tidy examines the files of the last day's commits
+      - uses: actions/setup-go@v5  # the client suites need a newer Go than Debian 12 has
+        with:
+          go-version: "1.26"
+          cache: false
       - name: Compiler cache, Kafka and Python tools
         uses: actions/cache@v4
         with:

@@ -3,6 +3,7 @@ if(NOT SLIPSTREAM_SANITIZE)
   file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
   list(REMOVE_ITEM modules test_monitoring.py)
   slipstream_python_test(packaging 60 MODULES ${modules} LABELS all ENVIRONMENT CPACK_CONFIG=${PROJECT_BINARY_DIR}/CPackConfig.cmake)
+  slipstream_keep_apart(packaging)
 endif()
 
 # With the parser of PromQL that scripts/setup installs. Only real brokers have the consumer groups that some metrics are about.

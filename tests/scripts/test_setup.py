@@ -16,13 +16,14 @@ STAND_INS = {
 
 
 class SetupTest(unittest.TestCase):
-    def installed(self, *groups, usual="1.83.0", others=(), boost=None):
-        """What is installed where all packages but Boost are there. `usual` is the version of libboost-dev."""
+    def installed(self, *groups, usual="1.83.0", others=(), boost=None, bare=False):
+        """The libraries that are installed where all but Boost are there, or with `bare` none. `usual` is the version of libboost-dev."""
         with tempfile.TemporaryDirectory() as directory:
             work = Path(directory)
             boosts = "\n".join(f"echo '{name} - Boost C++ Libraries'" for name in others)
             apt_cache = f'case $1 in policy) echo "  Candidate: {usual}" ;; search) {boosts or ":"}\n;; esac'
-            for name, text in {**STAND_INS, "apt-cache": apt_cache}.items():
+            stand_ins = STAND_INS | {"apt-cache": apt_cache} | ({"dpkg-query": "exit 1"} if bare else {})
+            for name, text in stand_ins.items():
                 (work / name).write_text(f"#!/bin/bash\n{text}\n")
                 (work / name).chmod(0o755)
             (work / "include/boost").mkdir(parents=True)
@@ -42,6 +43,12 @@ class SetupTest(unittest.TestCase):
     def test_it_takes_the_boost_that_is_there(self):
         self.assertEqual(self.installed(boost=108100), [])
         self.assertEqual(self.installed(boost=107400), ["libboost-dev"])
+
+    def test_each_group_installs_only_what_its_targets_need(self):
+        program, packages, build = (set(self.installed(group, bare=True)) for group in ("program", "packages", "build"))
+        self.assertIn("liburing-dev", program)
+        self.assertEqual(packages - program, {"librocksdb-dev", "dpkg-dev"})
+        self.assertEqual(build - packages, {"libgtest-dev", "libgmock-dev", "libbenchmark-dev"})
 
     def test_no_package_for_building_has_a_version_in_its_name(self):
         packages = re.search(r"^program_packages=\((.*?)\)", COMMAND.read_text(), re.MULTILINE | re.DOTALL)[1].split()
