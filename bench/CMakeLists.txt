@@ -1,8 +1,8 @@
 # Micro benchmarks, one program per folder, run by scripts/bench.
 find_package(benchmark REQUIRED)
 
-# Further arguments are sources; allocations.cc counts what the program allocates.
-function(slipstream_benchmarks folder library)
+# `cost` is about the seconds of its run as a test. Further arguments are sources; allocations.cc counts what the program allocates.
+function(slipstream_benchmarks folder cost library)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_bench.cc)
   if(NOT sources)
     return()
@@ -14,14 +14,15 @@ function(slipstream_benchmarks folder library)
   # Every benchmark runs as a test, so that none of them rots. Sizes and arguments that would take long are left out.
   add_test(NAME ${folder}_bench_smoke
     COMMAND ${folder}_bench --benchmark_min_time=0.001 "--benchmark_filter=-partitions:100*000(/|$)|SessionFetch/partitions:1000$|MiB:4096|logs:8|trouble:[023]/")
+  set_tests_properties(${folder}_bench_smoke PROPERTIES COST ${cost})
 endfunction()
 
-slipstream_benchmarks(log slipstream_state)
-slipstream_benchmarks(throttle slipstream_throttle allocations.cc)
-slipstream_benchmarks(session slipstream_session allocations.cc)
-slipstream_benchmarks(fetcher slipstream_broker allocations.cc)
-slipstream_benchmarks(broker slipstream_broker)
-slipstream_benchmarks(embed slipstream_embed_replicas)
+slipstream_benchmarks(log 20 slipstream_state)
+slipstream_benchmarks(throttle 1 slipstream_throttle allocations.cc)
+slipstream_benchmarks(session 1 slipstream_session allocations.cc)
+slipstream_benchmarks(fetcher 70 slipstream_broker allocations.cc)
+slipstream_benchmarks(broker 1 slipstream_broker)
+slipstream_benchmarks(embed 20 slipstream_embed_replicas)
 
 # The producer of scripts/compare acks.
 add_executable(ack_delays EXCLUDE_FROM_ALL compare/ack_delays.cc)

@@ -25,7 +25,7 @@ slipstream_kafka_test(copies 4.1.0 300 test_compaction test_consume test_gap tes
 slipstream_kafka_test(elections 4.1.0 300 test_leader_changes test_log_dir_moves)
 slipstream_kafka_test(link 4.1.0 330 test_quick.LinkTest test_link)
 slipstream_kafka_test(join 4.1.0 320)
-slipstream_kafka_test(clients 4.1.0 120)
+slipstream_kafka_test(clients 4.1.0 60)
 slipstream_kafka_test(logins 4.1.0 150)
 slipstream_keep_apart(kafka_cluster kafka_cluster_clients kafka_link kafka_join)
 

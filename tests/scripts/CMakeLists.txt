@@ -1,2 +1,2 @@
 # The project's own scripts, and its manual.
-slipstream_python_test(scripts 20)
+slipstream_python_test(scripts 10)
