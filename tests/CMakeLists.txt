@@ -20,6 +20,9 @@ function(slipstream_cxx_test name cost program)  # then its arguments
   add_dependencies(cxx_tests ${program})
   add_test(NAME ${name} COMMAND ${program} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS cxx COST ${cost} TIMEOUT ${cxx_test_seconds})
+  if(SLIPSTREAM_SANITIZE STREQUAL thread)
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/support/tsan.supp)
+  endif()
 endfunction()
 
 # Runs unittest in the calling folder, on MODULES or else on every test_*.py.

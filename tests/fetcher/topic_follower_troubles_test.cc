@@ -73,7 +73,13 @@ class TroubledPartitionTest : public FollowerFixture {
     ended_.reset();
     told_of_copy_.clear();
   }
+  // REQUIRES: no fetcher may append to the log. Use ReportedEnd to wait for one.
   Offset End(const std::string& topic) { return copies_->Find({topic, 0})->log_end_offset(); }
+  std::optional<Offset> ReportedEnd(const std::string& topic) const {
+    for (const PartitionSnapshot& snapshot : follower_->PartitionSnapshots())
+      if (snapshot.partition.topic == topic) return snapshot.log_end_offset;
+    return std::nullopt;
+  }
   size_t TimesTold(absl::string_view words) const {
     return static_cast<size_t>(
         std::ranges::count_if(told_of_copy_, [&](const std::string& line) { return absl::StrContains(line, words); }));
@@ -96,13 +102,13 @@ TEST_F(TroubledPartitionTest, AGapStopsItsPartitionOnlyAndIsNamedOnce) {
 TEST_F(TroubledPartitionTest, ARunWithoutAnEndGoesOnBesideAGap) {
   MakeGap();
   Follow(/*until_caught_up=*/false);
-  RunUntil([this] { return Told(kGapOfT2) && End("t1") == Offset{10}; });
+  RunUntil([this] { return Told(kGapOfT2) && ReportedEnd("t1") == Offset{10}; });
   EXPECT_FALSE(follower_->CaughtUp());
   EXPECT_THAT(follower_->PartitionSnapshots(),
               ElementsAre(Field(&PartitionSnapshot::state, PartitionState::kFetching),
                           Field(&PartitionSnapshot::state, PartitionState::kStoppedByGap)));
   Append(*catalog_->Find("t1")->Find(0), 1);
-  RunUntil([this] { return End("t1") == Offset{11}; });
+  RunUntil([this] { return ReportedEnd("t1") == Offset{11}; });
   EXPECT_FALSE(ended_.has_value());
   StopFollowing();
   EXPECT_TRUE(absl::IsOutOfRange(*ended_)) << *ended_;
@@ -151,11 +157,13 @@ TEST_F(TroubledPartitionTest, APatternThatMatchesNothingIsToldAndSoIsItsEnd) {
   Append(*Create("t1").Find(0), 3);
   Serve();
   Follow(/*until_caught_up=*/false);
-  RunUntil([this] { return Told("no topic of the cluster matches 'later'; there are t1") && End("t1") == Offset{3}; });
+  RunUntil([this] {
+    return Told("no topic of the cluster matches 'later'; there are t1") && ReportedEnd("t1") == Offset{3};
+  });
   EXPECT_FALSE(Told("there is a topic now"));
   Append(*Create("later").Find(0), 2);
   RunUntil([this] { return Told("there is a topic now that matches 'later'") && copies_->Find({"later", 0}); });
-  RunUntil([this] { return End("later") == Offset{2}; });
+  RunUntil([this] { return ReportedEnd("later") == Offset{2}; });
   EXPECT_EQ(TimesTold("'later'"), 2u);
   StopFollowing();
   EXPECT_TRUE(ended_->ok()) << *ended_;

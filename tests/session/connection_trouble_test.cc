@@ -123,7 +123,7 @@ TEST_F(ConnectionTest, Bad17_AnAnswerLeavesTheNextRequestItsDeadline) {
   ASSERT_TRUE(Open().ok());
   Result first, second;
   StartCall(first);
-  request_.topics.emplace(30'000, MetadataRequestTopic{.name = std::string(200, 't')});  // more than sockets hold
+  request_.topics.emplace(200, MetadataRequestTopic{.name = std::string(30'000, 't')});  // more than sockets hold
   StartCall(second);
   RunUntil([&] { return ended_.size() == 2; });
   EXPECT_TRUE(first.status->ok()) << *first.status;
