@@ -118,14 +118,16 @@ TEST_F(ConnectionTest, Bad17_AnAnswerLeavesTheNextRequestItsDeadline) {
                reply.deaf = true;
                return reply;
              }};
-  config_.request_timeout = std::chrono::seconds(1);
+  config_.request_timeout = std::chrono::seconds(3);  // the first call also waits while the second is encoded
   acceptor_.set_option(tcp::socket::receive_buffer_size(64 << 10));
   ASSERT_TRUE(Open().ok());
   Result first, second;
-  StartCall(first);
+  const MetadataRequest small;
+  asio::co_spawn(io_, connection_->Call(small, first.response),
+                 [&](std::exception_ptr, absl::Status status) { first.status = std::move(status); });
   request_.topics.emplace(200, MetadataRequestTopic{.name = std::string(30'000, 't')});  // more than sockets hold
   StartCall(second);
-  RunUntil([&] { return ended_.size() == 2; });
+  RunUntil([&] { return first.status && second.status; });
   EXPECT_TRUE(first.status->ok()) << *first.status;
   EXPECT_TRUE(absl::IsDeadlineExceeded(*second.status)) << *second.status;
 }
