@@ -242,8 +242,7 @@ class JoinTest(JoinTestCase):
         port = listener_port(config)
         self.assertNotEqual(self.change_all_brokers(port, "log.cleaner.threads", "many"), 0)
         self.assertEqual(self.change_all_brokers(port, "log.cleaner.threads", "2"), 0)
-        self.addCleanup(kafka_script, "configs", "--bootstrap-server", self.cluster.address(1), "--alter", "--entity-type", "brokers",
-                        "--entity-default", "--delete-config", "log.cleaner.threads")
+        self.addCleanup(self.change_all_brokers, port, "log.cleaner.threads", "1")  # the default, for the next class
         show = ("configs", "--bootstrap-server", self.cluster.bootstrap, "--describe", "--entity-type", "brokers", "--entity-default")
         wait_until(lambda: "log.cleaner.threads=2" in kafka_script(*show), "Kafka's brokers know the setting", step=0.5)
 
