@@ -39,7 +39,10 @@ BatchSender::BatchSender(asio::io_context& io, ClientConfig client, BatchSenderC
       response_wait_(io.get_executor()),
       closed_(std::make_shared<bool>(false)) {}
 
-BatchSender::~BatchSender() { Close(); }
+BatchSender::~BatchSender() {
+  Close();
+  for (const auto& [id, broker] : brokers_) broker->ready.clear();  // a ready partition and its leader own each other
+}
 
 BatchSender::Partition& BatchSender::Add(const TopicPartition& name, const ProducerStamp& producer, void* owner) {
   auto partition = std::make_shared<Partition>();
