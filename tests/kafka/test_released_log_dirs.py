@@ -54,7 +54,7 @@ class ArchiveTestCase(ProgramTestCase):
         wait_until(lambda: sum(target.driver.end_offsets("orders")) == 220, lambda: f"the new records are copied by {link}")
         for log, content in zip(logs, before):
             self.assertTrue(content)
-            self.assertTrue(read_log(log).startswith(content), f"{log} does not go on where it ended")
+            self.assertTrue(read_log(log).startswith(content), f"{log} does not continue where it ended")
         self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
         self.assertEqual(link.wait(), EXIT_DONE, str(link))
         target.driver.wait_for_leaders("orders", [1, 1])
