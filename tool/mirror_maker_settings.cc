@@ -19,6 +19,8 @@ namespace {
 // MirrorMaker's own defaults, since Kafka 4.0.
 constexpr char kTopicsExcluded[] = "mm2.*\\.internal, .*\\.replica, __.*";
 constexpr char kGroupsExcluded[] = "console-consumer-.*, connect-.*, __.*";
+// With its length, because g++ with -fsanitize=undefined cannot measure an inline array at compile time.
+constexpr absl::string_view kDefaultExclusions(kSettingsExcluded, sizeof(kSettingsExcluded) - 1);
 
 // The settings of a flow. Without a flow's name in front they apply to all flows.
 constexpr std::array<FlowSetting, 21> kFlowSettings = {{
@@ -42,7 +44,7 @@ constexpr std::array<FlowSetting, 21> kFlowSettings = {{
     {"sync.group.offsets.interval.seconds", "1", "how often to copy them", "", true},
     {"sync.topic.acls.enabled", "true", "let clients read at the target what they may read at the source"},
     {"sync.topic.configs.enabled", "true", "copy the settings of topics"},
-    {"config.properties.exclude", kSettingsExcluded,
+    {"config.properties.exclude", kDefaultExclusions,
      "settings of topics that are not copied: the target's topics keep theirs", "config.properties.blacklist", true,
      true},
     {"topic.configs", "",
