@@ -136,12 +136,11 @@ TEST_F(LeaderLimitsTest, OthersAreServedWhileTopicsAreCreated) {
 TEST_F(LeaderLimitsTest, AClientWaitsForATopicThatIsBeingCreated) {
   MetadataRequest request;
   request.topics = {{{.topic_id = {}, .name = "t"}}};
+  const MetadataConfig config{.advertised = {"127.0.0.1", 9092}, .auto_create = true};
   MetadataResponse responses[2];
   int done = 0;
   for (MetadataResponse& response : responses)
-    asio::co_spawn(io_,
-                   HandleMetadata(request, 12, {.advertised = {"127.0.0.1", 9092}, .auto_create = true}, {}, *catalog_,
-                                  queue_, response),
+    asio::co_spawn(io_, HandleMetadata(request, 12, config, {}, *catalog_, queue_, response),
                    [&](const std::exception_ptr& error) {
                      EXPECT_EQ(error, nullptr);
                      ++done;
