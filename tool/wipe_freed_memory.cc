@@ -22,6 +22,15 @@ void* operator new(std::size_t size) {
   }
 }
 
+// The library's own does the same, but AddressSanitizer replaces it, and then reports the std::free below.
+void* operator new(std::size_t size, const std::nothrow_t& /*nothrow*/) noexcept {
+  try {
+    return operator new(size);
+  } catch (const std::bad_alloc&) {
+    return nullptr;
+  }
+}
+
 void operator delete(void* memory) noexcept {
   if ((wipers.load(std::memory_order_relaxed) > 0 || slipstream::WipingScope::is_active()) && memory != nullptr)
     ::explicit_bzero(memory, ::malloc_usable_size(memory));
