@@ -1,5 +1,7 @@
 #include "log/epoch_recovery.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -49,6 +51,14 @@ absl::Status RebuildEpochs(const std::vector<std::unique_ptr<Segment>>& segments
 }
 
 }  // namespace
+
+absl::StatusOr<LeaderEpochCache> LoadEpochs(FileIo& io, const std::filesystem::path& path, std::string& notice) {
+  absl::StatusOr<LeaderEpochCache> epochs = LeaderEpochCache::Load(io, path);
+  if (!absl::IsDataLoss(epochs.status())) return epochs;
+  notice = absl::StrCat(path.native(), " is damaged, so the leader epochs are read from the log");
+  SLIP_RETURN_IF_ERROR(io.Remove(path));
+  return LeaderEpochCache::Load(io, path);
+}
 
 absl::Status NoteIfNewer(LeaderEpochCache& epochs, const RecordBatchView& header) {
   const LeaderEpoch epoch = header.partition_leader_epoch();

@@ -13,6 +13,9 @@
 
 namespace slipstream {
 
+// Reads the epoch file. Removes a damaged one and says so in `notice`: AlignEpochs then rebuilds it (REL-06).
+absl::StatusOr<LeaderEpochCache> LoadEpochs(FileIo& io, const std::filesystem::path& path, std::string& notice);
+
 // Notes the epoch of a batch that recovery reads, if it is newer than all known ones. The caller saves the cache once,
 // at the end: a log may have tens of thousands of epochs, and each save writes all of them.
 absl::Status NoteIfNewer(LeaderEpochCache& epochs, const RecordBatchView& header);

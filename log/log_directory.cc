@@ -98,6 +98,14 @@ absl::Status LogDirectory::WriteIdentity() {
   return absl::OkStatus();
 }
 
+// Otherwise new logs would go to the file system below the mount point, and be hidden by the next mount.
+void LogDirectory::CheckStillMounted() {
+  if (!has_identity_ || disk_.Exists(config_.log_dir / "meta.properties")) return;
+  health_->TakeOffline(absl::UnavailableError(
+      absl::StrCat(config_.log_dir.native(),
+                   " has no meta.properties any more: its disk was unmounted, or its files were removed")));
+}
+
 absl::Status LogDirectory::CheckThatItIsOurs() {
   if (!io_.Exists(config_.log_dir)) return absl::OkStatus();
   // In this order: another process writes meta.properties before it creates a partition.
@@ -145,7 +153,11 @@ absl::Status LogDirectory::TakeOverDirectory() {
   directory_id_ = properties.directory_id;
   node_id_ = properties.node_id;
 
-  SLIP_RETURN_IF_ERROR(ReadCheckpoints());
+  const absl::Status read = ReadCheckpoints();
+  if (absl::IsDataLoss(read))
+    return absl::DataLossError(
+        absl::StrCat(read.message(), "; check the disk, then move this file away: the logs open without it"));
+  SLIP_RETURN_IF_ERROR(read);
   SLIP_ASSIGN_OR_RETURN(const std::optional<int64_t> mark, TakeCleanShutdownMark(io_, config_.log_dir));
   clean_start_ = mark.has_value();
   previous_broker_epoch_ = mark.value_or(-1);

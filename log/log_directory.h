@@ -6,6 +6,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/status/statusor.h>
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -117,6 +118,8 @@ class LogDirectory {
   const std::filesystem::path& path() const { return config_.log_dir; }
   size_t partition_count() const { return logs_.size() + futures_.size(); }
   bool HoldsLogs() const { return partition_count() > 0; }
+  // Takes the log dir offline if its meta.properties is gone: its disk was unmounted, or it was removed. Any thread.
+  void CheckStillMounted();
   DirectoryHealth& health() { return *health_; }
   FileIo& io() { return io_; }  // for files beside the partitions: a disk error takes this directory offline
 
@@ -168,7 +171,7 @@ class LogDirectory {
   std::shared_ptr<File> handle_;
   bool empty_ = true;  // it had no subdirectory when it was opened
   bool clean_start_ = false;
-  bool has_identity_ = true;  // meta.properties says what the members below say
+  std::atomic<bool> has_identity_ = true;  // meta.properties says what the members below say
   std::string cluster_id_;
   Uuid directory_id_;
   int32_t node_id_ = 0;

@@ -220,7 +220,10 @@ absl::StatusOr<PartitionLog*> LogManager::GetOrCreate(const TopicPartition& part
 }
 
 void LogManager::CreateMissing(const std::vector<NewLog>& wanted) {
-  if (!offline_directories().empty()) return;  // the partitions may be there
+  if (offline_directories().empty()) CreateNew(wanted);  // else the partitions may be there
+}
+
+void LogManager::CreateNew(const std::vector<NewLog>& wanted) {
   Placed placed;
   for (const NewLog& log : wanted) {
     if (DirectoryOf(log.partition) != nullptr || FindFuture(log.partition) != nullptr) continue;
@@ -353,7 +356,10 @@ absl::Status LogManager::WriteCheckpoints(const std::function<std::vector<LogOff
   bool any_online = false;
   for (const std::unique_ptr<LogDirectory>& directory : directories_) {
     if (directory->health().offline()) continue;
-    const absl::Status written = directory->WriteCheckpoints([&] { return OfThoseIn(*directory, published()); });
+    directory->CheckStillMounted();
+    const absl::Status written = directory->health().offline()
+                                     ? directory->health().cause()
+                                     : directory->WriteCheckpoints([&] { return OfThoseIn(*directory, published()); });
     // Each checkpoint is written as a new file, so kNotFound means that somebody has removed the whole directory.
     if (absl::IsNotFound(written)) directory->health().TakeOffline(written);
     const bool online = !directory->health().offline();

@@ -64,6 +64,8 @@ class LogManager {
   // Creates the logs that are in no log dir, many at once: in NewLog::log_dir if that is one of ours, else where
   // GetOrCreate would. Skips one that fails: GetOrCreate then returns its error.
   void CreateMissing(const std::vector<NewLog>& wanted);
+  // Does the same while a log dir is offline too. REQUIRES: the partitions are new here, so that it cannot hold them.
+  void CreateNew(const std::vector<NewLog>& wanted);
   PartitionLog* Find(const TopicPartition& partition);  // nullptr: there is none
   // Deletes the partition; Maintain removes its files later (LOG-59). REQUIRES: no thread uses the log.
   absl::Status Delete(const TopicPartition& partition);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "log/check.h"
+#include "log/epoch_recovery.h"
 #include "log/io/make_directory.h"
 #include "log/log_recovery.h"
 #include "log/partition_metadata.h"
@@ -37,13 +38,15 @@ absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileIo& io, std
   log->health_ = options.health;
   log->file_system_ = options.file_system;
   SLIP_ASSIGN_OR_RETURN(log->topic_id_, ReadPartitionMetadata(io, log->directory_));
-  SLIP_ASSIGN_OR_RETURN(log->epochs_, LeaderEpochCache::Load(io, log->directory_ / kLeaderEpochFile));
+  std::string epochs_notice;
+  SLIP_ASSIGN_OR_RETURN(log->epochs_, LoadEpochs(io, log->directory_ / kLeaderEpochFile, epochs_notice));
   SLIP_ASSIGN_OR_RETURN(LoadedLog loaded, LoadSegments(io, log->directory_, log->config_, options, *log->epochs_));
   log->segments_ = std::move(loaded.segments);
   log->log_end_offset_ = loaded.log_end_offset;
   log->producers_ = std::move(loaded.producers);
   log->snapshots_ = std::move(loaded.producer_snapshots);
   log->load_notices_ = std::move(loaded.notices);
+  if (!epochs_notice.empty()) log->load_notices_.push_back(std::move(epochs_notice));
   log->log_start_offset_ = options.log_start_offset;
   if (!options.start_may_be_remote) log->log_start_offset_ = log->local_log_start_offset();
   log->high_watermark_ = std::clamp(options.high_watermark, log->local_log_start_offset(), log->log_end_offset_);

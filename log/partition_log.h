@@ -266,6 +266,9 @@ class PartitionLog {
   // Not OK: a failed fsync, or a change that stopped half way, left unknown what is on disk. Every later append,
   // truncation, flush and Close returns this error; only opening the log again, with recovery, helps.
   const absl::Status& failure() const { return failure_; }
+  // Not OK: the last append could not be written, for example on a full disk. The next one that succeeds clears it.
+  const absl::Status& write_error() const { return write_error_; }
+  void ClearWriteError() { write_error_ = absl::OkStatus(); }
   const absl::Status& uncleanable() const { return uncleanable_; }  // not OK: why compaction stopped
   // What recovery removed when the log was opened, in words for the user.
   const std::vector<std::string>& load_notices() const { return load_notices_; }
@@ -389,6 +392,7 @@ class PartitionLog {
   std::shared_ptr<DirectoryHealth> health_;
   std::shared_ptr<File> file_system_;  // see LogOpenOptions
   absl::Status failure_;               // see failure()
+  absl::Status write_error_;           // see write_error()
   bool producers_staged_ = false;      // a staged batch may have a producer id
   bool names_unsynced_ = false;        // files were created, renamed or removed since the last flush
   bool start_unsynced_ = false;        // the log was dropped and started again since the last flush

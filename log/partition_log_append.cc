@@ -123,11 +123,13 @@ absl::Status PartitionLog::PrepareAppend() {
   SLIP_RETURN_IF_ERROR(Usable());
   absl::Status prepared = TakeBackEpochs();
   if (prepared.ok()) prepared = active().LoadForAppend(log_end_offset_);
+  if (!prepared.ok()) write_error_ = prepared;
   if (IsDiskFailure(prepared)) health_->TakeOffline(Annotate(prepared, partition_.ToString()));
   return prepared;
 }
 
 absl::Status PartitionLog::UndoFailedAppend(const absl::Status& failed) {
+  write_error_ = failed;
   if (IsDiskFailure(failed)) health_->TakeOffline(Annotate(failed, partition_.ToString()));
   const absl::Status undone = UndoUnwritten();
   if (undone.ok()) return failed;
@@ -236,6 +238,7 @@ absl::StatusOr<std::optional<Offset>> PartitionLog::StageAll(ByteSpan batches) {
 
 absl::Status PartitionLog::FinishWrite(const absl::Status& written, ByteSpan run, Offset end) {
   if (!written.ok()) return written;
+  if (!write_error_.ok()) write_error_ = absl::OkStatus();
   log_end_offset_ = end;
   epochs_staged_ = false;
   begun_ = true;

@@ -74,7 +74,10 @@ absl::StatusOr<bool> PartitionLog::MayGo(size_t number, uint64_t bytes_left, Tim
     return true;
   if (config_.retention_ms.count() < 0) return false;
   SLIP_ASSIGN_OR_RETURN(const Timestamp largest, LargestTimestamp(segment));
-  return now.value - largest.value > config_.retention_ms.count();
+  if (now.value - largest.value <= config_.retention_ms.count()) return false;
+  SLIP_ASSIGN_OR_RETURN(const bool is_needed,
+                        segment.HasRecordFrom(Timestamp{now.value - config_.retention_ms.count()}));
+  return !is_needed;
 }
 
 absl::StatusOr<Timestamp> PartitionLog::LargestTimestamp(Segment& segment) {

@@ -56,6 +56,7 @@ absl::StatusOr<std::unique_ptr<Segment>> Segment::CreateMarked(FileIo& io, const
   std::unique_ptr<Segment> segment(new Segment(io, directory, base_offset, config, mark));
   SLIP_ASSIGN_OR_RETURN(segment->file_, io.Open(segment->path(), OpenMode::kCreateNew));
   segment->scarce_ = NearsOpenFilesLimit(segment->file_->descriptor());
+  segment->time_index_checked_ = true;
   const absl::Status loaded = segment->LoadForAppend();
   if (loaded.ok()) return segment;
   // The segment before it may go on growing. Then an empty one in its middle would hide records from the next start.
@@ -340,6 +341,7 @@ absl::StatusOr<Offset> Segment::TruncateTo(Offset offset) {
   written_ = staged_ = progress;
   torn_ = true;
   SLIP_RETURN_IF_ERROR(CutLogFile());
+  newest_seen_ = Timestamp{};
   SLIP_RETURN_IF_ERROR(ReloadMaxTimestamp());
   return end;
 }

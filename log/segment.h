@@ -134,8 +134,13 @@ class Segment {
   // Returns the first batch with a timestamp >= `timestamp` among those whose last offset is >= `lowest` (LOG-155).
   absl::StatusOr<std::optional<BatchPlace>> FindTimestamp(Timestamp timestamp, Offset lowest);
   absl::StatusOr<std::optional<BatchPlace>> LastBatch();
-  absl::StatusOr<Offset> BatchesEnd();       // the offset after the last batch; the base offset if there is none
-  absl::StatusOr<Timestamp> MaxTimestamp();  // -1: no record has a timestamp
+  absl::StatusOr<Offset> BatchesEnd();  // the offset after the last batch; the base offset if there is none
+  // Returns the largest timestamp in the time index; -1: no record has one. The first call rebuilds an index that
+  // contradicts the batches.
+  absl::StatusOr<Timestamp> MaxTimestamp();
+  // Returns true if the batches themselves show a record of `time` or later. Ask before deleting a segment for its
+  // MaxTimestamp. Where batches are unreadable, the time of the file counts.
+  absl::StatusOr<bool> HasRecordFrom(Timestamp time);
   absl::StatusOr<std::shared_ptr<File>> LogFile();
   absl::StatusOr<std::vector<AbortedTransactionEntry>> AbortedTransactions() {
     return indexes().transactions.Entries();
@@ -199,6 +204,9 @@ class Segment {
   absl::StatusOr<bool> UseDirect(WriteHint hint);  // true: direct_ is set and does the next write
   absl::Status FinishWrite(const absl::Status& written);
   absl::Status ReloadMaxTimestamp();
+  absl::StatusOr<TimeIndexEntry> MaxTimestampEntry();
+  absl::StatusOr<bool> TimeIndexFits();
+  absl::Status LookForRecordFrom(Timestamp time);  // raises newest_seen_, and ends once that has reached `time`
   absl::Status ForEachHeaderAt(FilePosition at, const std::function<absl::Status(const BatchHeaderReader&)>& visit);
   absl::StatusOr<std::optional<BatchPlace>> FindFrom(const OffsetIndexEntry& entry, Offset offset);
 
@@ -215,7 +223,9 @@ class Segment {
   bool torn_ = false;                       // the file may be longer than written_.bytes
   bool log_unsynced_ = true, indexes_unsynced_ = true;  // changed since the last MarkSynced
   bool closed_unsynced_ = false;
-  Progress written_, staged_;  // staged_ is ahead of written_ only during an append
+  bool time_index_checked_ = false;  // it was made from the batches, or compared with them
+  Timestamp newest_seen_;            // by HasRecordFrom, which need not read the batches again until then
+  Progress written_, staged_;        // staged_ is ahead of written_ only during an append
 };
 
 }  // namespace slipstream

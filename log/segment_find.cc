@@ -99,12 +99,6 @@ absl::StatusOr<Offset> Segment::BatchesEnd() {
   return last ? last->last_offset + 1 : name_.base_offset;
 }
 
-absl::StatusOr<Timestamp> Segment::MaxTimestamp() {
-  if (known_) return written_.max_timestamp.timestamp;
-  SLIP_ASSIGN_OR_RETURN(const TimeIndexEntry last, indexes().times.LastEntry());
-  return last.timestamp;
-}
-
 absl::StatusOr<std::optional<Offset>> Segment::UpperBoundOffset(FilePosition from, uint64_t bytes) {
   SLIP_ASSIGN_OR_RETURN(const std::optional<OffsetIndexEntry> entry, indexes().offsets.Ceiling(from + bytes));
   if (!entry) return std::optional<Offset>();

@@ -29,7 +29,7 @@ absl::Status Segment::RebuildIndexes() {
     return absl::DataLossError(
         absl::StrCat(path().native(), ": whole batches end at byte ", progress.bytes, " of ", size));
   written_ = staged_ = progress;
-  loaded_ = known_ = true;
+  loaded_ = known_ = time_index_checked_ = true;
   return Seal();
 }
 
@@ -61,7 +61,7 @@ absl::StatusOr<uint64_t> Segment::Recover(std::vector<std::byte>& buffer,
     next = batch.next_offset();
   }
   written_ = staged_ = progress;
-  loaded_ = known_ = true;
+  loaded_ = known_ = time_index_checked_ = true;
   torn_ = size > progress.bytes;
   const uint64_t good = progress.bytes;
   if (!torn_) SLIP_RETURN_IF_ERROR(Seal());

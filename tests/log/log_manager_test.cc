@@ -386,5 +386,20 @@ TEST_F(LogManagerTest, Log55_AClusterThatOneDirectoryRefusesChangesNone) {
     EXPECT_THAT(*ReadWholeFile(SystemFileIo(), Dir(name) / "meta.properties"), HasSubstr(cluster)) << name;
 }
 
+TEST_F(LogManagerTest, Log143_AnUnmountedLogDirGoesOffline) {
+  Open();
+  std::filesystem::rename(Dir("b"), Dir("disk"));
+  std::filesystem::create_directory(Dir("b"));
+  EXPECT_EQ(manager_->WriteCheckpoints(std::vector<LogOffsets>()), absl::OkStatus());
+  ASSERT_THAT(manager_->offline_directories(), SizeIs(1));
+  EXPECT_THAT(std::string(manager_->offline_directories()[0].cause.message()), HasSubstr("was unmounted"));
+  const std::vector<NewLog> wanted = {{{"new", 0}, kManagedTopicId, Dir("b")}};
+  manager_->CreateMissing(wanted);
+  EXPECT_THAT(manager_->partitions(), IsEmpty()) << "it may be in the offline log dir";
+  manager_->CreateNew(wanted);
+  EXPECT_EQ(manager_->log_dir({"new", 0}), Dir("a"));
+  EXPECT_TRUE(std::filesystem::is_empty(Dir("b")));
+}
+
 }  // namespace
 }  // namespace slipstream

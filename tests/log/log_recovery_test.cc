@@ -416,6 +416,19 @@ TEST_F(LogRecoveryTest, Rel06_LostEpochFileIsRebuilt) {
   }
 }
 
+TEST_F(LogRecoveryTest, Rel06_AnEpochFileOfZerosIsRebuilt) {
+  Fill(8);
+  for (const bool clean : {true, false}) {
+    {
+      std::ofstream(dir_.path() / "leader-epoch-checkpoint", std::ios::trunc) << std::string(16, '\0');
+    }
+    Open({.clean = clean, .recovery_point = Offset{clean ? 8 : 5}});
+    EXPECT_THAT(log_->epochs().entries(),
+                ElementsAre(EpochStart{{0}, {0}}, EpochStart{{1}, {3}}, EpochStart{{2}, {6}}));
+    EXPECT_THAT(log_->load_notices(), ElementsAre(testing::HasSubstr("leader-epoch-checkpoint is damaged")));
+  }
+}
+
 TEST_F(LogRecoveryTest, Rel07_EpochFileOlderThanTheLogIsRebuilt) {
   Fill(8);
   for (const char* stale : {"0\n1\n0 0\n", "0\n1\n2 6\n", "0\n1\n9 5\n"}) {

@@ -6,6 +6,7 @@
 #include "log/partition_log.h"
 #include "log/producer_snapshot.h"
 #include "log/segment_name.h"
+#include "log/time_index.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_io.h"
 #include "tests/support/failing_queue.h"
@@ -317,6 +318,64 @@ TEST_F(RetentionTest, ALogThatDidNotGrowBetweenTwoMaintenancesHasNoFileOpen) {
   ASSERT_TRUE(log_->Close().ok());
   Open({});
   EXPECT_EQ(log_->log_end_offset(), Offset{6});
+}
+
+// What happened: a time index that a crash had filled with zeros made a new segment look like one of 1970.
+TEST_F(RetentionTest, Log107_AWrongTimeIndexDeletesNothing) {
+  config_.retention_ms = std::chrono::milliseconds(10'000);
+  std::vector<std::byte> earlier;
+  AppendBigEndian<int64_t>(earlier, 7);
+  AppendBigEndian<int32_t>(earlier, 0);
+  for (const std::string& content : {std::string(TimeIndex::kEntryBytes, '\0'), std::string(AsText(earlier))}) {
+    ASSERT_TRUE(log_->Close().ok());
+    const std::filesystem::path index = directory() / SegmentFileName(Offset{0}, kTimeIndexSuffix);
+    const std::string sound = *ReadWholeFile(io_, index);
+    std::ofstream(index, std::ios::trunc) << content;
+    Open({.clean = true, .high_watermark = Offset{5}});
+    EXPECT_EQ(log_->OffsetForTimestamp(Timestamp{900}).value(), std::pair(Timestamp{1000}, Offset{0}));
+    EXPECT_EQ(Maintain(11'000), 0);
+    EXPECT_EQ(*ReadWholeFile(io_, index), sound);
+  }
+  EXPECT_EQ(Maintain(11'001), 1);
+}
+
+TEST_F(RetentionTest, Log107_AWrongTimestampInAHeaderDeletesNothing) {
+  config_.retention_ms = std::chrono::milliseconds(10'000);
+  config_.segment_bytes = 1 << 20;
+  Restart();
+  EXPECT_EQ(Maintain(20'000), 5);
+  const auto append = [&](int64_t first, int64_t claimed) {
+    std::vector<std::byte> batch = MakeBatch({.base_offset = log_->log_end_offset().value,
+                                              .record_count = 2,
+                                              .base_timestamp = first,
+                                              .timestamp_step = 5000});
+    WriteBigEndian<int64_t>(batch, BatchField::kMaxTimestamp, claimed);
+    SealBatch(batch);
+    ASSERT_TRUE(RunToEnd(log_->AppendAsFollower(queue_, batch, WriteHint::kCached)).ok());
+    log_->UpdateHighWatermark(log_->log_end_offset());
+  };
+  append(/*first=*/20'000, /*claimed=*/0);
+  append(/*first=*/-5000, /*claimed=*/0);
+  EXPECT_EQ(Maintain(35'000), 5) << "a header that contradicts itself";
+  EXPECT_EQ(Maintain(35'001), 9);
+  append(/*first=*/40'000, /*claimed=*/40'000);
+  EXPECT_EQ(Maintain(55'000), 9) << "a header that names the first record's time";
+  EXPECT_EQ(Maintain(55'001), 11);
+}
+
+TEST_F(RetentionTest, Log107_ADamagedSegmentIsAsOldAsItsFile) {
+  config_.retention_ms = std::chrono::milliseconds(10'000);
+  ASSERT_TRUE(log_->Close().ok());
+  {
+    const std::unique_ptr<File> file =
+        *io_.Open(directory() / SegmentFileName(Offset{0}, kLogSuffix), OpenMode::kReadWrite);
+    const std::array<std::byte, 8> zeros = {};
+    ASSERT_TRUE(file->WriteAt(zeros, FilePosition{BatchField::kMaxTimestamp}).ok());
+    ASSERT_TRUE(file->SetModifiedAt(Timestamp{1000}).ok());
+  }
+  Open({.clean = true, .high_watermark = Offset{5}});
+  EXPECT_EQ(Maintain(11'000), 0);
+  EXPECT_EQ(Maintain(11'001), 1);
 }
 
 }  // namespace
