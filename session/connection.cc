@@ -1,6 +1,7 @@
 #include "session/connection.h"
 
 #include <absl/strings/str_cat.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <boost/asio/read.hpp>
@@ -192,9 +193,10 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFram
 }
 
 // Nobody reads from a connection whose requests have no responses, so its end would go unnoticed.
+// Also if unread bytes come before the end, such as the last alert of TLS.
 bool Connection::PeerHasClosed() {
-  std::byte next;
-  return ::recv(socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+  pollfd socket{.fd = socket_.native_handle(), .events = POLLRDHUP, .revents = 0};
+  return ::poll(&socket, 1, 0) > 0;
 }
 
 asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool& pool, Landing landing) {

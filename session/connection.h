@@ -127,6 +127,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Ends running calls at once, with kCancelled; Open too, whatever step it is at.
   void Close();
   bool closed() const { return closed_; }
+  // Returns false if it is closed, here or by the broker. Kafka closes a connection that has been idle for
+  // connections.max.idle.ms, so ask before using a kept one again. Costs a system call.
+  bool IsUsable() { return !closed_ && !PeerHasClosed(); }
   // True if the peer closed the connection and has responded to nothing but ApiVersions, which needs no authentication:
   // it may want TLS or SASL.
   bool closed_unserved() const { return closed_unserved_; }

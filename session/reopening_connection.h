@@ -27,7 +27,7 @@ class ReopeningConnection {
     while (is_opening_) co_await opened_.Wait();
     if (closed_) co_return absl::CancelledError("closed");
     if (waits && !last_opening_.ok()) co_return last_opening_;
-    if (connection_ != nullptr && !connection_->closed() && connection_->endpoint() == endpoint) co_return connection_;
+    if (connection_ != nullptr && connection_->IsUsable() && connection_->endpoint() == endpoint) co_return connection_;
     // Stored before it is open, so that Close ends the opening too.
     connection_ = Connection::Create(io_.get_executor(), std::move(endpoint), config_);
     connection_->Expect(std::move(cluster_id), broker);

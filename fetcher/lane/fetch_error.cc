@@ -14,6 +14,7 @@ FetchErrorRule RuleForFetchError(KafkaError error) {
     case KafkaError::kInconsistentTopicId:
     case KafkaError::kKafkaStorageError:
     case KafkaError::kLeaderNotAvailable:
+    case KafkaError::kBrokerNotAvailable:
     case KafkaError::kReplicaNotAvailable: return {FetchAction::kDelay, true};
     default:
       // UNKNOWN_LEADER_EPOCH among them: the leader has not heard of its election yet, our view is the newer one.

@@ -52,6 +52,7 @@ constexpr ApiInfo kApis[] = {
     {ApiKey::kDeleteAcls, "DeleteAcls", 2},
     {ApiKey::kDescribeConfigs, "DescribeConfigs", 4},
     {ApiKey::kAlterConfigs, "AlterConfigs", 2},
+    {ApiKey::kAlterReplicaLogDirs, "AlterReplicaLogDirs", 2},
     {ApiKey::kDescribeLogDirs, "DescribeLogDirs", 2},
     {ApiKey::kSaslAuthenticate, "SaslAuthenticate", 2},
     {ApiKey::kCreatePartitions, "CreatePartitions", 2},
@@ -87,10 +88,12 @@ constexpr ApiInfo kApis[] = {
     {ApiKey::kAssignReplicasToDirs, "AssignReplicasToDirs", 0},
     {ApiKey::kListConfigResources, "ListConfigResources", 0},
     {ApiKey::kDescribeTopicPartitions, "DescribeTopicPartitions", 0},
+    {ApiKey::kShareGroupHeartbeat, "ShareGroupHeartbeat", 0},
     {ApiKey::kShareFetch, "ShareFetch", 0},
     {ApiKey::kShareAcknowledge, "ShareAcknowledge", 0},
     {ApiKey::kAddRaftVoter, "AddRaftVoter", 0},
     {ApiKey::kRemoveRaftVoter, "RemoveRaftVoter", 0},
+    {ApiKey::kStreamsGroupHeartbeat, "StreamsGroupHeartbeat", 0},
 };
 static_assert(std::ranges::is_sorted(kApis, {}, &ApiInfo::key));
 

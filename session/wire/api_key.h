@@ -42,6 +42,7 @@ enum class ApiKey : int16_t {
   kDeleteAcls = 31,
   kDescribeConfigs = 32,
   kAlterConfigs = 33,
+  kAlterReplicaLogDirs = 34,
   kDescribeLogDirs = 35,
   kSaslAuthenticate = 36,
   kCreatePartitions = 37,
@@ -77,10 +78,12 @@ enum class ApiKey : int16_t {
   kAssignReplicasToDirs = 73,
   kListConfigResources = 74,
   kDescribeTopicPartitions = 75,
+  kShareGroupHeartbeat = 76,
   kShareFetch = 78,
   kShareAcknowledge = 79,
   kAddRaftVoter = 80,
   kRemoveRaftVoter = 81,
+  kStreamsGroupHeartbeat = 88,
 };
 
 std::string ApiKeyName(ApiKey key);  // "Fetch"; "UNKNOWN(n)" for a key that is not listed

@@ -25,6 +25,7 @@ constexpr ErrorInfo kErrors[] = {
     {KafkaError::kLeaderNotAvailable, "LEADER_NOT_AVAILABLE", true, true},
     {KafkaError::kNotLeaderOrFollower, "NOT_LEADER_OR_FOLLOWER", true, true},
     {KafkaError::kRequestTimedOut, "REQUEST_TIMED_OUT", true, false},
+    {KafkaError::kBrokerNotAvailable, "BROKER_NOT_AVAILABLE", true, true},  // a broker that starts or stops sends it
     {KafkaError::kReplicaNotAvailable, "REPLICA_NOT_AVAILABLE", true, true},
     {KafkaError::kMessageTooLarge, "MESSAGE_TOO_LARGE", false, false},
     {KafkaError::kStaleControllerEpoch, "STALE_CONTROLLER_EPOCH", false, false},

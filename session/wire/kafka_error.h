@@ -16,6 +16,7 @@ enum class KafkaError : int16_t {
   kLeaderNotAvailable = 5,
   kNotLeaderOrFollower = 6,
   kRequestTimedOut = 7,
+  kBrokerNotAvailable = 8,
   kReplicaNotAvailable = 9,
   kMessageTooLarge = 10,
   kStaleControllerEpoch = 11,
