@@ -16,7 +16,8 @@ Broker::Broker(asio::io_context& io, IoQueue& queue, const BrokerConfig& config,
       notice_(std::move(notice)),
       pause_(io.get_executor(), *config.logs.clock),
       run_ended_(io.get_executor()),
-      ends_if_a_log_dir_fails_(config.ends_if_a_log_dir_fails) {}
+      ends_if_a_log_dir_fails_(config.ends_if_a_log_dir_fails),
+      outlives_a_log_dir_(config.outlives_a_log_dir) {}
 
 absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(asio::io_context& io, FileIo& files, IoQueue& queue,
                                                      const BrokerConfig& config, Notice notice) {
@@ -72,7 +73,8 @@ asio::awaitable<absl::Status> Broker::Maintain() {
     if (cluster_ != nullptr) cluster_->OnMaintained();
     if (cluster_ != nullptr) SLIP_CO_RETURN_IF_ERROR(cluster_->failure());
     const std::vector<LogManager::OfflineDirectory> offline = logs_->offline_directories();
-    if (ends_if_a_log_dir_fails_ && !offline.empty()) co_return offline.front().cause;
+    const bool goes_on = !ends_if_a_log_dir_fails_ || (outlives_a_log_dir_ && logs_->any_online());
+    if (!offline.empty() && !goes_on) co_return offline.front().cause;
   }
   co_return absl::OkStatus();
 }

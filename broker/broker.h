@@ -30,6 +30,7 @@ struct BrokerConfig {
   CompactionLimits compaction;
   std::chrono::milliseconds checkpoint_interval{5'000};  // replica.high.watermark.checkpoint.interval.ms
   bool ends_if_a_log_dir_fails = true;                   // Run returns an error once a log dir is offline
+  bool outlives_a_log_dir = false;                       // ... but only once all of them are
 };
 
 // Used on the thread of its io_context.
@@ -79,7 +80,7 @@ class Broker {
   Cluster* cluster_ = nullptr;                    // nullptr: this broker is alone
   InterruptibleSleep pause_;
   AsyncEvent run_ended_;
-  const bool ends_if_a_log_dir_fails_;
+  const bool ends_if_a_log_dir_fails_, outlives_a_log_dir_;
   bool is_running_ = false, run_ends_ = false;
 };
 

@@ -10,6 +10,8 @@
 #include <iterator>
 #include <utility>
 
+#include "log/status.h"
+
 namespace slipstream {
 namespace {
 
@@ -95,6 +97,7 @@ asio::awaitable<void> LedLogMaintenance::MaintainOne(HostedPartition& partition)
   removing_ = nullptr;
   partition.log.RemoveLater(deleted.paths);
   done.Update(removed);
+  done.Update(Annotate(partition.log.write_error(), "records are refused"));
   TellOfChange(partition.log.partition().ToString(), done);
 }
 

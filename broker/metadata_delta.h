@@ -35,6 +35,7 @@ struct StoppedReplica {
   TopicPartition partition;
   LeaderEpoch leader_epoch;     // that the controller knows; below 0: stop it in any case
   bool delete_records = false;  // delete its log too
+  bool keep_files = false;      // with delete_records: no decision of the controller says so, so set the log aside
 };
 
 struct MetadataDelta {

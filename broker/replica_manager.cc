@@ -11,6 +11,8 @@
 namespace slipstream {
 namespace {
 
+constexpr char kLogDirIsOffline[] = "its log dir is offline";
+
 // The floor keeps a tiny replica.lag.time.max.ms from making a busy loop.
 std::chrono::milliseconds HalfOfLagMax(const ReplicaManagerConfig& config) {
   return std::max(config.replica_lag_max / 2, std::chrono::milliseconds(10));
@@ -82,6 +84,7 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<Stoppe
   for (size_t i = 0; i < stopped.size(); ++i) {
     const StoppedReplica& replica = stopped[i];
     without_log_.erase(replica.partition);
+    unusable_.erase(replica.partition);
     const auto known = replicas_.find(replica.partition);
     if (known == replicas_.end()) continue;
     if (replica.leader_epoch >= LeaderEpoch{0} && replica.leader_epoch < known->second.state.leader_epoch)
@@ -94,6 +97,9 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<Stoppe
     if (errors[i] != KafkaError::kNone) continue;
     if (logs_.IsOffline(stopped[i].partition)) {
       errors[i] = KafkaError::kKafkaStorageError;
+    } else if (stopped[i].delete_records && stopped[i].keep_files) {
+      errors[i] = SetAside(stopped[i].partition);
+      co_await LetOthersRun();
     } else if (stopped[i].delete_records) {
       errors[i] = co_await Delete(stopped[i].partition);
       co_await LetOthersRun();
@@ -115,6 +121,22 @@ asio::awaitable<KafkaError> ReplicaManager::Delete(TopicPartition partition) {
   co_return KafkaError::kKafkaStorageError;
 }
 
+KafkaError ReplicaManager::SetAside(const TopicPartition& partition) {
+  replicas_.erase(partition);
+  if (logs_.Find(partition) == nullptr) return KafkaError::kNone;
+  const absl::StatusOr<std::filesystem::path> aside = logs_.SetAside(partition);
+  if (!aside.ok()) {
+    Report(partition, absl::StrCat(" cannot be set aside: ", aside.status().message()));
+    return KafkaError::kKafkaStorageError;
+  }
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.ToString(), " does not belong to this broker any more: its log is kept in ",
+                                aside->native()),
+           .partitions = {partition}});
+  return KafkaError::kNone;
+}
+
 asio::awaitable<void> ReplicaManager::TryLogsAgain() {
   for (const TopicPartition& partition : std::set(undeleted_)) co_await Delete(partition);
   std::vector<AssignedPartition> states;
@@ -123,7 +145,7 @@ asio::awaitable<void> ReplicaManager::TryLogsAgain() {
 }
 
 KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why) {
-  if (refused_logs_.insert(partition).second) Report(partition, absl::StrCat(" is not used: ", why));
+  if (unusable_.insert_or_assign(partition, why).second) Report(partition, absl::StrCat(" is not used: ", why));
   return error;
 }
 
@@ -160,7 +182,7 @@ KafkaError ReplicaManager::Check(const AssignedPartition& state) {
 }
 
 absl::StatusOr<PartitionLog*> ReplicaManager::OpenLog(const AssignedPartition& state) {
-  if (logs_.IsOffline(state.partition)) return absl::UnavailableError("its log dir is offline");
+  if (logs_.IsOffline(state.partition)) return absl::UnavailableError(kLogDirIsOffline);
   return logs_.GetOrCreate(state.partition, state.topic_id);
 }
 
@@ -192,14 +214,13 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Become(std::vector<Assi
     if (errors[i] != KafkaError::kNone) continue;
     const absl::StatusOr<PartitionLog*> log = OpenLog(state);
     if (!log.ok()) {
-      const bool is_told =
-          !logs_.IsOffline(state.partition) && !without_log_.insert_or_assign(state.partition, state).second;
-      if (!is_told) Report(state.partition, absl::StrCat(": ", log.status().message()));
-      errors[i] = KafkaError::kKafkaStorageError;
+      if (!logs_.IsOffline(state.partition)) without_log_.insert_or_assign(state.partition, state);
+      errors[i] = RefuseLog(state.partition, KafkaError::kKafkaStorageError, std::string(log.status().message()));
       given_up.push_back(state.partition);
       continue;
     }
     without_log_.erase(state.partition);
+    unusable_.erase(state.partition);
     const Role role = state.leader == config_.broker ? Role::kLeader : Role::kFollower;
     Replica& replica = replicas_[state.partition];
     const bool new_epoch = role != replica.role || state.leader_epoch > replica.state.leader_epoch;
@@ -234,6 +255,18 @@ asio::awaitable<void> ReplicaManager::StopUsing(std::vector<TopicPartition> part
     if (const auto known = replicas_.find(partition); known != replicas_.end()) known->second.role = Role::kNone;
   }
   if (!partitions.empty()) co_await followed_.Leave(std::move(partitions));
+}
+
+asio::awaitable<void> ReplicaManager::StopOffline() {
+  co_await turn_.Take();
+  const TurnRelease release(turn_);
+  std::vector<TopicPartition> offline;
+  for (const auto& [partition, replica] : replicas_) {
+    if (closed_ || replica.role == Role::kNone || !logs_.IsOffline(partition)) continue;
+    offline.push_back(partition);
+    unusable_.insert_or_assign(partition, kLogDirIsOffline);
+  }
+  co_await StopUsing(std::move(offline));
 }
 
 asio::awaitable<void> ReplicaManager::StopAll() {
@@ -272,8 +305,8 @@ asio::awaitable<void> ReplicaManager::Lead(std::vector<Change> leaders, std::vec
   std::vector<TopicPartition> failed;
   for (const Change& leader : leaders) {
     if (leader.elected.ok()) continue;
-    Report(leader.state.partition, absl::StrCat(": ", leader.elected.message()));
-    errors[leader.place] = KafkaError::kKafkaStorageError;
+    errors[leader.place] =
+        RefuseLog(leader.state.partition, KafkaError::kKafkaStorageError, std::string(leader.elected.message()));
     failed.push_back(leader.state.partition);
   }
   co_await StopUsing(std::move(failed));
@@ -284,6 +317,7 @@ asio::awaitable<void> ReplicaManager::PrepareToLead(Change& change) {
   const TopicPartition& partition = state.partition;
   HostedPartition* hosted = catalog_.FindPartition(partition);
   if (hosted == nullptr) {
+    change.log->ClearWriteError();  // of an earlier role: the disk may have room again
     InSyncReplicas replicas(config_.broker, config_.replica_lag_max);
     hosted = &catalog_.Host(partition, state.topic_id, *change.log, std::move(replicas));
     hosted->min_isr = config_.min_isr;
@@ -309,6 +343,7 @@ asio::awaitable<void> ReplicaManager::PrepareToLead(Change& change) {
   // Meanwhile the controller may have accepted a change of the ISR that is newer than this state.
   if (change.new_epoch || hosted->replicas.set().partition_epoch < state.partition_epoch) {
     proposals_.Withdraw(partition);  // the controller has decided something else
+    if (!change.new_epoch) CountIsrChange(hosted->replicas.set().isr, state.isr);
     hosted->replicas.Lead({state.replicas, state.isr, state.partition_epoch}, change.log->log_end_offset(),
                           change.new_epoch, catalog_.clock().Now());
   }
@@ -402,6 +437,11 @@ asio::awaitable<void> ReplicaManager::ShrinkIsrs() {
   }
 }
 
+void ReplicaManager::CountIsrChange(const std::vector<BrokerId>& before, const std::vector<BrokerId>& after) {
+  if (after.size() < before.size()) ++isr_changes_.shrinks;
+  if (after.size() > before.size()) ++isr_changes_.expansions;
+}
+
 // Returns false if the controller has not decided: the proposal stays open, and the larger ISR counts.
 bool ReplicaManager::TakeDecision(const IsrProposal& proposal, const IsrDecision& decision) {
   HostedPartition* const hosted = catalog_.FindPartition(proposal.partition);
@@ -414,7 +454,9 @@ bool ReplicaManager::TakeDecision(const IsrProposal& proposal, const IsrDecision
       decision.error == KafkaError::kOperationNotAttempted || decision.error == KafkaError::kIneligibleReplica;
   if (!is_known && !is_refused) return false;
   if (is_known) now = ReplicaSet{hosted->replicas.set().replicas, decision.isr, decision.partition_epoch};
+  const std::vector<BrokerId> before = hosted->replicas.set().isr;
   hosted->replicas.OnDecided(now);  // refused: the next fetch or ShrinkIsrs proposes again
+  CountIsrChange(before, hosted->replicas.set().isr);
   AssignedPartition& state = replicas_[proposal.partition].state;
   if (now && now->partition_epoch >= state.partition_epoch) {
     state.isr = now->isr;

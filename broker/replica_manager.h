@@ -52,6 +52,10 @@ class ReplicaManager {
     Role role = Role::kNone;
   };
 
+  struct IsrChanges {  // of the partitions that this broker leads, since the start
+    uint64_t shrinks = 0, expansions = 0;
+  };
+
   // All outlive this. `notice` gets lines for the user.
   ReplicaManager(asio::io_context& io, const ReplicaManagerConfig& config, LogManager& logs, TopicCatalog& catalog,
                  IsrDecider& controller, FollowedReplicas::Notice notice);
@@ -69,11 +73,16 @@ class ReplicaManager {
   // Proposes to remove followers from the ISR that have been behind for replica.lag.time.max.ms. Tries logs again that
   // could not be made or deleted for lack of space or descriptors. Runs until Close.
   asio::awaitable<void> ShrinkIsrs();
+  // Neither leads nor follows the partitions of offline log dirs any more.
+  asio::awaitable<void> StopOffline();
   // Neither leads nor follows anything any more. Returns once nothing uses the logs. Call Close afterwards.
   asio::awaitable<void> StopAll();
   void Close();
 
   const std::map<TopicPartition, Replica>& replicas() const { return replicas_; }
+  // Returns the replicas that are neither led nor followed because of their logs, each with the reason.
+  const std::map<TopicPartition, std::string>& unusable() const { return unusable_; }
+  const IsrChanges& isr_changes() const { return isr_changes_; }
   // For the checkpoints. Any thread, while role_changes() is taken.
   std::vector<LogOffsets> FollowedOffsets() const { return followed_.Offsets(); }
   // While somebody has taken it, no partition changes its role or is deleted.
@@ -93,6 +102,7 @@ class ReplicaManager {
 
   asio::awaitable<std::vector<KafkaError>> Stop(std::vector<StoppedReplica> stopped);
   asio::awaitable<KafkaError> Delete(TopicPartition partition);
+  KafkaError SetAside(const TopicPartition& partition);
   asio::awaitable<std::vector<KafkaError>> Become(std::vector<AssignedPartition> states);
   KafkaError Check(const AssignedPartition& state);
   void Report(const TopicPartition& partition, absl::string_view what);
@@ -112,6 +122,7 @@ class ReplicaManager {
   void ShrinkIsr(HostedPartition& hosted);
   // Neither leads nor follows the partitions any more. Returns once nothing uses their logs.
   asio::awaitable<void> StopUsing(std::vector<TopicPartition> partitions);
+  void CountIsrChange(const std::vector<BrokerId>& before, const std::vector<BrokerId>& after);
   bool TakeDecision(const IsrProposal& proposal, const IsrDecision& decision);
 
   const ReplicaManagerConfig config_;
@@ -122,9 +133,10 @@ class ReplicaManager {
   IsrProposals proposals_;
   std::map<BrokerId, int64_t> registrations_;  // of followers, if their epochs are known
   std::map<TopicPartition, Replica> replicas_;
-  std::set<TopicPartition> refused_logs_;                    // reported already
+  std::map<TopicPartition, std::string> unusable_;           // reported already
   std::set<TopicPartition> undeleted_;                       // their old logs are still there
   std::map<TopicPartition, AssignedPartition> without_log_;  // theirs could not be made
+  IsrChanges isr_changes_;
   EpochSaver epochs_;
   AppendTurn turn_;  // of the deltas
   InterruptibleSleep pause_;

@@ -1,5 +1,6 @@
 #include "broker/replicas/followed_replicas.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/post.hpp>
@@ -45,6 +46,23 @@ class FetcherThreads final : public PartitionFetchers {
   FetcherManager manager_;
 };
 
+// Returns true if the partition has failed because the leader sent this error.
+bool LeaderSent(const absl::Status& why, KafkaError error) {
+  return absl::IsFailedPrecondition(why) && absl::StrContains(why.message(), KafkaErrorName(error));
+}
+
+// The leader has only heard of an election before this broker has.
+bool AwaitsMetadata(const absl::Status& why) { return LeaderSent(why, KafkaError::kFencedLeaderEpoch); }
+
+// The other failures come from what the leader sends.
+bool IsWriteFailure(const absl::Status& why) { return !absl::IsFailedPrecondition(why) && !absl::IsDataLoss(why); }
+
+std::string ReasonOf(const absl::Status& why) {
+  if (!LeaderSent(why, KafkaError::kOffsetMovedToTieredStorage)) return std::string(why.message());
+  return "it lacks records that are only in remote storage, which this broker cannot read; reassign it to one of "
+         "Kafka's brokers";
+}
+
 }  // namespace
 
 // Called on fetcher threads.
@@ -55,13 +73,15 @@ class FollowedReplicas::Events final : public FetchEvents {
   // The controller says who leads next.
   void OnLeaderInDoubt(BrokerId, const std::string&) override {}
   void OnLeaderLost(BrokerId leader, const absl::Status& why) override {
-    Say({.kind = NoticeKind::kLeader,
-         .severity = NoticeSeverity::kWarning,
-         .text = absl::StrCat("leader ", leader.value, " is lost: ", why.message()),
-         .leader = leader});
+    asio::post(
+        replicas_.io_, [this, leader, text = absl::StrCat("leader ", leader.value, " is lost: ", why.message())] {
+          if (!replicas_.lost_leaders_.try_emplace(leader, text).second) return;
+          replicas_.notice_(
+              {.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = text, .leader = leader});
+        });
   }
   void OnLeaderReached(BrokerId leader, const Endpoint&) override {
-    asio::post(replicas_.io_, [this, leader] { lost_.erase(leader); });
+    asio::post(replicas_.io_, [this, leader] { replicas_.lost_leaders_.erase(leader); });
   }
   void OnTruncated(const TopicPartition& partition, Offset from, Offset to, bool) override {
     Say({.kind = NoticeKind::kTruncation,
@@ -82,10 +102,10 @@ class FollowedReplicas::Events final : public FetchEvents {
          .offsets = {{gap.from, gap.to}}});
   }
   void OnPartitionFailed(const TopicPartition& partition, const absl::Status& why, bool) override {
-    Say({.kind = NoticeKind::kPartition,
-         .severity = NoticeSeverity::kError,
-         .text = absl::StrCat(partition.ToString(), " is not followed: ", why.message()),
-         .partitions = {partition}});
+    asio::post(replicas_.io_, [this, partition, why] { replicas_.NoteFailure(partition, why); });
+  }
+  void OnPartitionRecovered(const TopicPartition& partition) override {
+    asio::post(replicas_.io_, [this, partition] { replicas_.NoteRecovery(partition); });
   }
   void OnHighWatermark(const TopicPartition& partition) override {
     asio::post(replicas_.io_, [this, partition] {
@@ -101,15 +121,11 @@ class FollowedReplicas::Events final : public FetchEvents {
   void OnNotice(const std::string& text) override { Say({.text = text}); }
 
  private:
-  // The loss of a leader is reported once, until it responds again.
   void Say(FollowNotice notice) {
-    asio::post(replicas_.io_, [this, notice = std::move(notice)] {
-      if (!notice.leader || lost_.insert(*notice.leader).second) replicas_.notice_(notice);
-    });
+    asio::post(replicas_.io_, [this, notice = std::move(notice)] { replicas_.notice_(notice); });
   }
 
   FollowedReplicas& replicas_;
-  std::set<BrokerId> lost_;
 };
 
 FollowedReplicas::FollowedReplicas(asio::io_context& io, const FetcherConfig& config, ClientConfig client,
@@ -162,7 +178,10 @@ asio::awaitable<void> FollowedReplicas::Fetch(BrokerId leader, std::vector<Initi
 asio::awaitable<void> FollowedReplicas::Leave(std::vector<TopicPartition> partitions) {
   co_await fetchers_->Remove(partitions);
   // Only now: without published offsets other threads read those of the log.
-  for (const TopicPartition& partition : partitions) followed_.erase(partition);
+  for (const TopicPartition& partition : partitions) {
+    followed_.erase(partition);
+    failures_.erase(partition);
+  }
   for (const TopicPartition& partition : partitions)
     if (const auto watch = watches_.extract(partition)) watch.mapped()->OnChange({.altered = true});
 }
@@ -181,6 +200,65 @@ void FollowedReplicas::Configure(const TopicPartition& partition, const LogConfi
     if (log != nullptr) log->Configure(config);  // else its next owner does
   };
   LookAt(partition, configure);
+}
+
+void FollowedReplicas::NoteFailure(const TopicPartition& partition, const absl::Status& why) {
+  if (!followed_.contains(partition)) return;
+  const bool is_new = std::exchange(failures_[partition], why) != why;
+  if (is_new && !AwaitsMetadata(why))
+    notice_({.kind = NoticeKind::kPartition,
+             .severity = NoticeSeverity::kError,
+             .text = absl::StrCat(partition.ToString(), " is not followed: ", ReasonOf(why)),
+             .partitions = {partition}});
+  if (IsWriteFailure(why) && !closed_) on_write_failed_();
+}
+
+void FollowedReplicas::NoteRecovery(const TopicPartition& partition) {
+  const auto failure = failures_.extract(partition);
+  if (failure.empty() || AwaitsMetadata(failure.mapped())) return;
+  notice_({.kind = NoticeKind::kPartition,
+           .text = absl::StrCat(partition.ToString(), " is followed again"),
+           .partitions = {partition},
+           .ends_trouble = true});
+}
+
+FollowedReplicas::State FollowedReplicas::StateOf(const Followed& followed) const {
+  const PartitionProgress& progress = *followed.state.progress;
+  State state{.snapshot = {.partition = followed.state.partition}};
+  PartitionSnapshot& snapshot = state.snapshot;
+  snapshot.log_start_offset = Offset{progress.log_start_offset};
+  snapshot.log_end_offset = Offset{progress.log_end_offset};
+  snapshot.lag = progress.LastKnownLag();
+  if (snapshot.lag) snapshot.high_watermark = Offset{progress.last_leader_high_watermark};
+  if (followed.leader >= BrokerId{0}) snapshot.leader = followed.leader;
+  const auto lost = lost_leaders_.find(followed.leader);
+  if (const auto failure = failures_.find(snapshot.partition); failure != failures_.end()) {
+    snapshot.state = AwaitsMetadata(failure->second) ? PartitionState::kAwaitingLeader : PartitionState::kFailed;
+    state.reason = ReasonOf(failure->second);
+  } else if (lost != lost_leaders_.end() || !progress.LeaderResponded()) {
+    snapshot.state = PartitionState::kAwaitingLeader;
+    if (lost != lost_leaders_.end()) state.reason = lost->second;
+    if (!snapshot.leader) state.reason = "it has no leader";
+  } else if (progress.health != PartitionHealth::kFetching) {
+    snapshot.state = PartitionState::kDelayed;
+  } else if (progress.throttled) {
+    snapshot.state = PartitionState::kThrottled;
+  }
+  return state;
+}
+
+std::vector<FollowedReplicas::State> FollowedReplicas::States() const {
+  std::vector<State> states;
+  states.reserve(followed_.size());
+  for (const auto& [partition, followed] : followed_) states.push_back(StateOf(followed));
+  return states;
+}
+
+std::vector<TopicPartition> FollowedReplicas::Unwritable() const {
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, why] : failures_)
+    if (IsWriteFailure(why)) partitions.push_back(partition);
+  return partitions;
 }
 
 std::set<BrokerId> FollowedReplicas::LeadersWithoutAddress() const {

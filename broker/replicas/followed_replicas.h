@@ -12,6 +12,7 @@
 #include "broker/replicas/partition_fetchers.h"
 #include "fetcher/fetcher_config.h"
 #include "fetcher/follow_notice.h"
+#include "fetcher/partition_snapshot.h"
 #include "log/log_manager.h"
 #include "session/client_config.h"
 
@@ -29,6 +30,8 @@ class FollowedReplicas {
 
   // Calls this whenever the high watermark of a partition that is followed from now on has changed.
   void OnHighWatermark(std::function<void(const TopicPartition&)> call) { on_high_watermark_ = std::move(call); }
+  // Calls this each time the records of a partition could not be written.
+  void OnWriteFailed(std::function<void()> call) { on_write_failed_ = std::move(call); }
   // Notes where brokers are reached. Fetches from a broker go on at its new address, and begin where it had none.
   asio::awaitable<void> SetBrokers(std::map<BrokerId, Endpoint> brokers);
   // Fetches the partitions from their new leaders. Waits with those whose leader has no address yet. REQUIRES: nothing
@@ -49,6 +52,12 @@ class FollowedReplicas {
   // As LogOwner::LookAt. Returns false, and leaves `look` unchanged, if no fetcher has the partition.
   bool LookAt(const TopicPartition& partition, LogOwner::Look& look) { return fetchers_->LookAt(partition, look); }
   std::vector<LogOffsets> Offsets() const;  // for the checkpoints
+  struct State {
+    PartitionSnapshot snapshot;
+    std::string reason;  // why it is not being copied; may be empty
+  };
+  std::vector<State> States() const;               // sorted by partition
+  std::vector<TopicPartition> Unwritable() const;  // those whose last records could not be written
   // Returns the leaders of followed partitions that have no address yet.
   std::set<BrokerId> LeadersWithoutAddress() const;
   // Returns what tells consumers of the next change of the partition; nullptr: it is not followed. Call it before each
@@ -59,11 +68,17 @@ class FollowedReplicas {
   class Events;
 
   asio::awaitable<void> Fetch(BrokerId leader, std::vector<InitialFetchState> partitions);
+  void NoteFailure(const TopicPartition& partition, const absl::Status& why);
+  void NoteRecovery(const TopicPartition& partition);
+  State StateOf(const Followed& followed) const;
 
   asio::io_context& io_;
   LogManager& logs_;
   const Notice notice_;
   std::function<void(const TopicPartition&)> on_high_watermark_;  // may be empty
+  std::function<void()> on_write_failed_ = [] {};
+  std::map<BrokerId, std::string> lost_leaders_;     // each is reported once, until it responds again
+  std::map<TopicPartition, absl::Status> failures_;  // likewise, until it is copied again
   std::unique_ptr<Events> events_;
   std::unique_ptr<PartitionFetchers> fetchers_;
   std::map<BrokerId, Endpoint> brokers_;

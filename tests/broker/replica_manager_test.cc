@@ -189,6 +189,18 @@ TEST_F(ReplicaManagerTest, RefusesAnotherTopicIdUntilTheOldReplicaIsDeleted) {
   EXPECT_EQ(logs_->Find({"t", 0})->topic_id(), kOtherId);
 }
 
+TEST_F(ReplicaManagerTest, SetsALogAsideThatNoDecisionDeletes) {
+  Become({State(0, kOwnId, 0, 0)});
+  const std::filesystem::path log_dir = logs_->log_dir({"t", 0});
+  AssignedPartition created_again = State(0, kOwnId, 0, 0);
+  created_again.topic_id = kOtherId;
+  const StoppedReplica stray{{"t", 0}, LeaderEpoch{-1}, /*delete_records=*/true, /*keep_files=*/true};
+  EXPECT_THAT(Apply({.stopped = {stray}, .changed = {created_again}}).changed, ElementsAre(KafkaError::kNone));
+  const std::vector<std::string> names = *io_.List(log_dir, /*directories=*/true);
+  EXPECT_THAT(names, testing::Contains(testing::EndsWith("-stray")));
+  EXPECT_THAT(names, testing::Not(testing::Contains(testing::EndsWith("-delete"))));
+}
+
 // LF-32
 TEST_F(ReplicaManagerTest, OneOfflineLogDirLeavesTheOthersAlone) {
   Become({State(0, kOwnId, 0, 0), State(1, kOwnId, 0, 0)});
