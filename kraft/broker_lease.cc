@@ -9,6 +9,7 @@
 #include <array>
 #include <utility>
 
+#include "kraft/cluster_image.h"
 #include "log/block_signals.h"
 #include "log/status.h"
 #include "session/wire/messages/api_versions.h"
@@ -58,6 +59,13 @@ absl::Status Refused(KafkaError error, BrokerId broker) {
 }
 
 }  // namespace
+
+absl::Status RegistrationIsOver(BrokerId broker) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("this process is no longer broker ", broker.value,
+                   ": another one has taken the node.id, it was unregistered, or the controller's metadata was "
+                   "restored. Its logs are kept; find out which before you start it again"));
+}
 
 BrokerLease::BrokerLease(BrokerLeaseConfig config, std::function<void()> changed,
                          std::function<void(const std::string&)> notice)
@@ -139,7 +147,8 @@ asio::awaitable<void> BrokerLease::KeepRegistered() {
       sent = co_await SendHeartbeat();
     if (closed_) break;
     if (absl::IsFailedPrecondition(sent) || absl::IsPermissionDenied(sent) || absl::IsUnauthenticated(sent)) {
-      SetState({.failure = sent});
+      // The epoch stays: leaders accept a fetch without one, and would count it for this broker's successor.
+      SetState({.epoch = state_.epoch, .failure = sent});
       break;
     }
     Report(sent);
@@ -155,8 +164,8 @@ asio::awaitable<void> BrokerLease::KeepRegistered() {
   }
 }
 
-// Lists what both the controller and this broker know.
-asio::awaitable<absl::Status> BrokerLease::AskFeatures(std::vector<BrokerFeature>& features) {
+// The controller would refuse the registration too, but not say which feature is the cause.
+asio::awaitable<absl::Status> BrokerLease::CheckFeatures() {
   ApiVersionsRequest request;
   request.client_software_name = "slipstream";
   request.client_software_version = SLIPSTREAM_VERSION;
@@ -170,10 +179,6 @@ asio::awaitable<absl::Status> BrokerLease::AskFeatures(std::vector<BrokerFeature
           absl::StrCat("the cluster uses ", in_use.name, " ", in_use.max_version_level,
                        ", this release knows levels up to ", known_max, ": use a newer release of Slipstream"));
   }
-  for (const SupportedFeatureKey& supported : response.supported_features)
-    if (const KnownFeature* const known = FindFeature(supported.name))
-      features.push_back(
-          {supported.name, std::max(known->min, supported.min_version), std::min(known->max, supported.max_version)});
   co_return absl::OkStatus();
 }
 
@@ -186,7 +191,11 @@ asio::awaitable<absl::Status> BrokerLease::Register() {
   request.rack = config_.rack;
   request.log_dirs = config_.log_dirs;
   request.previous_broker_epoch = config_.previous_epoch;
-  SLIP_CO_RETURN_IF_ERROR(co_await AskFeatures(request.features));
+  // All that this release knows, whatever the controller does: the cluster may be upgraded while this broker runs.
+  for (const KnownFeature& known : kFeatures)
+    request.features.push_back({std::string(known.name), known.min, known.max});
+  if (config_.is_standby) request.features.push_back({kStandbyFeature, 0, 1});
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckFeatures());
   BrokerRegistrationResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(request, response));
   const auto now = std::chrono::steady_clock::now();
@@ -221,11 +230,8 @@ asio::awaitable<absl::Status> BrokerLease::SendHeartbeat() {
   request.offline_log_dirs = config_.offline_log_dirs();
   BrokerHeartbeatResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(request, response));
-  if (response.error_code == KafkaError::kStaleBrokerEpoch ||
-      response.error_code == KafkaError::kBrokerIdNotRegistered) {
-    SetState({});  // registers again
-    co_return absl::OkStatus();
-  }
+  if (response.error_code == KafkaError::kStaleBrokerEpoch || response.error_code == KafkaError::kBrokerIdNotRegistered)
+    co_return RegistrationIsOver(config_.broker);
   if (response.error_code != KafkaError::kNone) co_return Refused(response.error_code, config_.broker);
   SetState({.epoch = state_.epoch, .is_fenced = response.is_fenced, .may_shut_down = response.should_shut_down});
   co_return absl::OkStatus();

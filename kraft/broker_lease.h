@@ -24,6 +24,7 @@ struct BrokerLeaseConfig {
   BrokerId broker;
   std::vector<BrokerListener> listeners;  // none: neither clients nor brokers connect to this one
   std::optional<std::string> rack;
+  bool is_standby = false;
   std::vector<Uuid> log_dirs;
   // Returns those that have failed since. Called on the thread of the lease.
   std::function<std::vector<Uuid>()> offline_log_dirs;
@@ -35,6 +36,10 @@ struct BrokerLeaseConfig {
   std::chrono::milliseconds registration_timeout{60'000};  // initial.broker.registration.timeout.ms
 };
 
+// Returns the error with which a process ends whose registration the controller no longer has.
+absl::Status RegistrationIsOver(BrokerId broker);
+
+// Registers once. If the controller drops that registration, the lease fails: another process may be the broker now.
 class BrokerLease {
  public:
   // What this broker wants to be for the cluster.
@@ -74,7 +79,7 @@ class BrokerLease {
   void Run();
   asio::awaitable<void> KeepRegistered();
   asio::awaitable<absl::Status> Register();
-  asio::awaitable<absl::Status> AskFeatures(std::vector<BrokerFeature>& features);
+  asio::awaitable<absl::Status> CheckFeatures();
   asio::awaitable<absl::Status> SendHeartbeat();
   void SetState(State state);
   void Report(const absl::Status& result);

@@ -27,7 +27,7 @@ void BrokerRelay::Close() {
 
 asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::BorrowConnection() {
   const auto too_old = std::chrono::steady_clock::now() - kIdleMax;
-  std::erase_if(idle_, [&](const Idle& idle) { return idle.connection->closed() || idle.since < too_old; });
+  std::erase_if(idle_, [&](const Idle& idle) { return idle.since < too_old || !idle.connection->IsUsable(); });
   if (!idle_.empty()) {
     std::shared_ptr<Connection> connection = std::move(idle_.back().connection);
     idle_.pop_back();
@@ -39,7 +39,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::Borrow
     last = co_await connection->Open();
     if (!last.ok()) continue;
     // Only Kafka's brokers have this API. Another one of ours would pass the request on too, maybe back to this broker.
-    if (connection->VersionFor(ApiKey::kConsumerGroupHeartbeat, 0, 0).ok()) co_return connection;
+    if (connection->VersionFor(ApiKey::kAlterReplicaLogDirs, 0, 2).ok()) co_return connection;
     connection->Close();
     last = absl::UnavailableError("no other broker of Kafka is alive");
   }

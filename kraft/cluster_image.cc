@@ -52,8 +52,10 @@ void ClusterImage::Change(AbortTransactionRecord) {
 }
 
 void ClusterImage::Change(RegisterBrokerRecord record) {
-  brokers_[record.broker_id] = {record.broker_epoch, std::move(record.endpoints), record.fenced,
-                                record.in_controlled_shutdown, std::move(record.rack)};
+  const bool is_standby =
+      std::ranges::find(record.features, kStandbyFeature, &BrokerFeature::name) != record.features.end();
+  brokers_[record.broker_id] = {record.broker_epoch,           std::move(record.endpoints), record.fenced,
+                                record.in_controlled_shutdown, std::move(record.rack),      is_standby};
   changes_.brokers = true;
 }
 

@@ -22,12 +22,16 @@
 
 namespace slipstream {
 
+// A standby registers this feature, which Kafka ignores. So two standbys do not hand a partition back and forth.
+inline constexpr char kStandbyFeature[] = "slipstream.standby";
+
 struct RegisteredBroker {
   int64_t epoch = 0;  // of the registration
   std::vector<BrokerListener> listeners;
   bool fenced = true;
   bool leaving = false;  // in a controlled shutdown
   std::optional<std::string> rack;
+  bool is_standby = false;
 
   const BrokerListener* Find(const std::string& listener) const;  // nullptr: it has no listener of this name
 };

@@ -33,7 +33,7 @@ asio::awaitable<absl::Status> ControllerConnection::Connect(const Endpoint& endp
 }
 
 asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> ControllerConnection::Open() {
-  if (is_active_ && !connection_->closed()) co_return connection_;
+  if (is_active_ && connection_->IsUsable()) co_return connection_;
   std::vector<Endpoint> candidates = learned_;
   candidates.insert(candidates.end(), bootstrap_.begin(), bootstrap_.end());
   absl::Status last = absl::UnavailableError("there is no controller to ask");

@@ -1,16 +1,18 @@
 #include "kraft/kraft_member.h"
 
+#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
+#include <filesystem>
+#include <set>
 #include <utility>
 
 #include "kraft/authorizer_check.h"
 #include "log/status.h"
-#include "session/backoff.h"
 #include "session/wire/messages/unregister_broker.h"
 
 namespace slipstream {
@@ -18,8 +20,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kLookAgain{200};
 constexpr std::chrono::seconds kShutdownMax{30};  // for leaders to be elected elsewhere
-constexpr int kQuickMoves = 20;                   // of coordinators, before the pauses between them grow
-constexpr std::chrono::seconds kMovePauseMax{60};
 
 std::optional<StandardAuthorizer> MakeAuthorizer(const KraftMemberConfig& config, const ClusterImage& image) {
   if (!config.authorizer) return std::nullopt;
@@ -37,17 +37,17 @@ KraftMember::KraftMember(asio::io_context& io, KraftMemberConfig config, LogMana
       notice_(std::move(notice)),
       metadata_connection_(io, config_.controllers, config_.controller_client),
       isr_connection_(io, config_.controllers, config_.controller_client),
-      moves_connection_(io, config_.controllers, config_.controller_client),
-      directories_connection_(io, config_.controllers, config_.controller_client),
       metadata_(io, metadata_connection_, config_.broker, logs.directory_ids().front(), notice_),
       isr_channel_(isr_connection_, config_.broker, epoch_),
       image_(config_.broker),
       topic_config_(notice_),
-      directories_(config_.broker, logs.directory_ids()),
+      directories_(io, config_, logs, notice_),
+      leader_mover_(io, config_, image_, notice_),
       authorizer_(MakeAuthorizer(config_, image_)),
       transactions_(io, config_.replicas.client, image_, config_.inter_broker_listener, config_.broker),
       requests_(io, config_, catalog, image_, epoch_, authorizer_ ? &*authorizer_ : nullptr, notice_),
-      changed_(io.get_executor()) {
+      changed_(io.get_executor()),
+      disks_changed_(io.get_executor()) {
   catalog_.ReleaseAll();                                // the metadata log says what this broker leads
   logs_.SetBrokerEpoch(logs_.previous_broker_epoch());  // valid until the first change, which needs a registration
 }
@@ -59,17 +59,30 @@ void KraftMember::Close() {
   lease_.reset();
   metadata_.Close();
   isr_connection_.Close();
-  moves_connection_.Close();
-  directories_connection_.Close();
+  leader_mover_.Close();
+  directories_.Close();
   requests_.Close();
   transactions_.Close();
   if (replicas_ != nullptr) replicas_->Close();
   changed_.NotifyAll();
+  disks_changed_.NotifyAll();
 }
 
-absl::Status KraftMember::failure() const {
-  if (!failure_.ok() || lease_ == nullptr) return failure_;
-  return lease_->state().failure;
+void KraftMember::Fail(const absl::Status& why) {
+  if (!failure_.ok() || closed_) return;
+  failure_ = why;
+  metadata_.Close();
+  leader_mover_.Close();
+  directories_.Close();
+  stops_replicas_ = true;
+  asio::co_spawn(io_, StopReplicas(), RethrowException{});
+}
+
+asio::awaitable<void> KraftMember::StopReplicas() {
+  co_await replicas_->StopAll();
+  stops_replicas_ = false;
+  changed_.NotifyAll();
+  failed_();
 }
 
 int64_t KraftMember::EpochOf(BrokerId broker) const {
@@ -97,6 +110,7 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   replicas.registration_epoch = [this](BrokerId broker) { return EpochOf(broker); };
   replicas.is_alive = replicas.may_join_isr = [this](BrokerId broker) { return image_.IsAlive(broker); };
   replicas_ = std::make_unique<ReplicaManager>(io_, replicas, logs_, catalog_, isr_channel_, notice_);
+  replicas_->followed().OnWriteFailed([this] { disks_changed_.NotifyAll(); });
   consumer_reads_.emplace(io_, *replicas_, [this](const Uuid& id) {
     const ClusterTopic* const topic = image_.FindTopic(id);
     return topic == nullptr ? "" : topic->name;
@@ -109,9 +123,10 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   SLIP_CO_RETURN_IF_ERROR(logs_.WriteIdentity());
   asio::co_spawn(io_, replicas_->ShrinkIsrs(), RethrowException{});
   asio::co_spawn(io_, FollowMetadata(), RethrowException{});
-  asio::co_spawn(io_, TellDirectories(), RethrowException{});
-  if (config_.mode != MemberMode::kPassive && config_.moves_coordinators)
-    asio::co_spawn(io_, KeepCoordinatorsElsewhere(), RethrowException{});
+  asio::co_spawn(io_, directories_.Run([this] { UpdateWish(); }), RethrowException{});
+  asio::co_spawn(io_, WatchDisks(), RethrowException{});
+  if (config_.mode != MemberMode::kPassive && config_.moves_leaders)
+    asio::co_spawn(io_, leader_mover_.Run(), RethrowException{});
   while (!closed_ && failure().ok()) {
     const bool is_active = config_.mode == MemberMode::kPassive || !lease_->state().is_fenced;
     if (SeesOwnRegistration() && is_active) co_return absl::OkStatus();
@@ -141,6 +156,7 @@ void KraftMember::StartLease() {
   BrokerLeaseConfig lease{.broker = config_.broker,
                           .listeners = config_.listeners,
                           .rack = config_.rack,
+                          .is_standby = config_.mode == MemberMode::kStandby,
                           .log_dirs = logs_.directory_ids(),
                           .offline_log_dirs = [this] { return logs_.offline_directory_ids(); },
                           .previous_epoch = logs_.previous_broker_epoch(),
@@ -152,7 +168,8 @@ void KraftMember::StartLease() {
   // Called on the thread of the lease, which ends before this.
   const auto on_change = [this] {
     asio::post(io_, [this] {
-      if (closed_) return;
+      if (lease_ == nullptr) return;
+      if (const absl::Status failure = lease_->state().failure; !failure.ok()) Fail(failure);
       UpdateWish();
       changed_.NotifyAll();
     });
@@ -163,6 +180,7 @@ void KraftMember::StartLease() {
 
 // Before that it would say that no topic exists, and know no ACLs.
 absl::Status KraftMember::MayRespond() const {
+  if (!failure_.ok()) return absl::UnavailableError("this broker stops: the client has to look for another one");
   if (has_seen_registration_) return absl::OkStatus();
   return absl::UnavailableError("the cluster's metadata is not read yet: the client has to try again");
 }
@@ -179,66 +197,52 @@ void KraftMember::UpdateWish() {
   const int64_t epoch = lease_->state().epoch;
   if (epoch_.exchange(epoch) != epoch) logs_.SetBrokerEpoch(epoch);
   if (leaving_ || config_.mode == MemberMode::kPassive) return;
-  const bool has_told = looked_at_directories_ == epoch && directories_.empty();
-  const bool may_lead = SeesOwnRegistration() && (has_told || !lease_->state().is_fenced);
-  lease_->SetWantedState(may_lead && !HandsBack() ? BrokerLease::WantedState::kActive
-                                                  : BrokerLease::WantedState::kFenced);
-}
-
-// A fenced broker loses all its leaderships at once, to other members of the ISR. Once unfenced it is a follower. A
-// partition without another member in the ISR would have no leader, so it has to wait.
-bool KraftMember::HandsBack() const {
-  if (config_.mode != MemberMode::kStandby || replicas_ == nullptr) return false;
-  bool leads = false;
-  for (const auto& [name, replica] : replicas_->replicas()) {
-    const AssignedPartition* const partition = image_.Find(replica.state.topic_id, name.partition);
-    if (partition == nullptr || partition->leader != config_.broker || partition->replicas.size() == 1) continue;
-    leads = true;
-    const auto can_lead = [this](BrokerId other) { return other != config_.broker && image_.IsAlive(other); };
-    if (std::ranges::none_of(partition->isr, can_lead)) return false;
-  }
-  return leads;
+  const bool may_lead =
+      failure_.ok() && SeesOwnRegistration() && (directories_.has_told_all() || !lease_->state().is_fenced);
+  lease_->SetWantedState(may_lead ? BrokerLease::WantedState::kActive : BrokerLease::WantedState::kFenced);
 }
 
 asio::awaitable<void> KraftMember::FollowMetadata() {
-  while (!closed_) {
+  while (!closed_ && failure_.ok()) {
     absl::StatusOr<CommittedMetadata> next = co_await metadata_.Next();
-    if (closed_) break;
-    if (!next.ok()) {
-      failure_ = next.status();
-      changed_.NotifyAll();
-      break;
-    }
+    if (!next.ok()) Fail(next.status());
+    if (closed_ || !failure_.ok()) break;
     const Offset last = next->last_offset;
     const bool has_changed = co_await Apply(*std::move(next));
-    if (closed_) break;
-    if (!image_.acls().empty() && !config_.authorizer && config_.mode != MemberMode::kPassive) {
-      failure_ = absl::FailedPreconditionError(
-          "the cluster has ACLs, and this broker would not check them: set authorizer.class.name and super.users as "
-          "for the other brokers, or use --mode passive");
-      changed_.NotifyAll();
-      break;
-    }
+    if (closed_ || !failure_.ok()) break;
     has_seen_registration_ = has_seen_registration_ || SeesOwnRegistration();
     if (lease_ != nullptr) lease_->SetMetadataOffset(last);
     if (has_changed) {
       UpdateWish();
+      leader_mover_.OnClusterChanged();
       cluster_changed_();
     }
     changed_.NotifyAll();
   }
 }
 
+// A heartbeat would tell of a successor too, but later: by then this process might lead in the successor's place.
+absl::Status KraftMember::CheckImage() const {
+  const auto self = image_.brokers().find(config_.broker);
+  const int64_t registered = self == image_.brokers().end() ? -1 : self->second.epoch;
+  const bool has_unregistered = lease_ == nullptr;
+  if (registered > epoch_ || (registered < epoch_ && has_seen_registration_ && !has_unregistered))
+    return RegistrationIsOver(config_.broker);
+  if (!image_.acls().empty() && !config_.authorizer && config_.mode != MemberMode::kPassive)
+    return absl::FailedPreconditionError(
+        "the cluster has ACLs, and this broker would not check them: set authorizer.class.name and super.users as "
+        "for the other brokers, or use --mode passive");
+  return absl::OkStatus();
+}
+
 asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
-  ClusterChanges changes;
-  if (metadata.is_whole) {
-    const ClusterImage before = std::exchange(image_, ClusterImage(config_.broker));
-    for (MetadataRecord& record : metadata.records) image_.Apply(std::move(record));
-    changes = image_.TakeChangesSince(before);
-    if (!std::exchange(stray_logs_set_aside_, true)) SetStrayLogsAside();
-  } else {
-    for (MetadataRecord& record : metadata.records) image_.Apply(std::move(record));
-    changes = image_.TakeChanges();
+  std::optional<ClusterImage> before;
+  if (metadata.is_whole) before = std::exchange(image_, ClusterImage(config_.broker));
+  for (MetadataRecord& record : metadata.records) image_.Apply(std::move(record));
+  ClusterChanges changes = before ? image_.TakeChangesSince(*before) : image_.TakeChanges();
+  if (const absl::Status valid = CheckImage(); !valid.ok()) {
+    Fail(valid);
+    co_return false;
   }
   if (changes.brokers) {  // first: a fetch from now on is one of a restarted broker's new process
     replicas_->OnBrokersChanged();
@@ -246,128 +250,78 @@ asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
     for (const auto& [id, endpoint] : OtherBrokers()) others.push_back(endpoint);
     requests_.SetBrokers(std::move(others));
   }
-  MetadataDelta delta = DeltaFor(config_.broker, image_, changes, config_.inter_broker_listener);
-  for (AssignedPartition& changed : delta.changed)
-    if (changed.leader == config_.broker && directories_.IsLost(changed)) changed.leader = BrokerId{-1};
+  if (!metadata.is_whole) CreateNewLogs(changes);
+  MetadataDelta delta = DeltaOf(changes, metadata.is_whole);
   if (!delta.brokers.empty() || !delta.stopped.empty() || !delta.changed.empty())
     (void)co_await replicas_->Apply(std::move(delta));
-  LookAtDirectories(changes);
+  if (!failure_.ok()) co_return false;
+  if (SeesOwnRegistration()) directories_.Look(image_, changes);
   if (changes.settings.contains("")) changes.settings = {""};  // those of all topics
   for (const std::string& topic : changes.settings) co_await replicas_->Configure(topic);
   co_return changes.brokers || !changes.partitions.empty() || !changes.removed.empty();
 }
 
-asio::awaitable<void> KraftMember::KeepCoordinatorsElsewhere() {
-  InterruptibleSleep pause(io_.get_executor());
-  bool told = false, refusal_told = false;
-  int requests = 0;  // rests the longer the more there were: another broker may hand the partitions back each time
-  while (!closed_) {
-    const CoordinatorMoves moves = MoveCoordinators(image_, config_.broker);
-    if (moves.empty()) {
-      co_await changed_.Wait();
-      continue;
-    }
-    if (!std::exchange(told, true)) notice_("other brokers get the lead of topics for groups and transactions");
-    const absl::Status moved = co_await Request(moves);
-    if (closed_) break;
-    if (!moved.ok()) {
-      moves_connection_.Drop();  // another controller may be active now
-      if (!std::exchange(refusal_told, true))
-        notice_(absl::StrCat("other brokers do not lead the topics for groups and transactions yet: ", moved.message(),
-                             "; trying again"));
-    }
-    ++requests;
-    const int slow = std::max(1, requests - kQuickMoves);
-    co_await pause.For(BackoffAfter(slow, kLookAgain, kMovePauseMax, kNoJitter));
-  }
-}
-
-asio::awaitable<absl::Status> KraftMember::Request(const CoordinatorMoves& moves) {
-  const auto refused = [](KafkaError error) { return absl::UnavailableError(KafkaErrorName(error)); };
-  if (!moves.reassign.topics.empty()) {
-    AlterPartitionReassignmentsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await moves_connection_.Call(moves.reassign, response));
-    if (response.error_code != KafkaError::kNone) co_return refused(response.error_code);
-    for (const ReassignableTopicResponse& topic : response.responses)
-      for (const ReassignablePartitionResponse& partition : topic.partitions)
-        if (partition.error_code != KafkaError::kNone) co_return refused(partition.error_code);
-  }
-  if (!moves.elect.topic_partitions->empty()) {
-    ElectLeadersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await moves_connection_.Call(moves.elect, response));
-    if (response.error_code != KafkaError::kNone) co_return refused(response.error_code);
-  }
-  co_return absl::OkStatus();
-}
-
-// Until the record of this broker's registration is applied, the metadata tells of its earlier runs.
-void KraftMember::LookAtDirectories(const ClusterChanges& changes) {
-  if (!SeesOwnRegistration()) return;
-  const RegisteredBroker& self = image_.brokers().at(config_.broker);
-  const AssignedPartition* lost = nullptr;  // one of them
-  const auto look = [&](const AssignedPartition& partition) {
-    if (!partition.HasReplica(config_.broker)) return;
-    directories_.Look(partition, logs_.directory_id(partition.partition), self.fenced);
-    if (directories_.IsLost(partition)) lost = &partition;
-  };
-  if (std::exchange(looked_at_directories_, self.epoch) == self.epoch) {
-    for (const auto& [name, before] : changes.partitions)
-      if (const AssignedPartition* const partition = image_.Find(name.first, name.second)) look(*partition);
-    return;
-  }
-  for (const auto& [id, topic] : image_.topics())
-    for (const auto& [number, partition] : topic.partitions) look(partition);
-  if (lost == nullptr || config_.mode == MemberMode::kPassive) return;  // a passive broker never leads anyway
-  notice_(absl::StrCat("the log dir with directory.id=", lost->directory->ToString(),
-                       " is missing, and with it logs of this broker, such as that of ", lost->partition.ToString(),
-                       ": if its disk is not mounted, stop this broker and mount it"));
-}
-
-asio::awaitable<void> KraftMember::TellDirectories() {
-  InterruptibleSleep pause(io_.get_executor());
-  bool told = false;
-  while (!closed_) {
-    if (directories_.empty()) {
-      co_await changed_.Wait();
-      continue;
-    }
-    const absl::Status taken = co_await TellSomeDirectories();
-    if (closed_) break;
-    if (taken.ok()) {
-      UpdateWish();
-      continue;
-    }
-    directories_connection_.Drop();  // another controller may be active now
-    if (!std::exchange(told, true))
-      notice_(absl::StrCat("the controller does not know yet which log dirs hold the replicas of this broker: ",
-                           taken.message(), "; trying again"));
-    co_await pause.For(kLookAgain);
-  }
-}
-
-asio::awaitable<absl::Status> KraftMember::TellSomeDirectories() {
-  AssignReplicasToDirsRequest request = directories_.NextRequest();
-  request.broker_epoch = epoch_;
-  AssignReplicasToDirsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await directories_connection_.Call(request, response));
-  if (response.error_code != KafkaError::kNone) co_return absl::UnavailableError(KafkaErrorName(response.error_code));
-  directories_.OnTold(request);  // a replica with an error of its own is none of this broker's any more
-  co_return absl::OkStatus();
-}
-
-// Partitions that were deleted or reassigned while this broker was down. Their records are kept, as Kafka does.
-void KraftMember::SetStrayLogsAside() {
+MetadataDelta KraftMember::DeltaOf(const ClusterChanges& changes, bool is_whole) {
+  MetadataDelta delta = DeltaFor(config_.broker, image_, changes, config_.inter_broker_listener);
+  for (AssignedPartition& changed : delta.changed)
+    if (changed.leader == config_.broker && directories().IsLost(changed)) changed.leader = BrokerId{-1};
+  if (!is_whole) return delta;
+  // This broker has seen no record that removes the logs which a whole image lacks. So it keeps them, as Kafka does.
+  std::set<TopicPartition> strays;
+  for (const StoppedReplica& stopped : delta.stopped) strays.insert(stopped.partition);
   for (const TopicPartition& partition : logs_.partitions()) {
-    const ClusterTopic* const topic = image_.FindTopic(partition.topic);
-    const AssignedPartition* const assigned = topic == nullptr ? nullptr : image_.Find(topic->id, partition.partition);
+    if (replicas_->replicas().contains(partition)) continue;  // a fetcher may use its log; the delta knows it
+    const AssignedPartition* const assigned = image_.Find(partition);
     const Uuid id = logs_.Find(partition)->topic_id().value_or(Uuid());
-    const bool is_own = assigned != nullptr && assigned->HasReplica(config_.broker) && (id.IsZero() || id == topic->id);
-    if (is_own) continue;
-    const absl::StatusOr<std::filesystem::path> aside = logs_.SetAside(partition);
-    notice_(aside.ok() ? absl::StrCat(partition.ToString(),
-                                      " does not belong to this broker any more: its log is kept in ", aside->native())
-                       : absl::StrCat(partition.ToString(), " cannot be set aside: ", aside.status().message()));
+    if (assigned == nullptr || !assigned->HasReplica(config_.broker) || (!id.IsZero() && id != assigned->topic_id))
+      strays.insert(partition);
   }
+  delta.stopped.clear();
+  for (const TopicPartition& partition : strays)
+    delta.stopped.push_back({partition, LeaderEpoch{-1}, /*delete_records=*/true, /*keep_files=*/true});
+  return delta;
+}
+
+// While a log dir is offline, ReplicaManager creates no log, since that log dir may have it. It cannot have these.
+void KraftMember::CreateNewLogs(const ClusterChanges& changes) {
+  if (changes.partitions.empty() || logs_.offline_directories().empty()) return;
+  std::vector<NewLog> wanted;
+  for (const auto& [name, replicas_before] : changes.partitions) {
+    const AssignedPartition* const now = image_.Find(name.first, name.second);
+    if (now != nullptr && now->HasReplica(config_.broker) && !absl::c_linear_search(replicas_before, config_.broker))
+      wanted.push_back({now->partition, now->topic_id, {}});
+  }
+  logs_.CreateNew(wanted);
+}
+
+asio::awaitable<void> KraftMember::WatchDisks() {
+  std::set<std::filesystem::path> reported;
+  for (const LogManager::OfflineDirectory& offline : logs_.offline_directories()) reported.insert(offline.path);
+  for (co_await disks_changed_.Wait(); !closed_ && failure_.ok(); co_await disks_changed_.Wait()) {
+    for (const LogManager::OfflineDirectory& offline : logs_.offline_directories()) {
+      if (!logs_.any_online() || !reported.insert(offline.path).second) continue;
+      notice_(absl::StrCat(offline.path.native(), " is offline: ", offline.cause.message(),
+                           ". The other log dirs go on; repair or replace its disk, then restart this broker"));
+      co_await replicas_->StopOffline();
+    }
+    if (closed_) break;
+    for (const auto& [name, topic] : catalog_.topics())
+      for (const auto& [number, hosted] : topic->partitions)
+        if (!hosted->log.write_error().ok() || !hosted->log.failure().ok()) LeaveIsrIfItHelps(hosted->log.partition());
+    for (const TopicPartition& partition : replicas_->followed().Unwritable()) LeaveIsrIfItHelps(partition);
+    for (const auto& [partition, why] : replicas_->unusable()) LeaveIsrIfItHelps(partition);
+  }
+}
+
+// For a replica that cannot write. As the leader it refuses all records. As a follower it holds up acks=all until the
+// leader drops it, after replica.lag.time.max.ms.
+void KraftMember::LeaveIsrIfItHelps(const TopicPartition& name) {
+  const AssignedPartition* const partition = image_.Find(name);
+  if (partition == nullptr || !absl::c_linear_search(partition->isr, config_.broker)) return;
+  const auto others = std::ranges::count_if(
+      partition->isr, [this](BrokerId member) { return member != config_.broker && image_.IsAlive(member); });
+  const int32_t needed = partition->leader == config_.broker ? 1 : std::max(1, ConfigOf(name.topic).min_isr);
+  if (others >= needed) directories_.LeaveIsr(*partition);
 }
 
 asio::awaitable<void> KraftMember::Leave(bool for_good) {
@@ -378,8 +332,9 @@ asio::awaitable<void> KraftMember::Leave(bool for_good) {
     InterruptibleSleep pause(io_.get_executor());
     while (!lease_->state().may_shut_down && failure().ok() && std::chrono::steady_clock::now() < end)
       co_await pause.For(std::chrono::milliseconds(20));
-    if (for_good) co_await Unregister();
+    if (for_good && failure_.ok()) co_await Unregister();  // else the id may be a successor's
   }
+  while (stops_replicas_) co_await changed_.Wait();
   Close();
 }
 

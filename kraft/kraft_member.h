@@ -17,12 +17,12 @@
 #include "kraft/broker_lease.h"
 #include "kraft/cluster_image.h"
 #include "kraft/controller_connection.h"
-#include "kraft/coordinator_moves.h"
+#include "kraft/directory_reporter.h"
 #include "kraft/isr_channel.h"
+#include "kraft/leader_mover.h"
 #include "kraft/member_config.h"
 #include "kraft/member_requests.h"
 #include "kraft/metadata_log.h"
-#include "kraft/replica_directories.h"
 #include "kraft/standard_authorizer.h"
 #include "kraft/transaction_link.h"
 #include "log/log_manager.h"
@@ -67,7 +67,11 @@ class KraftMember final : public Cluster {
   int64_t epoch() const { return epoch_; }  // of this broker's registration
   const KraftMemberConfig& config() const { return config_; }
   ReplicaManager* replicas() override { return replicas_.get(); }
-  absl::Status failure() const override;
+  const ReplicaDirectories& directories() const { return directories_.directories(); }
+  // Once this is an error, the broker fetches, acknowledges and deletes nothing more.
+  absl::Status failure() const override { return failure_; }
+  void OnFailed(std::function<void()> failed) { failed_ = std::move(failed); }
+  void OnMaintained() override { disks_changed_.NotifyAll(); }
 
  private:
   asio::awaitable<absl::Status> FindCluster();
@@ -75,43 +79,44 @@ class KraftMember final : public Cluster {
   asio::awaitable<void> FollowMetadata();
   // Returns true if brokers or partitions have changed.
   asio::awaitable<bool> Apply(CommittedMetadata metadata);
-  void SetStrayLogsAside();
-  void LookAtDirectories(const ClusterChanges& changes);
+  // Returns why this process must not act on the image.
+  absl::Status CheckImage() const;
+  MetadataDelta DeltaOf(const ClusterChanges& changes, bool is_whole);
+  void CreateNewLogs(const ClusterChanges& changes);
+  void Fail(const absl::Status& why);
+  asio::awaitable<void> StopReplicas();
+  asio::awaitable<void> WatchDisks();
+  void LeaveIsrIfItHelps(const TopicPartition& name);
   void UpdateWish();
-  // Returns true if a standby leads partitions that others could lead, and no other broker would miss it.
-  bool HandsBack() const;
   int64_t EpochOf(BrokerId broker) const;
   TopicConfig ConfigOf(const std::string& topic);
   asio::awaitable<void> Unregister();
-  asio::awaitable<void> KeepCoordinatorsElsewhere();
-  asio::awaitable<absl::Status> Request(const CoordinatorMoves& moves);
-  asio::awaitable<void> TellDirectories();
-  asio::awaitable<absl::Status> TellSomeDirectories();
 
   asio::io_context& io_;
   const KraftMemberConfig config_;
   LogManager& logs_;
   TopicCatalog& catalog_;
   const std::function<void(const std::string&)> notice_;
-  ControllerConnection metadata_connection_, isr_connection_, moves_connection_, directories_connection_;
+  ControllerConnection metadata_connection_, isr_connection_;
   MetadataLog metadata_;
   std::atomic<int64_t> epoch_{-1};  // of the registration, for the fetcher threads too
   IsrChannel isr_channel_;
   ClusterImage image_;
   TopicConfigReader topic_config_;
-  ReplicaDirectories directories_;
-  int64_t looked_at_directories_ = -1;                  // of all replicas, under this registration
+  DirectoryReporter directories_;
+  LeaderMover leader_mover_;
   const std::optional<StandardAuthorizer> authorizer_;  // nullopt: clients may do everything
   TransactionLink transactions_;
   MemberRequests requests_;
   std::unique_ptr<ReplicaManager> replicas_;
   std::optional<ConsumerReads> consumer_reads_;  // nullopt: before Join
   std::unique_ptr<BrokerLease> lease_;
-  std::function<void()> cluster_changed_ = [] {};
-  AsyncEvent changed_;                  // notified when metadata was applied, or the lease has changed
-  absl::Status failure_;                // of the metadata log
+  std::function<void()> cluster_changed_ = [] {}, failed_ = [] {};
+  AsyncEvent changed_;        // notified when metadata was applied, or the lease has changed
+  AsyncEvent disks_changed_;  // notified when a write may have failed
+  absl::Status failure_;
   bool has_seen_registration_ = false;  // SeesOwnRegistration() was true once: clients are served from then on
-  bool stray_logs_set_aside_ = false, leaving_ = false, closed_ = false;
+  bool stops_replicas_ = false, leaving_ = false, closed_ = false;
 };
 
 }  // namespace slipstream

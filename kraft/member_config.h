@@ -8,6 +8,7 @@
 
 #include "broker/replica_manager.h"
 #include "broker/topic_settings.h"
+#include "kraft/replica_directories.h"
 #include "kraft/standard_authorizer.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
@@ -34,9 +35,10 @@ struct KraftMemberConfig {
   bool auto_create_topics = true;                          // auto.create.topics.enable
   int32_t num_partitions = -1;                             // of these topics; -1: as the controller says
   int32_t default_replication_factor = -1;                 // the same
-  bool moves_coordinators = true;                          // see kraft/coordinator_moves.h
-  std::optional<StandardAuthorizerConfig> authorizer;      // nullopt: clients may do everything
-  ReplicaManagerConfig replicas;                           // without `broker` and the functions
+  bool moves_leaders = true;                               // see kraft/leader_moves.h
+  LostLogDirs lost_log_dirs;
+  std::optional<StandardAuthorizerConfig> authorizer;  // nullopt: clients may do everything
+  ReplicaManagerConfig replicas;                       // without `broker` and the functions
   TopicConfig topic_defaults;
 };
 

@@ -20,6 +20,8 @@ constexpr int32_t kFirstWaitMaxMs = 20;  // nothing else can begin before the wh
 constexpr int32_t kFetchBytes = 8 << 20;
 constexpr size_t kPlainBytesMax = 256 << 20;  // of one batch
 constexpr std::chrono::milliseconds kFetchAgain{100};
+// A controller that has missed an election steps down within seconds. One that does not has an older quorum state.
+constexpr std::chrono::seconds kOlderEpochMax{15};
 
 absl::Status AppendRecords(RecordBatchView batch, std::vector<MetadataRecord>& records) {
   if (!batch.CrcValid()) return absl::DataLossError("a batch of the metadata log has a wrong CRC");
@@ -95,10 +97,12 @@ absl::StatusOr<bool> MetadataLog::TakeCommitted(CommittedMetadata& taken) {
     batches_.pop_front();
   }
   taken.last_offset = returned_ + -1;
+  has_returned_ = true;
   return true;
 }
 
 asio::awaitable<absl::Status> MetadataLog::Fetch() {
+  const std::optional<std::chrono::steady_clock::time_point> older_since = std::exchange(older_epoch_since_, {});
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> controller, co_await controller_.Open());
   FetchRequest request;
   request.cluster_id = controller_.cluster_id();
@@ -126,6 +130,10 @@ asio::awaitable<absl::Status> MetadataLog::Fetch() {
   const PartitionData& partition = response.responses.front().partitions.front();
   if (partition.error_code == KafkaError::kNone && partition.snapshot_id.end_offset >= Offset{0})
     co_return co_await FetchSnapshot(partition.snapshot_id);
+  if (partition.error_code == KafkaError::kUnknownLeaderEpoch) {
+    older_epoch_since_ = older_since.value_or(std::chrono::steady_clock::now());
+    if (std::chrono::steady_clock::now() - *older_epoch_since_ > kOlderEpochMax) co_return GoBack();
+  }
   co_return HandleResponse(partition);
 }
 
@@ -140,7 +148,7 @@ absl::Status MetadataLog::HandleResponse(const PartitionData& partition) {
       [[fallthrough]];
     case KafkaError::kNotLeaderOrFollower:
     case KafkaError::kUnknownLeaderEpoch: return absl::UnavailableError("another controller takes over");
-    case KafkaError::kOffsetOutOfRange: BeginAgain(); return absl::OkStatus();
+    case KafkaError::kOffsetOutOfRange: return GoBack();
     case KafkaError::kClusterAuthorizationFailed:
       return absl::PermissionDeniedError(
           "the controller refuses the metadata log: this user needs ClusterAction on the cluster");
@@ -148,10 +156,8 @@ absl::Status MetadataLog::HandleResponse(const PartitionData& partition) {
       return absl::UnavailableError(
           absl::StrCat("the controller refuses the metadata log: ", KafkaErrorName(partition.error_code)));
   }
-  if (partition.diverging_epoch.end_offset >= Offset{0}) {
-    Truncate(partition.diverging_epoch.end_offset, partition.diverging_epoch.epoch);
-    return absl::OkStatus();
-  }
+  if (partition.diverging_epoch.end_offset >= Offset{0})
+    return Truncate(partition.diverging_epoch.end_offset, partition.diverging_epoch.epoch);
   BatchWalker walker(partition.records.bytes);
   while (walker.Next()) {
     const RecordBatchView batch = walker.batch();
@@ -163,10 +169,21 @@ absl::Status MetadataLog::HandleResponse(const PartitionData& partition) {
 }
 
 // Drops what was never committed: the controller's log has `epoch` or an earlier one up to `end`.
-void MetadataLog::Truncate(Offset end, LeaderEpoch epoch) {
+absl::Status MetadataLog::Truncate(Offset end, LeaderEpoch epoch) {
   while (!batches_.empty() && (batches_.back().next_offset > end || batches_.back().epoch > epoch)) batches_.pop_back();
-  // Committed records are never truncated, but a cluster can be restored from an old copy.
-  if (batches_.empty() && (returned_ > end || returned_epoch_ > epoch)) BeginAgain();
+  return batches_.empty() && (returned_ > end || returned_epoch_ > epoch) ? GoBack() : absl::OkStatus();
+}
+
+// The controller lacks committed records, so it was restored from an old copy, or has lost its disk. What it says from
+// now on would undo decisions that this broker has carried out.
+absl::Status MetadataLog::GoBack() {
+  if (has_returned_)
+    return absl::FailedPreconditionError(
+        "the controller's metadata went back: it lacks records that it had committed, as after a restore from an older "
+        "copy. All logs are kept; the next start sets those aside that this metadata does not have");
+  BeginAgain();
+  controller_epoch_ = LeaderEpoch{0};
+  return absl::OkStatus();
 }
 
 void MetadataLog::BeginAgain() {
@@ -179,6 +196,7 @@ void MetadataLog::BeginAgain() {
 }
 
 asio::awaitable<absl::Status> MetadataLog::FetchSnapshot(SnapshotId id) {
+  if (id.end_offset < returned_ || id.epoch < returned_epoch_) co_return GoBack();
   std::vector<std::byte> content;
   int64_t size = 1;
   while (static_cast<int64_t>(content.size()) < size) {

@@ -4,8 +4,10 @@
 
 #include <absl/status/statusor.h>
 
+#include <chrono>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,7 +36,8 @@ class MetadataLog {
 
   // Waits for the next committed records; the first ones describe the whole cluster as it is now. Tries again for as
   // long as no controller responds. Errors are final: kFailedPrecondition, kUnimplemented or kUnauthenticated say what
-  // the user must change, kDataLoss that the log is corrupt, kCancelled that Close was called.
+  // the user must change, kDataLoss that the log is corrupt, kCancelled that Close was called. A controller that lacks
+  // records which this has returned is a kFailedPrecondition.
   asio::awaitable<absl::StatusOr<CommittedMetadata>> Next();
   void Close();
 
@@ -49,7 +52,8 @@ class MetadataLog {
   asio::awaitable<absl::Status> Fetch();
   absl::Status HandleResponse(const PartitionData& partition);
   asio::awaitable<absl::Status> FetchSnapshot(SnapshotId id);
-  void Truncate(Offset end, LeaderEpoch epoch);
+  absl::Status Truncate(Offset end, LeaderEpoch epoch);
+  absl::Status GoBack();
   void BeginAgain();
   void Report(const absl::Status& fetched);
 
@@ -66,7 +70,10 @@ class MetadataLog {
   LeaderEpoch returned_epoch_{0};         // of the last one
   Offset high_watermark_;                 // as the controller has it
   LeaderEpoch controller_epoch_{0};
-  bool is_whole_ = true;  // what comes next begins with a snapshot, or with the first record
+  bool is_whole_ = true;       // what comes next begins with a snapshot, or with the first record
+  bool has_returned_ = false;  // Next has returned records
+  // Since when each response has said that the controller's epoch is below ours.
+  std::optional<std::chrono::steady_clock::time_point> older_epoch_since_;
   bool lost_ = false, closed_ = false;
 };
 

@@ -1,5 +1,7 @@
 #include "kraft/replica_directories.h"
 
+#include <absl/algorithm/container.h>
+
 #include <algorithm>
 
 namespace slipstream {
@@ -10,21 +12,39 @@ constexpr size_t kReplicasMax = 2'000;  // in a request
 // Kafka reserves ids for replicas whose log dir the controller does not know.
 bool IsUnknown(const Uuid& directory) { return directory <= Uuid{0, 1}; }
 
+// Returns the id that LeaveIsr names. It follows from the real one, so that the next run can tell it from a lost disk.
+Uuid StandInFor(const Uuid& log_dir) { return {log_dir.high, ~log_dir.low}; }
+
 }  // namespace
 
+bool ReplicaDirectories::IsStandIn(const Uuid& directory) const {
+  return absl::c_linear_search(log_dirs_, StandInFor(directory));
+}
+
 bool ReplicaDirectories::IsLost(const AssignedPartition& replica) const {
-  return replica.directory && !IsUnknown(*replica.directory) &&
-         std::ranges::find(log_dirs_, *replica.directory) == log_dirs_.end();
+  return replica.directory && !IsUnknown(*replica.directory) && !absl::c_linear_search(log_dirs_, *replica.directory) &&
+         !IsStandIn(*replica.directory);
+}
+
+bool ReplicaDirectories::AwaitsItsDisk(const AssignedPartition& replica) const {
+  return replica.replicas.size() == 1 && IsLost(replica) && !lost_.all &&
+         !absl::c_linear_search(lost_.ids, *replica.directory);
+}
+
+void ReplicaDirectories::LeaveIsr(const AssignedPartition& replica, const Uuid& log_dir) {
+  if (!replica.directory || IsLost(replica) || IsStandIn(*replica.directory)) return;
+  untold_[{replica.topic_id, replica.partition.partition}] = StandInFor(log_dir.IsZero() ? log_dirs_.front() : log_dir);
 }
 
 std::optional<Uuid> ReplicaDirectories::DirectoryToTell(const AssignedPartition& replica, const Uuid& log_dir,
                                                         bool is_fenced) const {
   if (!replica.directory || replica.directory == log_dir) return std::nullopt;
   const std::optional<Uuid> here = log_dir.IsZero() ? std::nullopt : std::optional(log_dir);
+  if (IsStandIn(*replica.directory)) return here;
   const bool in_isr = std::ranges::find(replica.isr, self_) != replica.isr.end();
   // Outside the ISR the log dir does not matter yet, and Kafka 4.1 would forget the eligible leader replicas.
   if (!IsLost(replica)) return in_isr ? here : std::nullopt;
-  if (replica.replicas.size() == 1) return here;  // no other replica has more records
+  if (replica.replicas.size() == 1) return AwaitsItsDisk(replica) ? std::nullopt : here;
   // A leader has let it in, so it has all records, even if that leader has died before the controller was told.
   const auto untold = untold_.find({replica.topic_id, replica.partition.partition});
   if (in_isr && untold != untold_.end() && untold->second == log_dir) return here;

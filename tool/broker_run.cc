@@ -7,6 +7,7 @@
 #include <exception>
 #include <utility>
 
+#include "kraft/replaced_disk.h"
 #include "log/io/io_ring.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
@@ -49,10 +50,15 @@ absl::Status BrokerRun::OpenBroker() {
   const auto notice = [](const std::string& line) { PrintTrouble(line); };
   LoadingWatch loading([this] { return signals_.stopped(); }, notice, std::chrono::steady_clock::now());
   settings_.logs.on_loaded = loading.watch();
-  const BrokerConfig config{
-      .id = settings_.member.broker, .is_member = true, .logs = settings_.logs, .compaction = settings_.compaction};
+  if (HasReplacedDisk(SystemFileIo(), settings_.logs.log_dirs)) settings_.member.lost_log_dirs.all = true;
+  const BrokerConfig config{.id = settings_.member.broker,
+                            .is_member = true,
+                            .logs = settings_.logs,
+                            .compaction = settings_.compaction,
+                            .outlives_a_log_dir = task_ == nullptr};  // a task keeps its own files in a log dir
   SLIP_ASSIGN_OR_RETURN(broker_, Broker::Open(io_, SystemFileIo(), *queue_, config, notice));
   member_ = std::make_unique<KraftMember>(io_, settings_.member, broker_->logs(), broker_->catalog(), notice);
+  member_->OnFailed([this] { broker_->EndRun(); });
   Cluster* cluster = member_.get();
   if (task_ != nullptr) {
     SLIP_ASSIGN_OR_RETURN(cluster, task_->Prepare({io_, *queue_, broker_->logs(), broker_->catalog(), *member_}));
@@ -78,7 +84,7 @@ absl::StatusOr<ScramCredential> BrokerRun::FindCredential(SaslMechanism mechanis
 asio::awaitable<absl::Status> BrokerRun::Main() {
   SLIP_CO_RETURN_IF_ERROR(WithExitCode(broker_->Start(), ExitCode::kCannotStart));
   if (http_ != nullptr) {
-    status_ = std::make_unique<LeadStatus>(broker_->catalog(), settings_.member.broker);
+    status_ = std::make_unique<JoinStatus>(*broker_, *member_);
     StatusSource* const of_task = task_ == nullptr ? nullptr : task_->status();
     SLIP_CO_RETURN_IF_ERROR(http_->Start(of_task == nullptr ? *status_ : *of_task));
   }
@@ -102,7 +108,7 @@ asio::awaitable<absl::Status> BrokerRun::TakePart() {
   TellSystemd("READY=1");
   if (task_ != nullptr) RunTask();
   const absl::Status status = co_await broker_->Run();
-  co_return status;
+  co_return status.ok() ? member_->failure() : status;
 }
 
 void BrokerRun::RunTask() {

@@ -10,7 +10,7 @@
 #include "broker/broker.h"
 #include "kraft/kraft_member.h"
 #include "log/async_event.h"
-#include "tool/http/lead_status.h"
+#include "tool/http/join_status.h"
 #include "tool/http/status_server.h"
 #include "tool/join_settings.h"
 #include "tool/stop_signals.h"
@@ -35,7 +35,7 @@ class BrokerTask {
   // Runs while the broker takes part. When it ends, the broker leaves.
   virtual asio::awaitable<absl::Status> Run() = 0;
   virtual void Stop() = 0;
-  // Returns what --http shows; nullptr: the partitions that the broker leads.
+  // Returns what --http shows; nullptr: the broker's replicas.
   virtual StatusSource* status() { return nullptr; }
   // Whether the cluster shall forget this broker when it leaves.
   virtual bool leaves_for_good() const { return false; }
@@ -64,7 +64,7 @@ class BrokerRun {
   std::unique_ptr<IoQueue> queue_;
   std::unique_ptr<Broker> broker_;
   std::unique_ptr<KraftMember> member_;
-  std::unique_ptr<LeadStatus> status_;  // nullptr: no --http
+  std::unique_ptr<JoinStatus> status_;  // nullptr: no --http
   std::unique_ptr<StatusServer> http_;
   AsyncEvent task_ended_;
   bool task_runs_ = false;

@@ -37,7 +37,7 @@ constexpr std::chrono::milliseconds kControllerConnects{2'000}, kControllerRespo
 struct Written {
   int32_t node_id = -1;
   std::string roles = "broker", controllers, voters, controller_listeners, listeners, advertised, protocols;
-  std::string inter_broker_listener, inter_broker_protocol, log_dirs = "/tmp/kafka-logs", rack;
+  std::string inter_broker_listener, inter_broker_protocol, log_dirs = "/tmp/kafka-logs", lost_log_dirs, rack;
   std::string controller_mechanism, inter_broker_mechanism;
   std::string without_effect;
   std::string authorizer, super_users;
@@ -80,6 +80,10 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
   table.AddText("sasl.mechanism.inter.broker.protocol", "how to log in to brokers", written.inter_broker_mechanism);
   table.AddText("log.dirs", "directories for the partitions, separated by commas", written.log_dirs);
   table.AddAlias("log.dir", "log.dirs");
+  table.AddText("lost.directory.ids",
+                "directory.id of disks that are gone for good, separated by commas: partitions that had their only "
+                "replica there begin again, empty",
+                written.lost_log_dirs);
   table.AddText("broker.rack", "rack of this broker", written.rack);
   KraftMemberConfig& member = settings.member;
   table.AddDuration("broker.heartbeat.interval.ms", "time between two heartbeats to the controller",
@@ -368,6 +372,11 @@ absl::Status Check(const Written& written, JoinSettings& settings) {
   const std::vector<std::string> log_dirs = SplitPaths(SystemFileIo(), written.log_dirs);
   SLIP_RETURN_IF_ERROR(Annotate(CheckLogDirs(SystemFileIo(), log_dirs), "log.dirs"));
   settings.logs.log_dirs.assign(log_dirs.begin(), log_dirs.end());
+  for (const std::string& text : SplitList(written.lost_log_dirs)) {
+    const absl::StatusOr<Uuid> id = Uuid::Parse(text);
+    if (!id.ok()) return Wrong("lost.directory.ids: '", text, "' is not a directory.id; copy it from the message");
+    member.lost_log_dirs.ids.push_back(*id);
+  }
   SLIP_RETURN_IF_ERROR(settings.compaction.Validate());
   SLIP_RETURN_IF_ERROR(settings.logs.log.Validate());
   member.replicas.fetcher.compaction = settings.compaction;

@@ -212,7 +212,7 @@ void Lead::PrintCut(const CutPartition& cut) {
 asio::awaitable<absl::Status> Lead::ServeUntilStopped() {
   SLIP_CO_RETURN_IF_ERROR(WithExitCode(broker_->Start(), ExitCode::kCannotStart));
   if (http_ != nullptr) {
-    status_ = std::make_unique<LeadStatus>(broker_->catalog(), options_.broker());
+    status_ = std::make_unique<LeadStatus>(broker_->catalog(), options_.broker(), member_.get());
     SLIP_CO_RETURN_IF_ERROR(http_->Start(*status_));
   }
   if (member_ != nullptr) {

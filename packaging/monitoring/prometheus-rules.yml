@@ -64,6 +64,50 @@ groups:
           summary: "{{ $value }} partitions of {{ $labels.topic }} have not caught up since the start of slipstream"
           runbook: "SlipstreamNotCaughtUp in /usr/share/doc/slipstream/operate/monitoring.md"
 
+      - alert: SlipstreamReplicaOutOfSync
+        expr: count without (partition) (slipstream_partition_in_isr == 0) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} replicas of {{ $labels.topic }} on {{ $labels.instance }} are outside the ISR"
+          runbook: "SlipstreamReplicaOutOfSync in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      # The next four have Kafka's names, and leave Kafka's own brokers out.
+      - alert: SlipstreamUnderReplicated
+        expr: kafka_server_replicamanager_underreplicatedpartitions > 0 and on (job, instance) slipstream_start_time_seconds
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions that {{ $labels.instance }} leads have a replica outside the ISR"
+          runbook: "SlipstreamUnderReplicated in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamUnderMinIsr
+        expr: kafka_server_replicamanager_underminisrpartitioncount > 0 and on (job, instance) slipstream_start_time_seconds
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions that {{ $labels.instance }} leads refuse writes with acks=all"
+          runbook: "SlipstreamUnderMinIsr in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamIsrFlapping
+        expr: changes(kafka_server_replicamanager_isrshrinks_total[30m]) > 5 and on (job, instance) slipstream_start_time_seconds
+        labels:
+          severity: warning
+        annotations:
+          summary: Followers of {{ $labels.instance }} keep dropping out of the ISR
+          runbook: "SlipstreamIsrFlapping in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamLogDirOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0 and on (job, instance) slipstream_start_time_seconds
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} log dirs of {{ $labels.instance }} are offline"
+          runbook: "SlipstreamLogDirOffline in /usr/share/doc/slipstream/operate/monitoring.md"
+
       - alert: SlipstreamGroupFailed
         expr: slipstream_group_state{state="failed"} > 0
         for: 10m

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <boost/asio/post.hpp>
+
 #include <atomic>
 
 #include "broker/requests/exchange.h"
@@ -34,47 +36,88 @@ class GrantingController final : public RequestHandler {
       });
     if (header.api_key == ApiKey::kBrokerRegistration)
       co_return Exchange<BrokerRegistrationRequest>(header, body, {}, answer.frame,
-                                                    [](const auto&, auto& response) { response.broker_epoch = 7; });
-    co_return Exchange<BrokerHeartbeatRequest>(header, body, {}, answer.frame, [this](const auto& request, auto&) {
-      ++heartbeats;
-      offline_log_dirs = request.offline_log_dirs;
-    });
+                                                    [this](const auto& request, auto& response) {
+                                                      registrations.push_back(request);
+                                                      response.broker_epoch = 7;
+                                                    });
+    co_return Exchange<BrokerHeartbeatRequest>(header, body, {}, answer.frame,
+                                               [this](const auto& request, auto& response) {
+                                                 ++heartbeats;
+                                                 offline_log_dirs = request.offline_log_dirs;
+                                                 response.error_code = heartbeat_error;
+                                               });
   }
 
   Endpoint address;
+  KafkaError heartbeat_error = KafkaError::kNone;
+  std::vector<BrokerRegistrationRequest> registrations;
   int heartbeats = 0;
   std::vector<Uuid> offline_log_dirs;  // as the last heartbeat named them
 };
 
-TEST(BrokerLease, HeartbeatsNameTheLogDirsThatHaveFailed) {
-  constexpr Uuid kGoodDisk{7, 1}, kBadDisk{7, 2};
-  asio::io_context io;
-  GrantingController controller;
-  const std::unique_ptr<Server> server = *Server::Bind(io, {"127.0.0.1", 0}, {}, controller);
-  ASSERT_TRUE(server->Start().ok());
-  controller.address = server->endpoint();
-  std::atomic<bool> has_failed = false;
-  {
-    const BrokerLease lease(
-        {.broker = BrokerId{2},
-         .listeners = {},
-         .rack = std::nullopt,
-         .log_dirs = {kGoodDisk, kBadDisk},
-         .offline_log_dirs = [&] { return has_failed ? std::vector{kBadDisk} : std::vector<Uuid>(); },
-         .controllers = {server->endpoint()},
-         .client = {},
-         .cluster_id = "cluster",
-         .heartbeat_interval = std::chrono::milliseconds(1)},
-        [] {}, [](const std::string&) {});
-    RunUntil(io, [&] { return controller.heartbeats > 0; });
-    EXPECT_THAT(controller.offline_log_dirs, ElementsAre());
-    has_failed = true;
-    RunUntil(io, [&] { return !controller.offline_log_dirs.empty(); });
-    EXPECT_THAT(controller.offline_log_dirs, ElementsAre(kBadDisk));
+class BrokerLeaseTest : public testing::Test {
+ protected:
+  static constexpr Uuid kGoodDisk{7, 1}, kBadDisk{7, 2};
+
+  BrokerLeaseTest() : server_(*Server::Bind(io_, {"127.0.0.1", 0}, {}, controller_)) {
+    EXPECT_TRUE(server_->Start().ok());
+    controller_.address = server_->endpoint();
   }
-  bool has_stopped = false;
-  asio::co_spawn(io, server->Stop(), [&](const std::exception_ptr&) { has_stopped = true; });
-  RunUntil(io, [&] { return has_stopped; });
+  ~BrokerLeaseTest() override {
+    lease_.reset();
+    bool has_stopped = false;
+    asio::co_spawn(io_, server_->Stop(), [&](const std::exception_ptr&) { has_stopped = true; });
+    RunUntil(io_, [&] { return has_stopped; });
+  }
+
+  // Returns after the first heartbeat.
+  void Start() {
+    lease_ = std::make_unique<BrokerLease>(
+        BrokerLeaseConfig{
+            .broker = BrokerId{2},
+            .log_dirs = {kGoodDisk, kBadDisk},
+            .offline_log_dirs = [this] { return disk_has_failed_ ? std::vector{kBadDisk} : std::vector<Uuid>(); },
+            .controllers = {server_->endpoint()},
+            .cluster_id = "cluster",
+            .heartbeat_interval = std::chrono::milliseconds(1)},
+        [this] { asio::post(io_, [] {}); }, [](const std::string&) {});
+    const int before = controller_.heartbeats;
+    RunUntil(io_, [&] { return controller_.heartbeats > before; });
+  }
+
+  asio::io_context io_;
+  GrantingController controller_;
+  std::unique_ptr<Server> server_;
+  std::atomic<bool> disk_has_failed_ = false;
+  std::unique_ptr<BrokerLease> lease_;
+};
+
+TEST_F(BrokerLeaseTest, HeartbeatsNameTheLogDirsThatHaveFailed) {
+  Start();
+  EXPECT_THAT(controller_.offline_log_dirs, ElementsAre());
+  disk_has_failed_ = true;
+  RunUntil(io_, [&] { return !controller_.offline_log_dirs.empty(); });
+  EXPECT_THAT(controller_.offline_log_dirs, ElementsAre(kBadDisk));
+}
+
+// What happened: a replaced broker fetched on with epoch -1, which leaders do not check, and so acknowledged records
+// that its successor did not have.
+TEST_F(BrokerLeaseTest, AStaleEpochIsKeptAndEndsTheLease) {
+  for (const KafkaError error : {KafkaError::kStaleBrokerEpoch, KafkaError::kBrokerIdNotRegistered}) {
+    controller_.heartbeat_error = error;
+    controller_.registrations.clear();
+    Start();
+    RunUntil(io_, [&] { return !lease_->state().failure.ok(); });
+    EXPECT_THAT(std::string(lease_->state().failure.message()), testing::HasSubstr("no longer broker 2"));
+    EXPECT_EQ(lease_->state().epoch, 7);
+    EXPECT_EQ(controller_.registrations.size(), 1);
+  }
+}
+
+// What happened: it registered only what the controller of that day knew, and blocked the cluster's next upgrade.
+TEST_F(BrokerLeaseTest, RegistersFeatureLevelsThatTheControllerDoesNotKnow) {
+  Start();
+  EXPECT_THAT(controller_.registrations.at(0).features, testing::Contains(BrokerFeature{"metadata.version", 7, 33}));
 }
 
 }  // namespace

@@ -30,8 +30,9 @@ AssignedPartition Replica(std::optional<Uuid> directory, std::vector<BrokerId> i
 }
 
 // Returns what the controller is told of one replica; nullopt: nothing.
-std::optional<Uuid> Told(const AssignedPartition& replica, const Uuid& log_dir, bool is_fenced = false) {
-  ReplicaDirectories directories(kHere, {kDirA, kDirB});
+std::optional<Uuid> Told(const AssignedPartition& replica, const Uuid& log_dir, bool is_fenced = false,
+                         const LostLogDirs& lost = {}) {
+  ReplicaDirectories directories(kHere, {kDirA, kDirB}, lost);
   directories.Look(replica, log_dir, is_fenced);
   const AssignReplicasToDirsRequest request = directories.NextRequest();
   EXPECT_EQ(directories.empty(), request.directories.empty());
@@ -75,9 +76,25 @@ TEST(ReplicaDirectories, AReplicaLeavesTheIsrThatItWasInForALostLog) {
   EXPECT_EQ(Told(Replica(kMissingDir, {kElsewhere}, kElsewhere), kDirA, /*is_fenced=*/true), std::nullopt);
 }
 
-TEST(ReplicaDirectories, TheOnlyReplicaOfAPartitionBeginsAgain) {
-  EXPECT_EQ(Told(Replica(kMissingDir, {}, kNobody, {kHere}), kDirA, /*is_fenced=*/true), kDirA);
-  EXPECT_EQ(Told(Replica(kMissingDir, {kHere}, kNobody, {kHere}), kDirA), kDirA);
+TEST(ReplicaDirectories, TheOnlyReplicaBeginsAgainOnceItsDiskIsGivenUp) {
+  for (const bool is_fenced : {true, false}) {
+    const AssignedPartition only = Replica(kMissingDir, {kHere}, kNobody, {kHere});
+    EXPECT_EQ(Told(only, kDirA, is_fenced), std::nullopt);
+    EXPECT_EQ(Told(only, kDirA, is_fenced, {.ids = {kLostDir}}), std::nullopt);
+    EXPECT_EQ(Told(only, kDirA, is_fenced, {.ids = {kMissingDir}}), kDirA);
+    EXPECT_EQ(Told(only, kDirA, is_fenced, {.all = true}), kDirA);
+  }
+}
+
+TEST(ReplicaDirectories, AReplicaThatLeavesTheIsrIsNotLost) {
+  ReplicaDirectories directories(kHere, {kDirA, kDirB});
+  directories.LeaveIsr(Replica(kDirB, {kElsewhere, kHere}, kHere), kDirB);
+  const Uuid named = directories.NextRequest().directories.at(0).id;
+  EXPECT_THAT(named, testing::Not(testing::AnyOf(kDirA, kDirB)));
+  const AssignedPartition outside = Replica(named, {kElsewhere}, kElsewhere);
+  EXPECT_FALSE(directories.IsLost(outside));
+  EXPECT_EQ(Told(outside, kDirB), kDirB) << "also by the next run";
+  EXPECT_TRUE(ReplicaDirectories(kHere, {kDirA}).IsLost(outside)) << "unless that disk is missing then";
 }
 
 TEST(ReplicaDirectories, TellsOfManyReplicasInBatchesUntilTheControllerHasTakenThem) {

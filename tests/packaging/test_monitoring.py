@@ -8,7 +8,7 @@ from paths import PACKAGING, TESTS  # isort: skip
 
 import promql_parser
 import yaml
-from harness import KafkaTestCase
+from harness import KafkaTestCase, write_config
 from program_runs import wait_until
 
 DOCS = TESTS.parent / "docs"
@@ -78,8 +78,13 @@ class MonitoringTest(KafkaTestCase):
         _, mirrored = self.metrics_of("mirror", "--source", source, "--target", target, "--topic", "orders", "--group", ".*",
                                       enough="slipstream_group_state{")
         _, backed_up = self.metrics_of("backup", "--bootstrap-server", source, "--to", self.work / "backup", enough="slipstream_backup_age_seconds ")
+        config = write_config(self.work, "joined", f"127.0.0.1:{self.cluster.port}", 2)
+        standby, read = self.serve_metrics("join", "--config", config)
+        standby.wait_for_output("joined cluster")
+        self.driver.create_topic("replicated", [[1, 2]])
+        joined = wait_until(lambda: "slipstream_partition_in_isr{" in (text := read()) and text, "a replica in the metrics of join")
         labels = {}
-        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored + backed_up, re.MULTILINE):
+        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored + backed_up + joined, re.MULTILINE):
             labels.setdefault(name, {"instance"}).update(re.findall(r'(\w+)="', text))
         for where, expression in expressions():
             for selector in selectors(expression):

@@ -20,6 +20,19 @@ NoticeSeverity SeverityOf(PartitionState state) {
 
 }  // namespace
 
+PartitionStatus StatusOf(const PartitionSnapshot& partition) {
+  PartitionStatus shown{.partition = partition.partition,
+                        .state = NameOf(partition.state),
+                        .severity = SeverityOf(partition.state),
+                        .log_start_offset = partition.log_start_offset.value,
+                        .log_end_offset = partition.log_end_offset.value,
+                        .lag = partition.lag};
+  shown.awaits_leader = shown.severity == NoticeSeverity::kWarning ? 1 : 0;
+  if (partition.leader) shown.leader = partition.leader->value;
+  if (partition.high_watermark) shown.high_watermark = partition.high_watermark->value;
+  return shown;
+}
+
 void FollowStatus::Note(const FollowNotice& notice) {
   for (const TopicPartition& partition : notice.partitions) {
     if (notice.ends_trouble)
@@ -60,31 +73,22 @@ RunStatus FollowStatus::Status() {
       {"kafka_server_replicafetchermanager_failedpartitionscount",
        static_cast<double>(metrics.fetchers.failed_partitions)},
       {"kafka_server_replicafetchermanager_deadthreadcount", static_cast<double>(metrics.fetchers.dead_threads)}};
-  std::vector<PartitionSnapshot> partitions = follower_.PartitionSnapshots();
+  const std::vector<PartitionSnapshot> partitions = follower_.PartitionSnapshots();
   NoteStates(partitions, now);
   // Of single partitions it is not known what was copied.
   const CopiedPart copied{.bytes = totals.bytes, .records = totals.records};
   status.partitions.reserve(partitions.size());
-  for (PartitionSnapshot& partition : partitions) {
+  for (const PartitionSnapshot& partition : partitions) {
     const Seen& seen = seen_.at(partition.partition);
-    PartitionStatus& shown = status.partitions.emplace_back();
+    PartitionStatus& shown = status.partitions.emplace_back(StatusOf(partition));
     if (partition.lag) {
-      shown.lag = partition.lag;
       shown.lag_bytes = EstimateLagBytes(*partition.lag, copied);
       shown.lag_seconds = EstimateLagSeconds(*partition.lag, copied, seen.had_all, now);
     }
     if (const auto reason = reasons_.find(partition.partition);
         reason != reasons_.end() && !IsBeingCopied(partition.state))
       shown.reason = reason->second;
-    shown.partition = std::move(partition.partition);
-    shown.state = NameOf(partition.state);
-    shown.severity = SeverityOf(partition.state);
     shown.since = seen.since;
-    shown.awaits_leader = shown.severity == NoticeSeverity::kWarning ? 1 : 0;
-    if (partition.leader) shown.leader = partition.leader->value;
-    shown.log_start_offset = partition.log_start_offset.value;
-    shown.log_end_offset = partition.log_end_offset.value;
-    if (partition.high_watermark) shown.high_watermark = partition.high_watermark->value;
   }
   return status;
 }

@@ -10,6 +10,9 @@
 
 namespace slipstream {
 
+// Returns the state, leader, offsets and lag of a partition that is followed.
+PartitionStatus StatusOf(const PartitionSnapshot& partition);
+
 class FollowStatus final : public StatusSource {
  public:
   // `follower` outlives this.

@@ -98,6 +98,41 @@ void WriteFollow(MetricsWriter& metrics) {
                        &PartitionStatus::lag);
 }
 
+void WriteReplicas(MetricsWriter& metrics, const RunStatus& status, const ReplicaFigures& replicas) {
+  const auto gauge = [&](absl::string_view name, absl::string_view help, int64_t value) {
+    metrics.Single(absl::StrCat("kafka_server_", name), "gauge", help, value);
+  };
+  gauge("replicamanager_partitioncount", "Replicas of this broker.", std::ssize(status.partitions));
+  gauge("replicamanager_leadercount", "Partitions that it leads.", replicas.leading);
+  gauge("replicamanager_underreplicatedpartitions", "Led partitions with a replica outside the ISR.",
+        replicas.under_replicated);
+  gauge("replicamanager_underminisrpartitioncount", "Led partitions whose ISR is below min.insync.replicas.",
+        replicas.under_min_isr);
+  gauge("replicamanager_atminisrpartitioncount", "Led partitions whose ISR is at min.insync.replicas.",
+        replicas.at_min_isr);
+  gauge("replicamanager_offlinereplicacount", "Replicas without a usable log.", replicas.offline);
+  gauge("replicafetchermanager_maxlag", "Largest lag of a followed partition, in offsets.", replicas.max_lag);
+  gauge("replicafetchermanager_failedpartitionscount", "Followed partitions that have failed.",
+        replicas.failed_followers);
+  metrics.Single("kafka_server_replicamanager_isrshrinks_total", "counter", "Times that an ISR became smaller.",
+                 replicas.isr_shrinks);
+  metrics.Single("kafka_server_replicamanager_isrexpands_total", "counter", "Times that an ISR became larger.",
+                 replicas.isr_expands);
+  metrics.Single("kafka_log_logmanager_offlinelogdirectorycount", "gauge", "Log dirs whose disk has failed.",
+                 replicas.offline_log_dirs);
+  metrics.OfPartitions("kafka_cluster_partition_replicascount", "gauge", "Replicas of the partition.",
+                       &PartitionStatus::replicas);
+  metrics.OfPartitions("kafka_cluster_partition_insyncreplicascount", "gauge", "Replicas in the ISR.",
+                       &PartitionStatus::in_sync_replicas);
+  metrics.OfPartitions("kafka_cluster_partition_underreplicated", "gauge", "1 if a replica is outside the ISR, else 0.",
+                       &PartitionStatus::under_replicated);
+  metrics.OfPartitions("kafka_cluster_partition_underminisr", "gauge",
+                       "1 if the ISR is below min.insync.replicas, else 0.", &PartitionStatus::under_min_isr);
+  metrics.OfPartitions("slipstream_partition_in_isr", "gauge", "1 if this broker's replica is in the ISR, else 0.",
+                       &PartitionStatus::in_isr);
+  WriteFollow(metrics);
+}
+
 void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
   metrics.Single("slipstream_backup_age_seconds", "gauge",
                  "Age of the newest moment that can be restored; without one, the time since the start.",
@@ -126,6 +161,7 @@ std::string MetricsText(const RunStatus& status) {
                        &PartitionStatus::awaits_leader);
   if (status.command == "mirror") WriteMirror(metrics);
   if (status.command == "follow") WriteFollow(metrics);
+  if (status.replicas) WriteReplicas(metrics, status, *status.replicas);
   if (status.backup) WriteBackup(metrics, *status.backup);
   if (status.command == "lead" && status.has_source) WriteTargetLag(metrics);  // mirror --mode link
   metrics.OfPartitions("slipstream_partition_lag_bytes", "gauge", "Bytes that the copy lacks, estimated.",

@@ -36,6 +36,10 @@ struct PartitionStatus {
   std::optional<uint64_t> bytes, records;  // copied by this run
   std::optional<double> latency_seconds;   // from a record's timestamp to its copy, of the last batch
   std::optional<uint64_t> size;            // of the log, in bytes
+  // Of a broker's replica: how many the partition has, and how many of them are in the ISR.
+  std::optional<int32_t> replicas, in_sync_replicas;
+  std::optional<int32_t> under_replicated, under_min_isr, at_min_isr;  // of a leader: 1 or 0
+  std::optional<int32_t> in_isr;                                       // of a replica that should be: 1 or 0
 };
 
 struct GroupStatus {
@@ -54,6 +58,14 @@ struct BackupFigures {
   uint64_t spool_bytes = 0;
 };
 
+// The replicas of a broker in a cluster.
+struct ReplicaFigures {
+  int64_t leading = 0, under_replicated = 0, under_min_isr = 0, at_min_isr = 0;  // of those that it leads
+  int64_t out_of_sync = 0, offline = 0, failed_followers = 0, max_lag = 0;
+  uint64_t isr_shrinks = 0, isr_expands = 0;  // since the start
+  int64_t offline_log_dirs = 0;
+};
+
 struct RunStatus {
   absl::string_view command;  // "mirror", "follow", "lead" or "backup"
   std::chrono::system_clock::time_point started;
@@ -65,6 +77,8 @@ struct RunStatus {
   bool has_source = true;                                    // it copies, so its partitions can be behind
   std::vector<RunHistory::Sample> history;                   // the server of the status has it
   std::optional<BackupFigures> backup;
+  std::optional<ReplicaFigures> replicas;
+  std::vector<std::string> not_enforced;  // the cluster's rules that do not hold where this broker leads
 };
 
 // Used on one thread.

@@ -77,6 +77,8 @@ Row RowOf(const nlohmann::json& partition) {
   const std::string size = partition.contains("lag_bytes") ? HumanBytes(partition["lag_bytes"].get<double>()) : "";
   const std::string time =
       partition.contains("lag_seconds") ? fmt::format("{:.1f} s", partition["lag_seconds"].get<double>()) : "";
+  const std::string isr =
+      partition.contains("replicas") ? Cell(partition, "in_sync_replicas") + "/" + Cell(partition, "replicas") : "";
   return {Cell(partition, "flow"),
           Cell(partition, "partition"),
           Cell(partition, "state"),
@@ -85,6 +87,7 @@ Row RowOf(const nlohmann::json& partition) {
           size,
           time,
           Cell(partition, "log_end_offset"),
+          isr,
           Cell(partition, "reason")};
 }
 
@@ -94,6 +97,15 @@ std::string DescribeNewestMoment(const nlohmann::json& status) {
   return fmt::format("newest moment to restore: {}, {:.0f} s old{}\n", Cell(status, "newest_moment"),
                      status.value("newest_moment_age_seconds", 0.0),
                      lacking > 0 ? fmt::format(", lacks records of {} partitions", lacking) : "");
+}
+
+std::string DescribeReplicas(const nlohmann::json& replicas) {
+  const auto count = [&replicas](const char* field) { return replicas.value(field, int64_t{0}); };
+  return fmt::format(
+      "leads {}: {} under-replicated, {} below the minimum ISR; {} ISR shrinks and {} expansions since the start\n"
+      "own replicas: {} outside the ISR, {} offline, largest lag {}\n",
+      count("leading"), count("under_replicated"), count("under_min_isr"), count("isr_shrinks"), count("isr_expands"),
+      count("out_of_sync"), count("offline"), count("max_lag"));
 }
 
 // Aligns the columns; leaves out those without a value.
@@ -131,8 +143,12 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
     text += fmt::format("{}{} -> {}\n", clusters.contains("flow") ? clusters.value("flow", "") + ": " : "",
                         clusters.value("source", ""), clusters.value("target", "files"));
   if (status.contains("newest_moment_age_seconds")) text += DescribeNewestMoment(status);
+  if (status.contains("replicas")) text += DescribeReplicas(status["replicas"]);
+  for (const nlohmann::json& rule : status.value("not_enforced", nlohmann::json::array()))
+    text += fmt::format("not enforced: {}\n", Printable(rule.get<std::string>()));
   if (partitions.empty()) return text;
-  std::vector<Row> rows = {{"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "REASON"}};
+  std::vector<Row> rows = {
+      {"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "ISR", "REASON"}};
   for (size_t i = 0; i < std::min(rows_max, partitions.size()); ++i) rows.push_back(RowOf(*partitions[i]));
   text += Align(rows);
   if (partitions.size() > rows_max)

@@ -68,7 +68,25 @@ void WritePartition(std::string& json, const PartitionStatus& partition) {
   object.ValueIfKnown("bytes", partition.bytes);
   object.ValueIfKnown("records", partition.records);
   object.ValueIfKnown("size", partition.size);
+  object.ValueIfKnown("replicas", partition.replicas);
+  object.ValueIfKnown("in_sync_replicas", partition.in_sync_replicas);
+  if (partition.in_isr) object.Value("in_isr", *partition.in_isr == 1 ? "true" : "false");
 }
+
+void WriteReplicaFigures(std::string& json, const ReplicaFigures& replicas) {
+  ObjectWriter object(json);
+  object.Value("leading", replicas.leading);
+  object.Value("under_replicated", replicas.under_replicated);
+  object.Value("under_min_isr", replicas.under_min_isr);
+  object.Value("out_of_sync", replicas.out_of_sync);
+  object.Value("offline", replicas.offline);
+  object.Value("max_lag", replicas.max_lag);
+  object.Value("isr_shrinks", replicas.isr_shrinks);
+  object.Value("isr_expands", replicas.isr_expands);
+  object.Value("offline_log_dirs", replicas.offline_log_dirs);
+}
+
+void WriteName(std::string& json, const std::string& name) { AppendJsonString(json, name); }
 
 void WriteGroup(std::string& json, const GroupStatus& group) {
   ObjectWriter object(json);
@@ -138,6 +156,14 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("newest_moment_age_seconds", status.backup->age_seconds);
       object.Value("partitions_lacking", status.backup->partitions_lacking);
       object.Value("spool_bytes", status.backup->spool_bytes);
+    }
+    if (status.replicas) {
+      object.Name("replicas");
+      WriteReplicaFigures(json, *status.replicas);
+    }
+    if (!status.not_enforced.empty()) {
+      object.Name("not_enforced");
+      WriteList(json, status.not_enforced, WriteName, ",");
     }
     if (!status.clusters.empty()) {
       object.Name("clusters");

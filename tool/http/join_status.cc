@@ -1,0 +1,33 @@
+#include "tool/http/join_status.h"
+
+#include <absl/algorithm/container.h>
+
+namespace slipstream {
+
+void JoinStatus::AddMetadata(const AssignedPartition& assigned, PartitionStatus& shown) const {
+  if (!shown.replicas) {  // a leader knows them sooner than the metadata log does
+    shown.replicas = static_cast<int32_t>(assigned.replicas.size());
+    shown.in_sync_replicas = static_cast<int32_t>(assigned.isr.size());
+  }
+  if (member_.config().mode == MemberMode::kPassive) return;
+  shown.in_isr = absl::c_linear_search(assigned.isr, member_.config().broker) ? 1 : 0;
+  if (member_.directories().AwaitsItsDisk(assigned)) {
+    shown.state = NameOf(PartitionState::kOffline);
+    shown.severity = NoticeSeverity::kError;
+    shown.reason = DescribeAwaitedDisk(assigned);
+  } else if (shown.in_isr == 0 && shown.severity == NoticeSeverity::kInfo) {
+    shown.severity = NoticeSeverity::kWarning;
+    shown.reason = "it is not in the ISR";
+  }
+}
+
+RunStatus JoinStatus::Status() {
+  RunStatus status = replicas_.Status();
+  for (PartitionStatus& shown : status.partitions)
+    if (const AssignedPartition* const assigned = member_.image().Find(shown.partition)) AddMetadata(*assigned, shown);
+  CountReplicas(status);
+  if (status.replicas) status.replicas->offline_log_dirs = std::ssize(logs_.offline_directories());
+  return status;
+}
+
+}  // namespace slipstream
