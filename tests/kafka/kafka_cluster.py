@@ -39,6 +39,12 @@ def archive_options(classpath):
     return [f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off", "-Xlog:cds+dynamic=off"] if archive.exists() else []
 
 
+def java_command(classpath, *arguments):
+    """Returns the command that runs a class of Kafka's jars in a JVM that lives a few minutes."""
+    return ["java", "-Xmx512m", *SHORT_LIVED_JVM, *archive_options(classpath),
+            f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-cp", classpath, *map(str, arguments)]
+
+
 def new_cluster_id():
     return base64.b64encode(os.urandom(16), altchars=b"ab").decode().rstrip("=")
 

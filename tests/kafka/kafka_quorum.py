@@ -4,7 +4,7 @@ import pathlib
 import re
 import subprocess
 
-from kafka_cluster import ROOT, SHORT_LIVED_JVM, archive_options, free_port_range, kafka_script
+from kafka_cluster import free_port_range, java_command, kafka_script
 from program_runs import wait_until
 
 CLUSTER_ID = "c2xpcHN0cmVhbS1xdW9ydQ"
@@ -33,8 +33,8 @@ class KafkaQuorum:
 
     def _start_node(self, node):
         log = open(self.directory / f"{node}.log", "ab")
-        self._nodes[node] = subprocess.Popen(self._java("kafka.Kafka", self._properties(node)), stdin=subprocess.DEVNULL, stdout=log,
-                                             stderr=log)
+        self._nodes[node] = subprocess.Popen(java_command(self._classpath, "kafka.Kafka", self._properties(node)),
+                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         log.close()
 
     def kill(self, node):
@@ -68,9 +68,5 @@ log.dirs={self.directory / f"data{node}"}
 offsets.topic.num.partitions=1
 """)
 
-    def _java(self, *arguments):
-        return ["java", "-Xmx512m", *SHORT_LIVED_JVM, *archive_options(self._classpath),
-                f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-cp", self._classpath, *map(str, arguments)]
-
     def _run(self, *arguments):
-        return subprocess.run(self._java(*arguments), stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return subprocess.run(java_command(self._classpath, *arguments), stdin=subprocess.DEVNULL, capture_output=True, text=True)
