@@ -21,6 +21,7 @@ constexpr size_t kFirstRoomMin = 4096, kFirstRoomMax = 1 << 20;
 constexpr size_t kPieceBytes = 128 << 10;
 constexpr int kGzipWindowBits = 15 + 16;  // 16: the gzip wrapper, not zlib's
 constexpr int kZstdLevel = 3;
+constexpr int kLz4FastLevel = 9;       // Kafka's default, for which it takes the fast compressor
 constexpr int kZstdWindowLogMax = 27;  // 128 MiB, which the highest ordinary level needs
 
 // The memory that a decoder writes to.
@@ -168,12 +169,10 @@ absl::Status DecompressZstd(ByteSpan input, Output& output) {
   }
 }
 
-std::vector<std::byte> CompressGzip(ByteSpan input) {
+std::vector<std::byte> CompressGzip(ByteSpan input, int level) {
   constexpr int kMemoryLevel = 8;  // zlib's default
   z_stream stream{};
-  SLIP_CHECK_EQ(
-      deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindowBits, kMemoryLevel, Z_DEFAULT_STRATEGY),
-      Z_OK);
+  SLIP_CHECK_EQ(deflateInit2(&stream, level, Z_DEFLATED, kGzipWindowBits, kMemoryLevel, Z_DEFAULT_STRATEGY), Z_OK);
   std::vector<std::byte> output(deflateBound(&stream, input.size()));
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<std::byte*>(input.data()));  // zlib reads only
   stream.avail_in = static_cast<uInt>(input.size());
@@ -185,8 +184,9 @@ std::vector<std::byte> CompressGzip(ByteSpan input) {
   return output;
 }
 
-std::vector<std::byte> CompressLz4(ByteSpan input) {
+std::vector<std::byte> CompressLz4(ByteSpan input, int level) {
   LZ4F_preferences_t preferences{};
+  preferences.compressionLevel = level == kLz4FastLevel ? 0 : level;
   preferences.frameInfo.blockMode = LZ4F_blockIndependent;  // Kafka's reader refuses the other kind
   preferences.frameInfo.blockSizeID = LZ4F_max64KB;
   std::vector<std::byte> output(LZ4F_compressFrameBound(input.size(), &preferences));
@@ -196,9 +196,9 @@ std::vector<std::byte> CompressLz4(ByteSpan input) {
   return output;
 }
 
-std::vector<std::byte> CompressZstd(ByteSpan input) {
+std::vector<std::byte> CompressZstd(ByteSpan input, int level) {
   std::vector<std::byte> output(ZSTD_compressBound(input.size()));
-  const size_t bytes = ZSTD_compress(output.data(), output.size(), input.data(), input.size(), kZstdLevel);
+  const size_t bytes = ZSTD_compress(output.data(), output.size(), input.data(), input.size(), level);
   SLIP_CHECK(!ZSTD_isError(bytes));
   output.resize(bytes);
   return output;
@@ -244,12 +244,16 @@ absl::Status DecompressPiecewise(Compression compression, ByteSpan input, size_t
 }
 
 std::vector<std::byte> Compress(Compression compression, ByteSpan input) {
+  return Compress(compression, input, std::nullopt);
+}
+
+std::vector<std::byte> Compress(Compression compression, ByteSpan input, std::optional<int> level) {
   SLIP_CHECK_LE(input.size(), static_cast<size_t>(std::numeric_limits<int32_t>::max()));
   switch (compression) {
     case Compression::kNone: return CopyOf(input);
-    case Compression::kGzip: return CompressGzip(input);
-    case Compression::kLz4: return CompressLz4(input);
-    case Compression::kZstd: return CompressZstd(input);
+    case Compression::kGzip: return CompressGzip(input, level.value_or(Z_DEFAULT_COMPRESSION));
+    case Compression::kLz4: return CompressLz4(input, level.value_or(kLz4FastLevel));
+    case Compression::kZstd: return CompressZstd(input, level.value_or(kZstdLevel));
     case Compression::kSnappy: break;
   }
   std::vector<std::byte> output;

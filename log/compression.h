@@ -6,6 +6,7 @@
 #include <absl/status/statusor.h>
 #include <absl/strings/string_view.h>
 
+#include <optional>
 #include <vector>
 
 #include "log/bytes.h"
@@ -25,6 +26,8 @@ absl::Status DecompressPiecewise(Compression compression, ByteSpan input, size_t
 
 // Compresses with the framing and the default level of Kafka's producer.
 std::vector<std::byte> Compress(Compression compression, ByteSpan input);
+// The same with a level as Kafka's settings count it; nullopt: the default. REQUIRES: the codec has this level.
+std::vector<std::byte> Compress(Compression compression, ByteSpan input, std::optional<int> level);
 
 // Returns a batch's records uncompressed: in place if they are, else decompressed into `storage`.
 absl::StatusOr<ByteSpan> PlainRecords(RecordBatchView batch, size_t output_bytes_max, std::vector<std::byte>& storage);

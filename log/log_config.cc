@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "log/in_range.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -19,6 +20,7 @@ absl::Status LogConfig::Validate() const {
   SLIP_RETURN_IF_ERROR(AtLeast("segment.ms", segment_ms.count(), 1));
   SLIP_RETURN_IF_ERROR(AtLeast("segment.index.bytes", segment_index_bytes, 4));
   SLIP_RETURN_IF_ERROR(AtLeast("flush.messages", flush_messages, 1));
+  SLIP_RETURN_IF_ERROR(AtLeast("flush.ms", flush_ms.count(), 0));
   SLIP_RETURN_IF_ERROR(AtLeast("flush.bytes.max", flush_bytes_max, 1));
   SLIP_RETURN_IF_ERROR(AtLeast("file.delete.delay.ms", file_delete_delay.count(), 0));
   SLIP_RETURN_IF_ERROR(AtLeast("retention.ms", retention_ms.count(), -1));
@@ -34,6 +36,12 @@ absl::Status LogConfig::Validate() const {
     return absl::InvalidArgumentError(
         absl::StrCat("min.cleanable.dirty.ratio is ", min_cleanable_dirty_ratio, ", must be within 0 and 1"));
   SLIP_RETURN_IF_ERROR(AtLeast("producer.id.expiration.ms", producer_id_expiration.count(), 1));
+  SLIP_RETURN_IF_ERROR(AtLeast("message.timestamp.before.max.ms", timestamp_before_max.count(), 0));
+  SLIP_RETURN_IF_ERROR(AtLeast("message.timestamp.after.max.ms", timestamp_after_max.count(), 0));
+  SLIP_RETURN_IF_ERROR(AtLeast("max.decompressed.message.bytes", record_bytes_max, 1));
+  SLIP_RETURN_IF_ERROR(CheckInRange("compression.gzip.level", gzip_level, -1, 9));
+  SLIP_RETURN_IF_ERROR(CheckInRange("compression.lz4.level", lz4_level, 1, 17));
+  SLIP_RETURN_IF_ERROR(CheckInRange("compression.zstd.level", zstd_level, -131'072, 22));
   return AtLeast("index.interval.bytes", index_interval_bytes, 0);
 }
 

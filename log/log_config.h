@@ -7,8 +7,10 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
+#include <optional>
 
 #include "log/offset.h"
+#include "log/record_batch.h"
 
 namespace slipstream {
 
@@ -46,6 +48,18 @@ struct LogConfig {
   int64_t flush_bytes_max = 256 << 20;  // >= 1; or after this many bytes, so that dirty pages do not pile up
   WriteMode write_mode = WriteMode::kAuto;
   bool remote_storage = false;  // remote.storage.enable: the oldest records may be in remote storage only
+  // flush.ms, >= 0: a flush is due this long after the last one began.
+  std::chrono::milliseconds flush_ms = std::chrono::milliseconds::max();
+
+  // What a leader asks of producers. Followers store what their leader has.
+  // message.timestamp.before.max.ms and message.timestamp.after.max.ms, >= 0: relative to the leader's clock.
+  std::chrono::milliseconds timestamp_before_max = std::chrono::milliseconds::max();
+  std::chrono::milliseconds timestamp_after_max = std::chrono::milliseconds::max();
+  int32_t record_bytes_max = 2'147'483'639;  // max.decompressed.message.bytes, >= 1: of a record in a compressed batch
+  std::optional<Compression> compression = std::nullopt;  // compression.type; nullopt: as the producer has compressed
+  int32_t gzip_level = -1;                                // compression.gzip.level, -1 .. 9
+  int32_t lz4_level = 9;                                  // compression.lz4.level, 1 .. 17
+  int32_t zstd_level = 3;                                 // compression.zstd.level, -131072 .. 22
 
   absl::Status Validate() const;  // names field, value and bound
 

@@ -102,8 +102,8 @@ class PartitionLog {
 
   // Checks that `batches` can be appended next. REQUIRES: whole batches, whose framing was checked.
   // kDataLoss: the sender is at fault: a wrong CRC, offsets or leader epochs that fall, or a batch that contradicts its
-  // producer's transaction. kFailedPrecondition: the first batch is below log_end_offset(). kInvalidArgument: a batch
-  // is larger than segment.bytes.
+  // producer's transaction. kFailedPrecondition: the first batch is below log_end_offset().
+  // A batch that is larger than segment.bytes gets a segment of its own: the setting may be younger than the batch.
   // `good_bytes`: gets the size of the batches before the one that the error is about.
   absl::Status CheckBatches(ByteSpan batches, size_t* good_bytes = nullptr);
   // Checks the same for an empty log that starts at `start`.
@@ -120,7 +120,8 @@ class PartitionLog {
   // REQUIRES: CheckBatches was OK.
   std::optional<absl::Status> AppendNow(IoQueue& queue, ByteSpan batches);
   // Writes offsets from log_end_offset() on and `epoch` into the batches, then appends them. Returns the first offset.
-  // The caller checks what a client's batches may contain (LOG-76..LOG-81).
+  // The caller checks what a client's batches may contain (LOG-76..LOG-81). kInvalidArgument: a batch is larger than
+  // segment.bytes.
   asio::awaitable<absl::StatusOr<Offset>> AppendAsLeader(IoQueue& queue, std::span<std::byte> batches,
                                                          LeaderEpoch epoch);
 
@@ -208,6 +209,11 @@ class PartitionLog {
   // True when the owner should run Flush beside the appends: a segment was closed without an fsync, or flush_messages
   // or flush_bytes_max is reached.
   bool FlushDue() const;
+  // Returns when the records below `end` must be durable, by flush.messages and flush.ms (LOG-96). From then on a
+  // replica may acknowledge them only after a flush. min(): at once. max(): never, or they are durable already.
+  std::chrono::steady_clock::time_point FlushDeadline(Offset end) const;
+  // Notes that everything appended before `time` is durable. The log has no clock, so the caller of a flush says it.
+  void NoteFlushed(std::chrono::steady_clock::time_point time) { flushed_at_ = std::max(flushed_at_, time); }
   // Flushes, writes the last time index entries and a producer snapshot, and trims the indexes. Blocking. Destroy the
   // log afterwards, or try again after kResourceExhausted.
   absl::Status Close();
@@ -399,9 +405,10 @@ class PartitionLog {
   bool epochs_staged_ = false;         // the epoch cache has epochs of batches that are being written
   bool epochs_ahead_ = false;          // the epoch cache has epochs of batches whose write failed
   uint64_t unflushed_bytes_ = 0;
-  bool flush_running_ = false;               // another Flush waits for its end
-  std::unique_ptr<AsyncEvent> flush_ended_;  // nullptr until a Flush has to wait
-  uint64_t truncations_ = 0;                 // see truncations()
+  std::chrono::steady_clock::time_point flushed_at_;  // see NoteFlushed
+  bool flush_running_ = false;                        // another Flush waits for its end
+  std::unique_ptr<AsyncEvent> flush_ended_;           // nullptr until a Flush has to wait
+  uint64_t truncations_ = 0;                          // see truncations()
 };
 
 }  // namespace slipstream

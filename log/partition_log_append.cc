@@ -62,9 +62,6 @@ absl::Status PartitionLog::CheckRun(ByteSpan batches, Offset next, LeaderEpoch e
     if (batch_epoch != LeaderEpoch{} && batch_epoch < epoch)
       return refuse("leader epoch ", batch_epoch.value, " after ", epoch.value);
     if (!batch.CrcValid()) return refuse("its CRC is wrong");
-    if (batch.bytes().size() > static_cast<size_t>(config_.segment_bytes))
-      return absl::InvalidArgumentError(absl::StrCat(partition_.ToString(), ": batch of ", batch.bytes().size(),
-                                                     " bytes is above segment.bytes, ", config_.segment_bytes));
     if (const absl::Status allowed = producers.Check(batch); !allowed.ok()) return refuse(allowed.message());
     next = batch.next_offset();
     epoch = std::max(epoch, batch_epoch);
@@ -163,6 +160,9 @@ asio::awaitable<absl::StatusOr<Offset>> PartitionLog::AppendAsLeader(IoQueue& qu
   BatchWalker walker(batches);
   while (walker.Next()) {
     const std::span<std::byte> batch = batches.subspan(walker.position().value, walker.batch().bytes().size());
+    if (batch.size() > static_cast<size_t>(config_.segment_bytes))
+      co_return absl::InvalidArgumentError(absl::StrCat(partition_.ToString(), ": batch of ", batch.size(),
+                                                        " bytes is above segment.bytes, ", config_.segment_bytes));
     StampBaseOffset(batch, next);
     StampLeaderEpoch(batch, epoch);
     next = RecordBatchView(batch).next_offset();

@@ -20,6 +20,14 @@ bool PartitionLog::FlushDue() const {
          unflushed_bytes_ >= static_cast<uint64_t>(config_.flush_bytes_max);
 }
 
+std::chrono::steady_clock::time_point PartitionLog::FlushDeadline(Offset end) const {
+  using TimePoint = std::chrono::steady_clock::time_point;
+  constexpr std::chrono::hours kNever{24 * 365 * 100};  // a longer time could overflow
+  if (end <= recovery_point_) return TimePoint::max();
+  if (end - recovery_point_ >= config_.flush_messages) return TimePoint::min();
+  return config_.flush_ms < kNever ? flushed_at_ + config_.flush_ms : TimePoint::max();
+}
+
 size_t PartitionLog::FirstToFlush() const {
   const size_t holds_it = FloorSegment(recovery_point_);
   // The segment that ends at the recovery point may have been truncated to its content later, when the log rolled.

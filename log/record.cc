@@ -22,11 +22,6 @@ RecordHeader ReadHeader(ByteCursor& cursor) {
   return header;
 }
 
-// Adds timestamps from a peer. The sum wraps around, as in Java; a signed overflow would be undefined.
-int64_t WrappingAdd(int64_t left, int64_t right) {
-  return static_cast<int64_t>(static_cast<uint64_t>(left) + static_cast<uint64_t>(right));
-}
-
 }  // namespace
 
 std::optional<RecordHeader> RecordHeaders::Next() {
@@ -80,11 +75,10 @@ bool RecordCursor::Next() {
                                 batch_.last_offset_delta()));
 
   record_.offset = batch_.base_offset() + offset_delta;
-  record_.timestamp = batch_.has_log_append_time()
-                          ? batch_.max_timestamp()
-                          : Timestamp{WrappingAdd(batch_.base_timestamp().value, timestamp_delta)};
+  record_.timestamp = batch_.RecordTimestamp(timestamp_delta);
   record_.sequence = AdvanceSequence(batch_.base_sequence(), offset_delta);
   last_delta_ = offset_delta;
+  body_bytes_ = length;
   bytes_ = rest_.first(outer.position());
   rest_ = rest_.subspan(outer.position());
   ++seen_;

@@ -55,7 +55,8 @@ class RecordCursor {
   // batch's record count: time and memory depend on the bytes that are there. No byte may follow the last record.
   bool Next();
   const Record& record() const { return record_; }
-  ByteSpan bytes() const { return bytes_; }  // of record(), its length included
+  ByteSpan bytes() const { return bytes_; }           // of record(), its length included
+  int32_t body_bytes() const { return body_bytes_; }  // of record(), without its length
   const absl::Status& status() const { return status_; }
 
  private:
@@ -63,6 +64,7 @@ class RecordCursor {
 
   RecordBatchView batch_;
   ByteSpan rest_, bytes_;
+  int32_t body_bytes_ = 0;
   int32_t seen_ = 0;
   int32_t last_delta_ = -1;
   Record record_;

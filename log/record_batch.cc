@@ -55,7 +55,11 @@ void StampLogAppendTime(std::span<std::byte> batch, Timestamp now) {
   const int16_t attributes = RecordBatchView(batch).attributes();
   WriteBigEndian<int16_t>(batch, BatchField::kAttributes,
                           static_cast<int16_t>(attributes | BatchAttribute::kLogAppendTime));
-  WriteBigEndian<int64_t>(batch, BatchField::kMaxTimestamp, now.value);
+  StampMaxTimestamp(batch, now);
+}
+
+void StampMaxTimestamp(std::span<std::byte> batch, Timestamp largest) {
+  WriteBigEndian<int64_t>(batch, BatchField::kMaxTimestamp, largest.value);
   WriteBigEndian<uint32_t>(batch, BatchField::kCrc, Crc32c(ByteSpan(batch).subspan(BatchField::kAttributes)));
 }
 

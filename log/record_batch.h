@@ -86,6 +86,12 @@ class RecordBatchView {
   bool is_control() const { return (attributes() & BatchAttribute::kControl) != 0; }
   bool has_delete_horizon() const { return (attributes() & BatchAttribute::kDeleteHorizon) != 0; }
 
+  // Returns the timestamp of a record with this delta. The sum wraps around, as in Java.
+  Timestamp RecordTimestamp(int64_t delta) const {
+    if (has_log_append_time()) return max_timestamp();
+    return {static_cast<int64_t>(static_cast<uint64_t>(base_timestamp().value) + static_cast<uint64_t>(delta))};
+  }
+
   bool CrcValid() const;  // CRC-32C of the attributes and everything after them (LOG-02)
 
  private:
@@ -106,6 +112,8 @@ struct ProducerStamp {
 void StampProducer(std::span<std::byte> batch, const ProducerStamp& producer, int16_t attributes_to_clear = 0);
 // Gives every record of the batch this timestamp, and updates the CRC, which covers it. For leaders only.
 void StampLogAppendTime(std::span<std::byte> batch, Timestamp now);
+// Replaces the largest timestamp in the header, and updates the CRC. For leaders only.
+void StampMaxTimestamp(std::span<std::byte> batch, Timestamp largest);
 
 // Reads whole batches in memory, one after the other: the records of a response, or a part of a file.
 class BatchWalker {

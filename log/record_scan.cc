@@ -42,7 +42,10 @@ absl::Status RecordScan::Finish() const {
 absl::Status RecordScan::Take(int64_t number) {
   switch (field_) {
     case Field::kRecordBytes: return Begin(number);
-    case Field::kTimestampDelta: field_ = Field::kOffsetDelta; return absl::OkStatus();
+    case Field::kTimestampDelta:
+      record_.timestamp = batch_.RecordTimestamp(number);
+      field_ = Field::kOffsetDelta;
+      return absl::OkStatus();
     case Field::kOffsetDelta:
       if (number <= last_delta_ || number > batch_.last_offset_delta())
         return Corrupt(absl::StrCat("offset delta ", number, " after ", last_delta_, ", last of the batch ",
@@ -73,6 +76,7 @@ absl::Status RecordScan::Take(int64_t number) {
 
 absl::Status RecordScan::Begin(int64_t bytes) {
   if (bytes < 1) return Corrupt(absl::StrCat("length ", bytes));
+  record_.body_bytes = bytes;
   left_ = bytes - 1;
   skip_ = 1;  // attributes: no bit has a meaning
   field_ = Field::kTimestampDelta;

@@ -15,6 +15,8 @@ namespace slipstream {
 struct ScannedRecord {
   Offset offset;
   bool has_key = false;
+  Timestamp timestamp = {};  // as Record::timestamp
+  int64_t body_bytes = 0;    // its size without the field that holds this number
 };
 
 // Accepts the same bytes as RecordCursor.

@@ -37,8 +37,9 @@ struct FileRegion {
 };
 
 struct ServerResponse {
-  EncodedFrame frame;               // no bytes: nothing is sent (Produce with acks 0)
-  std::vector<FileRegion> regions;  // one for each external splice of the frame, in the same order and as long
+  EncodedFrame frame;                  // no bytes: nothing is sent (Produce with acks 0)
+  std::vector<FileRegion> regions;     // one for each external splice of the frame, in the same order and as long
+  std::chrono::milliseconds pause{0};  // before the connection's next request is read: the client exceeds its quota
 };
 
 // The client of a request, for a handler that delays the response.

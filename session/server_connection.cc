@@ -87,6 +87,10 @@ asio::awaitable<absl::Status> ServerConnection::Run() {
     if (!sasl_.refusal().ok()) co_return Annotate(sasl_.refusal(), peer_);
     KeepMemory(kKeptBytesMax);
     place_->BecomeIdle(last_progress_);
+    if (response_.pause.count() > 0 && !closed_) {
+      refusal_timer_.expires_after(std::exchange(response_.pause, {}));
+      (void)co_await refusal_timer_.async_wait(kAwait);
+    }
   }
   co_return absl::OkStatus();
 }

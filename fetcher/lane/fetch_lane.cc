@@ -69,6 +69,7 @@ asio::awaitable<void> FetchLane::RunRounds() {
     ApplyCommands();
     TransferLeaving();
     if (maintenance_.Due()) co_await maintenance_.MaintainSomeLogs();
+    if (maintenance_.TimedFlushesDue()) maintenance_.StartTimedFlushes(WhenFlushed());
     CompactSomeLogs();
     if (!run_.fetch_under_way && queues.HasLocalWork()) co_await PreparePartitions();
     if (run_.stopping()) break;
@@ -226,11 +227,14 @@ asio::awaitable<void> FetchLane::FinishWrite(const FetchedRecords& fetched, Writ
 void FetchLane::OnWriteEnded(const FetchedRecords& fetched, const WriteResult& result) {
   responses_.OnWriteEnded(fetched, result);
   if (!result.status.ok() || fetched.batches.empty()) return;
-  maintenance_.FlushIfDue(*fetched.partition,
-                          [this](const TopicPartition& name, const PartitionLog* log, const absl::Status& flushed) {
-                            if (siblings_ == nullptr) return OnFlushEnded(name, log, flushed);
-                            siblings_->OnFlushEnded(name, log, flushed);
-                          });
+  maintenance_.FlushIfDue(*fetched.partition, WhenFlushed());
+}
+
+LogMaintenance::FlushEnded FetchLane::WhenFlushed() {
+  return [this](const TopicPartition& name, const PartitionLog* log, const absl::Status& flushed) {
+    if (siblings_ == nullptr) return OnFlushEnded(name, log, flushed);
+    siblings_->OnFlushEnded(name, log, flushed);
+  };
 }
 
 asio::awaitable<void> FetchLane::OnConnectionError(absl::Status why) {

@@ -107,6 +107,7 @@ class FetchLane {
   asio::awaitable<void> RunRounds();
   asio::awaitable<void> PreparePartitions();  // truncates logs, and finds out whose epochs must be looked up
   void CompactSomeLogs();
+  LogMaintenance::FlushEnded WhenFlushed();
   asio::awaitable<void> FinishFetch();  // processes the response to the fetch under way and writes its records
   asio::awaitable<void> WaitForSomethingToFetch(TimePoint next_due);
   asio::awaitable<void> OnConnectionError(absl::Status why);

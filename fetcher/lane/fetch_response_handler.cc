@@ -210,8 +210,9 @@ void FetchResponseHandler::OnWriteFailed(const FetchedRecords& fetched, const Wr
   if (result.damaged) {
     partitions_.DropResponse(partition, result.status);
   } else {
-    // In durable mode the log must be flushed before the next fetch: some records may be written, but not on the disk.
-    if (config_.flush_mode == FlushMode::kDurable) partitions_.Become(partition, FetchState::kLookingUpEpoch);
+    // Some records may be written, but not on the disk. If they must be, they are flushed before the next fetch.
+    if (config_.flush_mode == FlushMode::kDurable || log.FlushDeadline(log.log_end_offset()) != Clock::TimePoint::max())
+      partitions_.Become(partition, FetchState::kLookingUpEpoch);
     partitions_.MarkFailed(partition, result.status);
   }
   partitions_.Publish(partition);

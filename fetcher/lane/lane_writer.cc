@@ -24,7 +24,7 @@ WriteResult LaneWriter::Begin(const FetchedRecords& fetched) {
   const std::optional<absl::Status> written = fetched.partition->log().AppendNow(queue_, fetched.batches);
   if (!written) return result;
   if (!written->ok()) return {.status = *written};
-  const bool flush = config_.flush_mode == FlushMode::kDurable;
+  const bool flush = MustFlush(fetched.partition->log());
   result.remaining = flush ? WriteResult::Remaining::kFlush : WriteResult::Remaining::kNothing;
   return result;
 }
@@ -58,8 +58,7 @@ asio::awaitable<WriteResult> LaneWriter::Finish(const FetchedRecords& fetched, W
     const ByteSpan good = fetched.batches.first(begun.good_bytes);
     written = co_await log.AppendAsFollower(queue_, good, HintFor(good), /*checked=*/true);
   }
-  if (written.ok() && config_.flush_mode == FlushMode::kDurable)
-    written = co_await log.FlushUpTo(queue_, log.log_end_offset());
+  if (written.ok() && MustFlush(log)) written = co_await Flush(log);
   if (!written.ok()) co_return WriteResult{.status = written};
   begun.remaining = WriteResult::Remaining::kNothing;
   co_return begun;
@@ -67,8 +66,22 @@ asio::awaitable<WriteResult> LaneWriter::Finish(const FetchedRecords& fetched, W
 
 asio::awaitable<absl::Status> LaneWriter::MakeDurable(PartitionLog& log) {
   if (!log.failure().ok()) co_return log.failure();
-  if (config_.flush_mode == FlushMode::kCached) co_return absl::OkStatus();
-  co_return co_await log.FlushUpTo(queue_, log.log_end_offset());
+  if (!MustFlush(log)) co_return absl::OkStatus();
+  co_return co_await Flush(log);
+}
+
+bool LaneWriter::MustFlush(const PartitionLog& log) const {
+  if (config_.flush_mode == FlushMode::kDurable) return true;
+  if (config_.replica_id < BrokerId{0}) return false;
+  const Clock::TimePoint deadline = log.FlushDeadline(log.log_end_offset());
+  return deadline != Clock::TimePoint::max() && deadline <= config_.clock->Now();
+}
+
+asio::awaitable<absl::Status> LaneWriter::Flush(PartitionLog& log) {
+  const Clock::TimePoint began = config_.clock->Now();
+  const absl::Status flushed = co_await log.FlushUpTo(queue_, log.log_end_offset());
+  if (flushed.ok()) log.NoteFlushed(began);
+  co_return flushed;
 }
 
 }  // namespace slipstream

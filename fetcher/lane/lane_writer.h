@@ -43,8 +43,8 @@ class LaneWriter {
   LaneWriter(LaneKind kind, IoQueue& queue, const FetcherConfig& config, Restart restart)
       : kind_(kind), queue_(queue), config_(config), restart_(std::move(restart)) {}
 
-  // Checks the records, and writes them at once if they are few. Finish does the rest: larger writes, the flush in
-  // durable mode, and the good records in front of a batch that cannot be written.
+  // Checks the records, and writes them at once if they are few. Finish does the rest: larger writes, a flush that
+  // must come first, and the good records in front of a batch that cannot be written.
   //
   // The leader's log may start inside a batch, which the leader then sends whole. If that batch begins below our log
   // end, all records of our log lie below the leader's log start. Our log is then dropped, and begins again with it.
@@ -52,11 +52,15 @@ class LaneWriter {
   // Does what remains after Begin. REQUIRES: `fetched` and the response stay in memory.
   asio::awaitable<WriteResult> Finish(const FetchedRecords& fetched, WriteResult begun);
 
-  // In durable mode, flushes what an earlier process may have left unflushed (INV-19). Call before the first fetch.
+  // Returns true if the log must be flushed before the next fetch: in durable mode, and if that fetch would acknowledge
+  // records to the leader that flush.messages or flush.ms wants on the disk (LOG-96).
+  bool MustFlush(const PartitionLog& log) const;
+  // Flushes if it must. Call before the first fetch: an earlier process may have left records unflushed (INV-19).
   asio::awaitable<absl::Status> MakeDurable(PartitionLog& log);
 
  private:
   WriteResult Check(const FetchedRecords& fetched);
+  asio::awaitable<absl::Status> Flush(PartitionLog& log);
   WriteHint HintFor(ByteSpan batches) const;
 
   const LaneKind kind_;

@@ -12,6 +12,7 @@ constexpr std::chrono::milliseconds kMaintenancePerTurn{2};
 // An idle lane comes here twice a second only, and may have thousands of logs. It takes more turns, between which the
 // other lanes of the thread have theirs.
 constexpr std::chrono::milliseconds kMaintenancePerIdleRound{100};
+constexpr std::chrono::milliseconds kFlushLook{100};  // between two looks at the logs with a flush.ms
 
 }  // namespace
 
@@ -90,10 +91,26 @@ bool LogMaintenance::IsFlushing(const PartitionLog& log) const {
   return std::ranges::find(flushing_, &log) != flushing_.end();
 }
 
+bool LogMaintenance::WatchFlushTime(const FollowedPartition& partition) {
+  const TimePoint deadline = partition.log().FlushDeadline(partition.log().log_end_offset());
+  if (deadline == TimePoint::max() || deadline == TimePoint::min()) return false;
+  flushed_by_time_.insert(partition.name());
+  return deadline <= config_.clock->Now() + kFlushLook + config_.replica_fetch_wait_max;
+}
+
+void LogMaintenance::StartTimedFlushes(const FlushEnded& ended) {
+  next_flush_look_ = config_.clock->Now() + kFlushLook;
+  for (const TopicPartition& name : std::exchange(flushed_by_time_, {}))
+    if (FollowedPartition* const partition = partitions_.Find(name); partition != nullptr && !partition->fetch.failed)
+      FlushIfDue(*partition, ended);
+}
+
 // What an fsync under way does not include is due again with the next write.
 void LogMaintenance::FlushIfDue(FollowedPartition& partition, FlushEnded ended) {
   PartitionLog& log = partition.log();
-  if (config_.flush_mode == FlushMode::kDurable || !log.FlushDue() || IsFlushing(log)) return;
+  if (config_.flush_mode == FlushMode::kDurable) return;
+  const bool is_due = WatchFlushTime(partition) || log.FlushDue();
+  if (!is_due || IsFlushing(log)) return;
   flushing_.push_back(&log);
   const auto flushed = std::make_shared<absl::Status>();
   run_.Spawn(Flush(log, flushed), [this, name = partition.name(), &log, flushed, ended = std::move(ended)] {
@@ -107,7 +124,9 @@ void LogMaintenance::FlushIfDue(FollowedPartition& partition, FlushEnded ended) 
 }
 
 asio::awaitable<void> LogMaintenance::Flush(PartitionLog& log, std::shared_ptr<absl::Status> flushed) {
+  const TimePoint began = config_.clock->Now();
   *flushed = co_await log.Flush(queue_);
+  if (flushed->ok()) log.NoteFlushed(began);
 }
 
 void LogMaintenance::OnFlushed(FollowedPartition& partition, const absl::Status& flushed) {
@@ -116,6 +135,7 @@ void LogMaintenance::OnFlushed(FollowedPartition& partition, const absl::Status&
 }
 
 void LogMaintenance::OnTransferred(const FollowedPartition& partition) {
+  WatchFlushTime(partition);
   const TimePoint now = config_.clock->Now();
   if (now - partition.maintained_at >= config_.retention_check_interval) to_maintain_.push_back(partition.name());
   if (now - partition.compaction_looked_at >= config_.compaction.backoff) to_compact_.push_back(partition.name());

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "fetcher/lane/lane_partitions.h"
@@ -49,6 +50,9 @@ class LogMaintenance {
   // writes go on meanwhile, since a slow disk may take seconds. Calls `ended` afterwards. In durable mode each write is
   // flushed anyway.
   void FlushIfDue(FollowedPartition& partition, FlushEnded ended);
+  // Flushes the logs that have had no write since, but whose flush.ms ends before the lane is here again.
+  bool TimedFlushesDue() const { return !flushed_by_time_.empty() && config_.clock->Now() >= next_flush_look_; }
+  void StartTimedFlushes(const FlushEnded& ended);
   bool IsFlushing(const PartitionLog& log) const;
   // Call when an fsync of the log has ended, in the lane that has the partition now.
   void OnFlushed(FollowedPartition& partition, const absl::Status& flushed);
@@ -65,6 +69,8 @@ class LogMaintenance {
 
  private:
   asio::awaitable<void> Flush(PartitionLog& log, std::shared_ptr<absl::Status> flushed);
+  // Returns true if flush.ms wants a flush of the log now. If it wants one later, StartTimedFlushes looks again.
+  bool WatchFlushTime(const FollowedPartition& partition);
   void Maintain(FollowedPartition& partition);
   FollowedPartition* BeingCompacted();                              // nullptr: none of this lane
   FollowedPartition* TakeNext(std::vector<TopicPartition>& names);  // nullptr: it has left the lane
@@ -79,6 +85,8 @@ class LogMaintenance {
   SegmentFileDeleter deleter_;
   std::vector<TopicPartition> to_maintain_, to_compact_;  // logs still to do in this round
   TimePoint next_maintenance_ = TimePoint::min(), next_compaction_ = TimePoint::min();
+  std::set<TopicPartition> flushed_by_time_;  // logs with unflushed records and a flush.ms
+  TimePoint next_flush_look_ = TimePoint::min();
 };
 
 }  // namespace slipstream

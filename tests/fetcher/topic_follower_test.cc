@@ -254,16 +254,15 @@ TEST_F(FailingDiskTest, Log143_ARunThatHasAnEndEndsWithoutWhatLiesOffline) {
   EXPECT_FALSE(ended_.has_value());
 }
 
-// What happened: the run waited for ever for a batch that no retry brings in.
-TEST_F(FailingDiskTest, Log71_ABatchAboveSegmentBytesEndsARunThatHasAnEnd) {
+// What happened: after segment.bytes was lowered, older batches stopped the copy for good.
+TEST_F(FailingDiskTest, Log71_ABatchAboveSegmentBytesIsCopied) {
   CreateAndServe(1);
   log_config_.segment_bytes = 50;
   Follow(/*until_caught_up=*/true);
   RunUntil([this] { return follower_->CaughtUp(); });
   StopFollowing();
-  EXPECT_TRUE(absl::IsInvalidArgument(*ended_)) << *ended_;
-  EXPECT_THAT(std::string(ended_->message()),
-              ::testing::MatchesRegex("t-0: batch of [0-9]+ bytes is above segment.bytes, 50"));
+  EXPECT_TRUE(ended_->ok()) << *ended_;
+  EXPECT_GT(std::filesystem::file_size(copy_dirs_[0] / "t-0" / "00000000000000000000.log"), 50u);
 }
 
 // What happened: with its only directory offline, the follower tried for ever and said nothing of it.

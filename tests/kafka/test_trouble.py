@@ -10,7 +10,7 @@ from kafka_cluster import wait_until
 from log_files import copied_end_offset
 
 SEGMENT_BYTES = 1 << 20  # of our copies
-BAD = ("gap", "again", "old", "large", "damaged")
+BAD = ("gap", "again", "old", "damaged")
 
 
 def old_message(value):
@@ -73,8 +73,8 @@ class TroubleTest(KafkaTestCase):
 
     def test_without_a_gap_the_exit_code_is_that_of_a_failure(self):
         run = self.check(EXIT_RUNTIME, *self.follow_all("whole", "old", "large"), "--until", "caught-up")
-        self.assert_each_is_named_once(run, ("old", "large"))
-        self.assertIn("segment.bytes", run.stderr)
+        self.assert_each_is_named_once(run, ("old",))
+        self.verify(self.copy, "large")  # a batch above segment.bytes is no trouble
 
     def test_a_run_without_an_end_follows_the_others(self):
         run = self.start(*self.follow_all())

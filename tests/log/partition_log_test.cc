@@ -196,8 +196,9 @@ TEST_F(PartitionLogTest, Log71_OneRunIsSplitOverSegmentsAtBatchBoundaries) {
   EXPECT_TRUE(HasFile(3, kLogSuffix) && HasFile(6, kLogSuffix) && HasFile(9, kLogSuffix));
   EXPECT_THAT(Read(4, 10), ElementsAre(4, 5)) << "one segment a read (LOG-147)";
   EXPECT_EQ(log_->size_bytes(), 10 * size);
-  const absl::Status too_large = Append({.base_offset = 10, .value_bytes = 4 * size});
-  EXPECT_TRUE(absl::IsInvalidArgument(too_large)) << too_large;
+  ASSERT_TRUE(Append({.base_offset = 10, .value_bytes = 4 * size}).ok());
+  ASSERT_TRUE(Append({.base_offset = 11}).ok());
+  EXPECT_TRUE(HasFile(10, kLogSuffix) && HasFile(11, kLogSuffix)) << "a larger batch has a segment of its own";
 }
 
 TEST_F(PartitionLogTest, Log85_Log170_HoleMovesTheBaseOfTheNewSegment) {

@@ -105,6 +105,34 @@ TEST_F(LaneGroupTest, APartitionThatWakesIsFetchedByTheTail) {
   EXPECT_EQ(Leader(LaneKind::kIdle).fetches.size(), idle_fetches);
 }
 
+TEST_F(LaneGroupTest, Log96_AReplicaAcknowledgesOnlyAfterTheFsyncThatIsDue) {
+  config_.replica_id = BrokerId{2};
+  queue_.sync_gate = &gate_;
+  log_config_.flush_messages = 3;
+  StartWith({kP0});
+  Serve(LaneKind::kIdle, News(kP0, 3));
+  RunUntil([&] { return queue_.syncs > 0; });
+  io_.poll();
+  for (const LaneKind kind : {LaneKind::kIdle, LaneKind::kTail, LaneKind::kBulk}) EXPECT_FALSE(Leader(kind).waiting());
+  EndTheFsync();
+  RunUntilIn(LaneKind::kTail, kP0);
+  EXPECT_EQ(Leader(LaneKind::kTail).Asked(kP0)->fetch_offset, Offset{3});
+  EXPECT_EQ(Log(kP0).recovery_point(), Offset{3});
+}
+
+TEST_F(LaneGroupTest, Log96_FlushMsHoldsWithoutALaterWrite) {
+  config_.replica_id = BrokerId{2};
+  log_config_.flush_ms = std::chrono::seconds(2);
+  Log(kP0).NoteFlushed(clock_.Now());
+  StartWith({kP0});
+  Serve(LaneKind::kIdle, News(kP0, 3));
+  RunUntilIn(LaneKind::kTail, kP0);
+  EXPECT_EQ(queue_.syncs, 0);
+  clock_.Advance(std::chrono::milliseconds(1'500));
+  Serve(LaneKind::kTail, NoRecords(kP0, 3));
+  RunUntil([&] { return Log(kP0).recovery_point() == Offset{3}; });
+}
+
 TEST_F(LaneGroupTest, AReplicaAcknowledgesWithoutWaitingForTheTailsPoll) {
   config_.replica_id = BrokerId{2};
   StartWith({kP0, kP1});
