@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/client_quotas.h"
 #include "broker/replicas/followed_partitions.h"
 #include "broker/request_table.h"
 #include "broker/requests/coordinator_handler.h"
@@ -59,6 +60,8 @@ class Cluster {
   virtual TransactionCoordinators* transactions() { return nullptr; }
   // Returns who decides what clients may do; nullptr: they may do everything.
   virtual const Authorizer* authorizer() const { return nullptr; }
+  // Returns the quotas of clients, which may change later; nullptr: there never are any.
+  virtual const ClientQuotaTable* quotas() const { return nullptr; }
   // Returns the partitions that this broker follows, for consumers; nullptr: they read from leaders only.
   virtual FollowedPartitions* followed() { return nullptr; }
   // Returns where a consumer shall read a partition that this broker does not lead any more; -1: it gets an error, and

@@ -1,8 +1,10 @@
 // A partition that this process leads: its log, and the state for serving it. Used on the log's thread.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "broker/partition/append_turn.h"
@@ -84,7 +86,8 @@ struct HostedPartition {
   }
   bool RaiseHighWatermark() {
     const Offset before = log.high_watermark();
-    log.UpdateHighWatermark(replicas.HighWatermark(before, log.log_end_offset(), min_isr, clock.Now(), is_alive));
+    const Offset all_have = replicas.HighWatermark(before, log.log_end_offset(), min_isr, clock.Now(), is_alive);
+    log.UpdateHighWatermark(awaited_flushes > 0 ? std::clamp(log.recovery_point(), before, all_have) : all_have);
     if (log.high_watermark() <= before) return false;
     high_watermark_waits.OnHighWatermark(log.high_watermark());
     if (on_high_watermark) on_high_watermark();
@@ -108,6 +111,10 @@ struct HostedPartition {
   HighWatermarkWaits high_watermark_waits;
   std::function<void()> on_high_watermark;  // called when it has risen; may be empty
   PartitionUsers users;                     // coroutines that use the partition
+  // Of LedFlushes.
+  int awaited_flushes = 0;             // while producers wait for an fsync, consumers get only what is on the disk
+  std::unique_ptr<Alarm> flush_alarm;  // nullptr until flush.ms needs it
+  Clock::TimePoint flush_alarm_at = Clock::TimePoint::max();
   bool leaving = false;  // the partition is being deleted or gets another leader, and its users must end
 };
 

@@ -118,12 +118,14 @@ void LeaderService::JoinCluster(Cluster& cluster) {
     return cluster.HasPartition(topic, topic_id, partition);
   });
   cluster.OnTopicDeleted([this](const std::string& topic) { groups_.OnTopicDeleted(topic); });
+  quotas_ = cluster.quotas();
   fetch_.Authorize(cluster.authorizer());
   produce_.Authorize(cluster.authorizer());
   if (TransactionCoordinators* const coordinators = cluster.transactions()) {
     produce_.AcceptTransactions(*coordinators);
     requests_.Serve<WriteTxnMarkersRequest>([this](const auto& request, auto& response, ClientRequest& from) {
-      return HandleWriteTxnMarkers(request, catalog_, queue_, delayed_, from.client, response);
+      if (from.meter != nullptr) from.meter->Exempt();
+      return HandleWriteTxnMarkers(request, catalog_, queue_, delayed_, from.client, response, &produce_.flushes());
     });
   }
   RemoveDescriptions(requests_);  // the catalog has only what this broker leads
@@ -133,7 +135,7 @@ void LeaderService::JoinCluster(Cluster& cluster) {
 void LeaderService::ServeRecords() {
   requests_.Serve(ServedFromVersion0<ProduceRequest>(), [this](ClientRequest& from) { return HandleProduce(from); });
   requests_.Serve(Served<FetchRequest>(), [this](ClientRequest& from) {
-    return fetch_.Exchange(std::move(from.header), from.body, from.client, from.response);
+    return fetch_.Exchange(std::move(from.header), from.body, from.client, from.response, from.meter);
   });
   requests_.Serve<ListOffsetsRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
     HandleListOffsets(request, from.header.version, catalog_, response);
@@ -249,12 +251,17 @@ asio::awaitable<absl::Status> LeaderService::Handle(RequestHeader header, std::s
                                                     WaitingClient& client, ServerResponse& answer) {
   // A response to ApiVersions cannot mislead.
   if (cluster_ != nullptr && header.api_key != ApiKey::kApiVersions) SLIP_CO_RETURN_IF_ERROR(cluster_->MayRespond());
+  std::optional<MeteredClient> metered;
+  if (quotas_ != nullptr && !quotas_->empty())
+    metered.emplace(client, header.client_id.value_or(""), *quotas_, quota_usage_, catalog_.clock());
   ClientRequest from{.header = std::move(header),
                      .body = body,
-                     .client = client,
+                     .client = metered ? *metered : client,
                      .rights = {cluster_ == nullptr ? nullptr : cluster_->authorizer(), client.identity()},
-                     .response = answer};
+                     .response = answer,
+                     .meter = metered ? &*metered : nullptr};
   const absl::Status handled = co_await requests_.Handle(from);
+  if (metered) answer.pause = metered->Finish();
   co_return handled;
 }
 
@@ -291,6 +298,8 @@ asio::awaitable<absl::Status> LeaderService::HandleProduce(ClientRequest& from) 
   ProduceResponse response;
   if (cluster_ == nullptr || !cluster_->RefuseProduce(request, from.rights, response))
     co_await produce_.Handle(request, from.header.version, from.body, from.client, response);
+  if (from.meter != nullptr) from.meter->Count(QuotaType::kProduce, from.body.size());
+  from.TellThrottleTime(response);
   if (request.acks != 0) {
     co_return from.Respond(response);
   } else if (HasError(response)) {

@@ -96,6 +96,8 @@ class LeaderService final : public RequestHandler {
   ProducerIds producer_ids_;
   CoordinatorHandler coordinators_;
   GroupCoordinator groups_;
+  const ClientQuotaTable* quotas_ = nullptr;  // the cluster's; nullptr: none
+  ClientQuotaUsage quota_usage_;
   RequestTable requests_;
   Cluster* cluster_ = nullptr;  // nullptr: the only broker
 };

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/requests/exchange.h"
+#include "broker/requests/metered_client.h"
 #include "log/asio.h"
 #include "session/server.h"
 
@@ -24,6 +25,13 @@ struct ClientRequest {
   WaitingClient& client;
   ClientRights rights;
   ServerResponse& response;
+  MeteredClient* meter = nullptr;  // the same as `client`; nullptr: the cluster has no quotas
+
+  // Writes the throttle time into a response that has a field for it.
+  void TellThrottleTime(auto& message) const {
+    if constexpr (requires { message.throttle_time_ms; })
+      if (meter != nullptr) message.throttle_time_ms = meter->throttle_time_ms();
+  }
 
   // For the handlers that get a request as bytes.
   absl::Status Decode(auto& request) const { return DecodeRequestBody(body, header.version, request); }
@@ -90,6 +98,7 @@ class RequestTable {
       else
         SLIP_CO_RETURN_IF_ERROR(co_await respond());
     }
+    from.TellThrottleTime(exchange.response);
     co_return exchange.Encode(from.header, from.response.frame);
   }
 

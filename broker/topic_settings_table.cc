@@ -70,7 +70,6 @@ absl::Status CheckWord(absl::string_view value, std::span<const char* const> wor
 }
 
 constexpr const char* kBooleans[] = {"true", "false"};
-constexpr const char* kCodecs[] = {"producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"};
 constexpr const char* kTimestampTypes[] = {"CreateTime", "LogAppendTime"};
 
 TopicSetting KeptSwitch(const char* name) {
@@ -137,6 +136,21 @@ absl::Status SetTimestampType(absl::string_view value, TopicConfig& config) {
   return CheckWord(value, kTimestampTypes);
 }
 
+std::string ShowCompressionType(const TopicConfig& config) {
+  for (const auto& [word, codec] : kCompressionTypes)
+    if (codec == config.log.compression) return word;
+  return "";
+}
+
+absl::Status SetCompressionType(absl::string_view value, TopicConfig& config) {
+  std::vector<const char*> words;
+  for (const auto& [word, codec] : kCompressionTypes) {
+    if (word == value) config.log.compression = codec;
+    words.push_back(word);
+  }
+  return CheckWord(value, words);
+}
+
 absl::Status SetRemoteStorage(absl::string_view value, TopicConfig&) {
   const std::string word = absl::AsciiStrToLower(value);
   if (word == "true") return absl::InvalidArgumentError("this broker has no tiered storage");
@@ -177,24 +191,20 @@ std::vector<TopicSetting> OfRecords() {
 
 std::vector<TopicSetting> WithoutPartInDeletion() {
   constexpr ConfigType kInt = ConfigType::kInt, kLong = ConfigType::kLong;
-  constexpr int64_t kInt32Max = std::numeric_limits<int32_t>::max();
-  constexpr const char* kForever = "9223372036854775807";
   return {
-      {"compression.type", ConfigType::kString, [](const TopicConfig&) { return std::string("producer"); },
-       [](absl::string_view value, TopicConfig&) { return CheckWord(value, kCodecs); },
-       /*changes_something=*/false},
+      {"compression.type", ConfigType::kString, ShowCompressionType, SetCompressionType},
       {"max.message.bytes", kInt, [](const TopicConfig& config) { return absl::StrCat(config.message_bytes_max); },
        SetMessageBytesMax},
       OfLog("flush.messages", &LogConfig::flush_messages),
       OfLog("index.interval.bytes", &LogConfig::index_interval_bytes),
       OfLog("segment.index.bytes", &LogConfig::segment_index_bytes),
-      KeptNumber("compression.gzip.level", kInt, "-1", -1, 9),
-      KeptNumber("compression.lz4.level", kInt, "9", 1, 17),
-      KeptNumber("compression.zstd.level", kInt, "3", -131072, 22),
-      KeptNumber("flush.ms", kLong, kForever, 0, kNoBound),
-      KeptNumber("max.decompressed.message.bytes", kInt, "2147483639", 1, kInt32Max),
-      KeptNumber("message.timestamp.after.max.ms", kLong, kForever, 0, kNoBound),
-      KeptNumber("message.timestamp.before.max.ms", kLong, kForever, 0, kNoBound),
+      OfLog("compression.gzip.level", &LogConfig::gzip_level),
+      OfLog("compression.lz4.level", &LogConfig::lz4_level),
+      OfLog("compression.zstd.level", &LogConfig::zstd_level),
+      OfLog("flush.ms", &LogConfig::flush_ms),
+      OfLog("max.decompressed.message.bytes", &LogConfig::record_bytes_max),
+      OfLog("message.timestamp.after.max.ms", &LogConfig::timestamp_after_max),
+      OfLog("message.timestamp.before.max.ms", &LogConfig::timestamp_before_max),
       KeptNumber("remote.copy.lag.bytes", kLong, "-1", -1, kNoBound),
       KeptNumber("remote.copy.lag.ms", kLong, "0", -1, kNoBound),
       KeptNumber("segment.jitter.ms", kLong, "0", 0, kNoBound),

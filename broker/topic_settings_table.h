@@ -7,7 +7,9 @@
 #include <absl/strings/string_view.h>
 
 #include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/topic_settings.h"
@@ -56,18 +58,31 @@ inline bool SetCleanupPolicy(absl::string_view list, LogConfig& log) {
   return true;
 }
 
+// The values of compression.type.
+inline constexpr std::pair<const char*, std::optional<Compression>> kCompressionTypes[] = {
+    {"producer", std::nullopt},       {"uncompressed", Compression::kNone}, {"gzip", Compression::kGzip},
+    {"snappy", Compression::kSnappy}, {"lz4", Compression::kLz4},           {"zstd", Compression::kZstd}};
+
 // The settings of brokers that are defaults for topics, and that have an effect here.
 struct TopicDefaultName {
   const char *of_topic, *of_broker;
 };
 inline constexpr TopicDefaultName kTopicDefaultNames[] = {
     {"cleanup.policy", "log.cleanup.policy"},
+    {"compression.gzip.level", "compression.gzip.level"},
+    {"compression.lz4.level", "compression.lz4.level"},
+    {"compression.type", "compression.type"},
+    {"compression.zstd.level", "compression.zstd.level"},
     {"delete.retention.ms", "log.cleaner.delete.retention.ms"},
     {"file.delete.delay.ms", "log.segment.delete.delay.ms"},
     {"flush.messages", "log.flush.interval.messages"},
+    {"flush.ms", "log.flush.interval.ms"},
     {"index.interval.bytes", "log.index.interval.bytes"},
     {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
+    {"max.decompressed.message.bytes", "max.decompressed.message.bytes"},
     {"max.message.bytes", "message.max.bytes"},
+    {"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
+    {"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"},
     {"message.timestamp.type", "log.message.timestamp.type"},
     {"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
     {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},

@@ -64,6 +64,7 @@ void GroupCoordinator::GoOnWithout(Group& group, ConsumerGroup::State before) {
 GroupCoordinator::Group& GroupCoordinator::GetOrCreate(const std::string& name) {
   if (Group* const group = Find(name)) return *group;
   if (groups_.size() >= groups_before_sweep_) {
+    for (const auto& [other, group] : groups_) RemoveSilent(*group);
     absl::erase_if(groups_, [](const auto& entry) {
       return entry.second->waiting.empty() && entry.second->members.members().empty();
     });
@@ -255,8 +256,10 @@ void GroupCoordinator::Handle(const ListGroupsRequest& request, ListGroupsRespon
     listed.group_state = state;
     listed.group_type = kGroupType;
   };
-  for (const auto& [name, group] : groups_)
+  for (const auto& [name, group] : groups_) {
+    RemoveSilent(*group);
     add(name, group->members.protocol_type(), StateName(group->members.state()));
+  }
   if (const GroupOffsets* const stored = offsets())
     for (const std::string& name : stored->groups())
       if (!groups_.contains(name)) add(name, "consumer", StateName(ConsumerGroup::State::kEmpty));

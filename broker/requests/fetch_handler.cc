@@ -46,7 +46,8 @@ bool LogStartMoved(const SessionPartition& wanted, const PartitionData& data) {
 }  // namespace
 
 asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t version, WaitingClient& client,
-                                           FetchResponse& response, std::vector<FileRegion>& regions) {
+                                           FetchResponse& response, std::vector<FileRegion>& regions,
+                                           MeteredClient* meter) {
   const Clock::TimePoint now = delayed_.clock().Now();
   const auto deadline = now + std::chrono::milliseconds(std::clamp(request.max_wait_ms, 0, kMaxWaitMs));
   const int64_t bytes_max = std::min<int64_t>(request.max_bytes, kFetchBytesMax);
@@ -58,6 +59,7 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
                 .rights = ClientRights(authorizer_, client.identity())};
   limits.is_refused = limits.replica >= BrokerId{0} && !limits.rights.MayInCluster(AclOperation::kClusterAction);
   limits.may_read_followed = limits.replica < BrokerId{0} && version >= kReadsFollowersFromVersion;
+  if (meter != nullptr) LimitByQuota(*meter, limits);
   FetchContext context = sessions_.Open(request, version, now);
   if (context.session() != nullptr) SessionReader::Of(*context.session(), limits.replica, now);
   Pass pass;
@@ -71,7 +73,7 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
         !has_noted && (!is_current_ || is_current_(limits.replica, request.replica_state.replica_epoch));
     has_noted |= limits.notes_offsets;
     Read(context, limits, std::move(followed), pass);
-    const bool enough = pass.bytes >= limits.bytes_min || pass.respond_now || context.empty();
+    const bool enough = pass.bytes >= limits.bytes_min || pass.respond_now || context.empty() || limits.is_throttled;
     if (enough || delayed_.stopped() || delayed_.clock().Now() >= deadline) break;
     if (co_await Park(context, pass, limits, deadline, client) == Completion::kClientLeft) co_return;
   }
@@ -80,14 +82,29 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
   regions.clear();
   for (const size_t i : named)
     if (pass.reads[i].records.bytes > 0) regions.push_back(std::move(pass.reads[i].records));
+  if (meter == nullptr) co_return;
+  if (limits.replica < BrokerId{0}) meter->Count(QuotaType::kFetch, static_cast<uint64_t>(pass.bytes));
+  response.throttle_time_ms = meter->throttle_time_ms();
+}
+
+void FetchHandler::LimitByQuota(MeteredClient& meter, Limits& limits) {
+  if (limits.replica >= BrokerId{0}) {
+    if (!limits.is_refused) meter.Exempt();
+    return;
+  }
+  const std::optional<double> burst = meter.BurstOf(QuotaType::kFetch);
+  if (!burst) return;
+  limits.bytes_max = static_cast<int64_t>(std::min(static_cast<double>(limits.bytes_max), *burst));
+  limits.bytes_min = std::min(limits.bytes_min, limits.bytes_max);
+  limits.is_throttled = meter.Count(QuotaType::kFetch, 0);
 }
 
 asio::awaitable<absl::Status> FetchHandler::Exchange(RequestHeader header, ByteSpan body, WaitingClient& client,
-                                                     ServerResponse& answer) {
+                                                     ServerResponse& answer, MeteredClient* meter) {
   FetchRequest request;
   SLIP_CO_RETURN_IF_ERROR(DecodeRequestBody(body, header.version, request));
   FetchResponse response;
-  co_await Handle(request, header.version, client, response, answer.regions);
+  co_await Handle(request, header.version, client, response, answer.regions, meter);
   co_return EncodeResponseInto(response, header.version, header.correlation_id, answer.frame);
 }
 
@@ -159,7 +176,7 @@ FetchHandler::PartitionRead FetchHandler::Take(FollowedRead read, const Limits& 
                                                PartitionData& data) {
   data = std::move(read.data);
   const bool fits = bytes_so_far == 0 || static_cast<int64_t>(read.records.bytes) <= limits.bytes_max - bytes_so_far;
-  if (!fits) read.records = {};  // the session's next fetch begins with this partition
+  if (!fits || limits.is_throttled) read.records = {};  // the session's next fetch begins with this partition
   return {.records = ToRegion(std::move(read.records)),
           .followed = std::move(read.watch),
           .changes_seen = read.changes_seen};
@@ -214,6 +231,7 @@ FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted
   if (limits.read_committed) data.aborted_transactions.emplace();
   if (diverges || (asked.fetch_offset >= bound && asked.fetch_offset <= log.high_watermark()))
     return {.partition = partition};
+  if (in_range && limits.is_throttled) return {.partition = partition};
   if (in_range && throttle_.Withholds(log.partition(), ReaderOf(*partition, limits.replica), delayed_.clock().Now()))
     return {.partition = partition, .withheld = true};
   const int64_t room =

@@ -11,6 +11,7 @@
 
 #include "broker/partition/delayed_operation.h"
 #include "broker/replicas/followed_partitions.h"
+#include "broker/requests/metered_client.h"
 #include "broker/topic_catalog.h"
 #include "session/fetch_session_cache.h"
 #include "session/server.h"
@@ -39,12 +40,14 @@ class FetchHandler {
   // Checks what clients may read, from now on. `authorizer` outlives the handler; nullptr: everything.
   void Authorize(const Authorizer* authorizer) { authorizer_ = authorizer; }
   // Sets `regions` to where the records of the response lie, in its order. Waits for more records if there are fewer
-  // than the client asked for, until its max_wait_ms is over or it closes the connection.
+  // than the client asked for, until its max_wait_ms is over or it closes the connection. `meter`: nullptr if the
+  // cluster has no client quotas.
   asio::awaitable<void> Handle(const FetchRequest& request, int16_t version, WaitingClient& client,
-                               FetchResponse& response, std::vector<FileRegion>& regions);
+                               FetchResponse& response, std::vector<FileRegion>& regions,
+                               MeteredClient* meter = nullptr);
   // Decodes a Fetch request, handles it, and encodes the response.
   asio::awaitable<absl::Status> Exchange(RequestHeader header, ByteSpan body, WaitingClient& client,
-                                         ServerResponse& answer);
+                                         ServerResponse& answer, MeteredClient* meter = nullptr);
 
  private:
   struct Limits {
@@ -58,6 +61,7 @@ class FetchHandler {
     ClientRights rights;
     bool is_refused = false;         // says that it is a follower, and has no right to be one
     bool may_read_followed = false;  // a consumer that knows of other replicas than the leader
+    bool is_throttled = false;       // a consumer above its quota, which gets no records
   };
   struct PartitionRead {
     HostedPartition* partition = nullptr;  // nullptr: nothing to read here; PartitionData says why
@@ -78,6 +82,8 @@ class FetchHandler {
     bool respond_now = false;
   };
 
+  // Limits a consumer's fetch by its quota. Followers have none.
+  static void LimitByQuota(MeteredClient& meter, Limits& limits);
   // Reads those of the partitions that this broker follows. Their logs belong to other threads, so this waits.
   asio::awaitable<FollowedReads> ReadFollowed(FetchContext& context, const Limits& limits);
   // Reads the partitions that may have news. Later calls skip those without news until they change.

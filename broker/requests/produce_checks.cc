@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "log/compression.h"
@@ -48,48 +50,97 @@ ProduceVerdict OfUnpacking(const absl::Status& status) {
 // Checks the records of a batch one after the other.
 class RecordChecks {
  public:
-  RecordChecks(RecordBatchView batch, bool keys_needed) : expected_(batch.base_offset()), keys_needed_(keys_needed) {}
+  RecordChecks(RecordBatchView batch, bool keys_needed, const RecordLimits& limits)
+      : expected_(batch.base_offset()), keys_needed_(keys_needed), limits_(limits) {
+    if (batch.compression_code() == 0) limits_.decompressed_bytes_max = RecordLimits().decompressed_bytes_max;
+  }
 
   // Returns false if the batch is wrong whatever comes next: offset deltas must rise by one from 0.
-  bool Add(Offset offset, bool has_key) {
-    if (offset != expected_) {
-      verdict_ = Invalid(absl::StrCat("record ", expected_.value, " has offset delta ", offset.value));
+  bool Add(const ScannedRecord& record) {
+    if (record.offset != expected_ || record.body_bytes > limits_.decompressed_bytes_max) {
+      RefuseBatch(record);
       return false;
     }
-    if (keys_needed_ && !has_key) AddKeyless();
+    if (keys_needed_ && !record.has_key)
+      AddKeyless();
+    else if (record.timestamp < limits_.earliest || record.timestamp > limits_.latest)
+      AddOutOfTime(record.timestamp);
+    max_timestamp_ = std::max(max_timestamp_, record.timestamp);
     expected_ = expected_ + 1;
     return true;
   }
-  const ProduceVerdict& verdict() const { return verdict_; }
+  ProduceVerdict TakeVerdict() {
+    verdict_.max_timestamp = max_timestamp_;
+    return std::move(verdict_);
+  }
 
  private:
-  void AddKeyless() {
+  [[gnu::cold]] void RefuseBatch(const ScannedRecord& record) {
+    if (record.offset != expected_) {
+      verdict_ = Invalid(absl::StrCat("record ", expected_.value, " has offset delta ", record.offset.value));
+    } else {
+      verdict_ = Invalid(absl::StrCat("record ", expected_.value, " unpacks to ", record.body_bytes,
+                                      " bytes, max.decompressed.message.bytes is ", limits_.decompressed_bytes_max));
+    }
+  }
+  [[gnu::cold]] void AddKeyless() {
     if (verdict_.error == KafkaError::kNone)
       verdict_ = Invalid("a record has no key, and the topic is compacted by keys");
+    NameRecord();
+  }
+  // As in Kafka, this error wins over that of a missing key.
+  [[gnu::cold]] void AddOutOfTime(Timestamp timestamp) {
+    if (timestamp == Timestamp{}) return;  // the record has none
+    if (std::exchange(verdict_.error, KafkaError::kInvalidTimestamp) != KafkaError::kInvalidTimestamp) {
+      const bool is_late = timestamp > limits_.latest;
+      verdict_.message = absl::StrCat("record ", expected_.value, " has timestamp ", timestamp.value,
+                                      is_late ? ", message.timestamp.after.max.ms allows at most "
+                                              : ", message.timestamp.before.max.ms allows at least ",
+                                      is_late ? limits_.latest.value : limits_.earliest.value);
+    }
+    NameRecord();
+  }
+  void NameRecord() {
     if (verdict_.records.size() < ProduceVerdict::kRecordsMax)
       verdict_.records.push_back(static_cast<int32_t>(expected_.value));
   }
 
   Offset expected_;
   const bool keys_needed_;
+  RecordLimits limits_;
+  Timestamp max_timestamp_;
   ProduceVerdict verdict_;
 };
 
-ProduceVerdict CheckInside(RecordBatchView batch, bool keys_needed) {
+ProduceVerdict CheckInside(RecordBatchView batch, bool keys_needed, const RecordLimits& limits) {
   std::vector<std::byte> storage;
   const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, kPlainBytesAtOnce, storage);
   if (absl::IsResourceExhausted(plain.status())) return {.is_large = true};
   if (!plain.ok()) return OfUnpacking(plain.status());
   RecordCursor cursor(batch, *plain);
-  RecordChecks checks(batch, keys_needed);
-  while (cursor.Next())
-    if (!checks.Add(cursor.record().offset, cursor.record().key.has_value())) return checks.verdict();
-  return cursor.status().ok() ? checks.verdict() : Invalid(cursor.status().message());
+  RecordChecks checks(batch, keys_needed, limits);
+  while (cursor.Next()) {
+    const Record& record = cursor.record();
+    if (!checks.Add({record.offset, record.key.has_value(), record.timestamp, cursor.body_bytes()}))
+      return checks.TakeVerdict();
+  }
+  return cursor.status().ok() ? checks.TakeVerdict() : Invalid(cursor.status().message());
 }
 
 }  // namespace
 
-ProduceVerdict CheckProducedRecords(ByteSpan records, int16_t version, int32_t batch_bytes_max, bool compacted) {
+RecordLimits RecordLimitsOf(const LogConfig& topic, Clock& clock) {
+  constexpr std::chrono::milliseconds kNoLimit = std::chrono::milliseconds::max();
+  RecordLimits limits{.decompressed_bytes_max = topic.record_bytes_max};
+  if (topic.log_append_time) return limits;
+  if (topic.timestamp_before_max != kNoLimit)
+    limits.earliest = Timestamp{clock.WallTime().value - topic.timestamp_before_max.count()};
+  if (topic.timestamp_after_max != kNoLimit) limits.latest = Later(clock.WallTime(), topic.timestamp_after_max);
+  return limits;
+}
+
+ProduceVerdict CheckProducedRecords(ByteSpan records, int16_t version, int32_t batch_bytes_max, bool compacted,
+                                    const RecordLimits& limits) {
   BatchWalker walker(records);
   if (!walker.Next()) {
     if (absl::IsUnimplemented(walker.status())) return Invalid("only batches of magic 2 are accepted");
@@ -103,24 +154,24 @@ ProduceVerdict CheckProducedRecords(ByteSpan records, int16_t version, int32_t b
                   absl::StrCat("batch of ", records.size(), " bytes, ", batch_bytes_max, " is the most allowed"));
   if (!batch.CrcValid()) return Refuse(KafkaError::kCorruptMessage, "the CRC is wrong");
   ProduceVerdict verdict = CheckHeader(batch, version);
-  return verdict.error == KafkaError::kNone ? CheckInside(batch, compacted) : verdict;
+  return verdict.error == KafkaError::kNone ? CheckInside(batch, compacted, limits) : verdict;
 }
 
-ProduceVerdict CheckLargeRecords(RecordBatchView batch, bool compacted) {
-  RecordChecks checks(batch, compacted);
+ProduceVerdict CheckLargeRecords(RecordBatchView batch, bool compacted, const RecordLimits& limits) {
+  RecordChecks checks(batch, compacted, limits);
   bool is_wrong = false;
   RecordScan scan(batch, [&](const ScannedRecord& record) {
-    is_wrong = !checks.Add(record.offset, record.has_key);
+    is_wrong = !checks.Add(record);
     return is_wrong ? absl::CancelledError() : absl::OkStatus();
   });
   absl::Status read;
   const absl::Status unpacked =
       DecompressPiecewise(static_cast<Compression>(batch.compression_code()), batch.records(), kPlainBytesMax,
                           [&](ByteSpan piece) { return read = scan.Read(piece); });
-  if (is_wrong) return checks.verdict();
+  if (is_wrong) return checks.TakeVerdict();
   if (read.ok() && !unpacked.ok()) return OfUnpacking(unpacked);
   if (read.ok()) read = scan.Finish();
-  return read.ok() ? checks.verdict() : Invalid(read.message());
+  return read.ok() ? checks.TakeVerdict() : Invalid(read.message());
 }
 
 }  // namespace slipstream

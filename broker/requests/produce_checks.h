@@ -1,11 +1,14 @@
-// Checks a producer's records before they are appended: format, size and CRC (LOG-76..LOG-79). Pure.
+// Checks a producer's records before they are appended: format, size, CRC and timestamps (LOG-76..LOG-79). Pure.
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <vector>
 
 #include "log/bytes.h"
+#include "log/clock.h"
+#include "log/log_config.h"
 #include "log/record_batch.h"
 #include "session/wire/kafka_error.h"
 
@@ -18,14 +21,24 @@ struct ProduceVerdict {
   std::string message = {};           // for the client; empty without an error
   std::vector<int32_t> records = {};  // that the error is about; empty: about the batch
   bool is_large = false;              // not an error yet: CheckLargeRecords has to look inside
+  Timestamp max_timestamp = {};       // without an error: of the records, whatever the batch's header says
 };
+
+// What each record of a batch must keep to.
+struct RecordLimits {
+  Timestamp earliest{std::numeric_limits<int64_t>::min()}, latest{std::numeric_limits<int64_t>::max()};
+  int32_t decompressed_bytes_max = std::numeric_limits<int32_t>::max();
+};
+// Returns the limits for records that arrive now. Reads the clock only if the topic limits timestamps.
+RecordLimits RecordLimitsOf(const LogConfig& topic, Clock& clock);
 
 // Accepts exactly one batch of magic 2. `version`: of the Produce request; zstd needs 7 or higher. `batch_bytes_max`:
 // max.message.bytes. `compacted`: the topic is compacted, so each record needs a key.
-ProduceVerdict CheckProducedRecords(ByteSpan records, int16_t version, int32_t batch_bytes_max, bool compacted);
+ProduceVerdict CheckProducedRecords(ByteSpan records, int16_t version, int32_t batch_bytes_max, bool compacted,
+                                    const RecordLimits& limits = {});
 
 // Finishes the check of a batch that unpacks to more than a megabyte. Takes up to a second, so call it on a thread that
 // serves nobody. It needs little memory.
-ProduceVerdict CheckLargeRecords(RecordBatchView batch, bool compacted);
+ProduceVerdict CheckLargeRecords(RecordBatchView batch, bool compacted, const RecordLimits& limits = {});
 
 }  // namespace slipstream

@@ -2,11 +2,14 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/this_coro.hpp>
+
 #include <algorithm>
 #include <utility>
 
 #include "broker/partition/producer_sequence.h"
 #include "broker/requests/api_error.h"
+#include "broker/requests/recompression.h"
 #include "log/check.h"
 #include "log/clock.h"
 
@@ -54,15 +57,29 @@ ProduceVerdict ForProducer(KafkaError error, int16_t version) {
 
 // Returns kNone if the batch can be appended as far as transactions are concerned.
 KafkaError CheckTransaction(const HostedPartition& partition, const RecordBatchView& batch,
-                            std::optional<uint64_t> ticket) {
+                            std::optional<uint64_t> ticket, bool is_added_by_leader) {
   if (batch.producer_id() < 0) return KafkaError::kNone;
   const ProducerState* const known = partition.log.producers().Find(batch.producer_id());
   if (IsInTransaction(known, batch.producer_epoch()))
     return batch.is_transactional() ? KafkaError::kNone : KafkaError::kInvalidTxnState;
   if (!batch.is_transactional()) return KafkaError::kNone;
+  // This batch has overtaken one that the client will send again. CheckSequence sees that only of a known producer.
+  if (is_added_by_leader && known == nullptr && batch.base_sequence() != 0)
+    return KafkaError::kOutOfOrderSequenceNumber;
   // Without a ticket the transaction was open when the request came, and has ended since: the coordinator must say what
   // that means for these records.
   return ticket ? partition.beginning.MayBegin(batch, *ticket) : KafkaError::kNotEnoughReplicas;
+}
+
+// Retention and searches by time go by the header, and some producers leave its largest timestamp unset (LOG-78).
+void StampTime(std::span<std::byte> batch, Timestamp of_records, const TopicConfig& topic, Clock& clock,
+               PartitionProduceResponse& answer) {
+  if (topic.log.log_append_time) {
+    answer.log_append_time_ms = clock.WallTime();
+    StampLogAppendTime(batch, answer.log_append_time_ms);
+  } else if (RecordBatchView(batch).max_timestamp() != of_records) {
+    StampMaxTimestamp(batch, of_records);
+  }
 }
 
 }  // namespace
@@ -106,6 +123,7 @@ asio::awaitable<std::vector<ProduceHandler::Beginning>> ProduceHandler::BeginTra
         continue;
       }
       beginning.ticket = partition->beginning.Enter(batch, catalog_.clock().Now());
+      beginning.is_added_by_leader = version >= kLeaderAddsFrom;
       asked.push_back(partition->log.partition());
       places.push_back(beginnings.size() - 1);
     }
@@ -124,15 +142,23 @@ HostedPartition* ProduceHandler::Find(const HostedTopic* topic, const TopicProdu
   return partition;
 }
 
-asio::awaitable<ProduceVerdict> ProduceHandler::CheckOnAnotherThread(ByteSpan records, bool compacted) {
-  ProduceVerdict verdict;
+asio::awaitable<ProduceVerdict> ProduceHandler::FinishOnAnotherThread(RecordBatchView batch, TopicConfig topic,
+                                                                      bool compacted, ProduceVerdict verdict,
+                                                                      std::vector<std::byte>& recompressed) {
+  const RecordLimits limits = RecordLimitsOf(topic.log, catalog_.clock());
   co_await unpacking_.Take();  // one at a time: the other threads of the queue wait for the disk
   const TurnRelease turn(unpacking_);
-  const absl::Status checked = co_await queue_.DoBlocking([&] {
-    verdict = CheckLargeRecords(RecordBatchView(records), compacted);
+  const absl::Status done = co_await queue_.DoBlocking([&] {
+    if (verdict.is_large) verdict = CheckLargeRecords(batch, compacted, limits);
+    if (verdict.error != KafkaError::kNone || !NeedsRecompression(batch, topic)) return absl::OkStatus();
+    absl::StatusOr<std::vector<std::byte>> result = Recompress(batch, topic);
+    if (result.ok())
+      recompressed = *std::move(result);
+    else
+      verdict = {KafkaError::kMessageTooLarge, std::string(result.status().message())};
     return absl::OkStatus();
   });
-  if (!checked.ok()) verdict.error = KafkaError::kUnknownServerError;
+  if (!done.ok()) verdict.error = KafkaError::kUnknownServerError;
   co_return verdict;
 }
 
@@ -145,6 +171,7 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
     beginnings = co_await BeginTransaction(request, version, rights);
   size_t place = 0;  // in `beginnings`
   size_t named_records = 0;
+  std::vector<Unflushed> unflushed;
   std::vector<Unreplicated> unreplicated;
   response.responses.reserve(request.topic_data.size());  // answers stay where they are
   for (const TopicProduceData& data : request.topic_data) {
@@ -167,10 +194,15 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
       }
       HostedPartition* partition = Find(topic, data, produced.index, answer);
       if (partition == nullptr) continue;
-      ProduceVerdict verdict = CheckProducedRecords(produced.records.bytes, version, topic->config.message_bytes_max,
-                                                    partition->log.compacted());
-      if (verdict.is_large) {
-        verdict = co_await CheckOnAnotherThread(produced.records.bytes, partition->log.compacted());
+      const ByteSpan sent = produced.records.bytes;
+      const bool compacted = partition->log.compacted();
+      ProduceVerdict verdict = CheckProducedRecords(sent, version, topic->config.message_bytes_max, compacted,
+                                                    RecordLimitsOf(topic->config.log, catalog_.clock()));
+      std::vector<std::byte> recompressed;
+      if (verdict.error == KafkaError::kNone &&
+          (verdict.is_large || NeedsRecompression(RecordBatchView(sent), topic->config))) {
+        verdict =
+            co_await FinishOnAnotherThread(RecordBatchView(sent), topic->config, compacted, verdict, recompressed);
         topic = FindTopic(data);
         partition = Find(topic, data, produced.index, answer);
         if (partition == nullptr) continue;
@@ -181,7 +213,7 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
           if (++named_records <= ProduceVerdict::kRecordsMax) answer.record_errors.push_back({record, std::nullopt});
         continue;
       }
-      if (RecordBatchView(produced.records.bytes).is_transactional() && !request.transactional_id) {
+      if (RecordBatchView(sent).is_transactional() && !request.transactional_id) {
         SetError(answer, KafkaError::kInvalidRequest, "a batch of a transaction came without a transactional.id");
         continue;
       }
@@ -194,16 +226,19 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
         SetError(answer, KafkaError::kNotEnoughReplicas);
         continue;
       }
-      const std::span<std::byte> batch = Mutable(body, produced.records.bytes);
-      if (topic->config.log.log_append_time) {
-        answer.log_append_time_ms = catalog_.clock().WallTime();
-        StampLogAppendTime(batch, answer.log_append_time_ms);
-      }
+      const std::span<std::byte> batch = recompressed.empty() ? Mutable(body, sent) : std::span(recompressed);
+      StampTime(batch, verdict.max_timestamp, topic->config, catalog_.clock(), answer);
       auto use = std::make_unique<PartitionUse>(partition->users);
-      const std::optional<Offset> end = co_await Append(*partition, batch, beginning.ticket, answer);
+      const std::optional<Offset> end = co_await Append(*partition, batch, beginning, unflushed, answer);
       if (request.acks == -1 && end && partition->log.high_watermark() < *end)
         unreplicated.push_back({std::move(use), partition, *end, &answer});
     }
+  }
+  for (const Unflushed& write : unflushed) {
+    const absl::Status flushed = co_await write.flush->Wait();
+    if (flushed.ok()) continue;
+    SetError(*write.answer, KafkaError::kKafkaStorageError, flushed.message());
+    std::erase_if(unreplicated, [&](const Unreplicated& waiting) { return waiting.answer == write.answer; });
   }
   if (!unreplicated.empty())
     co_await WaitForHighWatermark(unreplicated, std::chrono::milliseconds(request.timeout_ms), delayed_, client);
@@ -219,10 +254,15 @@ void ProduceHandler::Unreplicated::Settle() const {
 }
 
 asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& partition, std::span<std::byte> batch,
-                                                              std::optional<uint64_t> ticket,
+                                                              Beginning beginning, std::vector<Unflushed>& unflushed,
                                                               PartitionProduceResponse& answer) {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
   co_await partition.append_turn.Take();
   const RecordBatchView view(batch);
+  const auto end = [&] { return answer.base_offset + view.last_offset_delta() + 1; };
+  const auto flush_if_due = [&] {
+    if (auto flush = flushes_.FlushFor(partition, end(), executor)) unflushed.push_back({std::move(flush), &answer});
+  };
   absl::StatusOr<SequenceVerdict> verdict = SequenceVerdict{};
   if (view.producer_id() >= 0) verdict = CheckSequence(partition.log, view);
   if (partition.leaving) {
@@ -235,15 +275,18 @@ asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& p
   } else if (verdict->duplicate_of) {
     answer.base_offset = *verdict->duplicate_of;
     answer.log_append_time_ms = view.max_timestamp();  // with which Kafka tells that it had the batch already
-  } else if (const KafkaError error = CheckTransaction(partition, view, ticket); error != KafkaError::kNone) {
+    flush_if_due();                                    // the first copy may still wait for its fsync
+  } else if (const KafkaError error = CheckTransaction(partition, view, beginning.ticket, beginning.is_added_by_leader);
+             error != KafkaError::kNone) {
     SetError(answer, error);
   } else {
     const absl::StatusOr<Offset> appended =
         co_await partition.log.AppendAsLeader(queue_, batch, partition.leader_epoch);
     if (appended.ok()) {
-      if (ticket) partition.beginning.Leave(view.producer_id());
-      partition.OnAppended(batch.size());
+      if (beginning.ticket) partition.beginning.Leave(view.producer_id());
       answer.base_offset = *appended;
+      flush_if_due();
+      partition.OnAppended(batch.size());
     } else {
       const bool above_segment_bytes = absl::IsInvalidArgument(appended.status());
       SetError(answer, above_segment_bytes ? KafkaError::kRecordListTooLarge : KafkaError::kKafkaStorageError,
@@ -253,7 +296,7 @@ asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& p
   partition.append_turn.Release();
   answer.log_start_offset = partition.log.log_start_offset();
   if (answer.error_code != KafkaError::kNone) co_return std::nullopt;
-  co_return answer.base_offset + view.last_offset_delta() + 1;
+  co_return end();
 }
 
 bool HasError(const ProduceResponse& response) {

@@ -1,4 +1,5 @@
-// Appends the batches of Produce requests. With acks=all the response waits until the in-sync replicas have them.
+// Appends the batches of Produce requests. The response waits for an fsync if the topic's settings demand one, and with
+// acks=all until the in-sync replicas have the records.
 #pragma once
 
 #include <chrono>
@@ -10,6 +11,7 @@
 
 #include "broker/partition/append_turn.h"
 #include "broker/partition/delayed_operation.h"
+#include "broker/partition/led_flushes.h"
 #include "broker/requests/produce_checks.h"
 #include "broker/topic_catalog.h"
 #include "broker/transactions.h"
@@ -22,7 +24,7 @@ class ProduceHandler {
  public:
   // All outlive the handler.
   ProduceHandler(TopicCatalog& catalog, IoQueue& queue, DelayedOperations& delayed)
-      : catalog_(catalog), queue_(queue), delayed_(delayed) {}
+      : catalog_(catalog), queue_(queue), delayed_(delayed), flushes_(queue) {}
 
   // `body`: the bytes that `request` was decoded from. Offsets and leader epochs are written into its batches. The
   // response has an error code for each partition.
@@ -32,12 +34,19 @@ class ProduceHandler {
   void Authorize(const Authorizer* authorizer) { authorizer_ = authorizer; }
   // Accepts transactions from now on. `coordinators` outlives the handler.
   void AcceptTransactions(TransactionCoordinators& coordinators) { coordinators_ = &coordinators; }
+  LedFlushes& flushes() { return flushes_; }
 
  private:
   // What a transaction's coordinator has said about a partition that the transaction writes to.
   struct Beginning {
     KafkaError error = KafkaError::kNone;
-    std::optional<uint64_t> ticket;  // nullopt: the partition has records of the transaction already
+    std::optional<uint64_t> ticket;   // nullopt: the partition has records of the transaction already
+    bool is_added_by_leader = false;  // transaction.version 2, where sequences begin at 0 in each transaction
+  };
+  // An appended batch that must be on the disk before it is acknowledged.
+  struct Unflushed {
+    std::shared_ptr<PendingFlush> flush;
+    PartitionProduceResponse* answer;
   };
 
   HostedTopic* FindTopic(const TopicProduceData& data) const;
@@ -50,11 +59,14 @@ class ProduceHandler {
   // Returns the partition to append to; nullptr: there is none, and `answer` has the error.
   HostedPartition* Find(const HostedTopic* topic, const TopicProduceData& data, int32_t number,
                         PartitionProduceResponse& answer);
-  asio::awaitable<ProduceVerdict> CheckOnAnotherThread(ByteSpan records, bool compacted);
+  // Does what takes long: finishes the check of a large batch, and fills `recompressed` if the topic has another codec.
+  asio::awaitable<ProduceVerdict> FinishOnAnotherThread(RecordBatchView batch, TopicConfig topic, bool compacted,
+                                                        ProduceVerdict verdict, std::vector<std::byte>& recompressed);
   // Returns the offset after the batch; if the producer has sent it before, where the first copy ends. nullopt:
   // refused.
   asio::awaitable<std::optional<Offset>> Append(HostedPartition& partition, std::span<std::byte> batch,
-                                                std::optional<uint64_t> ticket, PartitionProduceResponse& answer);
+                                                Beginning beginning, std::vector<Unflushed>& unflushed,
+                                                PartitionProduceResponse& answer);
 
   // An appended batch that other replicas still lack.
   struct Unreplicated {
@@ -71,6 +83,7 @@ class ProduceHandler {
   IoQueue& queue_;
   AppendTurn unpacking_;
   DelayedOperations& delayed_;
+  LedFlushes flushes_;
   const Authorizer* authorizer_ = nullptr;
   TransactionCoordinators* coordinators_ = nullptr;  // nullptr: transactions are refused
 };

@@ -1,6 +1,9 @@
 #include "broker/requests/txn_markers_handler.h"
 
+#include <boost/asio/this_coro.hpp>
+
 #include <chrono>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -20,6 +23,7 @@ struct WrittenMarker {
   HostedPartition* partition;
   Offset end;
   WrittenTxnMarkerPartition* answer;
+  std::shared_ptr<PendingFlush> flush;  // nullptr: it need not be on the disk yet
 
   bool IsReplicated() const { return partition->log.high_watermark() >= end; }
   void Settle() const {
@@ -38,9 +42,12 @@ bool IsRepeated(const ProducerState* known, const WritableTxnMarker& marker) {
 
 // Returns kNone if the leader shall write the marker. `known`: the state of its producer; nullptr: there is none.
 KafkaError CheckTxnMarker(const ProducerState* known, const WritableTxnMarker& marker) {
+  if (marker.producer_id < 0 || marker.producer_epoch < 0) return KafkaError::kInvalidRequest;
   if (known == nullptr) return KafkaError::kNone;
-  const bool is_late = marker.transaction_version >= kEpochPerTransaction ? marker.producer_epoch <= known->epoch
-                                                                          : marker.producer_epoch < known->epoch;
+  // No epoch follows the last one, so its transaction ends with a marker of the same epoch.
+  const bool must_rise =
+      marker.transaction_version >= kEpochPerTransaction && known->epoch < std::numeric_limits<int16_t>::max();
+  const bool is_late = must_rise ? marker.producer_epoch <= known->epoch : marker.producer_epoch < known->epoch;
   if (is_late) return KafkaError::kInvalidProducerEpoch;
   return marker.coordinator_epoch < known->coordinator_epoch ? KafkaError::kTransactionCoordinatorFenced
                                                              : KafkaError::kNone;
@@ -83,7 +90,8 @@ asio::awaitable<absl::StatusOr<Offset>> AppendTxnMarker(HostedPartition& partiti
 
 asio::awaitable<void> HandleWriteTxnMarkers(const WriteTxnMarkersRequest& request, TopicCatalog& catalog,
                                             IoQueue& queue, DelayedOperations& delayed, WaitingClient& client,
-                                            WriteTxnMarkersResponse& response) {
+                                            WriteTxnMarkersResponse& response, LedFlushes* flushes) {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
   std::vector<WrittenMarker> written;
   response.markers.reserve(request.markers.size());  // `written` points into the response
   for (const WritableTxnMarker& marker : request.markers) {
@@ -104,10 +112,18 @@ asio::awaitable<void> HandleWriteTxnMarkers(const WriteTxnMarkersRequest& reques
         }
         auto use = std::make_unique<PartitionUse>(partition->users);
         const std::optional<Offset> end = co_await Write(*partition, marker, queue, answer);
-        if (end) written.push_back({std::move(use), partition, *end, &answer});
+        if (!end) continue;
+        written.push_back({std::move(use), partition, *end, &answer,
+                           flushes == nullptr ? nullptr : flushes->FlushFor(*partition, *end, executor)});
       }
     }
   }
+  for (const WrittenMarker& marker : written) {
+    if (marker.flush == nullptr) continue;
+    const absl::Status flushed = co_await marker.flush->Wait();
+    if (!flushed.ok()) marker.answer->error_code = KafkaError::kKafkaStorageError;
+  }
+  std::erase_if(written, [](const WrittenMarker& marker) { return marker.answer->error_code != KafkaError::kNone; });
   co_await WaitForHighWatermark(written, kReplicationMax, delayed, client);
 }
 

@@ -39,6 +39,7 @@ std::pair<Code, const char*> Explain(KafkaError error) {
     case KafkaError::kCorruptMessage: return {Code::kInvalidArgument, "the batch is corrupt"};
     case KafkaError::kMessageTooLarge:
     case KafkaError::kRecordListTooLarge: return {Code::kInvalidArgument, "the batch is too large"};
+    case KafkaError::kInvalidTimestamp:
     case KafkaError::kInvalidRecord: return {Code::kInvalidArgument, "the batch is invalid"};
     default: return {Code::kFailed, nullptr};
   }

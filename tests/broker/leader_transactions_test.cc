@@ -158,6 +158,26 @@ TEST_F(LeaderTransactionsTest, Log81_LateMarkersAreRefused) {
   EXPECT_EQ(End(Marker(true, 6, 1, 2)), KafkaError::kTransactionCoordinatorFenced);
 }
 
+TEST_F(LeaderTransactionsTest, Log80_ANewProducerBeginsItsTransactionAtSequenceZero) {
+  EXPECT_EQ(Produce(5), KafkaError::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(Produce(5, kAddsItself), KafkaError::kNone) << "an older client goes on counting after its state expired";
+}
+
+// What happened: the marker was refused, so read_committed consumers waited for ever.
+TEST_F(LeaderTransactionsTest, Log81_ATransactionOfTheLastEpochCanEnd) {
+  constexpr int16_t kLast = 32767;
+  EXPECT_EQ(Produce(0, kLeaderAdds, kLast), KafkaError::kNone);
+  EXPECT_EQ(End(Marker(false, kLast - 1, 1, 2)), KafkaError::kInvalidProducerEpoch);
+  EXPECT_EQ(End(Marker(false, kLast, 1, 2)), KafkaError::kNone);
+  EXPECT_EQ(log().last_stable_offset(), Offset{2});
+}
+
+// What happened: the process ended with a failed check.
+TEST_F(LeaderTransactionsTest, AMarkerWithoutAnEpochIsRefused) {
+  EXPECT_EQ(End(Marker(true, -1)), KafkaError::kInvalidRequest);
+  EXPECT_EQ(log().log_end_offset(), Offset{0});
+}
+
 TEST_F(LeaderTransactionsTest, AMarkerForAnUnknownPartitionIsRefused) {
   WritableTxnMarker marker = Marker(true);
   marker.topics[0].partition_indexes = {1};

@@ -235,6 +235,22 @@ TEST_F(GroupCoordinatorTest, AListOfOneTypeHasNoOther) {
   EXPECT_THAT(list({}), SizeIs(1));
 }
 
+// What happened: the group was listed as it had been until a request named it.
+TEST_F(GroupCoordinatorTest, AGroupWhoseMembersDiedIsListedAsEmpty) {
+  Open();
+  JoinGroupResponse joined;
+  Join(NewMember(), joined);
+  Until([&] { return joined.generation_id > 0; });
+  const auto state = [&] {
+    ListGroupsResponse listed;
+    coordinator_->Handle(ListGroupsRequest{}, listed);
+    return listed.groups.at(0).group_state;
+  };
+  EXPECT_EQ(state(), "CompletingRebalance");
+  clock_.Advance(std::chrono::milliseconds(session_timeout_ms_ + 1));
+  EXPECT_EQ(state(), "Empty");
+}
+
 TEST_F(GroupCoordinatorTest, AnEarlyClientLeavesOnlyAsAMember) {
   Open();
   LeaveGroupRequest request;
