@@ -87,6 +87,7 @@ void Broker::EndRun() {
 asio::awaitable<void> Broker::Stop() {
   service_->Stop();
   for (const std::unique_ptr<Server>& server : servers_) co_await server->Stop();
+  co_await service_->producer().flushes().Stop();
   EndRun();
   co_await maintenance_->Stop();
   while (is_running_) co_await run_ended_.Wait();

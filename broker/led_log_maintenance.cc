@@ -84,7 +84,8 @@ asio::awaitable<absl::Status> LedLogMaintenance::WriteCheckpoints(ReplicaManager
 asio::awaitable<void> LedLogMaintenance::MaintainOne(HostedPartition& partition) {
   const PartitionUse use(partition.users);
   absl::Status done;
-  if (partition.log.FlushDue()) done = co_await partition.log.Flush(queue_);
+  if (partition.log.FlushDue() || partition.log.FlushDeadline(partition.log.log_end_offset()) <= catalog_.clock().Now())
+    done = co_await partition.log.Flush(queue_);
   co_await partition.append_turn.Take();
   const Timestamp now = catalog_.clock().WallTime();
   done.Update(partition.log.Maintain(now));

@@ -27,7 +27,9 @@ void AddBrokerAliases(PropertyTable& table) {
       {"log.cleaner.min.compaction.lag.ms", "min.compaction.lag.ms"},
       {"log.cleaner.max.compaction.lag.ms", "max.compaction.lag.ms"},
       {"log.cleaner.min.cleanable.ratio", "min.cleanable.dirty.ratio"},
-      {"log.flush.interval.messages", "flush.messages"}};
+      {"log.flush.interval.messages", "flush.messages"},
+      {"log.flush.scheduler.interval.ms", "flush.ms"},
+      {"log.flush.interval.ms", "flush.ms"}};
   for (const auto& [alias, name] : aliases) table.AddAlias(alias, name);
   table.AddAlias("log.roll.hours", "segment.ms", std::chrono::hours(1));
   table.AddAlias("log.roll.ms", "segment.ms");
@@ -72,6 +74,7 @@ void AddLogProperties(PropertyTable& table, LogConfig& log) {
                 log.cleaner_enabled);
   table.AddInt64("flush.messages", "fsync after this many records; none: the operating system decides",
                  log.flush_messages);
+  table.AddDuration("flush.ms", "fsync this long after the last one; none: the operating system decides", log.flush_ms);
   table.AddDuration("producer.id.expiration.ms", "how long the state of an idle producer is kept",
                     log.producer_id_expiration);
   table.AddChoice("log.write.mode",
@@ -84,13 +87,29 @@ void AddLogProperties(PropertyTable& table, LogConfig& log) {
   AddBrokerAliases(table);
 }
 
-void AddTimestampType(PropertyTable& table, LogConfig& log) {
+void AddLeaderProperties(PropertyTable& table, LogConfig& log) {
   table.AddChoice(
       "message.timestamp.type",
       "CreateTime: records keep the producers' timestamps; LogAppendTime: they get the time at which they are written, "
       "from which their age then counts",
       {{"CreateTime", false}, {"LogAppendTime", true}}, log.log_append_time);
   table.AddAlias("log.message.timestamp.type", "message.timestamp.type");
+  table.AddDuration("message.timestamp.before.max.ms", "refuse records that are dated further in the past",
+                    log.timestamp_before_max);
+  table.AddAlias("log.message.timestamp.before.max.ms", "message.timestamp.before.max.ms");
+  table.AddDuration("message.timestamp.after.max.ms", "refuse records that are dated further in the future",
+                    log.timestamp_after_max);
+  table.AddAlias("log.message.timestamp.after.max.ms", "message.timestamp.after.max.ms");
+  table.AddBytes("max.decompressed.message.bytes", "maximum size of a record in a compressed batch",
+                 log.record_bytes_max);
+  std::vector<std::pair<std::string, std::optional<Compression>>> codecs(std::begin(kCompressionTypes),
+                                                                         std::end(kCompressionTypes));
+  codecs.emplace_back("none", Compression::kNone);  // as clients write it
+  table.AddChoice("compression.type", "how batches are stored; producer: as they come", std::move(codecs),
+                  log.compression);
+  table.AddInt32("compression.gzip.level", "for batches that this broker compresses with gzip", log.gzip_level);
+  table.AddInt32("compression.lz4.level", "the same for lz4", log.lz4_level);
+  table.AddInt32("compression.zstd.level", "the same for zstd", log.zstd_level);
 }
 
 void AddInterval(PropertyTable& table, std::string name, std::string help, std::chrono::milliseconds& field) {

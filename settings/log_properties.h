@@ -9,7 +9,7 @@ namespace slipstream {
 
 // REQUIRES: the configs outlive the table.
 void AddLogProperties(PropertyTable& table, LogConfig& log);
-void AddTimestampType(PropertyTable& table, LogConfig& log);  // for those who lead
+void AddLeaderProperties(PropertyTable& table, LogConfig& log);  // what a leader does with produced records
 void AddCleanerProperties(PropertyTable& table, CompactionLimits& limits);
 // Adds a time between two checks. Kafka takes any number: 0 counts as 1 ms, and more than 100 years as 100 years.
 void AddInterval(PropertyTable& table, std::string name, std::string help, std::chrono::milliseconds& field);

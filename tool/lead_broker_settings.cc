@@ -24,7 +24,6 @@ std::vector<BrokerSetting> SettingsWithDefaults(const LeadOptions& options) {
   using enum ConfigType;
   const LeadClusterOptions& cluster = options.cluster;
   std::vector<BrokerSetting> settings = {
-      {"compression.type", kString, "producer"},
       flag("auto.create.topics.enable", options.auto_create),
       flag("delete.topic.enable", options.delete_topic_enable),
       flag("log.cleaner.enable", options.log.cleaner_enabled),

@@ -28,7 +28,7 @@ namespace {
 PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
   PropertyTable table;
   AddLogProperties(table, options.log);
-  AddTimestampType(table, options.log);
+  AddLeaderProperties(table, options.log);
   table.AddBool("delete.topic.enable", "false: clients may not delete topics", options.delete_topic_enable);
   table.AddInt32("num.partitions",
                  "partitions of a new topic, if the client does not say how many; in a cluster the process with "

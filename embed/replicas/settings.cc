@@ -19,7 +19,7 @@ namespace {
 PropertyTable PropertiesOf(ReplicasSettings& settings, WrittenSecurity& security) {
   PropertyTable table;
   AddLogProperties(table, settings.logs.log);
-  AddTimestampType(table, settings.logs.log);
+  AddLeaderProperties(table, settings.logs.log);
   AddCleanerProperties(table, settings.compaction);
   table.AddBytes("max.message.bytes", "maximum size of a record batch", settings.topics.message_bytes_max);
   table.AddAlias("message.max.bytes", "max.message.bytes");
@@ -34,23 +34,19 @@ PropertyTable PropertiesOf(ReplicasSettings& settings, WrittenSecurity& security
 }
 
 // Settings that a broker of Kafka has and this one has not. Without them others could read the records or take part in
-// replication, or a power cut would take more records than the user thinks.
+// replication.
 struct Essential {
   const char* prefix;
   const char* harmless;  // the value that changes nothing
   const char* advice;
 };
-constexpr char kNever[] = "9223372036854775807";
-constexpr std::array<Essential, 9> kEssential = {{
+constexpr std::array<Essential, 6> kEssential = {{
     {"authorizer.class.name", "", "every broker whose certificate the truststore knows may read all records"},
     {"listener.name.", "", "write it without listener.name.NAME."},
     {"listener.security.protocol.map", "", "security.protocol says how brokers connect"},
     {"sasl.", "", "brokers know each other by their certificates: see security.protocol"},
     {"ssl.client.auth", "required", "brokers always show a certificate"},
     {"ssl.", "", "it is not supported"},
-    {"flush.ms", kNever, "use flush.messages"},
-    {"log.flush.interval.ms", kNever, "use flush.messages"},
-    {"log.flush.scheduler.interval.ms", kNever, "use flush.messages"},
 }};
 
 absl::Status RefuseIgnoredEssentials(const std::vector<WrittenSetting>& ignored) {
@@ -144,14 +140,9 @@ absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) 
 absl::StatusOr<TopicConfig> ReadTopicSettings(const std::string& topic, const TopicSettings& wanted,
                                               const TopicConfig& defaults, std::vector<std::string>& notices) {
   SLIP_RETURN_IF_ERROR(ValidateTopicName(topic));
-  std::vector<WrittenSetting> ignored;
-  for (const TopicSettingInfo& known : AllTopicSettings(defaults)) {
-    const auto written = wanted.find(std::string(known.name));
-    if (written == wanted.end() || known.changes_something) continue;
-    ignored.push_back({written->first, written->second, topic});
-    notices.push_back(absl::StrCat("topic ", topic, ": ", known.name, " has no effect here"));
-  }
-  SLIP_RETURN_IF_ERROR(RefuseIgnoredEssentials(ignored));
+  for (const TopicSettingInfo& known : AllTopicSettings(defaults))
+    if (!known.changes_something && wanted.contains(std::string(known.name)))
+      notices.push_back(absl::StrCat("topic ", topic, ": ", known.name, " has no effect here"));
   return ApplyTopicSettings(wanted, defaults);
 }
 

@@ -128,11 +128,11 @@ void OffsetsAreFoundAndRecordsDeleted(Replicas& leader, Replicas& follower) {
 
 void TopicsHaveSettings(Replicas& leader, Said& said) {
   CHECK_STATUS(leader.Configure("orders", {{"max.message.byte", "100"}}), Code::kInvalidArgument, "max.message.byte");
-  CHECK_STATUS(leader.Configure("orders", {{"flush.ms", "1"}}), Code::kInvalidArgument, "use flush.messages");
+  CHECK_STATUS(leader.Configure("orders", {{"flush.ms", "-1"}}), Code::kInvalidArgument, "flush.ms is -1");
   CHECK_STATUS(leader.Configure("orders", {{"max.message.bytes", "100"}, {"file.delete.delay.ms", "1"}}), Code::kOk,
                "");
-  CHECK_STATUS(leader.Configure("other", {{"compression.type", "zstd"}}), Code::kOk, "");
-  WAIT_UNTIL(said.HasEvent("compression.type has no effect"));
+  CHECK_STATUS(leader.Configure("other", {{"preallocate", "true"}}), Code::kOk, "");
+  WAIT_UNTIL(said.HasEvent("preallocate has no effect"));
   std::vector<std::byte> batch = Replicas::MakeBatch({{.value = std::string(100, 'c')}});
   int64_t offset = -1;
   CHECK_STATUS(leader.Append(kOrders, batch, Acks::kAll, kPatience, offset), Code::kInvalidArgument,

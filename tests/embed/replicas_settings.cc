@@ -54,8 +54,9 @@ void APropertyWithoutEffectIsNamed(const std::filesystem::path& directory) {
   Refuses(options, {{"ssl.keystore.location", "/no/such/file"}}, "ssl.keystore.location has no effect without");
   Refuses(options, {{"sasl.mechanism", "PLAIN"}}, "sasl.mechanism has no effect");
   Refuses(options, {{"authorizer.class.name", "org.example.Acls"}}, "authorizer.class.name has no effect here");
-  Refuses(options, {{"log.flush.interval.ms", "1000"}}, "use flush.messages");
-  options.properties = {{"leader.replication.throttled.rate", "1000"}, {"message.max.bytes", "100"}};
+  Refuses(options, {{"log.flush.interval.ms", "-1"}}, "flush.ms is -1");
+  options.properties = {
+      {"leader.replication.throttled.rate", "1000"}, {"message.max.bytes", "100"}, {"log.flush.interval.ms", "0"}};
   std::unique_ptr<Replicas> broker;
   CHECK_STATUS(Replicas::Open(options, broker), Code::kOk, "");
   WAIT_UNTIL(notices.Have("leader.replication.throttled.rate"));
