@@ -21,7 +21,6 @@ bool Includes(AclOperation allowed, AclOperation operation) {
 
 bool AppliesTo(const AclDescription& rule, const ClientIdentity& client, AclOperation operation) {
   if (rule.principal != client.principal && rule.principal != kAnyUser) return false;
-  if (rule.host != client.host && rule.host != kAnyName) return false;
   if (rule.operation == AclOperation::kAll) return true;
   return rule.permission_type == AclPermission::kAllow ? Includes(rule.operation, operation)
                                                        : rule.operation == operation;
@@ -51,14 +50,21 @@ AclTable::ByName& AclTable::NamesAt(const Place& place) {
   return place.pattern == AclPatternType::kPrefixed ? resources.prefixed : resources.literal;
 }
 
+bool AclTable::IsForHost(const Acl& acl, const std::string& host) const {
+  if (!acl.range) return acl.rule.host == host || acl.rule.host == kAnyName;
+  return (ranges_allow_ || acl.rule.permission_type != AclPermission::kAllow) && acl.range->Contains(host);
+}
+
 void AclTable::Add(AccessControlEntryRecord acl) {
   Remove(acl.id);
   const Place place{AclResourceType{acl.resource_type}, AclPatternType{acl.pattern_type}, std::move(acl.resource_name)};
+  const std::optional<AddressRange> range = AddressRange::Parse(acl.host);
   NamesAt(place)[place.name].push_back({.id = acl.id,
                                         .rule = {.principal = std::move(acl.principal),
                                                  .host = std::move(acl.host),
                                                  .operation = AclOperation{acl.operation},
-                                                 .permission_type = AclPermission{acl.permission_type}}});
+                                                 .permission_type = AclPermission{acl.permission_type}},
+                                        .range = range});
   acls_[acl.id] = place;
 }
 
@@ -82,7 +88,7 @@ AclTable::Verdict AclTable::Decide(const ClientIdentity& client, AclOperation op
     if (found == names.end()) return;
     has_acl = true;
     for (const Acl& acl : found->second)
-      if (AppliesTo(acl.rule, client, operation))
+      if (AppliesTo(acl.rule, client, operation) && IsForHost(acl, client.host))
         (acl.rule.permission_type == AclPermission::kAllow ? allowed : denied) = true;
   };
   const auto& [literal, prefixed] = resources->second;

@@ -5,9 +5,11 @@
 #include <absl/strings/string_view.h>
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "kraft/address_range.h"
 #include "kraft/metadata_records.h"
 #include "session/authorizer.h"
 #include "session/wire/messages/describe_acls.h"
@@ -25,6 +27,9 @@ class AclTable {
   void Add(AccessControlEntryRecord acl);
   void Remove(const Uuid& id);
   bool empty() const { return acls_.empty(); }
+  // Before Kafka 4.4 an ACL for a range of addresses matches nobody. In such a cluster it must allow nothing here
+  // either. One that denies always counts: some of the brokers may be newer.
+  void SetRangesAllow(bool allow) { ranges_allow_ = allow; }
 
   // Decides as Kafka's StandardAuthorizer does: one ACL that denies outweighs all that allow.
   Verdict Decide(const ClientIdentity& client, AclOperation operation, AclResourceType type,
@@ -38,6 +43,7 @@ class AclTable {
   struct Acl {
     Uuid id;
     AclDescription rule;
+    std::optional<AddressRange> range;  // if the rule's host is one
   };
   using ByName = absl::flat_hash_map<std::string, std::vector<Acl>>;
   struct Resources {
@@ -50,9 +56,11 @@ class AclTable {
   };
 
   ByName& NamesAt(const Place& place);
+  bool IsForHost(const Acl& acl, const std::string& host) const;
 
   std::map<AclResourceType, Resources> resources_;
   std::map<Uuid, Place> acls_;
+  bool ranges_allow_ = true;
 };
 
 }  // namespace slipstream

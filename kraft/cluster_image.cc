@@ -11,6 +11,8 @@
 namespace slipstream {
 namespace {
 
+constexpr int16_t kAclRangesFrom = 32;  // metadata.version
+
 void NoteReassignment(std::set<int32_t>& partitions, int32_t partition, const std::vector<BrokerId>& replicas) {
   if (replicas.empty())
     partitions.erase(partition);
@@ -49,6 +51,13 @@ void ClusterImage::Change(EndTransactionRecord) {
 void ClusterImage::Change(AbortTransactionRecord) {
   in_transaction_ = false;
   transaction_.clear();
+}
+
+void ClusterImage::Change(const FeatureLevelRecord& record) {
+  rules_.Apply(record);
+  if (record.name != kMetadataVersion) return;
+  acls_.SetRangesAllow(record.level >= kAclRangesFrom);
+  changes_.settings.insert("");  // defaults depend on the release
 }
 
 void ClusterImage::Change(RegisterBrokerRecord record) {
@@ -136,19 +145,22 @@ void ClusterImage::Change(const RemoveTopicRecord& record) {
       partition.replicas.insert(partition.replicas.end(), changed.mapped().begin(), changed.mapped().end());
     changes_.removed.push_back(std::move(partition));
   }
+  rules_.OnTopicRemoved(topic->second.name, OwnSettingsOf(topic->second.name));
   settings_.erase(topic->second.name);
   ids_.erase(topic->second.name);
   topics_.erase(topic);
 }
 
 void ClusterImage::Change(ConfigRecord record) {
+  const bool is_own = record.resource == absl::StrCat(self_.value);
+  if (record.resource_type == ConfigRecord::kBroker && !record.resource.empty() && !is_own) return;
+  rules_.Apply(record);
   if (record.resource_type == ConfigRecord::kTopic) {
     Set(settings_[record.resource], record.name, std::move(record.value));
     changes_.settings.insert(record.resource);
     return;
   }
-  const bool is_own = record.resource == absl::StrCat(self_.value);
-  if (record.resource_type != ConfigRecord::kBroker || (!record.resource.empty() && !is_own)) return;
+  if (record.resource_type != ConfigRecord::kBroker) return;
   const auto* const known =
       std::ranges::find_if(kTopicDefaultNames, [&](const auto& name) { return name.of_broker == record.name; });
   if (known == std::end(kTopicDefaultNames)) return;

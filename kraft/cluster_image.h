@@ -13,6 +13,7 @@
 #include "broker/metadata_delta.h"
 #include "broker/topic_settings.h"
 #include "kraft/acl_table.h"
+#include "kraft/cluster_rules.h"
 #include "kraft/metadata_records.h"
 #include "log/offset.h"
 #include "log/topic_partition.h"
@@ -76,13 +77,16 @@ class ClusterImage {
   // Returns what the cluster stores of a user's password for SCRAM; nullopt: nothing.
   std::optional<ScramCredential> FindCredential(SaslMechanism mechanism, const std::string& user) const;
   const AclTable& acls() const { return acls_; }
+  const ClusterRules& rules() const { return rules_; }
   // Returns what was set for the topic, and by the brokers' dynamic settings.
   TopicSettings SettingsOf(const std::string& topic) const;
   TopicSettings OwnSettingsOf(const std::string& topic) const;  // only those of the topic
   TopicSettings TopicDefaults() const;                          // only those of the brokers
 
  private:
-  void Change(OtherRecord) {}
+  void Change(OtherRecord record) { rules_.Apply(record); }
+  void Change(const ClientQuotaRecord& record) { rules_.Apply(record); }
+  void Change(const FeatureLevelRecord& record);
   void Change(RegisterBrokerRecord record);
   void Change(const UnregisterBrokerRecord& record);
   void Change(TopicRecord record);
@@ -112,6 +116,7 @@ class ClusterImage {
   TopicSettings of_all_brokers_, of_self_;                                 // by the names that topics have for them
   std::map<std::pair<int8_t, std::string>, ScramCredential> credentials_;  // by mechanism and user
   AclTable acls_;
+  ClusterRules rules_;
   bool in_transaction_ = false;
   std::vector<MetadataRecord> transaction_;
   ClusterChanges changes_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/replica_manager.h"
+#include "broker/requests/broker_settings.h"
 #include "broker/topic_settings.h"
 #include "kraft/replica_directories.h"
 #include "kraft/standard_authorizer.h"
@@ -40,6 +41,8 @@ struct KraftMemberConfig {
   std::optional<StandardAuthorizerConfig> authorizer;  // nullopt: clients may do everything
   ReplicaManagerConfig replicas;                       // without `broker` and the functions
   TopicConfig topic_defaults;
+  std::vector<BrokerSetting> file_settings;  // for DescribeConfigs: as the broker's file has them, or the defaults
+  std::vector<std::string> ignored_file_settings;  // rules in that file that this broker does not enforce
 };
 
 }  // namespace slipstream

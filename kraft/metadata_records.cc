@@ -36,12 +36,19 @@ bool DecodeIfType(const Head& head, absl::StatusOr<MetadataRecord>& record) {
 
 template <class... M>
 absl::StatusOr<MetadataRecord> DecodeAnyOf(const Head& head, std::variant<OtherRecord, M...>*) {
-  absl::StatusOr<MetadataRecord> record = OtherRecord{};
+  absl::StatusOr<MetadataRecord> record = OtherRecord{head.type};
   (DecodeIfType<M>(head, record) || ...);
   return record;
 }
 
+template <class... M>
+bool IsTypeOfAny(uint32_t type, std::variant<OtherRecord, M...>*) {
+  return ((type == M::kType) || ...);
+}
+
 }  // namespace
+
+bool IsDecodedRecordType(uint32_t type) { return IsTypeOfAny(type, static_cast<MetadataRecord*>(nullptr)); }
 
 absl::StatusOr<MetadataRecord> DecodeMetadataRecord(ByteSpan value) {
   ByteCursor cursor(value);

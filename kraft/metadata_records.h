@@ -1,5 +1,5 @@
-// The records of KRaft's metadata log that say something about replicas: their fields in the versions of Kafka 3.7 to
-// 4.4. A record's value is its type and version, then the fields.
+// The records of KRaft's metadata log that say something about replicas and clients: their fields in the versions of
+// Kafka 3.7 to 4.4. A record's value is its type and version, then the fields.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -113,7 +113,7 @@ struct PartitionRecord {
 struct ConfigRecord {
   static constexpr uint32_t kType = 4;
   static constexpr int16_t kVersionMax = 0;
-  static constexpr int8_t kTopic = 2, kBroker = 4;
+  static constexpr int8_t kTopic = 2, kBroker = 4, kClientMetrics = 16;
 
   int8_t resource_type = kTopic;
   std::string resource;  // of brokers: the id, or empty for all
@@ -180,6 +180,46 @@ struct UserScramCredentialRecord {
     visitor.Field("StoredKey", m.stored_key);
     visitor.Field("ServerKey", m.server_key);
     visitor.Field("Iterations", m.iterations);
+  }
+};
+
+struct FeatureLevelRecord {
+  static constexpr uint32_t kType = 12;
+  static constexpr int16_t kVersionMax = 0;
+
+  std::string name;
+  int16_t level = 0;  // 0: the feature is off
+
+  static void Describe(auto& visitor, auto& m) {
+    visitor.Field("Name", m.name);
+    visitor.Field("FeatureLevel", m.level);
+  }
+};
+
+struct ClientQuotaRecord {
+  static constexpr uint32_t kType = 14;
+  static constexpr int16_t kVersionMax = 0;
+
+  struct Part {
+    std::string type;                 // user, client-id or ip
+    std::optional<std::string> name;  // nullopt: the default
+
+    static void Describe(auto& visitor, auto& m) {
+      visitor.Field("EntityType", m.type);
+      visitor.Field("EntityName", m.name);
+    }
+  };
+
+  std::vector<Part> entity;
+  std::string key;         // such as producer_byte_rate
+  int64_t value_bits = 0;  // of a double
+  bool remove = false;
+
+  static void Describe(auto& visitor, auto& m) {
+    visitor.Field("Entity", m.entity);
+    visitor.Field("Key", m.key);
+    visitor.Field("Value", m.value_bits);
+    visitor.Field("Remove", m.remove);
   }
 };
 
@@ -256,17 +296,21 @@ using BeginTransactionRecord = TransactionRecord<23>;
 using EndTransactionRecord = TransactionRecord<24>;
 using AbortTransactionRecord = TransactionRecord<25>;
 
-// Any other record: quotas, tokens, and types that later releases add.
-struct OtherRecord {};
+// Any other record: those of controllers, tokens, and types that later releases add.
+struct OtherRecord {
+  uint32_t type = 0;
+};
 
 using MetadataRecord =
     std::variant<OtherRecord, RegisterBrokerRecord, UnregisterBrokerRecord, TopicRecord, PartitionRecord, ConfigRecord,
                  PartitionChangeRecord, FenceBrokerRecord, UnfenceBrokerRecord, RemoveTopicRecord,
                  UserScramCredentialRecord, BrokerRegistrationChangeRecord, AccessControlEntryRecord,
                  RemoveAccessControlEntryRecord, RemoveUserScramCredentialRecord, BeginTransactionRecord,
-                 EndTransactionRecord, AbortTransactionRecord>;
+                 EndTransactionRecord, AbortTransactionRecord, FeatureLevelRecord, ClientQuotaRecord>;
 
 // Decodes the value of a record. kUnimplemented: it matters for replicas, but is in a version that is not known here.
 absl::StatusOr<MetadataRecord> DecodeMetadataRecord(ByteSpan value);
+// Returns false for the types that become an OtherRecord.
+bool IsDecodedRecordType(uint32_t type);
 
 }  // namespace slipstream

@@ -146,5 +146,54 @@ TEST(StandardAuthorizerTest, DecidesWhereNoAclDoes) {
   EXPECT_FALSE(authorizer.AllowsAny(kBob, AclOperation::kRead, AclResourceType::kTopic));
 }
 
+TEST(AddressRange, HasTheAddressesWithItsPrefix) {
+  struct Case {
+    const char *range, *address;
+    bool contains;
+  };
+  for (const auto& [range, address, contains] :
+       std::initializer_list<Case>{{"10.0.0.0/8", "10.255.255.255", true},
+                                   {"10.0.0.0/8", "11.0.0.0", false},
+                                   {"192.168.1.77/26", "192.168.1.64", true},
+                                   {"192.168.1.77/26", "192.168.1.128", false},
+                                   {"010.001.0.0/16", "10.1.2.3", true},
+                                   {"10.0.0.1/32", "10.0.0.1", true},
+                                   {"10.0.0.1/32", "10.0.0.0", false},
+                                   {"0.0.0.0/0", "1.2.3.4", true},
+                                   {"0.0.0.0/0", "0:0:0:0:0:0:0:1", false},
+                                   {"::/0", "1.2.3.4", false},
+                                   {"::1/128", "0:0:0:0:0:0:0:1", true},
+                                   {"2001:DB8::/33", "2001:db8:7fff:0:0:0:0:1", true},
+                                   {"2001:DB8::/33", "2001:db8:8000:0:0:0:0:1", false},
+                                   {"10.0.0.0/8", "", false}})
+    EXPECT_EQ(AddressRange::Parse(range).value().Contains(address), contains) << range << " " << address;
+  for (const char* text :
+       {"*", "10.0.0.1", "10.0.0.0/33", "10.0.0/8", "1.2.3.4.5/8", "256.0.0.0/8", "::/129", "/", "::g/8"})
+    EXPECT_FALSE(AddressRange::Parse(text)) << text;
+}
+
+// What happened: the host was compared as text, so a DENY for a range had no effect.
+TEST_F(AclTableTest, ARangeAllowsOnlyWhereKafkaKnowsRangesButAlwaysDenies) {
+  ClusterImage image(BrokerId{1});
+  const auto add = [&](AclPermission permission, const char* host, const char* topic) {
+    AccessControlEntryRecord acl = Acl("User:*", permission, AclOperation::kWrite, topic);
+    acl.host = host;
+    image.Apply(acl);
+  };
+  add(AclPermission::kAllow, "10.0.0.0/31", "for-some");
+  add(AclPermission::kAllow, "*", "for-others");
+  add(AclPermission::kDeny, "10.0.0.0/31", "for-others");
+  const auto may = [&](const ClientIdentity& client, const char* topic) {
+    return image.acls().Decide(client, AclOperation::kWrite, AclResourceType::kTopic, topic) == Verdict::kAllowed;
+  };
+  for (const int16_t level : {int16_t{31}, int16_t{32}}) {
+    image.Apply(FeatureLevelRecord{kMetadataVersion, level});
+    EXPECT_EQ(may(kAlice, "for-some"), level == 32);
+    EXPECT_FALSE(may(kBob, "for-some"));
+    EXPECT_FALSE(may(kAlice, "for-others"));
+    EXPECT_TRUE(may(kBob, "for-others"));
+  }
+}
+
 }  // namespace
 }  // namespace slipstream

@@ -56,8 +56,23 @@ TEST(MetadataRecords, AUserOfScramCanLogInUntilTheRecordThatRemovesIt) {
   EXPECT_FALSE(image.FindCredential(SaslMechanism::kScramSha512, "a").has_value());
 }
 
+TEST(MetadataRecords, AQuotaCountsUntilTheRecordThatRemovesIt) {
+  ClusterImage image(BrokerId{1});
+  const auto apply = [&](int remove) {
+    std::vector<std::byte> bytes = Bytes({1, 14, 0, 2, 5, 'u', 's', 'e', 'r', 0, 0, 19});  // the default user
+    const std::vector<std::byte> rest = Bytes({0x40, 0x49, 0, 0, 0, 0, 0, 0, remove, 0});  // 50.0
+    for (const ByteSpan part : {AsBytes("request_percentage"), ByteSpan(rest)})
+      bytes.insert(bytes.end(), part.begin(), part.end());
+    image.Apply(DecodeMetadataRecord(bytes).value());
+  };
+  apply(0);
+  EXPECT_EQ(image.rules().quotas().Find(QuotaType::kRequestTime, {"alice", "app"}).value().per_second, 0.5);
+  apply(1);
+  EXPECT_TRUE(image.rules().quotas().empty());
+}
+
 TEST(MetadataRecords, SkipsTypesThatSayNothingOfReplicas) {
-  for (const int type : {10, 14, 15, 20, 27, 28, 99}) {
+  for (const int type : {10, 15, 20, 27, 28, 99}) {
     const absl::StatusOr<MetadataRecord> record = DecodeMetadataRecord(Bytes({1, type, 0, 1, 2, 3}));
     ASSERT_TRUE(record.ok()) << record.status();
     EXPECT_TRUE(std::holds_alternative<OtherRecord>(*record)) << type;
