@@ -96,8 +96,8 @@ bool KraftMember::HasPartition(const std::string& topic, const Uuid& topic_id, i
 }
 
 TopicConfig KraftMember::ConfigOf(const std::string& topic) {
-  const TopicConfig defaults =
-      topic_config_.Read("settings of the cluster's brokers", image_.TopicDefaults(), config_.topic_defaults);
+  const TopicConfig defaults = topic_config_.Read("settings of the cluster's brokers", image_.TopicDefaults(),
+                                                  FileDefaultsOfTopics(config_, image_.rules()));
   return topic_config_.Read(absl::StrCat("topic ", topic), image_.OwnSettingsOf(topic), defaults);
 }
 
@@ -211,6 +211,8 @@ asio::awaitable<void> KraftMember::FollowMetadata() {
     const bool has_changed = co_await Apply(*std::move(next));
     if (closed_ || !failure_.ok()) break;
     has_seen_registration_ = has_seen_registration_ || SeesOwnRegistration();
+    if (has_seen_registration_)  // before that the metadata may be long out of date
+      if (const std::optional<std::string> news = not_enforced_.News(config_, image_.rules())) notice_(*news);
     if (lease_ != nullptr) lease_->SetMetadataOffset(last);
     if (has_changed) {
       UpdateWish();

@@ -22,6 +22,7 @@
 #include "kraft/leader_mover.h"
 #include "kraft/member_config.h"
 #include "kraft/member_requests.h"
+#include "kraft/member_settings.h"
 #include "kraft/metadata_log.h"
 #include "kraft/standard_authorizer.h"
 #include "kraft/transaction_link.h"
@@ -47,6 +48,7 @@ class KraftMember final : public Cluster {
   void ChangeRequests(RequestTable& requests) override { requests_.AddTo(requests); }
   absl::Status MayRespond() const override;
   const Authorizer* authorizer() const override { return authorizer_ ? &*authorizer_ : nullptr; }
+  const ClientQuotaTable* quotas() const override { return &image_.rules().quotas(); }
   std::optional<GroupHost> FindGroupHost() const override { return std::nullopt; }  // the other brokers know
   bool IsCurrent(BrokerId broker, int64_t epoch) const override { return epoch < 0 || epoch == EpochOf(broker); }
   TransactionCoordinators* transactions() override { return &transactions_; }
@@ -56,6 +58,8 @@ class KraftMember final : public Cluster {
   bool HasPartition(const std::string& topic, const Uuid& topic_id, int32_t partition) const override;
 
   const ClusterImage& image() const { return image_; }
+  // Returns the names of the cluster's rules that this broker does not enforce, sorted.
+  std::vector<std::string> NotEnforced() const { return NotEnforcedRules(config_, image_.rules()); }
   // Returns where the other live brokers are reached.
   std::map<BrokerId, Endpoint> OtherBrokers() const {
     return LiveBrokers(image_, config_.inter_broker_listener, config_.broker);
@@ -103,6 +107,7 @@ class KraftMember final : public Cluster {
   IsrChannel isr_channel_;
   ClusterImage image_;
   TopicConfigReader topic_config_;
+  NotEnforcedNotices not_enforced_;
   DirectoryReporter directories_;
   LeaderMover leader_mover_;
   const std::optional<StandardAuthorizer> authorizer_;  // nullopt: clients may do everything

@@ -11,6 +11,7 @@
 #include "broker/requests/configs_handler.h"
 #include "kraft/client_requests.h"
 #include "kraft/controller_connection.h"
+#include "kraft/member_settings.h"
 #include "log/status.h"
 #include "session/wire/messages/allocate_producer_ids.h"
 #include "session/wire/messages/alter_configs.h"
@@ -223,7 +224,8 @@ void MemberRequests::HandleDescribeConfigs(const DescribeConfigsRequest& request
     settings = image_.SettingsOf(topic);
     return image_.FindTopic(topic) == nullptr ? nullptr : &settings;
   };
-  slipstream::HandleDescribeConfigs(request, config_.topic_defaults, find, response);
+  slipstream::HandleDescribeConfigs(request, FileDefaultsOfTopics(config_, image_.rules()), find, response);
+  DescribeBrokerSettings(config_, image_.rules(), request, response);
 }
 
 void MemberRequests::AddTo(RequestTable& requests) {

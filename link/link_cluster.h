@@ -28,6 +28,7 @@ class LinkCluster final : public Cluster {
   }
   TransactionCoordinators* transactions() override { return member_.transactions(); }
   const Authorizer* authorizer() const override { return member_.authorizer(); }
+  const ClientQuotaTable* quotas() const override { return member_.quotas(); }
   // While the link is a follower, as after its start, a leader may send consumers of its rack here. If they were sent
   // back, they would go round in a circle.
   FollowedPartitions* followed() override { return member_.followed(); }

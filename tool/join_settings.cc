@@ -20,6 +20,7 @@
 #include "settings/log_properties.h"
 #include "settings/paths.h"
 #include "tool/connection_settings.h"
+#include "tool/join_broker_settings.h"
 #include "tool/listener_security.h"
 #include "tool/principal_rules.h"
 #include "tool/server_security.h"
@@ -117,7 +118,8 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
                  member.topic_defaults.min_isr);
   table.AddBytes("message.max.bytes", "maximum size of a record batch", member.topic_defaults.message_bytes_max);
   AddLogProperties(table, settings.logs.log);
-  AddTimestampType(table, settings.logs.log);
+  settings.logs.log.timestamp_after_max = std::chrono::hours(1);  // Kafka's default
+  AddLeaderProperties(table, settings.logs.log);
   AddCleanerProperties(table, settings.compaction);
   AddSecurityProperties(table, written.security);
   AddListenerSecurity(table, written.security);
@@ -221,6 +223,12 @@ absl::Status SecureListener(const Written& written, SecurityProtocol protocol, S
     listener.server.user_of_certificate = [rules = std::move(rules)](const std::string& subject) {
       return rules.UserOf(subject);
     };
+  } else if (expected.uses_tls() && !expected.uses_sasl()) {  // without ACLs only quotas go by the user
+    if (absl::StatusOr<PrincipalRules> rules = PrincipalRules::Parse(security["ssl.principal.mapping.rules"]);
+        rules.ok())
+      listener.server.user_of_certificate = [rules = *std::move(rules)](const std::string& subject) {
+        return rules.UserOf(subject).value_or(subject);
+      };
   }
   if (expected.uses_sasl()) {
     std::vector<std::string> left_out;
@@ -417,6 +425,7 @@ absl::StatusOr<JoinSettings> ReadJoinSettings(const JoinFlags& flags) {
   Written written;
   PropertyTable table = Table(settings, written);
   const absl::Status read = Read(flags, table, written, settings);
+  if (read.ok()) DescribeFileSettings(table, settings.member);
   WipeSecurity(written.security);
   if (!read.ok()) return read;
   if (std::string ignored = table.DescribeIgnored(); !ignored.empty()) settings.notices.push_back(std::move(ignored));

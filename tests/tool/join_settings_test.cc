@@ -61,7 +61,7 @@ TEST_F(JoinSettingsTest, RefusesARetentionThatKafkaRefuses) {
 }
 
 TEST_F(JoinSettingsTest, SaysNothingAboutRemovingSettings) {
-  const absl::StatusOr<JoinSettings> read = Read("log.message.timestamp.before.max.ms=5");
+  const absl::StatusOr<JoinSettings> read = Read("log.local.retention.ms=5");
   ASSERT_TRUE(read.ok()) << read.status();
   ASSERT_EQ(read->notices.size(), 1u);
   EXPECT_THAT(read->notices[0], testing::Not(HasSubstr("remove")));
