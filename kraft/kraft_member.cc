@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kLookAgain{200};
 constexpr std::chrono::seconds kShutdownMax{30};  // for leaders to be elected elsewhere
+constexpr int16_t kReplicaEpochsFrom = 10;  // the metadata.version from which followers name their epoch (KIP-903)
 
 std::optional<StandardAuthorizer> MakeAuthorizer(const KraftMemberConfig& config, const ClusterImage& image) {
   if (!config.authorizer) return std::nullopt;
@@ -89,6 +90,11 @@ int64_t KraftMember::EpochOf(BrokerId broker) const {
   if (broker == config_.broker && lease_ != nullptr) return lease_->state().epoch;
   const auto found = image_.brokers().find(broker);
   return found == image_.brokers().end() ? -1 : found->second.epoch;
+}
+
+// A fetch without an epoch may come from a replaced process of an earlier release of ours.
+bool KraftMember::IsCurrent(BrokerId broker, int64_t epoch) const {
+  return epoch < 0 ? image_.rules().FeatureLevel(kMetadataVersion) < kReplicaEpochsFrom : epoch == EpochOf(broker);
 }
 
 bool KraftMember::HasPartition(const std::string& topic, const Uuid& topic_id, int32_t partition) const {

@@ -50,7 +50,7 @@ class KraftMember final : public Cluster {
   const Authorizer* authorizer() const override { return authorizer_ ? &*authorizer_ : nullptr; }
   const ClientQuotaTable* quotas() const override { return &image_.rules().quotas(); }
   std::optional<GroupHost> FindGroupHost() const override { return std::nullopt; }  // the other brokers know
-  bool IsCurrent(BrokerId broker, int64_t epoch) const override { return epoch < 0 || epoch == EpochOf(broker); }
+  bool IsCurrent(BrokerId broker, int64_t epoch) const override;
   TransactionCoordinators* transactions() override { return &transactions_; }
   FollowedPartitions* followed() override { return consumer_reads_ ? &*consumer_reads_ : nullptr; }
   void BeginProducerIdsAt(int64_t id) { requests_.BeginProducerIdsAt(id); }  // of new producers that ask this broker

@@ -27,6 +27,7 @@ RunStatus JoinStatus::Status() {
     if (const AssignedPartition* const assigned = member_.image().Find(shown.partition)) AddMetadata(*assigned, shown);
   CountReplicas(status);
   if (status.replicas) status.replicas->offline_log_dirs = std::ssize(logs_.offline_directories());
+  status.not_enforced = member_.NotEnforced();
   return status;
 }
 
