@@ -15,6 +15,7 @@
 
 #include "log/io/errno_meaning.h"
 #include "log/io/file_io.h"
+#include "log/io/file_owner.h"
 #include "log/io/open_files.h"
 #include "log/io/page_cache.h"
 #include "log/status.h"
@@ -23,7 +24,7 @@ namespace slipstream {
 namespace {
 
 constexpr mode_t kFileMode = 0640;
-constexpr std::filesystem::perms kDirectoryMode = static_cast<std::filesystem::perms>(0750);
+constexpr mode_t kDirectoryMode = 0750;
 constexpr size_t kReadBytes = 64 << 10;
 
 // Debian 12's headers do not know STATX_DIOALIGN (Linux 6.1) yet.
@@ -208,7 +209,9 @@ class SystemIo final : public FileIo {
                            (S_ISFIFO(found.st_mode) || S_ISCHR(found.st_mode) || S_ISBLK(found.st_mode)))
       return absl::InvalidArgumentError(absl::StrCat("open ", path.string(), ": is not a plain file"));
     const int link = mode == OpenMode::kDirectory ? 0 : O_NOFOLLOW;  // a log dir may be a symbolic link
-    const int descriptor = ::open(path.c_str(), OpenFlags(mode) | O_CLOEXEC | link, kFileMode);
+    const int flags = OpenFlags(mode) | O_CLOEXEC | link;
+    const int descriptor =
+        (flags & O_CREAT) != 0 ? CreateFileForOwner(path, flags, kFileMode) : ::open(path.c_str(), flags);
     if (descriptor < 0) return ErrnoToStatus(errno, "open", path);
     return std::make_unique<SystemFile>(descriptor, path);
   }
@@ -236,11 +239,8 @@ class SystemIo final : public FileIo {
   }
 
   absl::Status CreateDirectories(const std::filesystem::path& path) override {
-    std::error_code error;
-    const bool created = std::filesystem::create_directories(path, error);
-    if (error) return ErrnoToStatus(error.value(), "create directory", path);
-    if (created) std::filesystem::permissions(path, kDirectoryMode, error);
-    return FromErrorCode(error, "chmod", path);
+    const int error = CreateDirectoriesForOwner(path, kDirectoryMode);
+    return error == 0 ? absl::OkStatus() : ErrnoToStatus(error, "create directory", path);
   }
 
   absl::Status Rename(const std::filesystem::path& from, const std::filesystem::path& to) override {
@@ -266,6 +266,7 @@ class SystemIo final : public FileIo {
 absl::Status ErrnoToStatus(int error_number, absl::string_view call, const std::filesystem::path& path) {
   std::string message = absl::StrCat(call, " ", path.string(), ": ", std::generic_category().message(error_number));
   if (error_number == EMFILE) absl::StrAppend(&message, "; ", DescribeOpenFilesLimit());
+  if (error_number == EACCES) absl::StrAppend(&message, DescribeOtherOwner(path));
   switch (MeaningOf(error_number)) {
     case ErrnoMeaning::kMissing: return absl::NotFoundError(message);
     case ErrnoMeaning::kExists: return absl::AlreadyExistsError(message);

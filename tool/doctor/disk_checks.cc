@@ -3,7 +3,6 @@
 #include <absl/status/statusor.h>
 #include <absl/strings/str_cat.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include <vector>
 
 #include "log/io/file_io.h"
+#include "log/io/file_owner.h"
 #include "log/status.h"
 #include "tool/human_bytes.h"
 
@@ -105,14 +105,6 @@ std::filesystem::path NearestExisting(const std::filesystem::path& log_dir) {
   std::filesystem::path path = std::filesystem::absolute(log_dir, error);
   while (!std::filesystem::exists(path, error) && path.has_relative_path()) path = path.parent_path();
   return path;
-}
-
-std::string UserName(uid_t user) {
-  std::vector<char> buffer(16 << 10);
-  passwd entry{};
-  passwd* found = nullptr;
-  (void)::getpwuid_r(user, &entry, buffer.data(), buffer.size(), &found);
-  return found == nullptr ? std::to_string(user) : entry.pw_name;
 }
 
 // root may write where the user of a service may not, so its checks say little about that service.
