@@ -246,7 +246,7 @@ absl::Status RefuseWhatCannotBeKept(const PropertyTable& table) {
 }
 
 void AddNotices(const PropertyTable& table, FollowSettings& settings) {
-  if (std::string ignored = table.DescribeIgnored(); !ignored.empty()) settings.notices.push_back(std::move(ignored));
+  if (std::string warnings = table.Warnings(); !warnings.empty()) settings.notices.push_back(std::move(warnings));
   const std::string rate = table.PlaceOf("follower.replication.throttled.rate");
   if (!rate.empty() && settings.throttled_topics.empty())
     settings.notices.push_back(absl::StrCat(
@@ -315,6 +315,7 @@ namespace {
 
 // Reads how to connect from a file that may have other settings too. `table`: that of `settings`.
 absl::Status ReadClientFile(const std::string& config_file, FollowSettings& settings, PropertyTable& table) {
+  table.AcceptDoubtfulLimits();
   if (!config_file.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(config_file)));
   SLIP_RETURN_IF_ERROR(ParseSecurity(table, settings));
   return table.Locate(settings.follow.client.Validate());
@@ -328,7 +329,7 @@ absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, st
   const absl::Status read = ReadClientFile(config_file, settings, table);
   WipeSecurity(settings.written_security);
   if (!read.ok()) return read;
-  notice = table.DescribeIgnored();
+  notice = table.Warnings();
   return settings.follow.client;
 }
 
@@ -352,6 +353,8 @@ absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSe
     const absl::StatusOr<int64_t> rate = ParseByteRate(options.throttle);
     if (!rate.ok()) return Annotate(rate.status(), absl::StrCat("--throttle '", options.throttle, "'"));
     settings.bytes_per_second = *rate;
+    if (const std::optional<Doubt> doubt = DoubtAboutByteRate(options.throttle))
+      settings.notices.push_back(absl::StrCat("--throttle: '", options.throttle, "' ", doubt->AsWarning()));
   }
   auto throttled = ParseThrottledTopics(settings.throttled_topics, settings.follow.fetcher.replica_id);
   if (!throttled.ok()) return Annotate(throttled.status(), "follower.replication.throttled.replicas");

@@ -50,6 +50,19 @@ std::vector<std::string> SplitPaths(FileIo& io, absl::string_view text) {
   return paths;
 }
 
+std::string MistakeInNewDirectory(FileIo& io, const std::string& path) {
+  if (path.empty() || io.Exists(path)) return "";
+  const absl::string_view first_part = absl::string_view(path).substr(0, path.find('/'));
+  // As rclone, scp and Windows write places on other machines: "remote:bucket", "host:/path", "//host/share".
+  if ((absl::StrContains(first_part, ':') && !io.Exists(std::string(first_part))) ||
+      (absl::StartsWith(path, "//") && !io.Exists(path.substr(0, path.find('/', 2)))))
+    return "it would be a directory on this machine";
+  if (absl::StrContains(path, ",/") || absl::StrContains(path, ":/") || absl::StrContains(path, ";/") ||
+      absl::StrContains(path, " /"))
+    return "only one directory can be named here";
+  return MistakeIn(path);
+}
+
 absl::Status CheckLogDirs(FileIo& io, const std::vector<std::string>& paths) {
   std::vector<std::filesystem::path> known;
   for (const std::string& path : paths) {

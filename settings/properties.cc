@@ -46,6 +46,38 @@ bool DeletesRecords(absl::string_view name) {
   return false;
 }
 
+// Returns true for how long records are kept.
+bool IsRetentionTime(absl::string_view name) { return name == "retention.ms" || name == "keep.ms"; }
+
+// Returns true for settings with which a lower value deletes records earlier.
+bool LimitsWhatIsKept(absl::string_view name) {
+  return IsRetentionTime(name) || name == "retention.bytes" || name == "delete.retention.ms" ||
+         absl::EndsWith(name, ".compaction.lag.ms");
+}
+
+// The name of a duration ends in its unit, however the setting is read. nullptr: it is no duration.
+DoubtFinder DoubtFinderOfTime(absl::string_view name) {
+  if (IsRetentionTime(name)) return DoubtAboutRetention;
+  return absl::EndsWith(name, ".ms") || absl::EndsWith(name, ".seconds") ? DoubtAboutDuration : nullptr;
+}
+
+// Returns false if an error such as "keep.ms = 1, must be 1000 to 9000" rules out the value, which is a default.
+bool IsWithinBoundsOf(absl::string_view error, absl::string_view name, absl::string_view value) {
+  const auto number_of = [name](absl::string_view text) -> absl::StatusOr<int64_t> {
+    if (!absl::EndsWith(name, ".ms")) return ParseBytes(text);
+    SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, ParseDuration(text));
+    return duration.count();
+  };
+  const absl::StatusOr<int64_t> number = number_of(value);
+  const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(error, ", must be ");
+  const std::vector<absl::string_view> words = absl::StrSplit(parts.second, ' ');
+  if (!number.ok() || words.size() < 3) return true;
+  int64_t low = 0, high = 0;
+  if (words[1] == "least" && absl::SimpleAtoi(words.back(), &low)) return *number >= low;
+  if (words[1] != "to" || !absl::SimpleAtoi(words[0], &low) || !absl::SimpleAtoi(words[2], &high)) return true;
+  return *number >= low && *number <= high;
+}
+
 // Turns the bounds in a setting's error, such as "1 to 3600000", into the form of its default: "1ms to 1h". A bound
 // that no user reaches is left out.
 std::string FormatBounds(absl::string_view bounds, const PropertyTable::Setter& set, const PropertyTable::Getter& get) {
@@ -94,8 +126,9 @@ std::string AsOrigin(std::string place) {
 
 void PropertyTable::Add(std::string name, std::string help, Setter set, Getter get, bool secret) {
   std::string by_default = get();
+  const DoubtFinder find_doubt = DoubtFinderOfTime(name);
   properties_.push_back(
-      {std::move(name), std::move(help), std::move(set), std::move(get), std::move(by_default), secret});
+      {std::move(name), std::move(help), std::move(set), std::move(get), std::move(by_default), secret, find_doubt});
 }
 
 void PropertyTable::AddInt32(std::string name, std::string help, int32_t& field) {
@@ -124,6 +157,7 @@ void PropertyTable::AddBytes(std::string name, std::string help, int32_t& field)
     return absl::OkStatus();
   };
   Add(std::move(name), std::move(help), set, [&field] { return FormatBytes(field); });
+  properties_.back().find_doubt = DoubtAboutBytes;
 }
 
 void PropertyTable::AddBytes(std::string name, std::string help, int64_t& field) {
@@ -132,6 +166,7 @@ void PropertyTable::AddBytes(std::string name, std::string help, int64_t& field)
     return absl::OkStatus();
   };
   Add(std::move(name), std::move(help), set, [&field] { return FormatBytes(field); });
+  properties_.back().find_doubt = DoubtAboutBytes;
 }
 
 void PropertyTable::AddByteRate(std::string name, std::string help, int64_t& field) {
@@ -141,6 +176,7 @@ void PropertyTable::AddByteRate(std::string name, std::string help, int64_t& fie
   };
   Add(std::move(name), std::move(help), set,
       [&field] { return field == kUnlimitedRate ? kNone : FormatBytes(field) + "/s"; });
+  properties_.back().find_doubt = DoubtAboutByteRate;
 }
 
 void PropertyTable::AddDuration(std::string name, std::string help, std::chrono::milliseconds& field) {
@@ -152,8 +188,9 @@ void PropertyTable::AddDuration(std::string name, std::string help, std::chrono:
     }
     return absl::OkStatus();
   };
+  const auto format = IsRetentionTime(name) ? FormatRetention : FormatDuration;
   Add(std::move(name), std::move(help), set,
-      [&field] { return field == std::chrono::milliseconds::max() ? kNone : FormatDuration(field); });
+      [&field, format] { return field == std::chrono::milliseconds::max() ? kNone : format(field); });
 }
 
 void PropertyTable::AddBool(std::string name, std::string help, bool& field) {
@@ -267,6 +304,9 @@ absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& re
     return absl::InvalidArgumentError(absl::StrCat(setting.place, ": ", setting.key, " ", read.status().message()));
   std::string value = *std::move(read);
   const auto wrong = [&](const absl::Status& why) { return RefuseValue(setting, property.secret, why.message()); };
+  const std::optional<Doubt> doubt = property.find_doubt == nullptr ? std::nullopt : property.find_doubt(value);
+  if (doubt && doubt->may_mean_more && refuses_doubtful_limits_ && LimitsWhatIsKept(name))
+    return wrong(absl::InvalidArgumentError(doubt->AsError()));
   const bool is_limit = alias != aliases_.end() && alias->is_limit && !IsNone(value);
   if (is_limit || (alias != aliases_.end() && alias->unit != std::chrono::milliseconds(1))) {
     const absl::StatusOr<std::chrono::milliseconds> duration = ParseDuration(value, alias->unit);
@@ -276,6 +316,8 @@ absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& re
     value = absl::StrCat(is_limit && duration->count() < 0 ? -1 : duration->count());
   }
   if (const absl::Status set = property.set(value); !set.ok()) return wrong(set);
+  warnings_.erase(name);
+  if (doubt) warnings_[name] = std::string(RefuseValue(setting, property.secret, doubt->AsWarning()).message());
   if (FindReference(setting.value))
     references_[name] = setting.value;
   else
@@ -336,6 +378,13 @@ std::string PropertyTable::DescribeIgnored() const {
   return absl::StrCat("these settings of Kafka have no effect here: ", absl::StrJoin(names, ", "));
 }
 
+std::string PropertyTable::Warnings() const {
+  std::vector<std::string> warnings;
+  for (const auto& [name, warning] : warnings_) warnings.push_back(warning);
+  if (!ignored_.empty()) warnings.push_back(DescribeIgnored());
+  return absl::StrJoin(warnings, ". ");
+}
+
 std::string PropertyTable::PlaceOf(absl::string_view key) const {
   const auto place = places_.find(std::string(key));
   return place == places_.end() ? "" : place->second;
@@ -352,6 +401,7 @@ absl::Status PropertyTable::Locate(const absl::Status& status) const {
     const auto place = places_.find(property.name);
     if (status.ok() || place == places_.end() || !absl::StartsWith(status.message(), property.name + " ")) continue;
     const bool shown = !property.by_default.empty() && property.by_default != kNone &&
+                       IsWithinBoundsOf(status.message(), property.name, property.by_default) &&
                        !absl::EndsWith(status.message(), property.by_default);  // it says already what to write
     return absl::Status(status.code(), absl::StrCat(place->second, ": ", status.message(),
                                                     shown ? absl::StrCat(", such as ", property.by_default) : ""));
@@ -373,7 +423,8 @@ std::vector<SettingInUse> PropertyTable::SettingsInUse() const {
     const std::string value = reference == references_.end() ? property.get() : reference->second;
     settings.push_back({.name = property.name,
                         .value = property.secret && !value.empty() ? "(hidden)" : value,
-                        .origin = place.empty() ? "default" : AsOrigin(place)});
+                        .origin = place.empty() ? "default" : AsOrigin(place),
+                        .warning = warnings_.contains(property.name) ? warnings_.at(property.name) : ""});
   }
   for (const WrittenSetting& setting : ignored_)
     settings.push_back({.name = setting.key, .value = "", .origin = AsOrigin(setting.place), .ignored = true});

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "settings/units.h"
 #include "settings/words.h"
 
 namespace slipstream {
@@ -36,6 +37,7 @@ struct SettingInUse {
   std::string value;
   std::string origin;    // "default", "--property", "copy.properties:3", or "copy.properties:3, log.retention.hours"
   bool ignored = false;  // Kafka has it, Slipstream has not
+  std::string warning = {};  // that the value has a second meaning
 };
 
 // The settings of a subcommand: name, help text, and how to read and write the field. The value that a field has when
@@ -94,9 +96,13 @@ class PropertyTable {
   // refused.
   void AddLimitAlias(std::string alias, std::string name, std::chrono::milliseconds unit);
 
+  // For a command that reads another one's file, and deletes nothing itself: see Apply.
+  void AcceptDoubtfulLimits() { refuses_doubtful_limits_ = false; }
+
   // Sets the fields. If a key is there twice, the last one counts. kInvalidArgument names all unknown keys, each with
   // the nearest known one, or the first value that cannot be read. Ignores settings that only Kafka has: see
-  // DescribeIgnored.
+  // DescribeIgnored. A value with a second meaning (see Doubt) gets a warning. It is refused if the setting limits what
+  // is kept and the other meaning keeps more, as with retention.ms=6M.
   absl::Status Apply(const std::vector<WrittenSetting>& settings);
   absl::Status ApplyFlags(const std::vector<std::string>& texts, absl::string_view flag = "--property");  // "KEY=VALUE"
   // Reads a Java properties file. Values may refer to others, as "${file:PATH:KEY}": see ConfigProviders.
@@ -107,6 +113,8 @@ class PropertyTable {
   const std::vector<WrittenSetting>& Ignored() const { return ignored_; }
   // Returns one line for the user about ignored settings; empty: there are none.
   std::string DescribeIgnored() const;
+  // Returns that line together with the warnings about values; empty: there is nothing to say.
+  std::string Warnings() const;
   // Returns where a setting was written, even an ignored one; empty: nowhere.
   std::string PlaceOf(absl::string_view key) const;
   // Puts the place of a setting in front of an error about its value.
@@ -130,6 +138,7 @@ class PropertyTable {
     Getter get;
     std::string by_default;
     bool secret = false;
+    DoubtFinder find_doubt = nullptr;
   };
   struct Alias {
     std::string alias, name;
@@ -155,7 +164,9 @@ class PropertyTable {
   std::vector<Alias> aliases_;                     // the last one wins
   std::map<std::string, std::string> places_;      // by the setting's own name; of ignored ones too
   std::map<std::string, std::string> references_;  // by the setting's own name: "${env:HOST}" as written
+  std::map<std::string, std::string> warnings_;    // by the setting's own name
   std::vector<WrittenSetting> ignored_;
+  bool refuses_doubtful_limits_ = true;
 };
 
 }  // namespace slipstream

@@ -23,6 +23,7 @@
 #include "tool/doctor/doctor.h"
 #include "tool/dump_command.h"
 #include "tool/exit_code.h"
+#include "tool/flag_values.h"
 #include "tool/follow.h"
 #include "tool/hand_over.h"
 #include "tool/help_text.h"
@@ -150,6 +151,7 @@ struct CommandLine {
   ControlFlags control;
   ConfigFlags config;
   LogFlags log;
+  std::vector<std::string> warnings;  // about the values of flags
 
   std::function<absl::Status()> run;
   bool result_is_printed = false;  // true if the printed text is the purpose of the run
@@ -287,6 +289,7 @@ ExitCode Run(const CommandLine& chosen) {
   EndFirstProcessOnSignals();
   ApplyLogFlags({.format = chosen.log.format, .quiet = chosen.log.quiet && !chosen.result_is_printed});
   if (!chosen.result_is_printed) PrintInBackground();
+  for (const std::string& warning : chosen.warnings) PrintTrouble(warning);
   const absl::Status status = chosen.run();
   if (!status.ok() && !WasReported(status)) PrintError(status.message());
   const bool all_printed = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
@@ -318,6 +321,7 @@ int RunSlipstream(int argc, char** argv) {
   AddControlCommands(app, chosen.control, choose);
   AddConfigCommand(app, chosen.config, choose);
   AddSettingsCommands(app, chosen);
+  WatchFlagValues(app, chosen.warnings);
 
   const std::vector<std::string> words = ReadWords(argc, argv);
   try {

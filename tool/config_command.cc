@@ -32,6 +32,7 @@ constexpr char kConfigFooter[] =
     "  slipstream config follow --config copy.properties --property segment.bytes=64MB\n";
 
 void PrintSetting(const SettingInUse& setting, bool json) {
+  if (!setting.warning.empty()) PrintTrouble(setting.warning);
   if (json) {
     PrintJsonLine({{"type", "setting"},
                    {"name", setting.name},

@@ -112,7 +112,7 @@ absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) 
   config.client.security = *std::move(security);
   SLIP_ASSIGN_OR_RETURN(config.bootstrap,
                         ReadBootstrapServers(flags.bootstrap_server, servers, table, config.client.security));
-  settings.notice = table.DescribeIgnored();
+  settings.notice = table.Warnings();
   return table.Locate(config.Validate());
 }
 

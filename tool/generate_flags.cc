@@ -54,6 +54,8 @@ absl::StatusOr<CutSpec> ParseCutSpec(absl::string_view text) {
   CutSpec spec;
   SLIP_RETURN_IF_ERROR(ReadTopic(text, kForm, parts[0], spec.topic));
   SLIP_RETURN_IF_ERROR(ReadBytes(text, kForm, parts[1], spec.bytes));
+  if (const std::optional<Doubt> doubt = DoubtAboutBytes(parts[1]))
+    return absl::InvalidArgumentError(absl::StrCat("'", parts[1], "' ", doubt->AsError()));
   return spec;
 }
 

@@ -130,6 +130,8 @@ class FlowReader {
         SLIP_ASSIGN_OR_RETURN(std::optional<MirrorFlow> flow, ReadFlow(from, to));
         if (!flow) continue;
         result.flows.push_back(*std::move(flow));
+        for (const SettingInUse& setting : found_)
+          if (!setting.warning.empty()) result.notices.push_back(setting.warning);
         for (SettingInUse& setting : found_)  // two flows may have a cluster in common
           if (std::ranges::find(result.settings, setting.name, &SettingInUse::name) == result.settings.end())
             result.settings.push_back(std::move(setting));
@@ -245,7 +247,10 @@ class FlowReader {
       if (IsOfConsumers(setting) && !written.Is("enabled")) continue;  // they may belong to another flow
       const SettingInUse found = FindOfFlow(name, setting);
       written.values[std::string(setting.name)] = found.value;
-      found_.push_back(file_.Show(found));
+      SettingInUse& shown = found_.emplace_back(file_.Show(found));
+      if (const std::optional<Doubt> doubt =
+              setting.name == "throttle" ? DoubtAboutByteRate(found.value) : std::nullopt)
+        shown.warning = absl::StrCat(shown.origin, ": ", shown.name, " = '", shown.value, "' ", doubt->AsWarning());
     }
     if (!written.Is("enabled")) return std::nullopt;
     MirrorFlow flow{.name = name, .config = {}, .fingerprints = {}};

@@ -156,7 +156,7 @@ absl::Status ReadProducer(const ProduceFlags& flags, ProduceSettings& settings) 
   settings.producer.client.security = *std::move(security);
   SLIP_ASSIGN_OR_RETURN(settings.producer.bootstrap, ReadBootstrapServers(flags.bootstrap_server, servers, table,
                                                                           settings.producer.client.security));
-  settings.notice = table.DescribeIgnored();
+  settings.notice = table.Warnings();
   if (table.PlaceOf(kDeliveryTimeout).empty()) {
     // A log dir is read faster than a distant cluster takes it, so its records wait long in buffer.memory.
     if (!flags.from_log_dir.empty()) settings.producer.delivery_timeout = kDeliveryTimeoutOfLogDir;

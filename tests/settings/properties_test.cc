@@ -100,6 +100,31 @@ TEST_F(PropertiesTest, ErrorsNameThePlaceAndWhatWorks) {
               HasSubstr("some.properties line 1: fetch.bytes is 1, must be at least 14, such as 5MB"));
 }
 
+// `prune --keep 1ms` said "must be 1000 to ..., such as -1".
+TEST_F(PropertiesTest, ADefaultOutsideOfTheBoundsIsNoExample) {
+  ASSERT_TRUE(table_.ApplyFlags({"retention.ms=1", "fetch.bytes=1"}).ok());
+  for (const char* error : {"retention.ms = 1, must be 1000 to 9000", "fetch.bytes is 1, must be at least 6000000"})
+    EXPECT_EQ(table_.Locate(absl::InvalidArgumentError(error)).message(), absl::StrCat("--property: ", error));
+}
+
+TEST_F(PropertiesTest, ASecondMeaningThatKeepsMoreIsRefused) {
+  for (const char* line : {"retention.ms=6M", "retention.ms=6m", "log.retention.hours=6M", "log.retention.ms=604.800"})
+    EXPECT_THAT(ErrorOf(line), AllOf(HasSubstr("line 1: "), HasSubstr("may mean"))) << line;
+  EXPECT_EQ(retention_, milliseconds(-1));
+  table_.AcceptDoubtfulLimits();
+  EXPECT_EQ(ErrorOf("retention.ms=6M"), "");
+}
+
+TEST_F(PropertiesTest, AnotherSecondMeaningGetsAWarning) {
+  ASSERT_TRUE(table_.ApplyFlags({"fetch.bytes=8Mb", "retention.ms=90m"}).ok());
+  EXPECT_EQ(bytes_, 8'000'000);
+  EXPECT_EQ(retention_, milliseconds(5'400'000));
+  EXPECT_THAT(table_.Warnings(), AllOf(HasSubstr("--property: fetch.bytes = '8Mb' is read as bytes, not as bits"),
+                                       HasSubstr("retention.ms = '90m' is read as minutes, not as months")));
+  ASSERT_TRUE(table_.ApplyFlags({"fetch.bytes=8MB", "retention.ms=90min"}).ok());
+  EXPECT_EQ(table_.Warnings(), "");
+}
+
 TEST_F(PropertiesTest, AllUnknownNamesAreToldAtOnce) {
   EXPECT_THAT(ErrorOf("fetch.bites=1\nnonsense\ngroup.id=x"),
               AllOf(HasSubstr("line 1: unknown property 'fetch.bites', did you mean 'fetch.bytes'?"),

@@ -70,6 +70,50 @@ TEST(Units, DurationsHaveAUnitOfTheirOwnOrThatOfTheSetting) {
     EXPECT_THAT(std::string(ParseDuration(text).status().message()), HasSubstr("such as 500ms")) << text;
 }
 
+TEST(Units, MonthsAndYearsAreToBeWrittenInDays) {
+  for (const char* text : {"1y", "6mo", "2 Years"})
+    EXPECT_THAT(std::string(ParseDuration(text).status().message()), HasSubstr("in days")) << text;
+}
+
+TEST(Units, ASecondMeaningIsFound) {
+  const struct {
+    DoubtFinder find;
+    const char *text, *other;  // "": it has none
+    bool may_mean_more = false;
+  } cases[] = {{DoubtAboutDuration, "6M", "months", true},
+               {DoubtAboutDuration, " 1.5 M ", "months", true},
+               {DoubtAboutDuration, "604.800", "thousands", true},
+               {DoubtAboutDuration, "1.000d", "thousands", true},
+               {DoubtAboutDuration, "6m", ""},
+               {DoubtAboutDuration, "6MIN", ""},
+               {DoubtAboutDuration, "500MS", ""},
+               {DoubtAboutDuration, "0.125s", ""},
+               {DoubtAboutDuration, "1.25h", ""},
+               {DoubtAboutDuration, "-1", ""},
+               {DoubtAboutRetention, "6m", "months", true},
+               {DoubtAboutRetention, "84M", "months", true},
+               {DoubtAboutRetention, "90m", "months", false},
+               {DoubtAboutRetention, "6min", ""},
+               {DoubtAboutRetention, "none", ""},
+               {DoubtAboutBytes, "10Gb", "bits", false},
+               {DoubtAboutBytes, "500.000", "thousands", true},
+               {DoubtAboutBytes, "64mb", ""},
+               {DoubtAboutBytes, "6M", ""},
+               {DoubtAboutByteRate, "100Mb/s", "bits"},
+               {DoubtAboutByteRate, "100mb", "bits"},
+               {DoubtAboutByteRate, "100", "megabytes"},
+               {DoubtAboutByteRate, "100B/s", ""},
+               {DoubtAboutByteRate, "100MB/s", ""},
+               {DoubtAboutByteRate, "800000", ""},
+               {DoubtAboutByteRate, "none", ""}};
+  for (const auto& each : cases) {
+    const std::optional<Doubt> doubt = each.find(each.text);
+    EXPECT_STREQ(doubt ? doubt->other : "", each.other) << each.text;
+    EXPECT_EQ(doubt && doubt->may_mean_more, each.may_mean_more) << each.text;
+  }
+  EXPECT_EQ(FormatRetention(milliseconds(300'000)), "5min");
+}
+
 TEST(Units, WhatIsShownCanBeReadAgain) {
   const std::pair<int64_t, const char*> sizes[] = {{1 << 30, "1GiB"},
                                                    {50'000'000, "50MB"},

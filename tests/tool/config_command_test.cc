@@ -42,6 +42,42 @@ class ConfigCommandTest : public ::testing::Test {
   const std::string path_ = dir_.path() / "some.properties";
 };
 
+TEST_F(ConfigCommandTest, ValuesWithASecondMeaningGetAWarning) {
+  const std::string flow = File(
+      "clusters=a,b\na.bootstrap.servers=127.0.0.1:1\nb.bootstrap.servers=127.0.0.1:2\n"
+      "a->b.enabled=true\nthrottle=100Mb/s\n");
+  const std::vector<std::vector<std::string>> commands = {
+      {"follow", "--throttle", "100Mb/s"},
+      {"follow", "--until", "caught-up", "--timeout", "1M"},
+      {"follow", "--property", "segment.ms=1M"},
+      {"mirror", "--throttle", "100Mb/s"},
+      {"mirror", "--config", flow},
+      {"backup", "--throttle", "100"},
+      {"backup", "--interval", "300"},
+      {"backup", "--spool", "512Mb"},
+      {"lead", "--segment-bytes", "64Mb"},
+      {"lead", "--property", "leader.replication.throttled.rate=1Gb/s"},
+      {"produce", "--timeout", "1.000"},
+      {"consume", "--consumer-property", "fetch.max.bytes=8Mb"}};
+  for (const std::vector<std::string>& words : commands)
+    EXPECT_THAT(Print(words), HasSubstr("' is read as ")) << words[0] << " " << words[1];
+  EXPECT_THAT(Print({"follow", "--throttle", "100Mb/s"}), HasSubstr("throttle = 100MB/s"));
+  EXPECT_THAT(Print({"follow", "--throttle", "100MB/s", "--property", "segment.ms=5m"}), Not(HasSubstr("is read as")));
+}
+
+TEST_F(ConfigCommandTest, ARetentionThatMayMeanMonthsIsRefused) {
+  for (const char* command : {"follow", "lead"}) {
+    EXPECT_THAT(Print({command, "--property", "retention.ms=6M"}, ExitCode::kUsage), HasSubstr("minutes or months"));
+    EXPECT_THAT(Print({command, "--property", "retention.ms=360000"}), HasSubstr("retention.ms = 6min"));
+  }
+  Print({"mirror", "--source-config", File("retention.ms=6M\n")});  // it reads only how to connect
+}
+
+TEST_F(ConfigCommandTest, ANumberWithALeadingZeroIsNotOctal) {
+  EXPECT_THAT(Print({"consume", "--timeout-ms", "0500", "--partition", "09"}),
+              AllOf(HasSubstr("timeout-ms = 500 "), HasSubstr("partition = 9 ")));
+}
+
 TEST_F(ConfigCommandTest, EachSettingHasItsValueAndOrigin) {
   const std::string text =
       Print({"follow", "--config", File("# ours\nlog.retention.hours=168\nsegment.bytes=1MB\ntopics=a\n"), "--property",

@@ -27,7 +27,8 @@ TEST(GenerateSpec, SaysWhatIsWrong) {
     ASSERT_TRUE(absl::IsInvalidArgument(spec.status())) << text;
     EXPECT_THAT(std::string(spec.status().message()), HasSubstr("expected TOPIC:PARTITIONS:BYTES"));
   }
-  for (const char* text : {"demo", "demo:1:1", "demo:0", ":5"}) EXPECT_FALSE(ParseCutSpec(text).ok()) << text;
+  for (const char* text : {"demo", "demo:1:1", "demo:0", ":5", "demo:1Mb"})
+    EXPECT_FALSE(ParseCutSpec(text).ok()) << text;
 }
 
 }  // namespace

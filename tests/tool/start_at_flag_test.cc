@@ -19,7 +19,17 @@ TEST(StartAtFlag, TakesPlacesOffsetsAndTimes) {
     EXPECT_EQ(ParseStartAt(text)->value, 1'797'949'740'000) << text;
 }
 
+TEST(StartAtFlag, WarnsIfUtcMayNotBeMeant) {
+  const absl::TimeZone berlin = absl::FixedTimeZone(3600);
+  EXPECT_THAT(WarnOfStartInUtc("orders=2026-12-22T14:29", berlin), HasSubstr("is read as UTC"));
+  EXPECT_THAT(WarnOfStartInUtc("2026-12-22", absl::InvalidArgumentError("no zone")), HasSubstr("is read as UTC"));
+  EXPECT_EQ(WarnOfStartInUtc("2026-12-22T14:29", absl::UTCTimeZone()), "");
+  for (const char* text : {"2026-12-22T14:29Z", "2026-12-22T14:29+01:00", "end", "orders-3=1200"})
+    EXPECT_EQ(WarnOfStartInUtc(text, berlin), "") << text;
+}
+
 TEST(StartAtFlag, SaysWhatIsExpected) {
+  for (const char* text : {"26-12-22", "infinite-future"}) EXPECT_FALSE(ParseStartAt(text).ok()) << text;
   EXPECT_THAT(std::string(ParseStartAt("1200").status().message()), HasSubstr("such as orders-3=1200"));
   EXPECT_THAT(std::string(ParseStartAt("orders=1200").status().message()), HasSubstr("needs its partition"));
   EXPECT_THAT(std::string(ParseStartAt("latest").status().message()), HasSubstr("beginning, end"));

@@ -9,7 +9,8 @@
 
 namespace slipstream {
 
-absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text, absl::TimeZone zone) {
+absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
+                                                         const absl::StatusOr<absl::TimeZone>& zone) {
   std::string time = absl::AsciiStrToUpper(absl::StripAsciiWhitespace(text));
   if (time.empty() || time == "LATEST") return std::nullopt;
   constexpr size_t kDateLength = 10;
@@ -22,12 +23,15 @@ absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
     if (!absl::ascii_isdigit(static_cast<unsigned char>(time.front()))) break;
     if (absl::ParseTime(format + " %Ez", time, &parsed, nullptr)) return Timestamp{absl::ToUnixMillis(parsed)};
     if (!absl::ParseTime(format, time, &parsed, nullptr)) continue;
-    const absl::TimeZone::TimeInfo local = zone.At(absl::ToCivilSecond(parsed, absl::UTCTimeZone()));
+    if (!zone.ok())
+      return absl::InvalidArgumentError(
+          absl::StrCat(zone.status().message(), "; add the offset from UTC, as in '", time, " +01:00', or Z for UTC"));
+    const absl::TimeZone::TimeInfo local = zone->At(absl::ToCivilSecond(parsed, absl::UTCTimeZone()));
     if (local.kind != absl::TimeZone::TimeInfo::UNIQUE)
       return absl::InvalidArgumentError(
           absl::StrCat(quoted, local.kind == absl::TimeZone::TimeInfo::REPEATED ? " happened twice" : " never happened",
                        " in this time zone, since the clocks were set; add the offset from UTC, as in '", time, " ",
-                       absl::FormatTime("%Ez", local.pre, zone), "'"));
+                       absl::FormatTime("%Ez", local.pre, *zone), "'"));
     return Timestamp{absl::ToUnixMillis(local.pre) + absl::ToUnixMillis(parsed) % 1000};
   }
   return absl::InvalidArgumentError(absl::StrCat(

@@ -1,0 +1,88 @@
+#include "tool/flag_values.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <array>
+#include <optional>
+
+#include "settings/paths.h"
+#include "settings/units.h"
+#include "tool/start_at_flag.h"
+
+namespace slipstream {
+namespace {
+
+// Each of these returns the end of a sentence that begins with the value; empty: it has one meaning.
+
+template <DoubtFinder kFindDoubt>
+std::string WarnOfDoubt(const std::string& value) {
+  const std::optional<Doubt> doubt = kFindDoubt(value);
+  return doubt ? doubt->AsWarning() : "";
+}
+
+std::string WarnOfGeneratedBytes(const std::string& value) {
+  return WarnOfDoubt<DoubtAboutBytes>(value.substr(value.rfind(':') + 1));
+}
+
+// The setting is called interval.ms, but the flag has no unit in its name.
+std::string WarnOfPlainInterval(const std::string& value) {
+  return HasUnit(value) ? "" : Doubt{"milliseconds", "seconds", "add a unit, as in 60s"}.AsWarning();
+}
+
+std::string WarnOfStartZone(const std::string& value) { return WarnOfStartInUtc(value); }
+
+std::string WarnOfNewDirectory(const std::string& value) {
+  const std::string mistake = MistakeInNewDirectory(SystemFileIo(), ExpandHome(value));
+  return mistake.empty() ? "" : absl::StrCat("does not exist, and ", mistake, "; it is created with exactly this name");
+}
+
+struct WatchedFlag {
+  const char *command, *flag;
+  std::string (*warn)(const std::string& value);
+};
+constexpr std::array<WatchedFlag, 11> kWatchedFlags = {{
+    {"follow", "--timeout", WarnOfDoubt<DoubtAboutDuration>},
+    {"mirror", "--timeout", WarnOfDoubt<DoubtAboutDuration>},
+    {"mirror", "--throttle", WarnOfDoubt<DoubtAboutByteRate>},
+    {"mirror", "--start-at", WarnOfStartZone},
+    {"mirror", "--uncopied-dir", WarnOfNewDirectory},
+    {"backup", "--timeout", WarnOfDoubt<DoubtAboutDuration>},
+    {"backup", "--interval", WarnOfPlainInterval},
+    {"restore", "--log-dir", WarnOfNewDirectory},
+    {"lead", "--segment-bytes", WarnOfDoubt<DoubtAboutBytes>},
+    {"lead", "--generate-batch-bytes", WarnOfDoubt<DoubtAboutBytes>},
+    {"lead", "--generate", WarnOfGeneratedBytes},
+}};
+
+// CLI11 reads a number that begins with 0 as octal.
+std::string WithoutLeadingZeros(std::string number) {
+  const size_t first = absl::StartsWith(number, "-") || absl::StartsWith(number, "+") ? 1 : 0;
+  while (number.size() > first + 1 && number[first] == '0' &&
+         absl::ascii_isdigit(static_cast<unsigned char>(number[first + 1])))
+    number.erase(first, 1);
+  return number;
+}
+
+}  // namespace
+
+void WatchFlagValues(CLI::App& app, std::vector<std::string>& warnings) {
+  for (CLI::Option* const option : app.get_options()) {
+    const std::string type = option->get_type_name();
+    if (absl::StartsWith(type, "INT") || absl::StartsWith(type, "UINT")) option->transform(WithoutLeadingZeros);
+  }
+  for (const WatchedFlag& watched : kWatchedFlags) {
+    if (app.get_name() != watched.command) continue;
+    // A transformation comes first, so it sees the value as it was written.
+    app.get_option(watched.flag)->transform([&watched, &warnings](std::string value) {
+      if (const std::string warning = watched.warn(value); !warning.empty())
+        warnings.push_back(absl::StrCat(watched.flag, ": '", value, "' ", warning));
+      return value;
+    });
+  }
+  for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
+    WatchFlagValues(*command, warnings);
+}
+
+}  // namespace slipstream
