@@ -428,7 +428,7 @@ absl::StatusOr<JoinSettings> ReadJoinSettings(const JoinFlags& flags) {
   if (read.ok()) DescribeFileSettings(table, settings.member);
   WipeSecurity(written.security);
   if (!read.ok()) return read;
-  if (std::string ignored = table.DescribeIgnored(); !ignored.empty()) settings.notices.push_back(std::move(ignored));
+  if (std::string warnings = table.Warnings(); !warnings.empty()) settings.notices.push_back(std::move(warnings));
   return settings;
 }
 

@@ -205,7 +205,7 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
   WipeSecurity(written);
   SLIP_RETURN_IF_ERROR(table.Locate(Annotate(ParseThrottledTopics(options.throttled_topics, options.broker()).status(),
                                              "leader.replication.throttled.replicas")));
-  if (const std::string ignored = table.DescribeIgnored(); !ignored.empty()) PrintTrouble(ignored);
+  if (const std::string warnings = table.Warnings(); !warnings.empty()) PrintTrouble(warnings);
   if (const std::string closed = WarnIfNoClientCanConnect(options.connections); !closed.empty()) PrintTrouble(closed);
   for (const std::string& warning : WarnOfRetention(table, "topics without a setting of their own lose records"))
     PrintTrouble(warning);

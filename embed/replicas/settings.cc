@@ -105,7 +105,7 @@ absl::Status ReadProperties(const Replicas::Options& options, ReplicasSettings& 
     return absl::InvalidArgumentError("properties: max.message.bytes is below 0");
   if (settings.replicas.replica_lag_max < std::chrono::milliseconds(1))
     return absl::InvalidArgumentError("properties: replica.lag.time.max.ms is below 1 ms");
-  if (std::string ignored = table.DescribeIgnored(); !ignored.empty()) settings.notices.push_back(std::move(ignored));
+  if (std::string warnings = table.Warnings(); !warnings.empty()) settings.notices.push_back(std::move(warnings));
   return table.Locate(settings.replicas.fetcher.Validate());
 }
 
