@@ -141,6 +141,9 @@ void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
                  backup.partitions_lacking);
   metrics.Single("slipstream_backup_spool_bytes", "gauge", "Memory for records that the store does not have yet.",
                  backup.spool_bytes);
+  metrics.Single("slipstream_backup_moments_held", "gauge",
+                 "Moments that are marked for deletion, if they are more than half of all; else 0.",
+                 backup.moments_held);
   WriteTargetLag(metrics);
 }
 

@@ -56,6 +56,7 @@ struct BackupFigures {
   double age_seconds = 0;          // of that moment; without one the time since the start
   int64_t partitions_lacking = 0;  // in that moment
   uint64_t spool_bytes = 0;
+  uint64_t moments_held = 0;  // marked for deletion, if they are more than half; else 0
 };
 
 // The replicas of a broker in a cluster.

@@ -156,6 +156,7 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("newest_moment_age_seconds", status.backup->age_seconds);
       object.Value("partitions_lacking", status.backup->partitions_lacking);
       object.Value("spool_bytes", status.backup->spool_bytes);
+      object.Value("moments_held", status.backup->moments_held);
     }
     if (status.replicas) {
       object.Name("replicas");
