@@ -23,9 +23,10 @@ absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic) {
   TopicSettings settings;
   for (const DescribeConfigsResourceResult& setting : topic.configs) {
     const auto source = static_cast<ConfigSource>(setting.config_source);
-    const bool matters = DecidesAboutDeletion(setting.name) || setting.name == "max.message.bytes";
-    if (setting.value && (source == ConfigSource::kTopic || (matters && source != ConfigSource::kDefault)))
-      settings[setting.name] = *setting.value;
+    // Another cluster has other defaults. Kafka also says "default" for what comes from log.retention.hours.
+    const bool matters =
+        DecidesAboutDeletion(setting.name) || (setting.name == "max.message.bytes" && source != ConfigSource::kDefault);
+    if (setting.value && (source == ConfigSource::kTopic || matters)) settings[setting.name] = *setting.value;
   }
   return settings;
 }

@@ -24,18 +24,27 @@ bool BelongsToOldCluster(absl::string_view setting) {
          absl::StartsWith(setting, "local.retention.");
 }
 
-// Returns the arguments of kafka-configs that undo what SettingsToBeginWith does to the retention.
-std::string RetentionArguments(const TopicSettings& settings) {
-  std::vector<std::string> added, deleted;
-  for (const char* name : kRetentionSettings) {
+// Returns the lines of a script that undo what SettingsToBeginWith does to the retention. A limit that is not known
+// stays off: the default of the new cluster may delete what the source kept.
+std::string RetentionCommands(const std::string& topic, const TopicSettings& settings) {
+  std::vector<std::string> added;
+  bool knows_time = false;
+  for (const std::string name : kRetentionSettings) {
     const auto found = settings.find(name);
-    if (int64_t value = 0; found != settings.end() && absl::SimpleAtoi(found->second, &value))
-      added.push_back(absl::StrCat(name, "=", value));
-    else if (found == settings.end())
-      deleted.emplace_back(name);
+    int64_t value = 0;
+    if (found == settings.end() || !absl::SimpleAtoi(found->second, &value)) continue;
+    added.push_back(absl::StrCat(name, "=", value));
+    knows_time |= name == "retention.ms";
   }
-  return absl::StrCat(added.empty() ? "" : " --add-config ", absl::StrJoin(added, ","),
-                      deleted.empty() ? "" : " --delete-config ", absl::StrJoin(deleted, ","));
+  std::string lines;
+  if (!added.empty())
+    absl::StrAppend(&lines, "\"$@\" --alter --entity-type topics --entity-name \"${TOPIC_PREFIX}", topic,
+                    "\" --add-config ", absl::StrJoin(added, ","), "\n");
+  if (!knows_time)
+    absl::StrAppend(
+        &lines, "echo \"${TOPIC_PREFIX}", topic,
+        " keeps records of any age, because the source's retention.ms is not known; set it yourself\" >&2\n");
+  return lines;
 }
 
 }  // namespace
@@ -90,11 +99,9 @@ absl::Status WriteRetentionScript(FileIo& io, const std::filesystem::path& log_d
       "# If the topics have a prefix now, set TOPIC_PREFIX.\n"
       "set -e\n"
       ": \"${1:?name kafka-configs and its flags}\"\n");
-  for (const auto& [name, topic] : source.topics) {
-    if (!topic.settings || IsInternalTopic(name) || !ValidateTopicName(name).ok()) continue;
-    absl::StrAppend(&script, "\"$@\" --alter --entity-type topics --entity-name \"${TOPIC_PREFIX}", name, "\"",
-                    RetentionArguments(*topic.settings), "\n");
-  }
+  for (const auto& [name, topic] : source.topics)
+    if (!IsInternalTopic(name) && ValidateTopicName(name).ok())
+      script += RetentionCommands(name, topic.settings.value_or(TopicSettings{}));
   return ReplaceFile(io, log_dir / kRetentionScript, script);
 }
 

@@ -14,6 +14,10 @@ CODECS = ("gzip", "snappy", "lz4", "zstd")
 GROUPS = ("readers", "grüne-leser")
 LARGE = {"max.request.size": "11000000", "buffer.memory": "50000000"}
 
+# What the source's brokers give a topic. Kafka calls the retention a default, although it comes from log.retention.hours.
+OF_BROKERS = {"cleanup.policy": "delete", "delete.retention.ms": "86400000", "min.compaction.lag.ms": "0", "retention.bytes": "-1",
+              "retention.ms": "31536000000"}
+
 
 def state_of(driver, topics, prefix=""):
     """All that clients can see of these topics."""
@@ -28,7 +32,7 @@ def state_of(driver, topics, prefix=""):
 
 class BackupTest(S3BackupTestCase):
     # The records of "plain" are older than its retention. The source must not delete them between two looks; the other clusters might.
-    properties = ("log.initial.task.delay.ms=3600000",)
+    properties = ("log.initial.task.delay.ms=3600000", "log.retention.hours=8760")
     maxDiff = None
 
     @classmethod
@@ -110,7 +114,7 @@ class BackupTest(S3BackupTestCase):
                 self.addCleanup(driver.close)
                 topics = list(state["settings"])
                 self.assertEqual(sorted(driver.topics()), sorted([*topics, "running"]))
-                kept = {topic: {**own, "retention.ms": "-1", "retention.bytes": "-1"} for topic, own in state["settings"].items()}
+                kept = {topic: {**OF_BROKERS, **own, "retention.ms": "-1", "retention.bytes": "-1"} for topic, own in state["settings"].items()}
                 self.assertEqual(state_of(driver, topics), {**state, "settings": kept})
                 verified = self.check(EXIT_DONE, "verify", LOCATION, f"kafka://{new.bootstrap}/.*", "--records", "--at", moment)
                 self.assertIn(": identical", verified.stdout)
@@ -128,7 +132,7 @@ class BackupTest(S3BackupTestCase):
         script.write_text(re.sub(r'(?m)^.*--alter.*}(?!codecs"|plain").*\n', "", script.read_text()))  # each line takes a JVM
         self.apply_retention(new.data_dir(1), new)
         for topic in ("codecs", "plain"):
-            self.assertEqual(driver.topic_settings(topic), state["settings"][topic])
+            self.assertEqual(driver.topic_settings(topic), OF_BROKERS | state["settings"][topic])
 
     def test_each_moment_joins_a_live_cluster(self):
         live = KafkaCluster(self.work / "live", 1, java_options=self.java_options)

@@ -90,7 +90,8 @@ class HandOverTest(KafkaTestCase):
         new.start_broker(1)
         kafka_script("elect", "--bootstrap-server", new.address(1), "--election-type", "unclean", "--all-topic-partitions")
         self.assertEqual(new.driver.topic_settings("h-settings"),
-                         {"cleanup.policy": "compact", "max.message.bytes": "2000000", "retention.ms": "-1", "retention.bytes": "-1"})
+                         {"cleanup.policy": "compact", "max.message.bytes": "2000000", "retention.ms": "-1", "retention.bytes": "-1",
+                          "delete.retention.ms": "86400000", "min.compaction.lag.ms": "0"})
         self.assertEqual([new.driver.committed_offset("h-settings", group) for group in ("h-behind", "h-ahead")], [40, 100])
 
     def test_a_new_cluster_begins_with_the_topics_of_a_copy(self):
