@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/prune.h"
 #include "backup/write/moment_taker.h"
 #include "backup/write/on_pool.h"
 #include "backup/write/take_over.h"
@@ -20,7 +19,8 @@ constexpr std::chrono::milliseconds kLookAtMoments{10}, kLookAtTroubles{1000};
 constexpr std::chrono::seconds kQuietTrouble{5};  // elections take less, and are not worth a line
 // A container has ten seconds to end.
 constexpr std::chrono::seconds kTimeForLastMoment{3}, kTimeToStop{8};
-constexpr std::chrono::minutes kFirstPrune{10}, kBetweenPrunes{6 * 60};
+constexpr std::chrono::milliseconds kFirstPruneMax = std::chrono::minutes(10), kBetweenPrunes = std::chrono::hours(6);
+constexpr int kIntervalsBeforeFirstPrune = 10;
 // Retention at the source may overtake the first copy. The next moment then begins later, and is whole.
 constexpr int64_t kTriesForWholeMoment = 3;
 
@@ -51,12 +51,13 @@ struct Backup::Parts {
 };
 
 Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, std::atomic<bool>& abort,
-               NoticeReporter::Sink notice)
+               NoticeReporter::Sink notice, PruneSink on_prune)
     : io_(io),
       config_(std::move(config)),
       store_(store),
       abort_(abort),
       notice_(std::move(notice)),
+      on_prune_(std::move(on_prune)),
       reporter_(io, [this](const FollowNotice& event) { Notice(event); }),
       cluster_(io, config_.bootstrap, config_.client),
       pool_(kStoreThreads),
@@ -228,20 +229,42 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
 }
 
 asio::awaitable<void> Backup::PruneRegularly() {
-  for (std::chrono::minutes pause = kFirstPrune; !closed_ && !until_caught_up_; pause = kBetweenPrunes) {
+  std::chrono::milliseconds pause = std::min(kIntervalsBeforeFirstPrune * config_.interval, kFirstPruneMax);
+  for (; !closed_ && !until_caught_up_; pause = kBetweenPrunes) {
     co_await prune_sleep_.For(pause);
     if (!closed_) co_await Prune();
+    if (!closed_ && config_.keep.count() < 0) co_await WatchOtherPrunes();
   }
 }
 
 asio::awaitable<void> Backup::Prune() {
   if (config_.keep.count() < 0) co_return;
-  const std::function<absl::Status()> prune = [this] { return PruneBackup(store_, {.keep = config_.keep}).status(); };
+  std::optional<PruneResult> result;
+  const std::function<absl::Status()> prune = [&]() -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(result, PruneBackup(store_, {.keep = config_.keep}));
+    return result->failure;
+  };
   const absl::Status pruned = co_await OnPool(pool_, prune);
-  if (pruned.ok() || absl::IsCancelled(pruned) || std::exchange(prune_is_reported_, true)) co_return;
+  if (result) {
+    moments_held_ = result->is_held ? result->marked.moments : 0;
+    on_prune_(*result);
+  }
+  if (absl::IsCancelled(pruned) || std::exchange(prune_is_reported_, !pruned.ok()) || pruned.ok()) co_return;
+  const char* const remedy =
+      absl::IsUnauthenticated(pruned) ? "; `slipstream backup prune` may do that with other keys" : "";
   notice_({.severity = NoticeSeverity::kWarning,
-           .text = absl::StrCat("old moments are not deleted: ", pruned.message(),
-                                "; `slipstream backup prune` may do that with other keys")});
+           .text = absl::StrCat("old moments are not deleted: ", pruned.message(), remedy)});
+}
+
+// A `backup prune` elsewhere has no metrics, so the alert about its marks comes from here.
+asio::awaitable<void> Backup::WatchOtherPrunes() {
+  size_t held = 0;
+  const std::function<absl::Status()> count = [&]() -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(held, CountHeldMoments(store_));
+    return absl::OkStatus();
+  };
+  const absl::Status counted = co_await OnPool(pool_, count);
+  if (counted.ok()) moments_held_ = held;
 }
 
 BackupTotals Backup::Totals() const {
@@ -254,7 +277,8 @@ BackupTotals Backup::Totals() const {
           .spool_bytes = parts_->spool.memory_bytes(),
           .partitions = count,
           .store_is_stalled = parts_->uploader.is_stalled(),
-          .newest = parts_->uploader.newest_moment()};
+          .newest = parts_->uploader.newest_moment(),
+          .moments_held = moments_held_};
 }
 
 const SourcePartitions& Backup::partitions() const {

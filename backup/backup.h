@@ -6,10 +6,12 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 
 #include "backup/backup_config.h"
+#include "backup/prune.h"
 #include "backup/write/source_topics.h"
 
 namespace slipstream {
@@ -20,14 +22,17 @@ struct BackupTotals {
   size_t partitions = 0;  // without Kafka's internal topics
   bool store_is_stalled = false;
   std::optional<MomentSummary> newest;  // in the store
+  size_t moments_held = 0;              // marked for deletion, if they are more than half; else 0
 };
 
 // Used on the thread of `io`.
 class Backup {
  public:
+  using PruneSink = std::function<void(const PruneResult&)>;
+
   // `store` outlives this. `abort` is its StoreOptions::stop, which the backup sets if it has to end at once.
   Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, std::atomic<bool>& abort,
-         NoticeReporter::Sink notice);
+         NoticeReporter::Sink notice, PruneSink on_prune);
   ~Backup();
 
   // Runs until Stop. `until_caught_up`: until a moment of this run is stored. Errors:
@@ -54,6 +59,7 @@ class Backup {
   std::optional<absl::Status> OutcomeOfCatchUp();
   asio::awaitable<void> PruneRegularly();
   asio::awaitable<void> Prune();
+  asio::awaitable<void> WatchOtherPrunes();
   void Notice(const FollowNotice& notice);
 
   asio::io_context& io_;
@@ -61,6 +67,7 @@ class Backup {
   ObjectStore& store_;
   std::atomic<bool>& abort_;
   const NoticeReporter::Sink notice_;
+  const PruneSink on_prune_;
   NoticeReporter reporter_;
   ClusterClient cluster_;
   asio::thread_pool pool_;  // for the calls of the store
@@ -71,6 +78,7 @@ class Backup {
   bool until_caught_up_ = false, caught_up_ = false;
   std::optional<std::chrono::steady_clock::time_point> stopped_at_;
   bool closed_ = false;
+  size_t moments_held_ = 0;
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
   bool partitions_explain_ = false;                                // why moments fail: they have their own lines
 };

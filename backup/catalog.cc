@@ -1,6 +1,5 @@
 #include "backup/catalog.h"
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -8,7 +7,7 @@
 #include <numeric>
 #include <utility>
 
-#include "backup/json_forms.h"
+#include "backup/backup_file.h"
 #include "log/check.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
@@ -20,6 +19,7 @@ constexpr size_t kCatalogReadsAtOnce = 8;
 // A start reads all entries after the newest state, and the writer keeps their ranges in memory.
 constexpr int64_t kEntriesPerStateMax = 200, kIntervalsPerState = 60;
 constexpr size_t kRangesPerStateMax = 50'000;
+constexpr int64_t kEntriesCheckedMax = 2000;
 
 bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
 
@@ -33,24 +33,6 @@ absl::Status CreateCatalogObject(ObjectStore& store, const std::string& name, ab
   return store.Create(name, {&content, 1}, ObjectKind::kCatalog);
 }
 
-// Returns the id of the cluster that the backup is of.
-absl::StatusOr<std::string> ReadBackupFile(ObjectStore& store) {
-  const absl::StatusOr<std::string> text = store.Read(kBackupFile);
-  if (absl::IsNotFound(text.status()))
-    return absl::NotFoundError(absl::StrCat(store.location(), " holds no backup: it has no ", kBackupFile,
-                                            ". Name the same place as for `slipstream backup --to`"));
-  if (!text.ok()) return text.status();
-  try {
-    const nlohmann::json json = nlohmann::json::parse(*text);
-    if (json.at("format") == kBackupFormat) return json.at("cluster_id").get<std::string>();
-    return absl::FailedPreconditionError(
-        absl::StrCat(store.location(), " has format ", JsonText(json["format"]), ", which needs a newer slipstream"));
-  } catch (const std::exception& error) {
-    return absl::DataLossError(
-        absl::StrCat(store.location(), "/", kBackupFile, " is damaged, or is another program's: ", error.what()));
-  }
-}
-
 absl::Status OtherClusterInBackup(const ObjectStore& store, const std::string& found, const std::string& source) {
   return absl::FailedPreconditionError(
       absl::StrCat(store.location(), " is the backup of cluster ", found, ", but the source is cluster ", source,
@@ -58,20 +40,6 @@ absl::Status OtherClusterInBackup(const ObjectStore& store, const std::string& f
 }
 
 }  // namespace
-
-std::string NumberedName(absl::string_view folder, int64_t number) {
-  return absl::StrCat(folder, absl::Dec(number, absl::kZeroPad20));
-}
-
-absl::StatusOr<std::vector<int64_t>> ListNumbers(ObjectStore& store, const std::string& folder, int64_t after) {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, store.List(folder, NumberedName(folder, after)));
-  std::vector<int64_t> numbers;
-  for (const StoredObject& object : objects)
-    if (int64_t number = 0;
-        absl::SimpleAtoi(object.name.substr(folder.size()), &number) && object.name == NumberedName(folder, number))
-      numbers.push_back(number);
-  return numbers;
-}
 
 Timestamp TimeOf(const ObjectStore& store) {
   return {std::chrono::ceil<std::chrono::milliseconds>(store.Now().time_since_epoch()).count()};
@@ -96,23 +64,43 @@ absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::str
   SLIP_RETURN_IF_ERROR(Annotate(catalog.damage_, "the backup cannot go on here, so choose another --to"));
   const EntryHeader& last = catalog.head_.header;
   if (last.number > 0 && last.cluster_id != cluster_id) return OtherClusterInBackup(store, last.cluster_id, cluster_id);
+  if (last.number == 0) {
+    const absl::Status place = CheckPlaceOfNewBackup(store);
+    // The objects that it has found may be those of a writer that began just now.
+    if (absl::IsFailedPrecondition(place) && store.Read(NumberedName(kLogFolder, 1)).ok())
+      if (const absl::StatusOr<Catalog> begun = Open(store); begun.ok() && begun->head_.header.number > 0)
+        return OpenOrCreate(store, cluster_id);
+    SLIP_RETURN_IF_ERROR(place);
+  }
   if (named.ok()) return catalog;
-  if (store.Read("meta.properties").ok())
-    return absl::FailedPreconditionError(
-        absl::StrCat(store.location(), " is a log dir; a backup needs a directory of its own"));
-  const absl::Status created = CreateCatalogObject(
-      store, kBackupFile, JsonText({{"format", kBackupFormat}, {"cluster_id", cluster_id}}, 1) + "\n");
+  const absl::Status created = CreateBackupFile(store, cluster_id);
   if (absl::IsAlreadyExists(created)) return OpenOrCreate(store, cluster_id);  // another writer was faster
   if (!created.ok()) return created;
   return catalog;
 }
 
+absl::Status Catalog::LoadHorizons() {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> pruned, ListNumbers(*store_, kPrunedFolder));
+  oldest_state_ = pruned.empty() ? 0 : pruned.back();
+  SLIP_ASSIGN_OR_RETURN(horizons_, ListNumbers(*store_, kHorizonFolder, oldest_state_));
+  if (horizons_.empty()) return absl::OkStatus();
+  // The prune of an earlier release writes nothing into pruned/. It has carried out a horizon if the entries before
+  // that one are gone.
+  const absl::Status first = store_->Read(NumberedName(kLogFolder, std::max<int64_t>(oldest_state_, 1))).status();
+  if (!absl::IsNotFound(first)) return first;
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(*store_, kLogFolder));
+  for (const int64_t horizon : horizons_)
+    if (entries.empty() || horizon <= entries.front()) oldest_state_ = horizon;
+  std::erase_if(horizons_, [this](int64_t horizon) { return horizon <= oldest_state_; });
+  return absl::OkStatus();
+}
+
 absl::Status Catalog::Load() {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> horizons, ListNumbers(*store_, kHorizonFolder));
-  horizon_ = horizons.empty() ? 0 : horizons.back();
+  SLIP_RETURN_IF_ERROR(LoadHorizons());
   SLIP_ASSIGN_OR_RETURN(states_, ListNumbers(*store_, kStateFolder));
   const int64_t last_state = states_.empty() ? 0 : states_.back();
   SLIP_ASSIGN_OR_RETURN(const CatalogEntry state, StateUpTo(last_state));
+  if (state.header.number != last_state) unread_state_ = last_state;
   std::erase_if(states_, [&](int64_t number) { return number > state.header.number; });
   head_.Apply(state);
   BeginSpan();
@@ -176,22 +164,28 @@ absl::StatusOr<CatalogHead> Catalog::HeadAt(int64_t number) const {
 }
 
 absl::Status Catalog::ForEachAddition(absl::FunctionRef<void(const CatalogEntry&)> visit) const {
+  return ForEachPart([visit](const CatalogEntry& entry, CatalogPart) { visit(entry); });
+}
+
+absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit) const {
   int64_t seen = 0;  // up to this entry
-  const auto visit_new = [&](CatalogEntry& entry) {
+  const auto take = [&](absl::StatusOr<CatalogEntry>& read, CatalogPart part) {
+    if (!read.ok()) return IsLost(read.status()) ? absl::OkStatus() : read.status();
+    CatalogEntry& entry = *read;
     // Two states overlap if a writer began while the one before was still storing its state.
     const auto is_seen = [&](const auto& added) { return added.entry <= seen; };
     std::erase_if(entry.objects, is_seen);
     std::erase_if(entry.moments, is_seen);
     std::erase_if(entry.events, is_seen);
-    visit(entry);
+    visit(entry, part);
     seen = entry.header.number;
+    return absl::OkStatus();
   };
   const auto take_entry = [&](absl::StatusOr<CatalogEntry>& entry) {
-    if (entry.ok()) visit_new(*entry);
-    return IsLost(entry.status()) ? absl::OkStatus() : entry.status();
+    return take(entry, CatalogPart::kEntryOfLostState);
   };
   std::optional<std::vector<int64_t>> entries;  // listed only if a state is lost or pruned
-  const auto take_state = [&](absl::StatusOr<CatalogEntry>& state) -> absl::Status {
+  const auto take_sum = [&](absl::StatusOr<CatalogEntry>& state, CatalogPart part) -> absl::Status {
     if (state.ok() && state->first > seen + 1) {
       if (!entries) {
         SLIP_ASSIGN_OR_RETURN(entries, ListNumbers(*store_, kLogFolder, seen));
@@ -200,11 +194,32 @@ absl::Status Catalog::ForEachAddition(absl::FunctionRef<void(const CatalogEntry&
                                          std::ranges::lower_bound(*entries, state->first));
       SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, instead, take_entry));
     }
-    return take_entry(state);
+    return take(state, part);
   };
+  const auto take_state = [&](absl::StatusOr<CatalogEntry>& state) { return take_sum(state, CatalogPart::kState); };
   SLIP_RETURN_IF_ERROR(ReadEach(kStateFolder, states_, take_state));
   absl::StatusOr<CatalogEntry> recent = recent_;
-  return take_state(recent);
+  return take_sum(recent, CatalogPart::kRecent);
+}
+
+absl::StatusOr<CatalogDamage> Catalog::FindNewestDamage() const {
+  const int64_t first = std::max<int64_t>(oldest_state_, 1), last = head_.header.number;
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> listed, ListNumbers(*store_, kLogFolder, first - 1));
+  int64_t missing = last;
+  while (missing >= first && std::ranges::binary_search(listed, missing)) --missing;
+  std::vector<int64_t> numbers = NumbersBetween(std::max(missing, last - kEntriesCheckedMax), last);
+  if (missing >= first) numbers.insert(numbers.begin(), missing);
+
+  CatalogDamage damage;
+  auto number = numbers.begin();
+  SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, numbers, [&](absl::StatusOr<CatalogEntry>& entry) {
+    const int64_t read = *number++;
+    if (!IsLost(entry.status())) return entry.status();
+    damage = {read, entry.status()};
+    return absl::OkStatus();
+  }));
+  if (unread_state_ > damage.number) damage = {unread_state_, Read(kStateFolder, unread_state_).status()};
+  return damage;
 }
 
 void Catalog::BeginSpan() {

@@ -10,41 +10,52 @@
 #include <vector>
 
 #include "backup/catalog_entry.h"
+#include "backup/object_names.h"
 #include "backup/store/object_store.h"
 
 namespace slipstream {
 
-inline constexpr char kBackupFile[] = "backup.json";
-inline constexpr char kLogFolder[] = "log/", kStateFolder[] = "state/", kHorizonFolder[] = "horizon/",
-                      kDataFolder[] = "data/";
-
-// Returns a name such as "log/00000000000000004711".
-std::string NumberedName(absl::string_view folder, int64_t number);
-// Returns the numbers of such objects, rising. Only those above `after`.
-absl::StatusOr<std::vector<int64_t>> ListNumbers(ObjectStore& store, const std::string& folder, int64_t after = 0);
-
 Timestamp TimeOf(const ObjectStore& store);
+
+enum class CatalogPart : uint8_t {
+  kState,
+  kEntryOfLostState,
+  kRecent,  // the sum of the entries after the newest state
+};
+
+// An entry or a state that is missing or cannot be read.
+struct CatalogDamage {
+  int64_t number = 0;
+  absl::Status status;  // OK: there is none
+};
 
 // Used by one thread at a time. All calls block. Errors are those of the store, or kDataLoss, which names the object.
 class Catalog {
  public:
   // Reads the newest state and the entries after it. kNotFound: the store has no backup. `store` outlives the result.
   static absl::StatusOr<Catalog> Open(ObjectStore& store);
-  // Begins a backup if the store has none. kFailedPrecondition: it has one of another cluster, or is a log dir.
+  // Begins a backup if the store has none. kFailedPrecondition: it has one of another cluster, or
+  // CheckPlaceOfNewBackup fails.
   static absl::StatusOr<Catalog> OpenOrCreate(ObjectStore& store, const std::string& cluster_id);
 
   ObjectStore& store() const { return *store_; }
   const CatalogHead& head() const { return head_; }
   // Not OK: an entry is missing or damaged. head() is then that of the entry before it.
   const absl::Status& damage() const { return damage_; }
-  // The moments before that of this state are pruned, or soon will be. 0: none is.
-  int64_t horizon() const { return horizon_; }
+  // A prune has deleted the moments before that of this state, or has begun to. 0: none has.
+  int64_t oldest_state() const { return oldest_state_; }
+  // The later states that prunes have chosen to be the oldest one, rising. The moments before them are still whole.
+  const std::vector<int64_t>& horizons() const { return horizons_; }
   const std::vector<int64_t>& states() const { return states_; }
 
   absl::StatusOr<CatalogHead> HeadAt(int64_t number) const;
   // Calls `visit` with states and entries in their order, so that it sees each object, moment and event once. Skips
   // what is pruned or lost: an entry's `first` is then more than one above the number before.
   absl::Status ForEachAddition(absl::FunctionRef<void(const CatalogEntry&)> visit) const;
+  absl::Status ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit) const;  // the same
+  // Looks for damage that the states hide: lists the entries from oldest_state() on, and reads the newest 2,000. That
+  // is more than a backup writes between two prunes.
+  absl::StatusOr<CatalogDamage> FindNewestDamage() const;
 
   // Stores the next entry, and a state if one is due. After kUnavailable call it again with the same entry.
   // kAborted: another writer has stored this number; the error names its machine.
@@ -54,6 +65,7 @@ class Catalog {
   explicit Catalog(ObjectStore& store) : store_(&store) {}
 
   absl::Status Load();
+  absl::Status LoadHorizons();
   absl::StatusOr<CatalogEntry> Read(const char* folder, int64_t number) const;
   // Reads several at once. Calls `take` in their order, until it returns an error.
   absl::Status ReadEach(const char* folder, const std::vector<int64_t>& numbers,
@@ -69,7 +81,9 @@ class Catalog {
   CatalogEntry recent_;  // what the entries after the newest state have added
   Timestamp recent_since_;
   std::vector<int64_t> states_;
-  int64_t horizon_ = 0;
+  int64_t oldest_state_ = 0;
+  std::vector<int64_t> horizons_;
+  int64_t unread_state_ = 0;  // the newest state, if Load could not read it
   absl::Status damage_;
 };
 

@@ -1,15 +1,18 @@
 #include "backup/prune.h"
 
 #include <absl/container/flat_hash_set.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
 #include <mutex>
-#include <optional>
+#include <span>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "backup/backup_file.h"
 #include "backup/json_forms.h"
+#include "backup/object_needs.h"
+#include "backup/prune_plan.h"
 #include "backup/restore_plan.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
@@ -19,55 +22,81 @@ namespace {
 
 constexpr size_t kDeletesAtOnce = 8;
 
-struct Horizon {
-  int64_t state = 0;  // 0: there is none
-  Timestamp moment;
+absl::Status NothingIsDeleted(const absl::Status& why) {
+  return absl::IsDataLoss(why) ? Annotate(why, "nothing is deleted") : why;
+}
+
+// Without backup.json the place may be somebody else's by now, or hold the objects of two backups.
+absl::Status CheckThatItIsOneBackup(const Catalog& catalog) {
+  ObjectStore& store = catalog.store();
+  const absl::StatusOr<std::string> cluster_id = ReadBackupFile(store);
+  const EntryHeader& last = catalog.head().header;
+  if (absl::IsNotFound(cluster_id.status()))
+    return absl::DataLossError(
+        absl::StrCat(store.location(), " has no ", kBackupFile, "; the next start of the backup writes it again"));
+  if (!cluster_id.ok() || last.number == 0 || *cluster_id == last.cluster_id) return cluster_id.status();
+  return absl::DataLossError(absl::StrCat(store.location(), "/", kBackupFile, " is of cluster ", *cluster_id,
+                                          ", but the catalog is of cluster ", last.cluster_id));
+}
+
+absl::StatusOr<Horizon> ReadHorizon(ObjectStore& store, int64_t state) {
+  const absl::StatusOr<std::string> text = store.Read(NumberedName(kHorizonFolder, state));
+  if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();  // another prune may have withdrawn it
+  const nlohmann::json json = nlohmann::json::parse(text.value_or(""), nullptr, /*allow_exceptions=*/false);
+  const auto number = [&json](const char* name, int64_t otherwise) {
+    return json.is_object() && json.contains(name) && json[name].is_number_integer() ? json[name].get<int64_t>()
+                                                                                     : otherwise;
+  };
+  return Horizon{state, {number("time", -1)}, number("entry", 0), number("keep_ms", -1)};
+}
+
+absl::StatusOr<PruneFacts> ReadPruneFacts(const Catalog& catalog) {
+  SLIP_RETURN_IF_ERROR(catalog.damage());
+  SLIP_ASSIGN_OR_RETURN(BackupHistory history, ReadHistory(catalog));
+  PruneFacts facts{.moments = std::move(history.moments),
+                   .states = catalog.states(),
+                   .oldest_state = catalog.oldest_state(),
+                   .newest_entry = catalog.head().header.number,
+                   .horizons = {},
+                   .now = TimeOf(catalog.store())};
+  for (const int64_t state : catalog.horizons()) {
+    SLIP_ASSIGN_OR_RETURN(facts.horizons.emplace_back(), ReadHorizon(catalog.store(), state));
+  }
+  return facts;
+}
+
+// What can be deleted together with the moments before that of one state.
+struct Garbage {
+  std::vector<StoredObject> objects;
+  std::vector<int64_t> states;
 };
 
-// Returns the newest state whose moment is at or before `time`.
-absl::StatusOr<Horizon> FindHorizon(const Catalog& catalog, Timestamp time) {
-  Horizon horizon;
-  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
-    const int64_t number = entry.header.number;
-    if (entry.moment && entry.moment->time <= time && std::ranges::binary_search(catalog.states(), number))
-      horizon = {number, entry.moment->time};
-  }));
-  return horizon;
-}
-
-// Returns the newest horizon that was noted at or before `time`, or whose entries are deleted already; 0: there is
-// none.
-absl::StatusOr<int64_t> FindDueHorizon(ObjectStore& store, Timestamp time) {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> horizons, ListNumbers(store, kHorizonFolder));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(store, kLogFolder));
-  for (auto number = horizons.rbegin(); number != horizons.rend(); ++number) {
-    if (!entries.empty() && entries.front() == *number) return *number;
-    SLIP_ASSIGN_OR_RETURN(const std::string text, store.Read(NumberedName(kHorizonFolder, *number)));
-    const nlohmann::json note = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
-    if (note.is_object() && note.contains("time") && note["time"].is_number_integer() && note["time"] <= time.value)
-      return *number;
-  }
-  return 0;
-}
-
-// Returns true for an object of a writer that can store no entry any more, since a later one has begun.
-bool IsOfEarlierWriter(absl::string_view name, const BackupWriter& last) {
-  name.remove_prefix(absl::string_view(kDataFolder).size());
-  int64_t first_entry = 0;
-  return absl::SimpleAtoi(name.substr(0, name.find('-')), &first_entry) && first_entry < last.first_entry;
-}
-
-// Returns the data objects that are in the store, and that nobody needs or will name.
-absl::StatusOr<std::vector<StoredObject>> FindGarbage(const Catalog& catalog, const ObjectNeeds& needs) {
+// `stored`: the listing of the data folder. kDataLoss: what stays of the catalog is damaged.
+absl::StatusOr<Garbage> FindGarbage(const Catalog& catalog, int64_t horizon, const CatalogDamage& damage,
+                                    const std::vector<StoredObject>& stored) {
+  SLIP_ASSIGN_OR_RETURN(ObjectNeeds needs, FindNeeds(catalog, horizon));
+  SLIP_RETURN_IF_ERROR(needs.lost_state);
+  if (damage.number >= horizon) SLIP_RETURN_IF_ERROR(damage.status);
   absl::flat_hash_set<absl::string_view> needed, unneeded;
   for (const StoredObject& object : needs.needed) needed.insert(object.name);
   for (const StoredObject& object : needs.unneeded) unneeded.insert(object.name);
-  SLIP_ASSIGN_OR_RETURN(std::vector<StoredObject> stored, catalog.store().List(kDataFolder, ""));
-  std::erase_if(stored, [&](const StoredObject& object) {
-    return needed.contains(object.name) ||
-           !(unneeded.contains(object.name) || IsOfEarlierWriter(object.name, catalog.head().header.writer));
-  });
-  return stored;
+  Garbage garbage{.objects = {}, .states = std::move(needs.unneeded_states)};
+  for (const StoredObject& object : stored) {
+    const std::optional<int64_t> writer = FirstEntryOfWriter(object.name);
+    if (!writer || needed.contains(object.name)) continue;
+    // Once a later writer has begun, an earlier one can store no entry for its objects.
+    if (unneeded.contains(object.name) || *writer < catalog.head().header.writer.first_entry)
+      garbage.objects.push_back(object);
+  }
+  return garbage;
+}
+
+absl::Status CreateNote(ObjectStore& store, const std::string& name, nlohmann::json fields) {
+  fields["format"] = kBackupFormat;
+  const std::string text = JsonText(fields);
+  const absl::string_view content = text;
+  const absl::Status created = store.Create(name, {&content, 1}, ObjectKind::kCatalog);
+  return absl::IsAlreadyExists(created) ? absl::OkStatus() : created;  // another prune was faster
 }
 
 absl::Status DeleteAll(ObjectStore& store, const std::vector<std::string>& names) {
@@ -82,115 +111,108 @@ absl::Status DeleteAll(ObjectStore& store, const std::vector<std::string>& names
   return first_error;
 }
 
+// Takes the moments before that of `state` off the list, before the first of their objects goes.
+absl::Status BeginDeletion(ObjectStore& store, int64_t state, Timestamp now) {
+  // There is no entry 0. With keys that may not delete this fails, and the moments stay listed.
+  SLIP_RETURN_IF_ERROR(store.Delete(NumberedName(kLogFolder, 0)));
+  return CreateNote(store, NumberedName(kPrunedFolder, state), {{"time", now}});
+}
+
 // Deletes the data objects first: if that is interrupted, the states still say that nobody needs them.
-absl::Status DeleteGarbage(ObjectStore& store, int64_t horizon, const ObjectNeeds& needs,
-                           const std::vector<StoredObject>& garbage) {
+absl::Status DeleteGarbage(ObjectStore& store, int64_t oldest_state, const Garbage& garbage) {
   std::vector<std::string> names;
-  for (const StoredObject& object : garbage) names.push_back(object.name);
+  for (const StoredObject& object : garbage.objects) names.push_back(object.name);
   SLIP_RETURN_IF_ERROR(DeleteAll(store, std::exchange(names, {})));
-  for (const char* folder : {kLogFolder, kHorizonFolder}) {
+  for (const char* folder : {kLogFolder, kHorizonFolder, kPrunedFolder}) {
     SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> numbers, ListNumbers(store, folder));
     for (const int64_t number : numbers)
-      if (number < horizon) names.push_back(NumberedName(folder, number));
+      if (number < oldest_state) names.push_back(NumberedName(folder, number));
   }
   SLIP_RETURN_IF_ERROR(DeleteAll(store, std::exchange(names, {})));
-  for (const int64_t state : needs.unneeded_states) names.push_back(NumberedName(kStateFolder, state));
+  for (const int64_t state : garbage.states) names.push_back(NumberedName(kStateFolder, state));
   return DeleteAll(store, names);
 }
 
-uint64_t BytesOf(const std::vector<StoredObject>& objects) {
-  uint64_t bytes = 0;
-  for (const StoredObject& object : objects) bytes += object.size;
-  return bytes;
+absl::Status WriteHorizons(ObjectStore& store, const PrunePlan& plan) {
+  for (const int64_t state : plan.withdrawn) SLIP_RETURN_IF_ERROR(store.Delete(NumberedName(kHorizonFolder, state)));
+  if (!plan.added) return absl::OkStatus();
+  return CreateNote(store, NumberedName(kHorizonFolder, plan.added->state),
+                    {{"time", plan.added->time}, {"entry", plan.added->entry}, {"keep_ms", plan.added->keep_ms}});
 }
 
-// If a lost state had named a needed object, the object would look like one that no entry has ever named.
-absl::Status CheckThatCatalogHas(const Catalog& catalog, const Moment& moment) {
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan,
-                        PlanRestore(catalog, moment, [](const TopicPartition&) { return true; }));
-  for (const auto& [name, partition] : plan.partitions)
-    if (partition.lacks_ranges)
-      return absl::DataLossError(
-          absl::StrCat("the catalog of ", catalog.store().location(), " has lost entries about ", name.ToString()));
-  return absl::OkStatus();
+// Describes these moments, and the objects that `garbage` has and `before` has not.
+PrunedPart DescribePart(std::span<const MomentSummary> moments, const Garbage& garbage, const Garbage& before) {
+  PrunedPart part;
+  part.moments = moments.size();
+  if (!moments.empty()) {
+    part.first = moments.front().time;
+    part.last = moments.back().time;
+  }
+  absl::flat_hash_set<absl::string_view> counted;
+  for (const StoredObject& object : before.objects) counted.insert(object.name);
+  for (const StoredObject& object : garbage.objects) {
+    if (counted.contains(object.name)) continue;
+    ++part.objects;
+    part.bytes += object.size;
+  }
+  return part;
+}
+
+absl::StatusOr<PruneResult> PruneCatalog(const Catalog& catalog, std::chrono::milliseconds keep,
+                                         const PruneOptions& options) {
+  ObjectStore& store = catalog.store();
+  SLIP_RETURN_IF_ERROR(CheckThatItIsOneBackup(catalog));
+  SLIP_ASSIGN_OR_RETURN(const PruneFacts facts, ReadPruneFacts(catalog));
+  const PrunePlan plan = PlanPrune(facts, keep, options.grace);
+  SLIP_ASSIGN_OR_RETURN(const CatalogDamage damage, catalog.FindNewestDamage());
+  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> stored, store.List(kDataFolder, ""));
+  SLIP_ASSIGN_OR_RETURN(const Garbage marked, FindGarbage(catalog, plan.horizon, damage, stored));
+  // Damage among the marked moments delays the deletion until it is among those that go.
+  const absl::StatusOr<Garbage> due =
+      plan.horizon == plan.oldest_state ? marked : FindGarbage(catalog, plan.oldest_state, damage, stored);
+
+  absl::Status failure = due.status();
+  if (!options.dry_run) {
+    SLIP_RETURN_IF_ERROR(WriteHorizons(store, plan));
+    if (failure.ok() && plan.oldest_state > facts.oldest_state)
+      failure = BeginDeletion(store, plan.oldest_state, facts.now);
+    if (failure.ok()) failure = DeleteGarbage(store, plan.oldest_state, *due);
+  }
+  const Garbage nothing;
+  const Garbage& deleted = failure.ok() ? *due : nothing;
+  const size_t gone = failure.ok() ? plan.deleted : 0;
+  const std::span<const MomentSummary> moments = std::span(facts.moments).first(plan.deleted + plan.marked);
+  return PruneResult{.keep = keep,
+                     .moments = facts.moments.size(),
+                     .oldest = plan.oldest,
+                     .deleted = DescribePart(moments.first(gone), deleted, nothing),
+                     .marked = DescribePart(moments.subspan(gone), marked, deleted),
+                     .deletion_at = gone < plan.deleted && !plan.is_held ? facts.now : plan.deletion_at,
+                     .is_held = plan.is_held,
+                     .withdrawn = plan.withdrawn.size(),
+                     .failure = NothingIsDeleted(failure)};
 }
 
 }  // namespace
 
-absl::StatusOr<ObjectNeeds> FindNeeds(const Catalog& catalog, int64_t horizon) {
-  SLIP_RETURN_IF_ERROR(catalog.damage());
-  std::optional<Moment> oldest;
-  if (horizon > 0) {
-    SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(horizon));
-    oldest = std::move(head.moment);
-  }
-  if (oldest) SLIP_RETURN_IF_ERROR(CheckThatCatalogHas(catalog, *oldest));
-  const auto is_in = [](const std::optional<Moment>& moment, const StoredRange& range) {
-    const auto mark = moment->marks.find(range.partition);
-    return mark != moment->marks.end() && BelongsToMark(range, mark->second);
-  };
-  // Later moments begin no earlier in a partition, and their branches are new or descend from those of `oldest`. So
-  // the newest moment adds nothing, unless that rule has a flaw.
-  const auto is_needed = [&](const StoredRange& range) {
-    return !oldest || range.branch > oldest->summary.last_branch || is_in(oldest, range) ||
-           is_in(catalog.head().moment, range);
-  };
-  ObjectNeeds needs;
-  absl::Status hole;
-  int64_t seen = horizon;
-  const auto sort_objects = [&](const CatalogEntry& entry) {
-    if (entry.first > seen + 1)
-      hole.Update(absl::DataLossError(absl::StrCat("the catalog of ", catalog.store().location(), " lacks entries ",
-                                                   seen + 1, " to ", entry.first - 1)));
-    seen = std::max(seen, entry.header.number);
-    const size_t needed_before = needs.needed.size();
-    for (const DataObject& object : entry.objects)
-      (std::ranges::any_of(object.ranges, is_needed) ? needs.needed : needs.unneeded)
-          .push_back({object.name, object.size});
-    const int64_t number = entry.header.number;
-    if (number < horizon && needs.needed.size() == needed_before &&
-        std::ranges::binary_search(catalog.states(), number))
-      needs.unneeded_states.push_back(number);
-  };
-  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition(sort_objects));
-  SLIP_RETURN_IF_ERROR(hole);
-  return needs;
-}
-
 absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
-  const int64_t keep_ms = options.keep.count() >= 0 ? options.keep.count() : catalog.head().header.writer.keep_ms;
-  if (keep_ms < 0)
+  const std::chrono::milliseconds of_backup(catalog.head().header.writer.keep_ms);
+  if (!options.keep && of_backup.count() < 0)
     return absl::InvalidArgumentError("the backup runs without --keep, so say how long to keep: --keep 30d");
-  const Timestamp now = TimeOf(store);
-  SLIP_ASSIGN_OR_RETURN(const Horizon horizon, FindHorizon(catalog, {now.value - keep_ms}));
-  // An earlier prune has noted more. If its time was a mistake, its note must not come due now.
-  if (horizon.state < catalog.horizon())
-    return PruneResult{.note = NumberedName(kHorizonFolder, catalog.horizon()), .keeps_more_than_note = true};
-  SLIP_ASSIGN_OR_RETURN(int64_t due, FindDueHorizon(store, {now.value - options.grace.count()}));
-  if (options.grace.count() == 0) due = std::max(due, horizon.state);
-  const auto find_needs = [&](int64_t state) -> absl::StatusOr<ObjectNeeds> {
-    absl::StatusOr<ObjectNeeds> needs = FindNeeds(catalog, state);
-    return needs.ok() ? std::move(needs) : Annotate(needs.status(), "nothing is deleted");
-  };
-  SLIP_ASSIGN_OR_RETURN(const ObjectNeeds needs, find_needs(due));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> garbage, FindGarbage(catalog, needs));
-  PruneResult result{.oldest = horizon.moment, .deleted = garbage.size(), .deleted_bytes = BytesOf(garbage)};
-  if (horizon.state > due) {
-    SLIP_ASSIGN_OR_RETURN(const ObjectNeeds later, find_needs(horizon.state));
-    result.noted = later.unneeded.size() - needs.unneeded.size();
-    result.noted_bytes = BytesOf(later.unneeded) - BytesOf(needs.unneeded);
-  }
-  if (options.dry_run) return result;
-  if (horizon.state > catalog.horizon()) {
-    result.note = NumberedName(kHorizonFolder, horizon.state);
-    const std::string note = JsonText({{"format", kBackupFormat}, {"time", now}});
-    const absl::string_view content = note;
-    const absl::Status noted = store.Create(result.note, {&content, 1}, ObjectKind::kCatalog);
-    if (!noted.ok() && !absl::IsAlreadyExists(noted)) return noted;
-  }
-  SLIP_RETURN_IF_ERROR(DeleteGarbage(store, due, needs, garbage));
+  absl::StatusOr<PruneResult> result = PruneCatalog(catalog, options.keep.value_or(of_backup), options);
+  if (!result.ok()) return NothingIsDeleted(result.status());
   return result;
+}
+
+absl::StatusOr<size_t> CountHeldMoments(ObjectStore& store) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> horizons, ListNumbers(store, kHorizonFolder));
+  if (horizons.empty()) return size_t{0};
+  SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
+  SLIP_ASSIGN_OR_RETURN(const PruneFacts facts, ReadPruneFacts(catalog));
+  if (facts.horizons.empty()) return size_t{0};
+  const PrunePlan plan = PlanPrune(facts, std::chrono::milliseconds(facts.horizons.back().keep_ms), std::nullopt);
+  return plan.is_held ? plan.marked : 0;
 }
 
 }  // namespace slipstream

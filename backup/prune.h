@@ -1,42 +1,48 @@
 // Deletes what no moment of the last days needs. It only creates and deletes objects that a running backup never
-// touches, so it may run anywhere, at any time.
+// touches, so it may run anywhere, at any time. prune_plan.h decides which moments go, and when.
 #pragma once
 
 #include <absl/status/statusor.h>
 
 #include <chrono>
 #include <cstdint>
-#include <vector>
+#include <optional>
 
-#include "backup/catalog.h"
+#include "backup/store/object_store.h"
+#include "log/offset.h"
 
 namespace slipstream {
 
 struct PruneOptions {
-  std::chrono::milliseconds keep{-1};  // -1: as the last run of the backup says
-  // Objects are first noted, and deleted by a call after this time: a running restore may need them, and a wrong `keep`
-  // can still be taken back.
-  std::chrono::milliseconds grace = std::chrono::hours(24);
+  std::optional<std::chrono::milliseconds> keep = {};   // -1: for ever; nullopt: as the last run of the backup says
+  std::optional<std::chrono::milliseconds> grace = {};  // as for PlanPrune
   bool dry_run = false;
 };
 
-struct PruneResult {
-  Timestamp oldest;                         // the oldest moment that stays; -1: all stay
-  uint64_t deleted = 0, deleted_bytes = 0;  // data objects
-  uint64_t noted = 0, noted_bytes = 0;      // those that a later call deletes
-  std::string note;                         // the object that says so; "": this call has written none
-  bool keeps_more_than_note = false;        // nothing was done, since `note` is an earlier one that keeps less
+// Moments that follow each other, and the data objects that go with them.
+struct PrunedPart {
+  size_t moments = 0;
+  Timestamp first, last;  // the times of these moments; -1: there are none
+  uint64_t objects = 0, bytes = 0;
 };
 
-// Blocks. Deletes nothing if the catalog is damaged (kDataLoss). kInvalidArgument: nobody has said how long to keep.
+struct PruneResult {
+  std::chrono::milliseconds keep{-1};
+  size_t moments = 0;  // before the prune
+  Timestamp oldest;    // the oldest moment that `keep` needs; -1: the backup is younger than `keep`
+  PrunedPart deleted;
+  PrunedPart marked;      // by this prune and earlier ones; they can still be restored
+  Timestamp deletion_at;  // as in PrunePlan
+  bool is_held = false;   // as in PrunePlan
+  size_t withdrawn = 0;   // horizons of earlier prunes
+  absl::Status failure;   // why `deleted` is empty, although the moments are marked; some objects may be gone
+};
+
+// Blocks. kDataLoss: backup.json or a kept part of the catalog is damaged, and nothing has changed. kInvalidArgument:
+// nobody has said how long to keep.
 absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& options);
 
-struct ObjectNeeds {
-  std::vector<StoredObject> needed, unneeded;  // data objects that the catalog names
-  std::vector<int64_t> unneeded_states;
-};
-// Returns which objects the moment of state `horizon` and all later ones need. 0: all moments. kDataLoss: the catalog
-// has lost entries that these moments need.
-absl::StatusOr<ObjectNeeds> FindNeeds(const Catalog& catalog, int64_t horizon);
+// Returns how many moments the prunes of other processes have marked, if PrunePlan::is_held; else 0. Blocks.
+absl::StatusOr<size_t> CountHeldMoments(ObjectStore& store);
 
 }  // namespace slipstream

@@ -27,33 +27,28 @@ void NoteHole(PlannedPartition& partition, Offset reached, Offset next) {
 }  // namespace
 
 absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog) {
-  Timestamp oldest;
-  if (catalog.horizon() > 0) {
-    SLIP_ASSIGN_OR_RETURN(const CatalogHead head, catalog.HeadAt(catalog.horizon()));
-    if (head.moment) oldest = head.moment->summary.time;
+  int64_t oldest = 0;  // the entry of the oldest moment
+  if (catalog.oldest_state() > 0) {
+    SLIP_ASSIGN_OR_RETURN(const CatalogHead head, catalog.HeadAt(catalog.oldest_state()));
+    if (head.moment) oldest = head.moment->summary.entry;
   }
   BackupHistory history;
   SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
     for (const MomentSummary& moment : entry.moments)
-      if (moment.time >= oldest) history.moments.push_back(moment);
+      if (moment.entry >= oldest) history.moments.push_back(moment);
     // The state that listed the oldest moment may be pruned.
-    if (history.moments.empty() && entry.moment && entry.moment->time >= oldest) history.moments = {*entry.moment};
+    if (history.moments.empty() && entry.moment && entry.moment->entry >= oldest) history.moments = {*entry.moment};
     for (const BackupEvent& event : entry.events)
-      if (event.time >= oldest) history.events.push_back(event);
+      if (event.entry >= oldest) history.events.push_back(event);
   }));
+  if (!catalog.horizons().empty()) history.marked = MomentsBeforeThatOf(history.moments, catalog.horizons().back());
   return history;
-}
-
-const MomentSummary* MomentAt(const BackupHistory& history, std::optional<Timestamp> time) {
-  const auto later =
-      time ? std::ranges::upper_bound(history.moments, *time, {}, &MomentSummary::time) : history.moments.end();
-  return later == history.moments.begin() ? nullptr : &*(later - 1);
 }
 
 absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& summary) {
   const std::optional<Moment>& newest = catalog.head().moment;
   if (newest && newest->summary.entry == summary.entry) return *newest;
-  SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(std::max(summary.entry, catalog.horizon())));
+  SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(std::max(summary.entry, catalog.oldest_state())));
   if (!head.moment || head.moment->summary.entry != summary.entry)
     return absl::DataLossError(absl::StrCat(catalog.store().location(), " lacks the moment of entry ", summary.entry));
   return *std::move(head.moment);

@@ -6,24 +6,23 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "backup/catalog.h"
+#include "backup/moment_order.h"
 
 namespace slipstream {
 
 // What a backup offers.
 struct BackupHistory {
-  std::vector<MomentSummary> moments;  // that can be restored, the oldest first
+  std::vector<MomentSummary> moments;  // that can be restored, in the order of their entries
+  size_t marked = 0;                   // a prune has marked the first of them for deletion
   std::vector<BackupEvent> events;     // since the oldest of them
 };
 // Blocks, as all functions here do.
 absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog);
 
-// Returns the last moment at or before `time`; without a time the newest one. nullptr: there is none.
-const MomentSummary* MomentAt(const BackupHistory& history, std::optional<Timestamp> time);
 // REQUIRES: ReadHistory has returned `summary`.
 absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& summary);
 

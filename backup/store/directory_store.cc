@@ -1,6 +1,8 @@
 #include "backup/store/directory_store.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -22,6 +24,13 @@ namespace {
 
 constexpr char kStoreTemporaries[] = ".temporary";
 constexpr std::chrono::hours kStoreTemporaryAgeMax{1};  // an older one is from a writer that was killed
+
+// Returns true for the names of NewTemporary, such as "4711-2841905121-93017456", and false for a date.
+bool IsStoreTemporary(absl::string_view name) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(name, '-');
+  const auto is_number = [](absl::string_view part) { return std::ranges::all_of(part, absl::ascii_isdigit); };
+  return parts.size() == 3 && std::ranges::all_of(parts, is_number) && parts[1].size() > 4 && parts[2].size() > 4;
+}
 
 // kUnimplemented: the file system can only rename in the way that replaces.
 absl::Status NameWithoutReplacing(const std::filesystem::path& from, const std::filesystem::path& to) {
@@ -63,6 +72,18 @@ class DirectoryStore final : public ObjectStore {
       SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(root_ / name, OpenMode::kRead));
       return Fill(*file, position, into);
     });
+  }
+
+  std::vector<std::pair<std::string, std::string>> ReadAbove(const std::string& name) override {
+    constexpr uint64_t kBytesMax = 64 << 10;
+    std::vector<std::pair<std::string, std::string>> found;
+    std::error_code error;  // the path is then empty
+    for (std::filesystem::path above = std::filesystem::weakly_canonical(root_, error); above.has_relative_path();) {
+      above = above.parent_path();
+      if (absl::StatusOr<std::string> content = ReadWholeFile(io_, above / name, kBytesMax); content.ok())
+        found.emplace_back(above.string(), *std::move(content));
+    }
+    return found;
   }
 
   absl::StatusOr<std::vector<StoredObject>> List(const std::string& folder, const std::string& after) override {
@@ -196,6 +217,7 @@ class DirectoryStore final : public ObjectStore {
   void RemoveOldTemporaries() {
     const std::filesystem::path folder = root_ / kStoreTemporaries;
     for (const std::string& name : io_.List(folder, /*directories=*/false).value_or(std::vector<std::string>())) {
+      if (!IsStoreTemporary(name)) continue;
       std::error_code error;
       const auto written_at = std::filesystem::last_write_time(folder / name, error);
       if (!error && std::filesystem::file_time_type::clock::now() - written_at > kStoreTemporaryAgeMax)

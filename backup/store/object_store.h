@@ -4,10 +4,12 @@
 #include <absl/status/statusor.h>
 #include <absl/strings/string_view.h>
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace slipstream {
@@ -16,6 +18,11 @@ struct StoredObject {
   std::string name;  // below the prefix: "log/00000000000000004711"
   uint64_t size = 0;
 };
+
+// Probe always uses the same names, so a writer without the right to delete leaves at most these behind.
+inline constexpr char kProbeFolder[] = "probe/";
+inline constexpr std::array<const char*, 3> kProbeObjects = {"probe/condition", "probe/checksum",
+                                                             "probe/wrong-checksum"};
 
 // Only objects with records get the user's storage class: the others are small and are read at every start.
 enum class ObjectKind { kCatalog, kRecords };
@@ -37,6 +44,10 @@ class ObjectStore {
   virtual absl::StatusOr<std::string> Read(const std::string& name) = 0;
   // Fills `into` from `position` on. kNotFound as above; kDataLoss: the object ends earlier.
   virtual absl::Status ReadRange(const std::string& name, uint64_t position, std::span<char> into) = 0;
+
+  // Returns location and content for each directory or prefix around this one that has a small object of this name.
+  // Leaves out those that cannot be read, for whatever reason.
+  virtual std::vector<std::pair<std::string, std::string>> ReadAbove(const std::string& name) = 0;
 
   // Returns the objects in `folder`, such as "log/", and below it, sorted by name. Only those after the name `after`.
   virtual absl::StatusOr<std::vector<StoredObject>> List(const std::string& folder, const std::string& after) = 0;

@@ -83,8 +83,9 @@ absl::StatusOr<WebTransferResponse> S3Client::Attempt(const S3Request& request) 
 absl::StatusOr<WebTransferResponse> S3Client::SignAndSend(const S3Request& request, const AwsKeys& keys,
                                                           const std::string& region) {
   WebTransfer transfer{.method = request.method,
-                       .url = request.query.empty() ? address_.Url(region, address_.prefix + request.name)
-                                                    : address_.Url(region, "") + "?" + JoinQuery(request.query),
+                       .url = request.query.empty()
+                                  ? address_.Url(region, request.prefix.value_or(address_.prefix) + request.name)
+                                  : address_.Url(region, "") + "?" + JoinQuery(request.query),
                        .headers = request.headers,
                        .body = request.body,
                        .into = request.into};

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -35,7 +36,8 @@ struct S3Request {
   std::function<bool(const WebTransferResponse&)> expects = {};
   // Returns false for a successful response that is incomplete. The request is then repeated.
   std::function<bool(const WebTransferResponse&)> is_whole = {};
-  int attempts_max = 0;  // 0: as StoreOptions say. Otherwise its failures are no trouble.
+  int attempts_max = 0;                    // 0: as StoreOptions say. Otherwise its failures are no trouble.
+  std::optional<std::string> prefix = {};  // instead of that of the address
 };
 
 // Thread-safe.

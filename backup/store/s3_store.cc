@@ -17,9 +17,8 @@
 namespace slipstream {
 namespace {
 
-// Probe() always uses the same names, so a writer without the right to delete leaves at most these behind.
-constexpr char kS3ProbeCondition[] = "probe/condition", kS3ProbeChecksum[] = "probe/checksum",
-               kS3ProbeWrongChecksum[] = "probe/wrong-checksum";
+constexpr const char *kS3ProbeCondition = kProbeObjects[0], *kS3ProbeChecksum = kProbeObjects[1],
+                     *kS3ProbeWrongChecksum = kProbeObjects[2];
 constexpr std::array<absl::string_view, 1> kS3ProbeContent = {"Slipstream tests with this what the store can do.\n"};
 constexpr int kS3ProbeWritesMax = 4;  // two would do, but another writer's Probe() may delete the object in between
 constexpr int kS3ProbeAttemptsMax = 5;
@@ -92,6 +91,23 @@ class S3Store final : public ObjectStore {
     return into.empty() ? IsEmpty(name).status() : Fill(name, position, into).status();  // HTTP has no empty range
   }
 
+  std::vector<std::pair<std::string, std::string>> ReadAbove(const std::string& name) override {
+    std::vector<std::pair<std::string, std::string>> found;
+    const std::string& prefix = client_.address().prefix;
+    S3Address above = client_.address();
+    for (size_t length = 0; length < prefix.size(); length = prefix.find('/', length) + 1) {
+      above.prefix = prefix.substr(0, length);
+      const S3Request get{
+          .name = name,
+          .expects = [](const WebTransferResponse& got) { return got.status == 403 || got.status == 404; },
+          .attempts_max = kS3ProbeAttemptsMax,
+          .prefix = above.prefix};
+      absl::StatusOr<WebTransferResponse> response = client_.Send(get);
+      if (response.ok() && response->status == 200) found.emplace_back(above.Location(), std::move(response->body));
+    }
+    return found;
+  }
+
   absl::StatusOr<std::vector<StoredObject>> List(const std::string& folder, const std::string& after) override {
     SLIP_RETURN_IF_ERROR(CheckObjectFolder(folder));
     const std::string& prefix = client_.address().prefix;
@@ -123,7 +139,7 @@ class S3Store final : public ObjectStore {
   absl::StatusOr<bool> Probe() override {
     SLIP_ASSIGN_OR_RETURN(condition_, ProbeCondition());
     checks_crc_ = ProbeCrc();
-    for (const char* name : {kS3ProbeCondition, kS3ProbeChecksum, kS3ProbeWrongChecksum}) {
+    for (const char* name : kProbeObjects) {
       const S3Request remove{.method = "DELETE", .name = name, .expects = IsS3ObjectMissing, .attempts_max = 2};
       if (!client_.Send(remove).ok()) break;
     }

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "backup/moment_order.h"
 #include "session/wire/messages/list_offsets.h"
 
 namespace slipstream {
@@ -35,8 +36,7 @@ asio::awaitable<absl::StatusOr<AskedMoment>> MomentAsker::Ask(bool accepts_part)
   if (!groups.ok() && !accepts_part) co_return Annotate(groups, "the groups");
   const absl::Status offsets = co_await AskAllOffsets(asked.partitions);
   if (!offsets.ok() && (!accepts_part || failed_.size() == asked.partitions.size())) co_return offsets;
-  // Moments are found by their time, so it must rise even if a clock is set back.
-  asked.moment.summary.time = std::max(TimeOf(store_), Timestamp{last_time_.value + 1});
+  asked.moment.summary.time = TimeOfNextMoment(last_time_, TimeOf(store_));
 
   // ListOffsets names topics, not their ids. And a transaction may have written to a topic that is new.
   refreshed = co_await source_.AwaitRefresh(/*with_settings=*/false);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "backup/moment_order.h"
 #include "backup/write/tail_changes.h"
 #include "log/status.h"
 
@@ -80,8 +81,10 @@ absl::StatusOr<ByteSpan> PartitionCopier::Compare(SourcePartition& partition, co
 bool PartitionCopier::MayHaveMissedTombstones(const SourcePartition& partition) const {
   // A copy that takes longer than that without a pause would never end if it began again.
   if (partition.tail.first_copy_bytes < 0 && partition.has_begun_copy) return false;
+  const Timestamp now = TimeOf(store_), complete_at = partition.tail.complete_at;
+  // After a jump of the clock nobody knows how long the pause was.
   return partition.is_compacted &&
-         TimeOf(store_).value - partition.tail.complete_at.value > partition.delete_retention.count();
+         (now.value - complete_at.value > partition.delete_retention.count() || IsInFuture(complete_at, now));
 }
 
 void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging) {

@@ -3,6 +3,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "backup/write/tail_changes.h"
@@ -55,7 +56,7 @@ void NoteMarked(SourcePartition& partition, const PartitionMark& mark, Timestamp
   // Not at each moment, or every entry would have the tails of all idle partitions.
   const std::chrono::milliseconds precision =
       std::min<std::chrono::milliseconds>(partition.delete_retention / 16, kCompleteAtPrecision);
-  if (time.value - partition.tail.complete_at.value >= precision.count()) partition.tail.complete_at = time;
+  if (std::abs(time.value - partition.tail.complete_at.value) >= precision.count()) partition.tail.complete_at = time;
   if (partition.tail.first_copy_bytes < 0) partition.tail.first_copy_bytes = partition.tail.bytes;
 }
 

@@ -58,7 +58,7 @@ absl::StatusOr<Catalog> TakeOverBackup(ObjectStore& store, const BackupConfig& c
 BackupWriter DescribeThisWriter(const CatalogHead& head, const BackupConfig& config) {
   const int64_t first_entry = head.header.number + 1;
   return {.first_entry = first_entry,
-          .id = absl::StrCat(first_entry, "-", absl::Hex(static_cast<uint32_t>(Uuid::Random().low), absl::kZeroPad8)),
+          .id = WriterId(first_entry, static_cast<uint32_t>(Uuid::Random().low)),
           .host = OwnHostName().value_or(""),
           .pid = ::getpid(),
           .interval_ms = config.interval.count(),

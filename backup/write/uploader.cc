@@ -1,7 +1,5 @@
 #include "backup/write/uploader.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -70,8 +68,7 @@ void Uploader::Send(Parcel parcel) {
   memory_bytes_ += sent->parcel.memory_bytes();
   parcels_.push_back(sent);
   for (size_t i = 0; i < objects.size(); ++i) {
-    sent->objects[i].name =
-        absl::StrCat(kDataFolder, header_.writer.id, "/", absl::Dec(objects_named_++, absl::kZeroPad8));
+    sent->objects[i].name = DataObjectName(header_.writer.id, static_cast<uint64_t>(objects_named_++));
     uploads_.Spawn(Upload(sent, i, std::move(objects[i])));
   }
   sleep_.Interrupt();

@@ -134,3 +134,12 @@ groups:
         annotations:
           summary: The newest moment of the backup on {{ $labels.instance }} lacks records of {{ $value }} partitions
           runbook: "SlipstreamBackupIncomplete in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamBackupLosesHistory
+        expr: slipstream_backup_moments_held > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: More than half of the moments of the backup on {{ $labels.instance }} are deleted within a week
+          runbook: "SlipstreamBackupLosesHistory in /usr/share/doc/slipstream/operate/monitoring.md"

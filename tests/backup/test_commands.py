@@ -1,63 +1,21 @@
-"""backup, restore, verify, list and prune with an embedded leader and a directory."""
+"""backup, restore, verify and list with an embedded leader and a directory."""
 
 import gzip
 import json
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 import time
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+from leader_backups import LeaderBackupTestCase
 
-from kafka_wire import WireClient, array, int32, int64, request, string
+# isort: split
 from log_files import read_log
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program, wait_until
-
-OFFSET_COMMIT, DELETE_RECORDS = 8, 21
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, wait_until
 
 
-class BackupCommandsTest(ProgramTestCase):
-    def setUp(self):
-        self.home = self.work / self._testMethodName
-        self.location, self.restored = self.home / "backup", self.home / "restored"
-        self.lead("source", "--auto-create")
-
-    def lead(self, name, *flags, listen="127.0.0.1:0"):
-        self.leader = self.start("lead", "--log-dir", self.home / name, "--listen", listen, *flags)
-        self.addCleanup(self.leader.kill)
-        self.address = self.leader.wait_for_output(r"listening on (\S+)")[1]
-
-    def produce(self, topic, *lines):
-        subprocess.run([program(), "produce", "--bootstrap-server", self.address, "--topic", topic], input="\n".join(lines) + "\n", text=True,
-                       check=True, capture_output=True)
-
-    def call(self, api, version, body):
-        with WireClient(self.address) as client:
-            client.call(request(api, version, body))
-
-    def delete_records(self, topic, before):
-        self.call(DELETE_RECORDS, 1, array([string(topic) + array([int32(0) + int64(before)])]) + int32(5000))
-
-    def commit(self, group, topic, offset):
-        partitions = array([int32(0) + int64(offset) + string("note")])
-        self.call(OFFSET_COMMIT, 2, string(group) + int32(-1) + string("") + int64(-1) + array([string(topic) + partitions]))
-
-    def backup_args(self, *extra):
-        return ["backup", "--bootstrap-server", self.address, "--to", self.location, "--format", "json", *extra]
-
-    def back_up(self, *extra, expected=EXIT_DONE):
-        return self.lines(self.check(expected, *self.backup_args("--until", "caught-up", *extra)), "end")[0]["newest_moment"]
-
-    def restore(self, *extra):
-        self.restored = self.restored.with_name(self.restored.name + "+")
-        return self.check(EXIT_DONE, "restore", self.location, "--log-dir", self.restored, *extra)
-
-    def objects(self, folder):
-        return sorted(path for path in (self.location / folder).rglob("*") if path.is_file())
-
+class BackupCommandsTest(LeaderBackupTestCase):
     def test_groups_of_a_source_without_offsets_topic_come_back(self):
         self.produce("orders", "a", "b", "c")
         self.commit("readers", "orders", 2)
@@ -125,39 +83,30 @@ class BackupCommandsTest(ProgramTestCase):
             self.assertEqual(read_log(self.restored / "orders-0"), read_log(self.home / name / "orders-0"))
             self.leader.terminate()
 
-    def test_prune_deletes_only_what_no_kept_moment_needs(self):
-        self.produce("forever", "old but needed")
+    def test_the_retention_is_stored_although_the_source_calls_it_a_default(self):
+        self.leader.terminate()
+        self.lead("yearly", "--generate", "ledger:1:1KB", "--property", "log.retention.hours=8760", "--property", "retention.bytes=5GB")
         self.back_up()
-        self.produce("orders", "expires")
-        gone = self.back_up()
-        self.delete_records("orders", 1)
-        self.produce("orders", "stays")
-        kept = self.back_up()
-        time.sleep(2)
-        self.produce("orders", "new")
-        self.back_up()
-        prune = ["backup", "prune", self.location, "--keep", "2s", "--format", "json"]
-        stored = self.objects("data")
-        for extra in (["--dry-run", "--grace", 0], []):
-            self.check(EXIT_DONE, *prune, *extra)
-            self.assertEqual(self.objects("data"), stored)
-        self.assert_one_line(EXIT_CANNOT_START, ["no moment at or before"], "restore", self.location, "--check", "--at", gone)
-        horizon, = self.objects("horizon")
-        note = horizon.read_bytes()
-        horizon.unlink()
-        self.restore("--at", gone)
-        horizon.write_bytes(note)
+        self.restore()
+        script = self.check(EXIT_DONE, self.restored / "slipstream-apply-retention.sh", "echo", command="sh")
+        self.assertEqual(script.output, "--alter --entity-type topics --entity-name ledger --add-config "
+                                        "retention.ms=31536000000,retention.bytes=5000000000\n")
+        settings = json.loads((self.restored / "slipstream-source.json").read_text())["topics"]["ledger"]["settings"]
+        self.assertEqual(settings["cleanup.policy"], "delete")
 
-        self.check(EXIT_DONE, "backup", "prune", self.location, "--keep", "1d", "--grace", "1ms")
-        self.assertEqual(self.objects("data"), stored)
-
-        end, = self.lines(self.check(EXIT_DONE, *prune, "--grace", "1ms"), "end")
-        self.check(EXIT_DONE, *prune)
-        self.assertEqual((end["deleted"], len(self.objects("data"))), (1, len(stored) - 1))
-        if end["oldest_moment"] == kept:  # a slow machine has passed the last moment too
-            self.restore("--at", kept)
+    def test_a_retention_that_is_not_known_stays_off(self):
+        """An earlier release did not store what the source called a default."""
+        self.produce("orders", "a")
         self.back_up()
-        self.assertIn(": identical", self.check(EXIT_DONE, "verify", self.location, f"kafka://{self.address}/.*", "--records").stdout)
+        for path in self.objects("log") + self.objects("state"):
+            entry = json.loads(gzip.decompress(path.read_bytes()))
+            for topic in entry["topics"].values():
+                topic["settings"] = {}
+            path.write_bytes(gzip.compress(json.dumps(entry).encode()))
+        self.restore()
+        script = self.check(EXIT_DONE, self.restored / "slipstream-apply-retention.sh", "echo", command="sh")
+        self.assertEqual(script.stdout, "")
+        self.assertIn("orders keeps records of any age", script.stderr)
 
     def test_damage_is_found_and_prune_then_deletes_nothing(self):
         self.produce("orders", "first")

@@ -18,7 +18,8 @@ RESTORE_POINTS = [
      "groups": LATER_GROUPS, "max.message.bytes": "3000"},
 ]
 ADDED_POINT = {"records": {"orders": [range(10, 25), range(20)], "truncated": [range(13)]},
-               "groups": LATER_GROUPS | {"readers": {("orders", 0): (22, "added")}}, "max.message.bytes": "4000"}
+               "groups": LATER_GROUPS | {"readers": {("orders", 0): (22, "added")}}, "max.message.bytes": "4000",
+               "defaults": {"cleanup.policy": "delete", "delete.retention.ms": "86400000", "min.compaction.lag.ms": "0", "retention.bytes": "-1"}}
 
 
 class BackupTest(ProgramTest):
@@ -29,8 +30,9 @@ class BackupTest(ProgramTest):
         self.backup = self.dir / "backup"
         self.times = (self.dir / "restore-points").read_text().split()
 
-    def listed_times(self):
-        return [line["moment"] for line in self.lines(self.check(EXIT_DONE, "backup", "list", self.backup, "--format", "json"), "moment")]
+    def listed_times(self, marked=False):
+        listed = self.lines(self.check(EXIT_DONE, "backup", "list", self.backup, "--format", "json"), "moment")
+        return [line["moment"] for line in listed if line["marked"] == marked]
 
     def data_objects(self):
         return {path: path.read_bytes() for path in (self.backup / "data").rglob("*") if path.is_file()}
@@ -39,7 +41,8 @@ class BackupTest(ProgramTest):
         name = f"restored-{len(list(self.dir.glob('restored-*')))}"
         self.check(EXIT_DONE, "restore", self.backup, "--at", time, "--log-dir", self.dir / name)
         settings = json.loads((self.dir / name / "slipstream-source.json").read_text())["topics"]["orders"]["settings"]
-        self.assertEqual(settings, {"retention.ms": "3153600000000", "max.message.bytes": expected["max.message.bytes"]})
+        own = {"retention.ms": "3153600000000", "max.message.bytes": expected["max.message.bytes"]}
+        self.assertEqual(settings, expected.get("defaults", {}) | own)
         leader, client = self.serve(name)
         self.assertEqual(
             {topic: [client.read(topic, index) for index in range(len(partitions))] for topic, partitions in client.topics().items()},
@@ -53,6 +56,11 @@ class BackupTest(ProgramTest):
             with self.subTest(time=time):
                 self.assert_restores(time, expected)
         self.check(EXIT_DONE, "verify", self.backup, self.dir / "backed-up", "--records")
+
+    def test_a_restore_point_that_was_only_marked_restores(self):
+        (marked,) = self.listed_times(marked=True)
+        self.check(EXIT_DONE, "restore", self.backup, "--at", marked, "--log-dir", self.dir / "marked")
+        self.assertIn(b" of pruned-0", read_log(self.dir / "marked" / "pruned-0"))
 
     def test_the_backup_resumes_and_is_pruned(self):
         stored = self.data_objects()

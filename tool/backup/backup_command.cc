@@ -13,12 +13,14 @@
 #include "backup/backup.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
+#include "tool/backup/prune_report.h"
 #include "tool/cpu_seconds.h"
 #include "tool/follow_progress.h"
 #include "tool/http/backup_status.h"
 #include "tool/http/status_server.h"
 #include "tool/human_bytes.h"
 #include "tool/json_line.h"
+#include "tool/log_lines.h"
 #include "tool/print.h"
 #include "tool/run_main.h"
 #include "tool/stop_signals.h"
@@ -32,12 +34,6 @@ nlohmann::json NewestToJson(const BackupTotals& totals) {
   return totals.newest ? nlohmann::json(JsonMomentTime(totals.newest->time)) : nlohmann::json();
 }
 
-void WarnOfDirectory(const BackupSettings& settings) {
-  if (const std::string warning = WarnOfPrivateTmp({settings.location}); !warning.empty()) PrintTrouble(warning);
-  if (!settings.s3.encryption.empty() || !settings.s3.storage_class.empty())
-    PrintTrouble(absl::StrCat(settings.location, " is a directory, so it is not encrypted and has no storage class"));
-}
-
 // One run of the command.
 class BackupRun {
  public:
@@ -49,7 +45,9 @@ class BackupRun {
         signals_(io_, SIGINT, SIGTERM),
         tick_(io_),
         time_limit_(io_),
-        backup_(io_, settings.backup, store, abort, [this](const FollowNotice& notice) { notices_.Notice(notice); }),
+        backup_(
+            io_, settings.backup, store, abort, [this](const FollowNotice& notice) { notices_.Notice(notice); },
+            [this](const PruneResult& pruned) { PrintPrune(pruned); }),
         status_(DescribeClusters("", settings.backup.bootstrap), backup_, store) {
     AddHangup(signals_);
   }
@@ -125,6 +123,14 @@ class BackupRun {
     std::fflush(stdout);
   }
 
+  // On stderr, because a service and a nightly job discard stdout.
+  void PrintPrune(const PruneResult& pruned) const {
+    if (json_) PrintJsonLine(PruneToJson(pruned, "prune", /*dry_run=*/false));
+    for (const std::string& line : DescribePrune(pruned, /*dry_run=*/false))
+      PrintLogLine({.text = absl::StrCat("prune ", line), .level = LogLevel::kInfo});
+    WarnOfHeldMoments(pruned);
+  }
+
   void PrintEnd(const std::string& outcome) {
     const BackupTotals totals = backup_.Totals();
     const CopyTotals copied{totals.bytes, totals.records, totals.partitions, rates_.seconds(), CpuSeconds()};
@@ -168,7 +174,8 @@ absl::Status RunBackup(const BackupFlags& flags) {
         ExitCode::kUsage);
   std::atomic<bool> abort = false;
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings, &abort));
-  if (!absl::StrContains(settings.location, "://")) WarnOfDirectory(settings);
+  if (!absl::StrContains(settings.location, "://"))
+    if (const std::string warning = WarnOfPrivateTmp({settings.location}); !warning.empty()) PrintTrouble(warning);
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
   return BackupRun(flags, settings, *store, abort).Run();
 }

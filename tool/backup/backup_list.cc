@@ -3,13 +3,16 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <optional>
 #include <span>
+#include <vector>
 
 #include "backup/prune.h"
 #include "settings/printable.h"
 #include "settings/units.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
+#include "tool/backup/prune_report.h"
 #include "tool/human_bytes.h"
 #include "tool/json_line.h"
 #include "tool/print.h"
@@ -19,20 +22,46 @@ namespace {
 
 constexpr size_t kMomentsListedSingly = 10, kEventsListedMax = 20;
 
-void PrintMoments(std::span<const MomentSummary> moments) {
-  const MomentSummary& last = moments.back();
-  std::string line = FormatMomentTime(moments.front().time);
-  if (moments.size() > 1) absl::StrAppend(&line, " to ", FormatMomentTime(last.time), ", ", moments.size(), " moments");
-  absl::StrAppend(&line, ": ", last.partitions, " partitions");
-  if (last.partitions_lacking > 0) absl::StrAppend(&line, ", ", last.partitions_lacking, " with missing records");
-  PrintTo(stdout, "{}\n", line);
+struct ListedMoment {
+  const MomentSummary* summary = nullptr;
+  bool is_marked = false, is_in_future = false;
+  bool is_too_early = false;  // a moment before it has a later time
+};
+
+std::vector<ListedMoment> ListMoments(const BackupHistory& history, Timestamp now) {
+  const std::vector<Timestamp> times = TimesInOrder(history.moments, now);
+  std::vector<ListedMoment> listed;
+  for (const MomentSummary& moment : history.moments)
+    listed.push_back({.summary = &moment,
+                      .is_marked = listed.size() < history.marked,
+                      .is_in_future = IsInFuture(moment.time, now),
+                      .is_too_early = moment.time < times[listed.size()]});
+  return listed;
+}
+
+// Returns what a line says after the times.
+std::string DescribeListed(const ListedMoment& moment) {
+  const MomentSummary& summary = *moment.summary;
+  std::string text = absl::StrCat(summary.partitions, " partitions");
+  if (summary.partitions_lacking > 0) absl::StrAppend(&text, ", ", summary.partitions_lacking, " with missing records");
+  if (moment.is_in_future) text += "; out of order: the time is in the future";
+  if (moment.is_too_early) text += "; out of order: an earlier moment has a later time";
+  if (moment.is_marked) text += "; marked for deletion";
+  return text;
+}
+
+void PrintMoments(std::span<const ListedMoment> moments) {
+  std::string times = FormatMomentTime(moments.front().summary->time);
+  if (moments.size() > 1)
+    absl::StrAppend(&times, " to ", FormatMomentTime(moments.back().summary->time), ", ", moments.size(), " moments");
+  PrintTo(stdout, "{}: {}\n", times, DescribeListed(moments.back()));
 }
 
 // Prints a line for each run of moments that are alike and follow each other without a pause.
-void PrintRunsOfMoments(std::span<const MomentSummary> moments, int64_t interval_ms) {
-  const auto ends_run = [interval_ms](const MomentSummary& one, const MomentSummary& next) {
-    return next.time.value - one.time.value > 3 * interval_ms || next.partitions != one.partitions ||
-           next.partitions_lacking != one.partitions_lacking;
+void PrintRunsOfMoments(std::span<const ListedMoment> moments, int64_t interval_ms) {
+  const auto ends_run = [interval_ms](const ListedMoment& one, const ListedMoment& next) {
+    const int64_t pause_ms = next.summary->time.value - one.summary->time.value;
+    return pause_ms < 0 || pause_ms > 3 * interval_ms || DescribeListed(next) != DescribeListed(one);
   };
   while (!moments.empty()) {
     const auto last = std::ranges::adjacent_find(moments, ends_run);
@@ -42,21 +71,24 @@ void PrintRunsOfMoments(std::span<const MomentSummary> moments, int64_t interval
   }
 }
 
-void PrintHistoryAsJson(const BackupHistory& history) {
-  for (const MomentSummary& moment : history.moments)
+void PrintHistoryAsJson(const BackupHistory& history, Timestamp now) {
+  for (const ListedMoment& moment : ListMoments(history, now))
     PrintJsonLine({{"type", "moment"},
-                   {"moment", JsonMomentTime(moment.time)},
-                   {"partitions", moment.partitions},
-                   {"partitions_lacking", moment.partitions_lacking}});
+                   {"moment", JsonMomentTime(moment.summary->time)},
+                   {"partitions", moment.summary->partitions},
+                   {"partitions_lacking", moment.summary->partitions_lacking},
+                   {"marked", moment.is_marked},
+                   {"out_of_order", moment.is_in_future || moment.is_too_early}});
   for (const BackupEvent& event : history.events)
     PrintJsonLine({{"type", "event"}, {"at", JsonMomentTime(event.time)}, {"text", event.text}});
 }
 
-void PrintHistory(const BackupHistory& history, int64_t interval_ms, bool all) {
-  if (all || history.moments.size() <= kMomentsListedSingly)
-    for (const MomentSummary& moment : history.moments) PrintMoments({&moment, 1});
+void PrintHistory(const BackupHistory& history, Timestamp now, int64_t interval_ms, bool all) {
+  const std::vector<ListedMoment> moments = ListMoments(history, now);
+  if (all || moments.size() <= kMomentsListedSingly)
+    for (const ListedMoment& moment : moments) PrintMoments({&moment, 1});
   else
-    PrintRunsOfMoments(history.moments, interval_ms);
+    PrintRunsOfMoments(moments, interval_ms);
   const size_t skipped = all ? 0 : history.events.size() - std::min(history.events.size(), kEventsListedMax);
   if (!history.events.empty()) PrintTo(stdout, "\n");
   if (skipped > 0) PrintTo(stdout, "{} earlier events; --all lists them\n", skipped);
@@ -64,37 +96,23 @@ void PrintHistory(const BackupHistory& history, int64_t interval_ms, bool all) {
     PrintTo(stdout, "{}: {}\n", FormatMomentTime(event.time), Printable(event.text));
 }
 
+// Refuses "7", which may mean days, and "1M".
 absl::StatusOr<std::chrono::milliseconds> ParseGrace(const std::string& text) {
-  absl::StatusOr<std::chrono::milliseconds> grace = ParseDuration(text, std::chrono::seconds(1));
-  if (grace.ok() && grace->count() >= 0) return grace;
-  return absl::InvalidArgumentError("must be a time such as 1d, or 0");
+  absl::StatusOr<std::chrono::milliseconds> grace = ParseDuration(text);
+  if (!grace.ok() || (grace->count() != 0 && !HasUnit(text)))
+    return absl::InvalidArgumentError("must be a time with a unit, such as 1d, or 0");
+  if (const std::optional<Doubt> doubt = DoubtAboutDuration(text))
+    return absl::InvalidArgumentError(absl::StrCat("'", text, "' ", doubt->AsError()));
+  return grace;
 }
 
-void PrintPruned(const PruneResult& pruned, const PruneFlags& flags, const std::string& location) {
-  if (flags.backup.format == "json") {
-    PrintJsonLine({{"type", "end"},
-                   {"dry_run", flags.dry_run},
-                   {"oldest_moment",
-                    pruned.oldest < Timestamp{0} ? nlohmann::json() : nlohmann::json(JsonMomentTime(pruned.oldest))},
-                   {"deleted", pruned.deleted},
-                   {"deleted_bytes", pruned.deleted_bytes},
-                   {"noted", pruned.noted},
-                   {"noted_bytes", pruned.noted_bytes}});
-    return;
-  }
-  if (pruned.keeps_more_than_note)
-    PrintTo(stdout, "an earlier prune kept less, as {}/{} notes\n", location, pruned.note);
-  else if (pruned.oldest < Timestamp{0})
+void PrintPruned(const PruneResult& pruned, const PruneFlags& flags) {
+  if (flags.backup.format == "json") return PrintJsonLine(PruneToJson(pruned, "end", flags.dry_run));
+  if (pruned.deleted.moments + pruned.marked.moments == 0)
     PrintTo(stdout, "all moments stay\n");
   else
     PrintTo(stdout, "the moments from {} on stay\n", FormatMomentTime(pruned.oldest));
-  PrintTo(stdout, "{} {} objects, {}\n", flags.dry_run ? "would delete" : "deleted", pruned.deleted,
-          HumanBytes(static_cast<double>(pruned.deleted_bytes)));
-  if (pruned.noted == 0) return;
-  PrintTo(stdout, "{} {} objects, {}; a prune deletes them {} after the note\n", flags.dry_run ? "would note" : "noted",
-          pruned.noted, HumanBytes(static_cast<double>(pruned.noted_bytes)), flags.grace);
-  if (!pruned.note.empty())
-    PrintTo(stdout, "to take that back, correct --keep and delete {}/{}\n", location, pruned.note);
+  for (const std::string& line : DescribePrune(pruned, flags.dry_run)) PrintTo(stdout, "{}\n", line);
 }
 
 }  // namespace
@@ -110,38 +128,45 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
   const absl::StatusOr<std::vector<StoredObject>> objects = backup.store->List(kDataFolder, "");
   if (!objects.ok()) return WithBackupExitCode(objects.status(), ExitCode::kRuntime);
   uint64_t bytes = 0;
-  for (const StoredObject& object : *objects) bytes += object.size;
+  size_t count = 0;
+  for (const StoredObject& object : *objects) {
+    if (!FirstEntryOfWriter(object.name)) continue;
+    bytes += object.size;
+    ++count;
+  }
+  const Timestamp now = TimeOf(*backup.store);
   const EntryHeader& last = backup.catalog.head().header;
   if (flags.backup.format == "json") {
     PrintJsonLine({{"type", "backup"},
                    {"location", backup.store->location()},
                    {"cluster_id", last.cluster_id},
                    {"moments", backup.history.moments.size()},
-                   {"objects", objects->size()},
+                   {"objects", count},
                    {"bytes", bytes},
                    {"keep_ms", last.writer.keep_ms},
                    {"writer_host", last.writer.host}});
-    PrintHistoryAsJson(backup.history);
+    PrintHistoryAsJson(backup.history, now);
     return absl::OkStatus();
   }
   PrintTo(stdout, "{}: cluster {}, {} moments, {} in {} objects, kept {}; last written by {}\n",
           backup.store->location(), Printable(last.cluster_id), backup.history.moments.size(),
-          HumanBytes(static_cast<double>(bytes)), objects->size(),
-          last.writer.keep_ms < 0 ? "for ever" : FormatDuration(std::chrono::milliseconds(last.writer.keep_ms)),
+          HumanBytes(static_cast<double>(bytes)), count,
+          last.writer.keep_ms < 0 ? "for ever" : FormatRetention(std::chrono::milliseconds(last.writer.keep_ms)),
           Printable(last.writer.host));
-  PrintHistory(backup.history, last.writer.interval_ms, flags.all);
+  PrintHistory(backup.history, now, last.writer.interval_ms, flags.all);
   return absl::OkStatus();
 }
 
 void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
+  flags.backup.use = BackupUse::kPrune;
   AddBackupReaderFlags(command, flags.backup);
   AddKeepFlag(command, flags.backup, "keep the moments of this time, such as 30d (default: the backup's --keep)");
   const auto check = [](const std::string& text) { return std::string(ParseGrace(text).status().message()); };
   command
-      .add_option("--grace", flags.grace,
-                  "delete objects only this long after a prune has noted them, since a restore may be reading them; 0: "
-                  "at once")
-      ->default_str(flags.grace)
+      .add_option(
+          "--grace", flags.grace,
+          "delete moments only this long after a prune has marked them; 0: at once (default: 1d, or 7d for more "
+          "than half of the moments)")
       ->check(CLI::Validator(check, ""));
   command.add_flag("--dry-run", flags.dry_run, "say what would be deleted, and change nothing");
 }
@@ -149,13 +174,16 @@ void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
 absl::Status RunPrune(const PruneFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
-  const absl::StatusOr<PruneResult> pruned =
-      PruneBackup(*store, {.keep = settings.backup.keep, .grace = *ParseGrace(flags.grace), .dry_run = flags.dry_run});
+  PruneOptions options{.dry_run = flags.dry_run};
+  if (settings.has_keep) options.keep = settings.backup.keep;
+  if (!flags.grace.empty()) options.grace = *ParseGrace(flags.grace);  // the flag has checked it
+  const absl::StatusOr<PruneResult> pruned = PruneBackup(*store, options);
   if (!pruned.ok())
     return WithBackupExitCode(pruned.status(),
                               absl::IsNotFound(pruned.status()) ? ExitCode::kCannotStart : ExitCode::kRuntime);
-  PrintPruned(*pruned, flags, store->location());
-  return absl::OkStatus();
+  PrintPruned(*pruned, flags);
+  WarnOfHeldMoments(*pruned);
+  return pruned->failure.ok() ? absl::OkStatus() : WithBackupExitCode(pruned->failure, ExitCode::kRuntime);
 }
 
 }  // namespace slipstream

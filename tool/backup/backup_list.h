@@ -18,7 +18,7 @@ absl::Status RunListBackup(const ListBackupFlags& flags);
 
 struct PruneFlags {
   BackupFlags backup;
-  std::string grace = "1d";
+  std::string grace;  // "": the default
   bool dry_run = false;
 };
 void AddPruneFlags(CLI::App& command, PruneFlags& flags);

@@ -1,6 +1,6 @@
 #include "tool/backup/backup_settings.h"
 
-#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -52,13 +52,14 @@ struct WrittenBackup {
 void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
   const auto set = [&keep](absl::string_view text) -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds parsed, ParseDuration(text));
-    if (parsed.count() != -1 && absl::ascii_isdigit(static_cast<unsigned char>(text.back())))
-      return absl::InvalidArgumentError("needs a unit, as in 30d");
+    if (parsed.count() != -1 && !HasUnit(text)) return absl::InvalidArgumentError("needs a unit, as in 30d");
+    if (parsed.count() != -1 && parsed < std::chrono::seconds(1))
+      return absl::InvalidArgumentError("must be at least 1s, such as 30d");
     keep = parsed;
     return absl::OkStatus();
   };
   table.Add("keep.ms", "how long a moment can be restored, with a unit, as in 30d; -1: for ever", set,
-            [&keep] { return FormatDuration(keep); });
+            [&keep] { return FormatRetention(keep); });
   table.AddAlias("keep", "keep.ms");
 }
 
@@ -93,6 +94,7 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
 }
 
 absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
+  if (flags.use == BackupUse::kRead) table.AcceptDoubtfulLimits();
   if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(flags.config)));
   SLIP_RETURN_IF_ERROR(ApplyClientFlags(flags.properties, table, "--property"));
   for (const auto& [flag, property] : kBackupShortcuts)
@@ -121,6 +123,21 @@ absl::Status ParseWritten(const PropertyTable& table, WrittenBackup& written, Ba
   if (!written.exclude.empty()) SLIP_RETURN_IF_ERROR(parse("topics.exclude", written.exclude, backup.exclude));
   backup.groups = {written.groups};
   return table.Locate(backup.Validate());
+}
+
+void NoteBucketSettings(const PropertyTable& table, BackupSettings& settings) {
+  const auto is_flag = [](const std::string& place) {
+    return absl::StartsWith(place, "--") || place == kLocationArgument;
+  };
+  for (const SettingInUse& setting : table.SettingsInUse()) {
+    const std::string place = table.PlaceOf(setting.name);
+    if (!absl::StartsWith(setting.name, "s3.") || place.empty() || setting.value.empty()) continue;
+    settings.for_bucket =
+        is_flag(place) && place != "--property" ? place : absl::StrCat(setting.name, " (", place, ")");
+    break;
+  }
+  settings.endpoint_is_for_location =
+      !settings.s3.endpoint.empty() && (is_flag(table.PlaceOf("s3.endpoint")) || !is_flag(table.PlaceOf("to")));
 }
 
 // Adds a flag that stands for a property. `names` begins with its name in kBackupShortcuts.
@@ -169,6 +186,7 @@ void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help)
 }
 
 void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
+  flags.use = BackupUse::kWrite;
   AddShortcut(command, flags, "--bootstrap-server", "HOST:PORT of one or more brokers, separated by commas");
   AddShortcut(command, flags, "--to", "s3://BUCKET/PREFIX, or a directory; one for each cluster");
   AddPatternFlag(
@@ -203,7 +221,9 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
   settings.location = ExpandHome(settings.location);
   settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
-  settings.notice = table.DescribeIgnored();
+  settings.has_keep = !table.PlaceOf("keep.ms").empty();
+  NoteBucketSettings(table, settings);
+  settings.notice = table.Warnings();
   return ParseWritten(table, written, settings.backup);
 }
 

@@ -6,6 +6,7 @@
 
 #include <CLI/App.hpp>
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,7 +17,10 @@
 
 namespace slipstream {
 
+enum class BackupUse : uint8_t { kRead, kWrite, kPrune };
+
 struct BackupFlags {
+  BackupUse use = BackupUse::kRead;
   std::string config;
   std::vector<std::string> properties;
   std::map<std::string, std::vector<std::string>> shortcuts;  // by flag: the values of those that stand for a property
@@ -26,8 +30,11 @@ struct BackupFlags {
 
 struct BackupSettings {
   BackupConfig backup;
-  std::string location;  // "s3://BUCKET/PREFIX" or a directory
+  std::string location;   // "s3://BUCKET/PREFIX" or a directory
+  bool has_keep = false;  // it is written, if only as -1
   S3Settings s3;
+  std::string for_bucket;  // the first setting that only a bucket has: "--endpoint", "s3.region (FILE line 3)"; or ""
+  bool endpoint_is_for_location = false;  // false also if a flag replaces the location of the endpoint's file
   std::string http;
   std::string notice;  // a remark about the settings, to print once; "": none
 };

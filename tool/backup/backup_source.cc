@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/prune.h"
+#include "backup/object_needs.h"
 #include "backup/read/coordinator_state.h"
 #include "backup/read/moment_reader.h"
 #include "tool/backup/moment_time.h"
@@ -85,7 +85,7 @@ absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(const BackupSet
 }
 
 absl::Status BackupSource::CheckAllObjects() const {
-  const absl::StatusOr<ObjectNeeds> needs = FindNeeds(backup_.catalog, backup_.catalog.horizon());
+  const absl::StatusOr<ObjectNeeds> needs = FindNeeds(backup_.catalog, backup_.catalog.oldest_state());
   return WithBackupExitCode(needs.ok() ? CheckObjects(*backup_.store, needs->needed) : needs.status(),
                             ExitCode::kRuntime);
 }

@@ -3,8 +3,10 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "tool/backup/location_checks.h"
 #include "tool/backup/moment_time.h"
 #include "tool/flag_checks.h"
 #include "tool/log_lines.h"
@@ -17,6 +19,14 @@ namespace {
 // A running backup tries for ever: see Uploader.
 constexpr std::chrono::seconds kPatienceWithStore{60};
 
+void WarnOfTimesOutOfOrder(const std::vector<MomentSummary>& moments) {
+  const auto before = std::ranges::adjacent_find(moments, std::ranges::greater(), &MomentSummary::time);
+  if (before == moments.end()) return;
+  PrintTrouble(absl::StrCat("the times of the moments are out of order: ", FormatMomentTime((before + 1)->time),
+                            " was taken after ", FormatMomentTime(before->time),
+                            ". To be sure of the moment, give --at its exact time from `backup list --all`"));
+}
+
 }  // namespace
 
 absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags) {
@@ -25,9 +35,12 @@ absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags) {
   SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
   if (settings.location.empty())
     return WithExitCode(absl::InvalidArgumentError(absl::StrCat(
-                            flags.shortcuts.contains("--to") ? "--to" : "BACKUP",
+                            flags.use == BackupUse::kWrite ? "--to" : "BACKUP",
                             " is required, or `to` in a --config file: s3://BUCKET/PREFIX, or a directory")),
                         ExitCode::kUsage);
+  const absl::StatusOr<std::string> warning = CheckLocation(settings, flags.use);
+  if (!warning.ok()) return WithExitCode(warning.status(), ExitCode::kUsage);
+  if (!warning->empty()) PrintTrouble(*warning);
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
   return settings;
 }
@@ -75,7 +88,8 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen) const {
   SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(at));  // the flag has checked it
-  const MomentSummary* const summary = MomentAt(history, time);
+  if (time) WarnOfTimesOutOfOrder(history.moments);
+  const MomentSummary* const summary = MomentAt(history.moments, time, TimeOf(*store));
   if (summary == nullptr) {
     const std::string why = history.moments.empty()
                                 ? " has no moment yet: the backup has not caught up once"
@@ -83,6 +97,8 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const Part
                                                "; its oldest is ", FormatMomentTime(history.moments.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
   }
+  if (summary < history.moments.data() + history.marked)
+    PrintTrouble("this moment is marked for deletion; to keep it while it is read, prune with a longer --keep first");
   absl::StatusOr<Moment> moment = ReadMoment(catalog, *summary);
   absl::StatusOr<RestorePlan> plan =
       moment.ok() ? PlanRestore(catalog, *std::move(moment), is_chosen) : absl::StatusOr<RestorePlan>(moment.status());

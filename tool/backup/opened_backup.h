@@ -13,7 +13,7 @@
 
 namespace slipstream {
 
-// Reads the settings, and prints their notice. An error if they name no location.
+// Reads the settings, and prints their warnings. An error if they name no location, or one that CheckLocation refuses.
 absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags);
 
 // Opens a store that prints a line when it begins to fail, and one when it works again. `stop` outlives it.
@@ -33,7 +33,8 @@ struct OpenedBackup {
 
   // Warns if the catalog is damaged.
   static absl::StatusOr<OpenedBackup> Open(const BackupSettings& settings);
-  // Plans the last moment at or before `at`, the text of --at.
+  // Plans the last moment at or before `at`, the text of --at. Warns if times are out of order, or if the
+  // moment is marked for deletion.
   absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen) const;
 };
 

@@ -117,7 +117,7 @@ void WarnIfFarBefore(const RestorePlan& plan, const OpenedBackup& backup, const 
 absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
   std::string earlier;
   for (const MomentSummary& moment : history.moments)
-    if (moment.time < plan.summary.time && moment.partitions_lacking == 0)
+    if (moment.entry < plan.summary.entry && moment.partitions_lacking == 0)
       earlier = absl::StrCat(", or choose the last whole moment: --at '", FormatMomentTime(moment.time), "'");
   return WithExitCode(absl::OutOfRangeError(absl::StrCat(
                           "this moment lacks records; add --accept-gaps to restore what is there", earlier)),

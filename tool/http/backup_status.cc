@@ -47,7 +47,8 @@ RunStatus BackupStatus::Status() {
     partition.severity = NoticeSeverity::kWarning;
     partition.reason = "the store fails or does not respond";
   }
-  BackupFigures& figures = status.backup.emplace(BackupFigures{.spool_bytes = totals.spool_bytes});
+  BackupFigures& figures =
+      status.backup.emplace(BackupFigures{.spool_bytes = totals.spool_bytes, .moments_held = totals.moments_held});
   figures.age_seconds = std::chrono::duration<double>(std::chrono::system_clock::now() - started_).count();
   if (!totals.newest) return status;
   figures.newest_moment = std::chrono::system_clock::time_point(std::chrono::milliseconds(totals.newest->time.value));

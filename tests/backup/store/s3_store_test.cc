@@ -43,6 +43,15 @@ TEST_F(S3StoreTest, SignsPathsAndQueriesAsAwsDoes) {
   EXPECT_THAT(Sent("Authorization"), HasSubstr("84354dfc14ce8e875052911c3dc94432609ecf9b25adb64d8b25d3699a1b4f6e"));
 }
 
+TEST_F(S3StoreTest, PrefixesAboveThatMayNotBeReadAreLeftOut) {
+  location_ = "s3://bucket/team/east/inner";
+  bucket_.objects["https://bucket.s3.eu-west-1.amazonaws.com/team/east/backup.json"] = "ours";
+  bucket_.script = {S3Error(403, "AccessDenied")};
+  EXPECT_THAT(store().ReadAbove("backup.json"), testing::ElementsAre(testing::Pair("s3://bucket/team/east", "ours")));
+  EXPECT_EQ(bucket_.seen.size(), 3u);
+  EXPECT_TRUE(troubles_.empty());
+}
+
 TEST_F(S3StoreTest, FindsTheUrlInSettingsEnvironmentAndProfile) {
   const auto url = [this](const std::string& location, const S3Settings& settings = {}) {
     const S3Address address = FindS3Address(location, settings, bucket_.Outside().aws).value();

@@ -117,6 +117,16 @@ TEST_F(StoreContract, NamesCannotLeaveTheBackup) {
   }
 }
 
+TEST_F(StoreContract, ObjectsOfThePlacesAroundItAreFound) {
+  ASSERT_TRUE(Create("outer", {"a"}).ok());
+  ASSERT_TRUE(Create("x/y/outer", {"its own"}).ok());
+  const auto inner = OpenObjectStore(location_ + "/x/y", {}).value();
+  const auto found = inner->ReadAbove("outer");
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_TRUE(found[0].first.ends_with("/ObjectsOfThePlacesAroundItAreFound")) << found[0].first;
+  EXPECT_EQ(found[0].second, "a");
+}
+
 TEST_F(StoreContract, OneOfSeveralWritersWins) {
   for (int round = 0; round < 10; ++round) {
     const std::string name = absl::StrCat("log/", round);
@@ -151,13 +161,16 @@ TEST(DirectoryStore, TemporariesOfAKilledWriterAreHiddenAndRemoved) {
   const TempDir directory;
   const std::filesystem::path folder = directory.path() / ".temporary";
   std::filesystem::create_directory(folder);
-  for (const char* name : {"old", "new"}) std::ofstream(folder / name) << "half";
-  std::filesystem::last_write_time(folder / "old", std::filesystem::last_write_time(folder) - std::chrono::hours(2));
+  const std::string old = "7-2841905121-93017456", fresh = "7-1234567-7654321", foreign = "2024-05-01";
+  for (const std::string& name : {old, fresh, foreign}) std::ofstream(folder / name) << "half";
+  for (const std::string& name : {old, foreign})
+    std::filesystem::last_write_time(folder / name, std::filesystem::last_write_time(folder) - std::chrono::hours(2));
   const auto store = OpenObjectStore(directory.path().string(), {}).value();
   EXPECT_TRUE(store->List("", "").value().empty());
   EXPECT_TRUE(store->Probe().value());
-  EXPECT_FALSE(std::filesystem::exists(folder / "old"));
-  EXPECT_TRUE(std::filesystem::exists(folder / "new"));
+  EXPECT_FALSE(std::filesystem::exists(folder / old));
+  EXPECT_TRUE(std::filesystem::exists(folder / fresh));
+  EXPECT_TRUE(std::filesystem::exists(folder / foreign));
 }
 
 TEST(DirectoryStore, AFileInItsPlaceIsRefusedAtOnce) {

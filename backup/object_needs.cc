@@ -1,0 +1,76 @@
+#include "backup/object_needs.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "backup/restore_plan.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+// If a lost state had named a needed object, the object would look like one that no entry has ever named.
+absl::Status CheckThatCatalogHas(const Catalog& catalog, const Moment& moment) {
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan,
+                        PlanRestore(catalog, moment, [](const TopicPartition&) { return true; }));
+  for (const auto& [name, partition] : plan.partitions)
+    if (partition.lacks_ranges)
+      return absl::DataLossError(
+          absl::StrCat("the catalog of ", catalog.store().location(), " has lost entries about ", name.ToString()));
+  return absl::OkStatus();
+}
+
+absl::Status StateIsLost(const Catalog& catalog, int64_t entry) {
+  return absl::DataLossError(absl::StrCat("the object in ", catalog.store().location(), "/", kStateFolder,
+                                          " that sums up entry ", entry, " is missing or damaged"));
+}
+
+}  // namespace
+
+absl::StatusOr<ObjectNeeds> FindNeeds(const Catalog& catalog, int64_t horizon) {
+  SLIP_RETURN_IF_ERROR(catalog.damage());
+  std::optional<Moment> oldest;
+  if (horizon > 0) {
+    SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(horizon));
+    oldest = std::move(head.moment);
+  }
+  if (oldest) SLIP_RETURN_IF_ERROR(CheckThatCatalogHas(catalog, *oldest));
+  const auto is_in = [](const std::optional<Moment>& moment, const StoredRange& range) {
+    const auto mark = moment->marks.find(range.partition);
+    return mark != moment->marks.end() && BelongsToMark(range, mark->second);
+  };
+  // Later moments begin no earlier in a partition, and their branches are new or descend from those of `oldest`. So
+  // the newest moment adds nothing, unless that rule has a flaw.
+  const auto is_needed = [&](const StoredRange& range) {
+    return !oldest || range.branch > oldest->summary.last_branch || is_in(oldest, range) ||
+           is_in(catalog.head().moment, range);
+  };
+  ObjectNeeds needs;
+  absl::Status hole;
+  int64_t seen = horizon;
+  bool has_horizon = horizon == 0;
+  const auto sort_objects = [&](const CatalogEntry& entry, CatalogPart part) {
+    const int64_t number = entry.header.number;
+    if (entry.first > seen + 1)
+      hole.Update(absl::DataLossError(absl::StrCat("the catalog of ", catalog.store().location(), " lacks entries ",
+                                                   seen + 1, " to ", entry.first - 1)));
+    seen = std::max(seen, number);
+    const size_t needed_before = needs.needed.size();
+    for (const DataObject& object : entry.objects)
+      (std::ranges::any_of(object.ranges, is_needed) ? needs.needed : needs.unneeded)
+          .push_back({object.name, object.size});
+    const bool is_kept = number >= horizon || needs.needed.size() > needed_before;
+    has_horizon |= part == CatalogPart::kState && number == horizon;
+    if (is_kept && part == CatalogPart::kEntryOfLostState) needs.lost_state.Update(StateIsLost(catalog, number));
+    if (!is_kept && std::ranges::binary_search(catalog.states(), number)) needs.unneeded_states.push_back(number);
+  };
+  SLIP_RETURN_IF_ERROR(catalog.ForEachPart(sort_objects));
+  SLIP_RETURN_IF_ERROR(hole);
+  if (!has_horizon) needs.lost_state.Update(StateIsLost(catalog, horizon));
+  return needs;
+}
+
+}  // namespace slipstream
