@@ -59,6 +59,11 @@ struct BrokerRegistrationRequest {
   bool is_migrating_zk_broker = false;
   std::vector<Uuid> log_dirs;
   int64_t previous_broker_epoch = -1;
+  // Between `lead` processes only. There previous_broker_epoch is of the last registration of the same process.
+  int64_t clean_stop_epoch = -1;  // with which the process before stopped cleanly; -1: it did not
+  int32_t min_isr = 1;            // min.insync.replicas of the topics that have no such setting
+  Uuid state_run;                 // the newest state of the controller that this broker has heard of
+  int64_t state_changes = 0;
 
   static void Describe(auto& visitor, auto& m) {
     visitor.Field("BrokerId", m.broker_id);
@@ -70,6 +75,10 @@ struct BrokerRegistrationRequest {
     visitor.Field("IsMigratingZkBroker", m.is_migrating_zk_broker);
     visitor.Field("LogDirs", m.log_dirs);
     visitor.Field("PreviousBrokerEpoch", m.previous_broker_epoch, {.default_value = -1});
+    visitor.Field("CleanStopEpoch", m.clean_stop_epoch, {.tag = 100, .default_value = -1});
+    visitor.Field("MinIsr", m.min_isr, {.tag = 101, .default_value = 1});
+    visitor.Field("StateRun", m.state_run, {.tag = 102});
+    visitor.Field("StateChanges", m.state_changes, {.tag = 103});
   }
   bool operator==(const BrokerRegistrationRequest&) const = default;
 };

@@ -101,13 +101,29 @@ struct LeaderAndIsrRequest {
   bool operator==(const LeaderAndIsrRequest&) const = default;
 };
 
+struct LeaderAndIsrEpochStart {
+  LeaderEpoch leader_epoch;
+  Offset start_offset;
+
+  static void Describe(auto& visitor, auto& m) {
+    visitor.Field("LeaderEpoch", m.leader_epoch);
+    visitor.Field("StartOffset", m.start_offset);
+  }
+  bool operator==(const LeaderAndIsrEpochStart&) const = default;
+};
+
 struct LeaderAndIsrPartitionError {
   int32_t partition_index = 0;
   KafkaError error_code{};
+  // Between `lead` processes only: what the broker's log holds. -1: it does not say.
+  Offset log_end_offset = {};
+  std::vector<LeaderAndIsrEpochStart> epoch_starts = {};
 
   static void Describe(auto& visitor, auto& m) {
     visitor.Field("PartitionIndex", m.partition_index);
     visitor.Field("ErrorCode", m.error_code);
+    visitor.Field("LogEndOffset", m.log_end_offset, {.tag = 100});
+    visitor.Field("EpochStarts", m.epoch_starts, {.tag = 101});
   }
   bool operator==(const LeaderAndIsrPartitionError&) const = default;
 };

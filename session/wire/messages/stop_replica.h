@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "log/offset.h"
+#include "log/uuid.h"
 #include "session/wire/api_key.h"
 #include "session/wire/describe.h"
 #include "session/wire/kafka_error.h"
@@ -31,10 +32,12 @@ struct StopReplicaPartitionState {
 struct StopReplicaTopicState {
   std::string topic_name;
   std::vector<StopReplicaPartitionState> partition_states;
+  Uuid topic_id = {};  // between `lead` processes only
 
   static void Describe(auto& visitor, auto& m) {
     visitor.Field("TopicName", m.topic_name);
     visitor.Field("PartitionStates", m.partition_states);
+    visitor.Field("TopicId", m.topic_id, {.tag = 100});
   }
   bool operator==(const StopReplicaTopicState&) const = default;
 };

@@ -97,6 +97,8 @@ struct UpdateMetadataRequest {
   std::vector<UpdateMetadataTopicState> topic_states;
   std::vector<UpdateMetadataBroker> live_brokers;
   int8_t type = 0;  // 0: unknown, 1: incremental, 2: full
+  Uuid state_run;   // between `lead` processes only: the state that the controller had stored when it sent this
+  int64_t state_changes = 0;
 
   static void Describe(auto& visitor, auto& m) {
     visitor.Field("ControllerId", m.controller_id);
@@ -106,6 +108,8 @@ struct UpdateMetadataRequest {
     visitor.Field("TopicStates", m.topic_states);
     visitor.Field("LiveBrokers", m.live_brokers);
     visitor.Field("Type", m.type, {.tag = 0});
+    visitor.Field("StateRun", m.state_run, {.tag = 100});
+    visitor.Field("StateChanges", m.state_changes, {.tag = 101});
   }
   bool operator==(const UpdateMetadataRequest&) const = default;
 };
