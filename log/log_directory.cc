@@ -70,6 +70,17 @@ absl::StatusOr<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileIo& io, con
   SLIP_ASSIGN_OR_RETURN(const std::vector<Found> partitions, directory->FindPartitions());
   SLIP_RETURN_IF_ERROR(directory->LoadAll(partitions));
   directory->config_.on_loaded = nullptr;  // what it refers to may be destroyed before the LogDirectory
+  // The marker does not vouch for a log that was removed or shortened after the stop. A missing one counts only once.
+  const auto is_missing = [&](const auto& entry) {
+    return !directory->logs_.contains(entry.first) && !directory->futures_.contains(entry.first);
+  };
+  const auto is_shorter = [&](const auto& entry) {
+    const auto log = directory->logs_.find(entry.first);
+    return log != directory->logs_.end() && log->second->log_end_offset() < entry.second;
+  };
+  if (directory->previous_broker_epoch_ >= 0 && (std::erase_if(directory->high_watermarks_, is_missing) > 0 ||
+                                                 std::ranges::any_of(directory->recovery_points_, is_shorter)))
+    directory->previous_broker_epoch_ = -1;
   // Recovery may have found less than the checkpoints promise. They must be corrected before anything is appended.
   SLIP_RETURN_IF_ERROR(directory->WriteCheckpoints(directory->OffsetsOfAll()));
   return directory;
