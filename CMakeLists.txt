@@ -107,7 +107,8 @@ endfunction()
 file(GLOB state_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/log/state/rocksdb_*.cc)  # the rest needs no RocksDB
 file(GLOB replicas_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/replicas/*.cc)
 file(GLOB records_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/records/*.cc)
-set(elections_sources ${PROJECT_SOURCE_DIR}/controller/elections.cc ${PROJECT_SOURCE_DIR}/controller/replica_assignment.cc)
+set(elections_sources ${PROJECT_SOURCE_DIR}/controller/elections.cc ${PROJECT_SOURCE_DIR}/controller/eligible_replicas.cc
+  ${PROJECT_SOURCE_DIR}/controller/replica_assignment.cc)
 set(parts ${state_sources} ${replicas_sources} ${records_sources} ${elections_sources})
 
 set(SLIPSTREAM_PRECOMPILE OFF)

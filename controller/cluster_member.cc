@@ -12,7 +12,6 @@
 #include "broker/requests/authorized_operations.h"
 #include "broker/requests/configs_handler.h"
 #include "broker/requests/describe_handler.h"
-#include "controller/controller_messages.h"
 #include "session/wire/messages/alter_configs.h"
 #include "session/wire/messages/create_partitions.h"
 #include "session/wire/messages/incremental_alter_configs.h"
@@ -32,7 +31,8 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
                                                                    ClusterMemberConfig config, LogManager& logs,
                                                                    TopicCatalog& catalog,
                                                                    std::function<void(const std::string&)> notice) {
-  std::unique_ptr<ClusterMember> member(new ClusterMember(io, std::move(config), logs, catalog, std::move(notice)));
+  std::unique_ptr<ClusterMember> member(
+      new ClusterMember(io, files, std::move(config), logs, catalog, std::move(notice)));
   if (!member->config_.controller) {
     const bool is_new = !files.Exists(member->config_.log_dir / ControllerService::kStateFile);
     if (is_new && !catalog.topics().empty())
@@ -49,7 +49,8 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
     controller.num_partitions = catalog.num_partitions();
     SLIP_ASSIGN_OR_RETURN(member->controller_, ControllerService::Open(io, files, controller, member->notice_));
   }
-  catalog.ReleaseAll();  // the controller says what this broker leads
+  logs.SetBrokerEpoch(logs.previous_broker_epoch());  // no log changes before this process has registered
+  catalog.ReleaseAll();                               // the controller says what this broker leads
   return member;
 }
 
@@ -61,7 +62,12 @@ asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
                                 .advertised = advertised,
                                 .heartbeat_interval = std::min(config_.heartbeat_interval, config_.session_timeout / 4),
                                 .session_timeout = config_.session_timeout,
-                                .clock = &catalog_.clock()};
+                                .clock = &catalog_.clock(),
+                                .min_isr = config_.min_isr,
+                                .clean_stop_epoch = logs_.previous_broker_epoch(),
+                                .seen_state = [this] { return seen_->version(); },
+                                .on_registered = [this](int64_t broker_epoch) { logs_.SetBrokerEpoch(broker_epoch); },
+                                .on_dismissed = [this] { return StopReplicas(); }};
   to_controller_ = std::make_unique<ControllerClient>(io_, std::move(client), notice_);
   std::string cluster_id = catalog_.cluster_id();
   if (controller_ == nullptr) {
@@ -70,6 +76,7 @@ asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
     cluster_id = *found;
     SLIP_CO_RETURN_IF_ERROR(logs_.BelongToCluster(cluster_id));
   }
+  SLIP_CO_ASSIGN_OR_RETURN(seen_, SeenState::Open(files_, config_.log_dir, cluster_id));
   const ReplicaManagerConfig replicas{
       .broker = config_.broker,
       .min_isr = config_.min_isr,
@@ -94,6 +101,9 @@ asio::awaitable<void> ClusterMember::Leave() {
   co_await to_controller_->BeginControlledShutdown();
   if (controller_ != nullptr) co_await controller_->WaitForResponses();  // this broker responds too
   Close();
+  if (!is_dismissed()) co_return;
+  co_await replicas_->role_changes().Take();  // StopReplicas may still use the logs
+  replicas_->role_changes().Release();
 }
 
 void ClusterMember::Close() {
@@ -199,27 +209,6 @@ asio::awaitable<absl::Status> ClusterMember::KnowCluster() {
   co_return absl::UnavailableError("the controller has not described the cluster yet");
 }
 
-asio::awaitable<void> ClusterMember::Update(const UpdateMetadataRequest& request, UpdateMetadataResponse& response) {
-  if (!IsForThisRegistration(request.broker_epoch)) {
-    response.error_code = KafkaError::kStaleBrokerEpoch;
-  } else if (view_.Update(request)) {
-    MetadataDelta delta = ToDelta(request);  // a partition may wait for the address of its leader
-    (void)co_await replicas_->Apply(std::move(delta));
-    replicas_->OnBrokersChanged();
-  }
-}
-
-template <class Request>
-asio::awaitable<void> ClusterMember::Apply(const Request& request, typename Request::Response& response) {
-  DeltaResult applied{.error = KafkaError::kStaleBrokerEpoch};
-  if (IsForThisRegistration(request.broker_epoch)) {
-    if constexpr (std::same_as<Request, LeaderAndIsrRequest>) view_.NoteSettings(request);
-    MetadataDelta delta = ToDelta(request);
-    applied = co_await replicas_->Apply(std::move(delta));
-  }
-  response = ToResponse(request, applied);
-}
-
 template <class Request>
 asio::awaitable<void> ClusterMember::Configure(const Request& request, typename Request::Response& response) {
   if (controller_ != nullptr) {
@@ -233,12 +222,6 @@ asio::awaitable<void> ClusterMember::Configure(const Request& request, typename 
   RespondWithError(request, KafkaError::kNotController, response);  // the client tries again
   for (AlterConfigsResourceResponse& refused : response.responses)
     refused.error_message = "the controller does not respond";
-}
-
-// A request to an earlier process of this broker does not count: that one may have had records that this one lacks. Nor
-// does one from before the controller declared this broker dead: newer requests may have overtaken it.
-bool ClusterMember::IsForThisRegistration(int64_t broker_epoch) const {
-  return replicas_ != nullptr && broker_epoch == to_controller_->broker_epoch();
 }
 
 // The controller has checked the settings, but it may run another release.

@@ -15,6 +15,7 @@
 #include "controller/cluster_view.h"
 #include "controller/controller_client.h"
 #include "controller/controller_service.h"
+#include "controller/seen_state.h"
 
 namespace slipstream {
 
@@ -58,14 +59,19 @@ class ClusterMember final : public Cluster {
   void OnTopicDeleted(std::function<void(const std::string& topic)> deleted) override {
     topic_deleted_ = std::move(deleted);
   }
+  bool RefuseProduce(const ProduceRequest& request, const ClientRights& rights,
+                     ProduceResponse& response) const override;
   ReplicaManager* replicas() override { return replicas_.get(); }
   ControllerService* controller() { return controller_.get(); }  // nullptr: another broker is the controller
   const ClusterView& view() const { return view_; }
+  // Returns true while the controller says that this process must not be the broker. It then uses no log.
+  bool is_dismissed() const { return to_controller_ != nullptr && to_controller_->is_dismissed(); }
 
  private:
-  ClusterMember(asio::io_context& io, ClusterMemberConfig config, LogManager& logs, TopicCatalog& catalog,
-                std::function<void(const std::string&)> notice)
+  ClusterMember(asio::io_context& io, FileIo& files, ClusterMemberConfig config, LogManager& logs,
+                TopicCatalog& catalog, std::function<void(const std::string&)> notice)
       : io_(io),
+        files_(files),
         config_(std::move(config)),
         logs_(logs),
         catalog_(catalog),
@@ -74,14 +80,23 @@ class ClusterMember final : public Cluster {
     defaults_ = catalog.defaults();
     defaults_.min_isr = config_.min_isr;
   }
-  // Both do what the controller asks. They refuse requests for an older registration of this broker.
+
+  // In member_replicas.cc. These three do what the controller asks, and refuse requests for an older registration.
   asio::awaitable<void> Update(const UpdateMetadataRequest& request, UpdateMetadataResponse& response);
-  template <class Request>
-  asio::awaitable<void> Apply(const Request& request, typename Request::Response& response);
+  asio::awaitable<void> Apply(const LeaderAndIsrRequest& request, LeaderAndIsrResponse& response);
+  asio::awaitable<void> Apply(const StopReplicaRequest& request, StopReplicaResponse& response);
+  bool IsForThisRegistration(int64_t broker_epoch) const;
+  // Says what the log holds, if an election may depend on it.
+  void DescribeLog(const TopicPartition& partition, LeaderEpoch leader_epoch, LeaderAndIsrPartitionError& answer);
+  // Returns true if the partition's log is that of another topic with the same name.
+  bool HasLogOfOtherTopic(const TopicPartition& partition, const Uuid& topic_id);
+  asio::awaitable<void> SetAside(std::vector<TopicPartition> partitions);
+  // Neither leads nor follows anything, and keeps all logs, until the controller gives the partitions again.
+  asio::awaitable<void> StopReplicas();
+
   // Changes settings of topics, or has the controller do it: clients ask any broker.
   template <class Request>
   asio::awaitable<void> Configure(const Request& request, typename Request::Response& response);
-  bool IsForThisRegistration(int64_t broker_epoch) const;
   // Returns once the controller has described the cluster. kUnavailable: it has not done so in time, or this broker
   // leaves.
   asio::awaitable<absl::Status> KnowCluster();
@@ -98,6 +113,7 @@ class ClusterMember final : public Cluster {
   void ServeAsController(RequestTable& requests);
 
   asio::io_context& io_;
+  FileIo& files_;
   const ClusterMemberConfig config_;
   LogManager& logs_;
   TopicCatalog& catalog_;
@@ -110,6 +126,9 @@ class ClusterMember final : public Cluster {
   std::unique_ptr<ControllerService> controller_;
   std::unique_ptr<ControllerClient> to_controller_;  // nullptr: before Join
   std::unique_ptr<ReplicaManager> replicas_;         // likewise
+  std::unique_ptr<SeenState> seen_;                  // likewise
+  std::set<TopicPartition> assigned_;                // by the controller, also those that `replicas_` has yet to take
+  int32_t controller_epoch_ = 0;                     // of its newest request
   bool is_asking_to_create_ = false;
   bool is_leaving_ = false;
 };

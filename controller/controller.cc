@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/eligible_replicas.h"
+
 namespace slipstream {
 
 Controller::Controller(ControllerContext stored, ControllerLog log)
@@ -14,76 +16,128 @@ Controller::Controller(ControllerContext stored, ControllerLog log)
       replicas_(context_, batch_, log_),
       partitions_(context_, batch_, log_),
       reassignments_(context_, replicas_, partitions_) {
-  elects_ = context_.assignments.empty();  // a new cluster has no records that a broker could lack
   ++context_.controller_epoch;
   context_.brokers.clear();
   context_.shutting_down.clear();
   for (const auto& [partition, assigned] : context_.assignments) {
-    context_.partition_states[partition] =
-        context_.leadership.contains(partition) ? ElectionState::kOnline : ElectionState::kNew;
-    for (const BrokerId broker : assigned)  // no broker is known to be alive
+    ElectionState state = ElectionState::kNew;
+    if (const auto led = context_.leadership.find(partition); led != context_.leadership.end())
+      state = led->second.leader < BrokerId{0} ? ElectionState::kOffline : ElectionState::kOnline;
+    context_.partition_states[partition] = state;
+    for (const BrokerId broker : assigned) {  // no broker is known to be alive
       context_.replica_states[{partition, broker}] = ReplicaState::kDeletionIneligible;
+      context_.awaited.insert(broker);
+    }
   }
   for (const Replica& replica : context_.unassigned)
     context_.replica_states[replica] = ReplicaState::kDeletionIneligible;
+  for (const auto& [broker, registration] : context_.registrations)
+    if (registration.has_stopped) DeclareDead(broker);
+  batch_.Take();  // nobody is there to get them
 }
 
-Controller::Requests Controller::BeginElections() {
-  elects_ = true;
-  const auto is_alive = [this](BrokerId broker) { return context_.IsAlive(broker); };
-  std::vector<TopicPartition> without_leader;
-  std::vector<Replica> absent;
-  for (const auto& [partition, leadership] : context_.leadership) {
-    if (!is_alive(leadership.leader)) without_leader.push_back(partition);
-    // A broker that comes later may lack records. Without a living member the ISR stays: one of them has to lead then.
-    if (context_.being_deleted.contains(partition.topic) || std::ranges::none_of(leadership.isr, is_alive)) continue;
-    // Also those outside the ISR: the leader may still propose to add them.
-    for (const BrokerId replica : context_.assignments.at(partition))
-      if (!is_alive(replica)) absent.push_back({partition, replica});
-  }
-  partitions_.BecomeOffline(without_leader);
-  partitions_.TryAllOffline();
-  replicas_.Change(absent, ReplicaState::kOffline);
+Controller::Requests Controller::StopWaiting() {
+  while (!context_.awaited.empty()) DeclareDead(*context_.awaited.begin());
   reassignments_.AdvanceAll();
   return batch_.Take();
 }
 
-Controller::Requests Controller::OnBrokerStarted(BrokerId broker, LiveBroker live) {
+Controller::Requests Controller::OnBrokerStarted(BrokerId broker, LiveBroker live, const BrokerStart& start) {
+  if (start.comeback == Comeback::kUnclean) DistrustLogsOf(broker);
+  Registration& registration = context_.registrations[broker];
+  registration = {live.epoch, start.incarnation, start.min_isr, registration.confirmed_epoch};
   context_.brokers[broker] = std::move(live);
+  context_.awaited.erase(broker);
   context_.shutting_down.erase(broker);
   std::erase_if(context_.failed, [&](const Replica& replica) { return replica.broker == broker; });
+  std::erase_if(context_.absent_ends, [&](const auto& absent) { return absent.first.broker == broker; });
   batch_.AddFullUpdate(broker);
   batch_.AddBrokersChanged();
   replicas_.Change(context_.ReplicasOn(broker), ReplicaState::kOnline);
-  if (elects_) partitions_.TryAllOffline();
+  partitions_.TryAllOffline();
   std::vector<Replica> to_delete;
   for (const Replica& replica : context_.ReplicasOn(broker))
     if (context_.being_deleted.contains(replica.partition.topic)) to_delete.push_back(replica);
   replicas_.Change(to_delete, ReplicaState::kOffline);
   replicas_.Change(to_delete, ReplicaState::kDeletionStarted);
   reassignments_.DeleteOn(broker);
-  if (elects_) reassignments_.AdvanceAll();
+  if (context_.awaited.empty()) reassignments_.AdvanceAll();
   return batch_.Take();
 }
 
+void Controller::DistrustLogsOf(BrokerId broker) {
+  for (auto& [partition, leadership] : context_.leadership) {
+    const bool is_member = Contains(leadership.isr, broker);
+    if (context_.being_deleted.contains(partition.topic) || !Distrust(broker, leadership)) continue;
+    if (is_member) ++leadership.partition_epoch;
+    log_.changed(absl::StrCat("partition ", partition.ToString(), ": broker ", broker.value, " may have lost records; ",
+                              leadership.ToString()));
+  }
+}
+
+bool Controller::OnHeartbeat(BrokerId broker) {
+  Registration& registration = context_.registrations.at(broker);
+  return std::exchange(registration.confirmed_epoch, registration.epoch) != registration.epoch;
+}
+
+std::optional<Controller::Requests> Controller::OnLogsReported(const std::vector<LogReport>& reports) {
+  bool has_changed = false;
+  for (const auto& [replica, leader_epoch, log] : reports) {
+    const auto found = context_.leadership.find(replica.partition);
+    if (found == context_.leadership.end() || found->second.leader_epoch != leader_epoch) continue;
+    if (!context_.IsOnline(replica) || context_.being_deleted.contains(replica.partition.topic)) continue;
+    if (found->second.leader == replica.broker) {
+      has_changed |= NoteAbsentEnds(replica.partition, log.end);
+    } else if (found->second.leader < BrokerId{0}) {
+      context_.logs[replica] = log;
+      partitions_.BecomeOnline({replica.partition}, Election::kOffline);
+      has_changed |= found->second.leader >= BrokerId{0};
+    }
+  }
+  return has_changed ? std::optional(batch_.Take()) : std::nullopt;
+}
+
+// A leader epoch has begun since they left (RS-08), and they cannot fetch in it.
+bool Controller::NoteAbsentEnds(const TopicPartition& partition, Offset leader_end) {
+  bool is_new = false;
+  for (const BrokerId broker : context_.assignments.at(partition)) {
+    const bool may_fetch = context_.awaited.contains(broker) ||
+                           (context_.IsOnline({partition, broker}) && !context_.shutting_down.contains(broker));
+    if (!may_fetch && broker != context_.leadership.at(partition).leader)
+      is_new |= context_.absent_ends.try_emplace({partition, broker}, leader_end).second;
+  }
+  return is_new;
+}
+
 Controller::Requests Controller::OnBrokerFailed(BrokerId broker) {
+  DeclareDead(broker);
+  return batch_.Take();
+}
+
+void Controller::DeclareDead(BrokerId broker) {
   context_.brokers.erase(broker);
+  context_.awaited.erase(broker);
   context_.shutting_down.erase(broker);
+  if (const auto known = context_.registrations.find(broker); known != context_.registrations.end())
+    known->second.has_stopped = true;
   batch_.AddBrokersChanged();
   std::vector<TopicPartition> led;
   for (const auto& [partition, leadership] : context_.leadership)
     if (leadership.leader == broker) led.push_back(partition);
   partitions_.BecomeOffline(led);
-  if (elects_) partitions_.TryAllOffline();
+  partitions_.TryAllOffline();
   std::vector<Replica> lost, being_deleted;
-  for (const Replica& replica : context_.ReplicasOn(broker))
-    (context_.being_deleted.contains(replica.partition.topic) ? being_deleted : lost).push_back(replica);
+  for (const Replica& replica : context_.ReplicasOn(broker)) {
+    if (!context_.being_deleted.contains(replica.partition.topic))
+      lost.push_back(replica);
+    else if (context_.StateOf(replica) != ReplicaState::kDeletionIneligible)
+      being_deleted.push_back(replica);
+  }
   for (const Replica& replica : context_.unassigned)
     if (replica.broker == broker && context_.StateOf(replica) == ReplicaState::kDeletionStarted)
       being_deleted.push_back(replica);
   replicas_.Change(lost, ReplicaState::kOffline);
   replicas_.Change(being_deleted, ReplicaState::kDeletionIneligible);
-  return batch_.Take();
 }
 
 Controller::Requests Controller::OnReplicaFailed(const Replica& replica) {
@@ -95,7 +149,7 @@ Controller::Requests Controller::OnReplicaFailed(const Replica& replica) {
   const auto leadership = context_.leadership.find(replica.partition);
   if (leadership != context_.leadership.end() && leadership->second.leader == replica.broker) {
     partitions_.BecomeOffline({replica.partition});
-    if (elects_) partitions_.TryAllOffline();
+    partitions_.TryAllOffline();
   }
   replicas_.Change({replica}, ReplicaState::kOffline);
   return batch_.Take();
@@ -104,6 +158,7 @@ Controller::Requests Controller::OnReplicaFailed(const Replica& replica) {
 Controller::Requests Controller::OnBrokerStopping(BrokerId broker) {
   if (!context_.IsAlive(broker)) return {};
   context_.shutting_down.insert(broker);
+  context_.registrations.at(broker).has_stopped = true;
   std::vector<TopicPartition> led;
   std::vector<Replica> followed;
   for (const Replica& replica : context_.ReplicasOn(broker)) {
@@ -220,7 +275,7 @@ Controller::IsrDecision Controller::AlterIsr(const Replica& leader, LeaderEpoch 
   if (std::ranges::find(isr, leader.broker) == isr.end() || !std::ranges::all_of(isr, is_replica))
     return refuse(KafkaError::kInvalidRequest);
   if (!std::ranges::all_of(isr, is_eligible)) return refuse(KafkaError::kIneligibleReplica);
-  leadership.isr = isr;
+  SetIsr(leader.partition, isr, context_, leadership);
   ++leadership.partition_epoch;
   batch_.AddUpdateMetadata(leader.partition);
   log_.changed(absl::StrCat("partition ", leader.partition.ToString(), ": ", leadership.ToString()));
@@ -245,6 +300,11 @@ Controller::Requests Controller::ElectPreferred(const std::vector<TopicPartition
       elsewhere.push_back(partition);
   }
   partitions_.BecomeOnline(elsewhere, Election::kPreferred);
+  return batch_.Take();
+}
+
+Controller::Requests Controller::ElectUnclean(const TopicPartition& partition) {
+  if (context_.StateOf(partition) == ElectionState::kOffline) partitions_.BecomeOnline({partition}, Election::kUnclean);
   return batch_.Take();
 }
 

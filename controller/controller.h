@@ -11,6 +11,7 @@
 #include "controller/controller_log.h"
 #include "controller/partition_state_machine.h"
 #include "controller/reassignments.h"
+#include "controller/registrations.h"
 #include "controller/replica_state_machine.h"
 #include "controller/request_batch.h"
 #include "session/wire/kafka_error.h"
@@ -21,14 +22,23 @@ class Controller {
  public:
   using Requests = std::map<BrokerId, BrokerRequests>;
 
-  // Begins with the topics of an earlier run. A broker counts as dead until it registers again.
+  // Begins with the topics of an earlier run. Brokers that were running then are awaited: until they register again,
+  // they go on to lead and stay in the ISR, but are not elected.
   Controller(ControllerContext stored, ControllerLog log);
+  // Declares the brokers dead that are still awaited.
+  Requests StopWaiting();
 
-  // After a restart brokers that are alive first register again. Until this call their leaders stay, and nobody else is
-  // elected: the first one to register may lack records that the others have.
-  Requests BeginElections();
-
-  Requests OnBrokerStarted(BrokerId broker, LiveBroker live);
+  struct BrokerStart {
+    Comeback comeback = Comeback::kSameProcess;
+    Uuid incarnation;
+    int32_t min_isr = 1;
+  };
+  // REQUIRES: the broker is not alive; call OnBrokerFailed first. It is not replaced.
+  Requests OnBrokerStarted(BrokerId broker, LiveBroker live, const BrokerStart& start);
+  // Notes a heartbeat of a live broker. Returns true if it is the first of its registration.
+  bool OnHeartbeat(BrokerId broker);
+  // Elects the leaders that have waited for these logs. nullopt: nothing has changed that must be stored.
+  std::optional<Requests> OnLogsReported(const std::vector<LogReport>& reports);
   Requests OnBrokerFailed(BrokerId broker);
   // The broker lives, but its log dir failed: others lead the partition, until the broker starts again.
   Requests OnReplicaFailed(const Replica& replica);
@@ -63,15 +73,18 @@ class Controller {
   ReassignmentDecision Reassign(const TopicPartition& partition, const std::optional<std::vector<BrokerId>>& replicas);
   // Gives partitions back to their preferred leaders.
   Requests ElectPreferred(const std::vector<TopicPartition>& partitions);
+  // Gives a partition without a leader the best one that is alive, even if it lacks committed records.
+  Requests ElectUnclean(const TopicPartition& partition);
 
   const ControllerContext& context() const { return context_; }
-  bool elects() const { return elects_; }  // BeginElections was called, or the cluster is new
 
  private:
+  void DeclareDead(BrokerId broker);
+  void DistrustLogsOf(BrokerId broker);
+  // Returns true if that is new for one of the partition's absent replicas.
+  bool NoteAbsentEnds(const TopicPartition& partition, Offset leader_end);
   bool IsDeleted(const std::string& topic) const;  // by all brokers
   void Forget(const std::string& topic);
-
-  bool elects_ = false;
 
   ControllerContext context_;
   const ControllerLog log_;

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/replicas/isr_messages.h"
@@ -15,15 +16,22 @@ namespace {
 
 constexpr std::chrono::milliseconds kRetryPause{100};
 
-absl::Status Refused(const char* what, KafkaError error) {
-  const char* const hint = error == KafkaError::kDuplicateBrokerRegistration
-                               ? ": another broker has this id, choose a different one"
-                           : error == KafkaError::kNotController ? ": join the broker that is the controller"
-                           : error == KafkaError::kInconsistentClusterId
-                               ? ": it has begun another cluster since; start it with its old log dir"
-                               : "";
+// Returns why a process whose registration got this error must not be the broker; empty: the error does not say so.
+std::string ReasonToDismiss(KafkaError error) {
+  switch (error) {
+    case KafkaError::kDuplicateBrokerRegistration: return "another broker has this id, choose a different one";
+    case KafkaError::kStaleBrokerEpoch: return "a newer process has taken this broker's id, so stop this one";
+    case KafkaError::kInconsistentClusterId: return "it has begun another cluster since; start it with its old log dir";
+    case KafkaError::kInvalidRegistration:
+      return "its state is older than one that this broker has seen; start it with its newest log dir";
+    default: return "";
+  }
+}
+
+absl::Status Refused(const char* what, KafkaError error, const std::string& reason = "") {
+  const std::string hint = error == KafkaError::kNotController ? "join the broker that is the controller" : reason;
   return absl::FailedPreconditionError(
-      absl::StrCat("the controller refuses the ", what, ": ", KafkaErrorName(error), hint));
+      absl::StrCat("the controller refuses the ", what, ": ", KafkaErrorName(error), hint.empty() ? "" : ": ", hint));
 }
 
 }  // namespace
@@ -42,7 +50,8 @@ void ControllerClient::Report(const absl::Status& result) {
                          : absl::IsFailedPrecondition(result) ? Controller::kRefuses
                                                               : Controller::kLost;
   const Controller before = std::exchange(state_, now);
-  if (now == before || (before == Controller::kRefuses && now == Controller::kLost)) return;
+  const bool has_new_reason = now == Controller::kRefuses && std::exchange(refusal_, result) != result;
+  if ((now == before && !has_new_reason) || (before == Controller::kRefuses && now == Controller::kLost)) return;
   notice_(result.ok() ? "the controller responds again"
                       : absl::StrCat("controller: ", result.message(), "; trying again"));
 }
@@ -62,14 +71,30 @@ asio::awaitable<absl::StatusOr<std::string>> ControllerClient::FindClusterId() {
 
 asio::awaitable<void> ControllerClient::Run(std::string cluster_id) {
   while (!closed_) {
+    const int64_t epoch_before = epoch_;
     absl::Status told;  // GCC 12 destroys the result of a conditional expression with co_await twice
     if (epoch_ < 0)
       told = co_await Register(cluster_id);
     else
       told = co_await SendHeartbeat(false);
     Report(told);
-    co_await pause_.For(told.ok() ? config_.heartbeat_interval : kRetryPause);
+    if (epoch_ != epoch_before) continue;  // the next request settles which process is the broker
+    if (told.ok() && epoch_ >= 0) in_doubt_until_ = {};
+    if (is_dismissed_ && config_.on_dismissed && !closed_) co_await config_.on_dismissed();
+    if (!closed_) co_await Pause(told.ok() ? config_.heartbeat_interval : kRetryPause);
   }
+}
+
+asio::awaitable<void> ControllerClient::Pause(std::chrono::milliseconds duration) {
+  overdue_at_ = config_.clock->Now() + std::max(config_.session_timeout, 2 * duration);
+  co_await pause_.For(duration);
+  const Clock::TimePoint now = config_.clock->Now();
+  if (now > std::exchange(overdue_at_, Clock::TimePoint::max())) in_doubt_until_ = now + config_.session_timeout;
+}
+
+bool ControllerClient::MayBeReplaced() const {
+  const Clock::TimePoint now = config_.clock->Now();
+  return now > overdue_at_ || now < in_doubt_until_;
 }
 
 asio::awaitable<absl::Status> ControllerClient::Register(const std::string& cluster_id) {
@@ -79,13 +104,21 @@ asio::awaitable<absl::Status> ControllerClient::Register(const std::string& clus
   request.cluster_id = cluster_id;
   request.incarnation_id = incarnation_;
   request.previous_broker_epoch = last_epoch_;
+  request.clean_stop_epoch = config_.clean_stop_epoch;
+  request.min_isr = config_.min_isr;
+  const StateVersion seen = config_.seen_state();
+  request.state_run = seen.run;
+  request.state_changes = seen.changes;
   request.listeners.push_back(
       {.name = "PLAINTEXT", .host = config_.advertised.host, .port = config_.advertised.port, .security_protocol = 0});
   BrokerRegistrationResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller->Call(request, response));
-  if (response.error_code == KafkaError::kCoordinatorLoadInProgress) co_return absl::OkStatus();  // it has just begun
-  if (response.error_code != KafkaError::kNone) co_return Refused("registration", response.error_code);
+  if (response.error_code == KafkaError::kCoordinatorLoadInProgress) co_return absl::OkStatus();  // it cannot store
+  const std::string reason = ReasonToDismiss(response.error_code);
+  is_dismissed_ = !reason.empty();
+  if (response.error_code != KafkaError::kNone) co_return Refused("registration", response.error_code, reason);
   epoch_ = last_epoch_ = response.broker_epoch;
+  config_.on_registered(epoch_);
   co_return absl::OkStatus();
 }
 

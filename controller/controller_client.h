@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/isr_decider.h"
+#include "controller/state_version.h"
 #include "log/async_event.h"
 #include "log/clock.h"
 #include "log/uuid.h"
@@ -26,6 +27,13 @@ struct ControllerClientConfig {
   std::chrono::milliseconds heartbeat_interval{500};  // broker.heartbeat.interval.ms
   std::chrono::milliseconds session_timeout{3'000};   // broker.session.timeout.ms
   Clock* clock = &SystemClock();                      // outlives the client
+  int32_t min_isr = 1;                                // this broker's min.insync.replicas
+  int64_t clean_stop_epoch = -1;                      // the broker epoch with which its last process stopped cleanly
+  // Returns the newest state of the controller that this broker has heard of.
+  std::function<StateVersion()> seen_state = [] { return StateVersion{}; };
+  std::function<void(int64_t broker_epoch)> on_registered = [](int64_t) {};
+  // Called each time that the controller says that this process must not be the broker. May be empty.
+  std::function<asio::awaitable<void>()> on_dismissed = {};
 };
 
 // Used on one thread.
@@ -58,11 +66,16 @@ class ControllerClient final : public IsrDecider {
   asio::awaitable<void> BeginControlledShutdown();
   void Close();                                    // ends running calls
   int64_t broker_epoch() const { return epoch_; }  // of the registration; -1: not registered
+  // Returns true after this process has stood still for a whole session, so that another one may have its id. Ends when
+  // the controller accepts a heartbeat, or after one more session.
+  bool MayBeReplaced() const;
+  bool is_dismissed() const { return is_dismissed_; }  // and not registered since
 
  private:
   asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> Connect() { return connection_.To(config_.controller); }
   asio::awaitable<absl::Status> Register(const std::string& cluster_id);
   asio::awaitable<absl::Status> SendHeartbeat(bool want_shut_down);
+  asio::awaitable<void> Pause(std::chrono::milliseconds duration);
   // Tells the user that the controller is lost, that it refuses this broker, or that all is well again; each once.
   void Report(const absl::Status& result);
 
@@ -76,8 +89,11 @@ class ControllerClient final : public IsrDecider {
   int64_t epoch_ = -1;       // of the registration; -1: not registered
   int64_t last_epoch_ = -1;  // of the last registration; -1: this process never was
   enum class Controller { kResponds, kLost, kRefuses };
-  Controller state_ = Controller::kResponds;  // when it was asked last
-  bool closed_ = false;
+  Controller state_ = Controller::kResponds;               // when it was asked last
+  absl::Status refusal_;                                   // the last one
+  Clock::TimePoint overdue_at_ = Clock::TimePoint::max();  // a session after the running Pause began
+  Clock::TimePoint in_doubt_until_;
+  bool is_dismissed_ = false, closed_ = false;
 };
 
 }  // namespace slipstream

@@ -34,7 +34,8 @@ std::string PrintBrokers(const std::vector<BrokerId>& brokers) {
 
 std::string Leadership::ToString() const {
   return absl::StrCat("leader ", leader.value, ", leader epoch ", leader_epoch.value, ", ISR ", PrintBrokers(isr),
-                      ", partition epoch ", partition_epoch);
+                      ", partition epoch ", partition_epoch, eligible.empty() ? "" : ", eligible ",
+                      PrintBrokers(eligible));
 }
 
 }  // namespace slipstream

@@ -37,12 +37,26 @@ struct LiveBroker {
   bool operator==(const LiveBroker&) const = default;
 };
 
+// The latest registration of a broker, alive or not.
+struct Registration {
+  int64_t epoch = -1;
+  Uuid incarnation;              // of its process
+  int32_t min_isr = 1;           // its min.insync.replicas, for topics without that setting
+  int64_t confirmed_epoch = -1;  // the latest with which a heartbeat came: processes with an older one are replaced
+  bool has_stopped = false;      // or is about to, or was declared dead
+  bool operator==(const Registration&) const = default;
+};
+
 // Who leads a partition, and who is in sync.
 struct Leadership {
   BrokerId leader;  // -1: nobody
   LeaderEpoch leader_epoch{0};
   std::vector<BrokerId> isr;
   int32_t partition_epoch = 0;  // raised by every change
+  // Outside the ISR, but with all committed records: the eligible leader replicas of KIP-966.
+  std::vector<BrokerId> eligible = {};
+  // Were in the ISR or eligible until they stopped uncleanly. Their logs may end early, but hold nothing wrong.
+  std::vector<BrokerId> last_eligible = {};
   bool operator==(const Leadership&) const = default;
   std::string ToString() const;
 };
@@ -53,10 +67,28 @@ struct Replica {
   auto operator<=>(const Replica&) const = default;
 };
 
+// What a replica's log holds.
+struct ReplicaLog {
+  Offset end{0};
+  std::map<LeaderEpoch, Offset> epoch_starts = {};
+  bool operator==(const ReplicaLog&) const = default;
+};
+
+// A broker's log after it has applied the state of a partition.
+struct LogReport {
+  Replica replica;
+  LeaderEpoch leader_epoch;  // of that state
+  ReplicaLog log;
+  bool operator==(const LogReport&) const = default;
+};
+
 std::string PrintBrokers(const std::vector<BrokerId>& brokers);  // "1,2,3"
+inline bool Contains(const std::vector<BrokerId>& brokers, BrokerId broker) {
+  return std::ranges::find(brokers, broker) != brokers.end();
+}
 // Returns `brokers` in their order, without those that `others` has too.
 inline std::vector<BrokerId> Without(std::vector<BrokerId> brokers, const std::vector<BrokerId>& others) {
-  std::erase_if(brokers, [&](BrokerId broker) { return std::ranges::find(others, broker) != others.end(); });
+  std::erase_if(brokers, [&](BrokerId broker) { return Contains(others, broker); });
   return brokers;
 }
 
@@ -81,6 +113,8 @@ struct ControllerContext {
   int32_t controller_epoch = 1;
   std::map<BrokerId, LiveBroker> brokers;  // alive
   std::set<BrokerId> shutting_down;        // alive, and about to stop cleanly
+  std::set<BrokerId> awaited;              // may be alive, and have not registered since the controller started
+  std::map<BrokerId, Registration> registrations;
   std::map<std::string, Uuid> topic_ids;
   std::map<std::string, TopicSettings> topic_settings;
   std::set<std::string> being_deleted;                          // topics
@@ -89,6 +123,9 @@ struct ControllerContext {
   std::set<Replica> failed;                                     // their log dir failed; until the broker starts again
   std::set<Replica> unassigned;                                 // a reassignment removed them; not deleted yet
   std::map<TopicPartition, Leadership> leadership;              // of partitions that ever had a leader
+  std::map<Replica, ReplicaLog> logs;  // of online replicas, while their partition has no leader
+  // Of absent replicas: where the leader's log ended once they had left. They have no committed record beyond.
+  std::map<Replica, Offset> absent_ends;
   std::map<Replica, ReplicaState> replica_states;
   std::map<TopicPartition, ElectionState> partition_states;
 

@@ -65,10 +65,17 @@ ApiError ControllerService::StoreAndSend(std::vector<Controller::Requests> reque
     return {KafkaError::kKafkaStorageError, "the controller cannot store the cluster's state"};
   }
   if (std::exchange(store_failed_, false)) notice_("the cluster's state is stored again");
-  for (Controller::Requests& of_change : std::exchange(unsent_, {}))
-    for (auto& [broker, to_send] : of_change)
+  const StateVersion version = state_->version();
+  for (Controller::Requests& of_change : std::exchange(unsent_, {})) {
+    for (auto& [broker, to_send] : of_change) {
+      if (to_send.update_metadata) {
+        to_send.update_metadata->state_run = version.run;
+        to_send.update_metadata->state_changes = version.changes;
+      }
       if (const auto channel = channels_.find(broker); channel != channels_.end())
         channel->second->Send(std::move(to_send));
+    }
+  }
   return {};
 }
 
@@ -98,42 +105,52 @@ void ControllerService::OnOutcome(const ReplicaOutcome& outcome) {
     to_send.push_back(controller_.OnReplicaFailed(replica));
   }
   for (const Replica& replica : outcome.not_deleted) to_send.push_back(controller_.OnReplicaDeleted(replica, false));
+  if (std::optional<Controller::Requests> elected = controller_.OnLogsReported(outcome.logs))
+    to_send.push_back(*std::move(elected));
   StoreAndSend(std::move(to_send));
 }
 
-void ControllerService::Handle(const BrokerRegistrationRequest& request, BrokerRegistrationResponse& response) {
-  if (request.listeners.empty() || request.broker_id < BrokerId{0}) {
-    response.error_code = KafkaError::kInvalidRequest;
-    return;
-  }
+KafkaError ControllerService::CheckRegistration(const BrokerRegistrationRequest& request) {
   const BrokerId broker = request.broker_id;
-  const Endpoint endpoint{request.listeners.front().host, request.listeners.front().port};
+  if (request.listeners.empty() || broker < BrokerId{0}) return KafkaError::kInvalidRequest;
+  if (!state_->Includes({request.state_run, request.state_changes})) {
+    if (ahead_.insert(broker).second)
+      notice_(absl::StrCat("broker ", broker.value, " is refused: it has seen a newer state of the cluster than ",
+                           (config_.log_dir / kStateFile).native(), " has; put the newest copy of that file back"));
+    return KafkaError::kInvalidRegistration;
+  }
+  const Comeback comeback = ComebackOf(request, context());
+  if (comeback == Comeback::kReplaced) return KafkaError::kStaleBrokerEpoch;
   const auto known = context().brokers.find(broker);
-  if (known != context().brokers.end() && known->second.endpoint != endpoint) {
-    response.error_code = KafkaError::kDuplicateBrokerRegistration;  // another process has this id
-    return;
-  }
+  if (known == context().brokers.end()) return KafkaError::kNone;
+  // A new process at the same address is a restart. An old one there must not push out its successor.
+  const bool is_older = request.previous_broker_epoch >= 0 && comeback != Comeback::kSameProcess;
+  const Endpoint endpoint{request.listeners.front().host, request.listeners.front().port};
+  return is_older || known->second.endpoint != endpoint ? KafkaError::kDuplicateBrokerRegistration : KafkaError::kNone;
+}
+
+void ControllerService::Handle(const BrokerRegistrationRequest& request, BrokerRegistrationResponse& response) {
+  response.error_code = CheckRegistration(request);
+  if (response.error_code != KafkaError::kNone) return;
+  const BrokerId broker = request.broker_id;
   CloseChannel(broker);
-  if (known != context().brokers.end()) StoreAndSend(controller_.OnBrokerFailed(broker));  // it has restarted
-  // Once it is registered, a restarted controller takes it for one that has lost nothing.
-  if (!StoreWhatWaits().ok()) {
+  const Controller::BrokerStart start{ComebackOf(request, context()), request.incarnation_id, request.min_isr};
+  if (context().IsAlive(broker) || (context().awaited.contains(broker) && start.comeback != Comeback::kSameProcess))
+    StoreAndSend(controller_.OnBrokerFailed(broker));  // it has restarted
+  if (!StoreWhatWaits().ok()) {                        // it could not be given its partitions
     response.error_code = KafkaError::kCoordinatorLoadInProgress;
     return;
   }
-  // After a restart of the controller, brokers that went on running have what they confirmed. One that has restarted
-  // too may have lost its newest records with its power, so it waits until leaders are elected among the others.
-  const bool has_restarted = request.previous_broker_epoch < 0;
-  if (!controller_.elects() && has_restarted && !context().assignments.empty()) {
-    response.error_code = KafkaError::kCoordinatorLoadInProgress;
-    return;
-  }
-  const LiveBroker live{endpoint, ++last_broker_epoch_};
+  const LiveBroker live{{request.listeners.front().host, request.listeners.front().port}, ++last_broker_epoch_};
   channels_[broker] = BrokerChannel::Open(io_, *config_.clock, broker, live.endpoint, config_.client,
                                           [this](const ReplicaOutcome& outcome) { OnOutcome(outcome); });
   last_heartbeats_[broker] = config_.clock->Now();
+  ahead_.erase(broker);
   response.broker_epoch = live.epoch;
   notice_(absl::StrCat("broker ", broker.value, " is alive on ", live.endpoint.ToString()));
-  StoreAndSend(controller_.OnBrokerStarted(broker, live));
+  if (start.comeback == Comeback::kUnclean && !context().ReplicasOn(broker).empty())
+    notice_(absl::StrCat("broker ", broker.value, " may have lost records: its log dir is not that of a clean stop"));
+  StoreAndSend(controller_.OnBrokerStarted(broker, live, start));
 }
 
 void ControllerService::Handle(const BrokerHeartbeatRequest& request, BrokerHeartbeatResponse& response) {
@@ -142,6 +159,7 @@ void ControllerService::Handle(const BrokerHeartbeatRequest& request, BrokerHear
     return;
   }
   last_heartbeats_[request.broker_id] = config_.clock->Now();
+  if (controller_.OnHeartbeat(request.broker_id)) StoreAndSend(Controller::Requests{});
   response.is_caught_up = true;
   response.is_fenced = false;
   if (!request.want_shut_down) return;
@@ -202,7 +220,7 @@ asio::awaitable<void> ControllerService::WatchBrokers() {
       begun = now;
     }
     before = now;
-    if (!controller_.elects() && now - begun > config_.session_timeout) StoreAndSend(controller_.BeginElections());
+    if (!context().awaited.empty() && now - begun > config_.session_timeout) StoreAndSend(controller_.StopWaiting());
     std::vector<BrokerId> silent;
     for (const auto& [broker, live] : context().brokers)
       if (now - last_heartbeats_[broker] > config_.session_timeout) silent.push_back(broker);

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "broker/topic_settings.h"
@@ -88,6 +89,8 @@ class ControllerService {
   ApiError StoreAndSend(std::vector<Controller::Requests> requests);  // of several changes, in their order
   // Tries again to store earlier changes. Until that succeeds, a client must not hear that what it asks for is there.
   ApiError StoreWhatWaits();
+  // Returns why this process must not be the broker now.
+  KafkaError CheckRegistration(const BrokerRegistrationRequest& request);
   bool IsCurrent(BrokerId broker, int64_t epoch) const;  // false: of an older registration, or declared dead
   void CloseChannel(BrokerId broker);
   void OnOutcome(const ReplicaOutcome& outcome);
@@ -99,10 +102,10 @@ class ControllerService {
   std::vector<std::vector<BrokerId>> Assign(const CreatePartitionsTopic& topic, ApiError& error) const;
   template <class Request>
   void ConfigureAll(const Request& request, typename Request::Response& response);
-  // Both change the state and add the requests for the brokers; the caller calls StoreAndSend.
+  // All change the state and add the requests for the brokers; the caller calls StoreAndSend.
   template <class Resource>
   ApiError Configure(const Resource& resource, bool validate_only, std::vector<Controller::Requests>& to_send);
-  ApiError ElectPreferred(const TopicPartition& partition, std::vector<Controller::Requests>& to_send);
+  ApiError Elect(ElectionType type, const TopicPartition& partition, std::vector<Controller::Requests>& to_send);
 
   asio::io_context& io_;
   const ControllerServiceConfig config_;
@@ -112,6 +115,7 @@ class ControllerService {
   Controller controller_;
   std::map<BrokerId, std::shared_ptr<BrokerChannel>> channels_;
   std::map<BrokerId, Clock::TimePoint> last_heartbeats_;
+  std::set<BrokerId> ahead_;                  // have seen a newer state than the stored one; reported already
   std::vector<Controller::Requests> unsent_;  // until the state is stored
   bool store_failed_ = false;
   Clock::TimePoint store_again_at_;

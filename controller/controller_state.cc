@@ -37,12 +37,24 @@ template <>
 struct StateCodec<StoredPartition>
     : FieldsCodec<StoredPartition, &StoredPartition::replicas, &StoredPartition::leadership,
                   &StoredPartition::reassignment, &StoredPartition::unassigned> {};
+template <>
+struct StateCodec<StoredEligibility> : FieldsCodec<StoredEligibility, &StoredEligibility::eligible,
+                                                   &StoredEligibility::last_eligible, &StoredEligibility::absent_ends> {
+};
+template <>
+struct StateCodec<Registration>
+    : FieldsCodec<Registration, &Registration::epoch, &Registration::incarnation, &Registration::min_isr,
+                  &Registration::confirmed_epoch, &Registration::has_stopped> {};
 
 absl::StatusOr<ControllerState::States> ControllerState::States::Open(StateBackend& backend) {
   SLIP_ASSIGN_OR_RETURN(auto epochs, decltype(States::epochs)::Open(backend, "controller-epochs"));
   SLIP_ASSIGN_OR_RETURN(auto topics, decltype(States::topics)::Open(backend, "topics"));
   SLIP_ASSIGN_OR_RETURN(auto partitions, decltype(States::partitions)::Open(backend, "partitions"));
-  return States{std::move(epochs), std::move(topics), std::move(partitions)};
+  SLIP_ASSIGN_OR_RETURN(auto eligibility, decltype(States::eligibility)::Open(backend, "eligible-replicas"));
+  SLIP_ASSIGN_OR_RETURN(auto registrations, decltype(States::registrations)::Open(backend, "registrations"));
+  SLIP_ASSIGN_OR_RETURN(auto runs, decltype(States::runs)::Open(backend, "controller-runs"));
+  return States{std::move(epochs),      std::move(topics),        std::move(partitions),
+                std::move(eligibility), std::move(registrations), std::move(runs)};
 }
 
 absl::Status ControllerState::States::Change(const std::string& cluster, const Content& before, const Content& after,
@@ -51,6 +63,9 @@ absl::Status ControllerState::States::Change(const std::string& cluster, const C
   epochs.Change(batch, cluster, before.epochs, after.epochs);
   topics.Change(batch, cluster, before.topics, after.topics);
   partitions.Change(batch, cluster, before.partitions, after.partitions);
+  eligibility.Change(batch, cluster, before.eligibility, after.eligibility);
+  registrations.Change(batch, cluster, before.registrations, after.registrations);
+  runs.Change(batch, cluster, before.runs, after.runs);
   return backend.Apply(batch);
 }
 
@@ -77,6 +92,9 @@ absl::Status ControllerState::Read() {
   SLIP_ASSIGN_OR_RETURN(stored_.epochs, states_.epochs.All(cluster_));
   SLIP_ASSIGN_OR_RETURN(stored_.topics, states_.topics.All(cluster_));
   SLIP_ASSIGN_OR_RETURN(stored_.partitions, states_.partitions.All(cluster_));
+  SLIP_ASSIGN_OR_RETURN(stored_.eligibility, states_.eligibility.All(cluster_));
+  SLIP_ASSIGN_OR_RETURN(stored_.registrations, states_.registrations.All(cluster_));
+  SLIP_ASSIGN_OR_RETURN(stored_.runs, states_.runs.All(cluster_));
   if (stored_.epochs.empty() && backend_->entries_held() > 0)
     return absl::FailedPreconditionError(
         absl::StrCat("has the state of another cluster than '", cluster_,
@@ -93,9 +111,16 @@ ControllerState::Content ControllerState::ContentOf(const ControllerContext& con
                              settings == context.topic_settings.end() ? TopicSettings() : settings->second};
   }
   for (const auto& [partition, replicas] : context.assignments) content.partitions[partition].replicas = replicas;
-  for (const auto& [partition, led] : context.leadership)
-    if (const auto stored = content.partitions.find(partition); stored != content.partitions.end())
-      stored->second.leadership = led;
+  for (const auto& [partition, led] : context.leadership) {
+    const auto stored = content.partitions.find(partition);
+    if (stored == content.partitions.end()) continue;
+    stored->second.leadership = Leadership{led.leader, led.leader_epoch, led.isr, led.partition_epoch};
+    if (!led.eligible.empty() || !led.last_eligible.empty())
+      content.eligibility[partition] = {led.eligible, led.last_eligible, {}};
+  }
+  for (const auto& [replica, end] : context.absent_ends)
+    content.eligibility[replica.partition].absent_ends[replica.broker] = end;
+  content.registrations = context.registrations;
   for (const auto& [partition, change] : context.reassignments)
     if (const auto stored = content.partitions.find(partition); stored != content.partitions.end())
       stored->second.reassignment = change;
@@ -119,14 +144,34 @@ ControllerContext ControllerState::Load() const {
     if (partition.reassignment) context.reassignments[name] = *partition.reassignment;
     for (const BrokerId broker : partition.unassigned) context.unassigned.insert({name, broker});
   }
+  for (const auto& [name, stored] : stored_.eligibility) {
+    const auto led = context.leadership.find(name);
+    if (led == context.leadership.end()) continue;
+    led->second.eligible = stored.eligible;
+    led->second.last_eligible = stored.last_eligible;
+    for (const auto& [broker, end] : stored.absent_ends) context.absent_ends[{name, broker}] = end;
+  }
+  context.registrations = stored_.registrations;
   return context;
 }
 
 absl::Status ControllerState::Store(const ControllerContext& context) {
   Content now = ContentOf(context);
+  now.runs = stored_.runs;
+  if (now != stored_) ++now.runs[run_];
   SLIP_RETURN_IF_ERROR(states_.Change(cluster_, stored_, now, *backend_));
   stored_ = std::move(now);
   return absl::OkStatus();
+}
+
+StateVersion ControllerState::version() const {
+  const auto stored = stored_.runs.find(run_);
+  return stored == stored_.runs.end() ? StateVersion{} : StateVersion{run_, stored->second};
+}
+
+bool ControllerState::Includes(const StateVersion& version) const {
+  const auto stored = stored_.runs.find(version.run);
+  return version.run.IsZero() || (stored != stored_.runs.end() && stored->second >= version.changes);
 }
 
 // A line for each topic: "topic ID NAME [deleted]"; for each partition: "partition NUMBER REPLICAS LEADER EPOCH ISR

@@ -1,4 +1,4 @@
-// The controller's state in a file of its log dir: topics, replicas and leaders. Brokers register again at each start.
+// The controller's state in a file of its log dir: topics, replicas, leaders, and the brokers' registrations.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "controller/controller_context.h"
+#include "controller/state_version.h"
 #include "log/io/file_io.h"
 #include "log/state/heap_backend.h"
 #include "log/state/typed_state.h"
@@ -33,6 +34,13 @@ struct StoredPartition {
   bool operator==(const StoredPartition&) const = default;
 };
 
+// Apart from StoredPartition, whose encoding was released without these.
+struct StoredEligibility {
+  std::vector<BrokerId> eligible, last_eligible;
+  std::map<BrokerId, Offset> absent_ends;
+  bool operator==(const StoredEligibility&) const = default;
+};
+
 class ControllerState {
  public:
   static constexpr char kFile[] = "slipstream-cluster";
@@ -44,17 +52,27 @@ class ControllerState {
   ControllerContext Load() const;
   // Writes what has changed. Durable on return; after an error the old state counts.
   absl::Status Store(const ControllerContext& context);
+  StateVersion version() const;  // of what is stored
+  // Returns true if the stored state is this one or came from it. False: the file is an older copy, or was lost.
+  bool Includes(const StateVersion& version) const;
 
  private:
   struct Content {
     std::map<std::string, int32_t> epochs;  // of the controller, under one name
     std::map<std::string, StoredTopic> topics;
     std::map<TopicPartition, StoredPartition> partitions;
+    std::map<TopicPartition, StoredEligibility> eligibility;  // of the partitions that have any
+    std::map<BrokerId, Registration> registrations;
+    std::map<Uuid, int64_t> runs;  // the last version of each
+    bool operator==(const Content&) const = default;
   };
   struct States {
     ValueState<std::string, int32_t> epochs;
     ValueState<std::string, StoredTopic> topics;
     ValueState<TopicPartition, StoredPartition> partitions;
+    ValueState<TopicPartition, StoredEligibility> eligibility;
+    ValueState<BrokerId, Registration> registrations;
+    ValueState<Uuid, int64_t> runs;
 
     static absl::StatusOr<States> Open(StateBackend& backend);
     absl::Status Change(const std::string& cluster, const Content& before, const Content& after,
@@ -69,6 +87,7 @@ class ControllerState {
   const std::unique_ptr<HeapBackend> backend_;
   const States states_;
   const std::string cluster_;  // the namespace of all entries: the cluster's id
+  const Uuid run_ = Uuid::Random();
   Content stored_;
 };
 

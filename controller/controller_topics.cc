@@ -164,13 +164,20 @@ void ControllerService::Handle(const IncrementalAlterConfigsRequest& request,
   ConfigureAll(request, response);
 }
 
-ApiError ControllerService::ElectPreferred(const TopicPartition& partition,
-                                           std::vector<Controller::Requests>& to_send) {
+ApiError ControllerService::Elect(ElectionType type, const TopicPartition& partition,
+                                  std::vector<Controller::Requests>& to_send) {
   const auto assigned = context().assignments.find(partition);
   const auto leadership = context().leadership.find(partition);
   if (assigned == context().assignments.end() || context().being_deleted.contains(partition.topic) ||
       leadership == context().leadership.end())
     return {KafkaError::kUnknownTopicOrPartition, "there is no such partition"};
+  if (type == ElectionType::kUnclean) {
+    if (leadership->second.leader >= BrokerId{0}) return {KafkaError::kElectionNotNeeded, "it has a leader"};
+    to_send.push_back(controller_.ElectUnclean(partition));
+    if (leadership->second.leader >= BrokerId{0}) return {};
+    return {KafkaError::kEligibleLeadersNotAvailable, "none of its replicas is alive"};
+  }
+  if (type != ElectionType::kPreferred) return {KafkaError::kInvalidRequest, "the election type is unknown"};
   const BrokerId preferred = assigned->second.front();
   if (leadership->second.leader == preferred)
     return {KafkaError::kElectionNotNeeded, "the preferred leader leads already"};
@@ -191,11 +198,7 @@ void ControllerService::Handle(const ElectLeadersRequest& request, ElectLeadersR
   const ApiError waiting = StoreWhatWaits();
   std::vector<Controller::Requests> to_send;
   for (const TopicPartition& partition : partitions) {
-    ApiError error = waiting;
-    if (request.election_type != ElectionType::kPreferred)
-      error = {KafkaError::kInvalidRequest, "only replicas that are in sync can lead here"};
-    else if (error.ok())
-      error = ElectPreferred(partition, to_send);
+    const ApiError error = waiting.ok() ? Elect(request.election_type, partition, to_send) : waiting;
     // A client that asks for all partitions only needs those whose leader changed, or should have.
     if (!request.topic_partitions && error.code == KafkaError::kElectionNotNeeded) continue;
     ElectedTopic& topic = EntryOf(partition.topic, response.replica_election_results, &ElectedTopic::topic);

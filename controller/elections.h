@@ -9,13 +9,18 @@
 namespace slipstream {
 
 enum class Election : uint8_t {
-  kOffline,             // the leader is dead: the first replica that is alive and in sync
+  // The leader is dead: the first replica that is alive and in sync, else the first that is alive and eligible. If
+  // every
+  // replica may have lost records: the one with the most complete log, once all logs are known.
+  kOffline,
+  kUnclean,             // as kOffline, but waits for no replica that is away; may lose committed records
   kPreferred,           // the first replica of the assignment, if it is alive and in sync
-  kControlledShutdown,  // as kOffline, without the brokers that are about to stop
+  kControlledShutdown,  // the first replica that is alive, in sync, and not about to stop
   kReassignment,        // the first replica of the new assignment that is alive and in sync
 };
 
 // `replicas`: the assignment, the preferred leader first. After a reassignment, pass the new assignment.
+// REQUIRES: the context has the partition's assignment.
 std::optional<Leadership> Elect(Election election, const TopicPartition& partition,
                                 const std::vector<BrokerId>& replicas, const Leadership& before,
                                 const ControllerContext& context);

@@ -5,10 +5,26 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/eligible_replicas.h"
+
 namespace slipstream {
 
 void PartitionStateMachine::Refuse(const TopicPartition& partition, const char* what) {
   log_.refused(absl::StrCat("partition ", partition.ToString(), " ", what));
+}
+
+void PartitionStateMachine::ExplainWait(const TopicPartition& partition) {
+  const Leadership& leadership = context_.leadership.at(partition);
+  std::vector<BrokerId> away = ReplicasToWaitFor(partition, leadership, context_);
+  // Those are heard of within a session.
+  std::erase_if(away, [&](BrokerId broker) {
+    return context_.IsOnline({partition, broker}) || context_.awaited.contains(broker);
+  });
+  if (away.empty()) return;
+  const std::string what = absl::StrCat(
+      "has no replica that can lead it now: it waits for broker ", PrintBrokers(away),
+      HasCompleteReplica(leadership) ? ", which has all confirmed records" : ", whose log may be the most complete");
+  if (std::exchange(waits_[partition], what) != what) Refuse(partition, what.c_str());
 }
 
 void PartitionStateMachine::Set(const TopicPartition& partition, ElectionState state) {
@@ -32,6 +48,7 @@ void PartitionStateMachine::BeginEpoch(const TopicPartition& partition) {
     return BecomeOnline(std::vector{partition}, Election::kReassignment);
   ++leadership->second.leader_epoch.value;
   ++leadership->second.partition_epoch;
+  SetIsr(partition, leadership->second.isr, context_, leadership->second);
   Announce(partition);
 }
 
@@ -61,9 +78,14 @@ bool PartitionStateMachine::Elect(const TopicPartition& partition, Election elec
       is_new ? ElectFirst(partition, replicas, context_)
              : slipstream::Elect(election, partition, replicas, context_.leadership[partition], context_);
   if (!elected) {
-    Refuse(partition, "has no replica that can lead it now");
+    if (!is_new && election == Election::kOffline)
+      ExplainWait(partition);
+    else
+      Refuse(partition, "has no replica that can lead it now");
     return false;
   }
+  waits_.erase(partition);
+  for (const BrokerId replica : replicas) context_.logs.erase({partition, replica});
   context_.leadership[partition] = *elected;
   if (is_new)
     for (const BrokerId replica : replicas) batch_.AddLeaderAndIsr(replica, partition, true);
@@ -89,10 +111,12 @@ void PartitionStateMachine::BecomeNonExistent(const std::vector<TopicPartition>&
     }
     Set(partition, ElectionState::kNonExistent);
     context_.partition_states.erase(partition);
+    waits_.erase(partition);
   }
 }
 
 void PartitionStateMachine::TryAllOffline() {
+  if (context_.brokers.empty()) return;
   std::vector<TopicPartition> waiting;
   for (const auto& [partition, state] : context_.partition_states) {
     const bool has_no_leader = state == ElectionState::kNew || state == ElectionState::kOffline;

@@ -1,6 +1,7 @@
 // Moves partitions from state to state: those that become online get a leader.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -34,10 +35,13 @@ class PartitionStateMachine {
   // Tells the replicas who leads and who is in sync.
   void Announce(const TopicPartition& partition);
   void Refuse(const TopicPartition& partition, const char* what);
+  // Says which replicas a partition without a leader waits for, unless that was said last.
+  void ExplainWait(const TopicPartition& partition);
 
   ControllerContext& context_;
   RequestBatch& batch_;
   const ControllerLog& log_;
+  std::map<TopicPartition, std::string> waits_;  // as they were explained last
 };
 
 }  // namespace slipstream

@@ -9,9 +9,14 @@ ReplicaOutcome OutcomeOf(BrokerId broker, const LeaderAndIsrRequest& request, co
   for (const LeaderAndIsrTopicError& topic : response.topics) {
     const auto asked = std::ranges::find(request.topic_states, topic.topic_id, &LeaderAndIsrTopicState::topic_id);
     if (asked == request.topic_states.end()) continue;
-    for (const LeaderAndIsrPartitionError& partition : topic.partition_errors)
-      if (partition.error_code == KafkaError::kKafkaStorageError)
-        outcome.failed.push_back({{asked->topic_name, partition.partition_index}, broker});
+    for (size_t i = 0; i < topic.partition_errors.size(); ++i) {  // in the order of the request
+      const LeaderAndIsrPartitionError& partition = topic.partition_errors[i];
+      const Replica replica{{asked->topic_name, partition.partition_index}, broker};
+      if (partition.error_code == KafkaError::kKafkaStorageError) outcome.failed.push_back(replica);
+      if (partition.log_end_offset < Offset{0} || i >= asked->partition_states.size()) continue;
+      outcome.logs.push_back({replica, asked->partition_states[i].leader_epoch, {.end = partition.log_end_offset}});
+      for (const auto& [epoch, start] : partition.epoch_starts) outcome.logs.back().log.epoch_starts[epoch] = start;
+    }
   }
   return outcome;
 }

@@ -12,6 +12,7 @@ namespace slipstream {
 struct ReplicaOutcome {
   std::vector<Replica> deleted, not_deleted;  // by StopReplica
   std::vector<Replica> failed;                // the log dir failed: the broker can neither lead nor follow them
+  std::vector<LogReport> logs;
   bool operator==(const ReplicaOutcome&) const = default;
 };
 ReplicaOutcome OutcomeOf(BrokerId broker, const LeaderAndIsrRequest& request, const LeaderAndIsrResponse& response);

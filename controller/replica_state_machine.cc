@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "controller/eligible_replicas.h"
+
 namespace slipstream {
 
 bool IsLegal(ReplicaState from, ReplicaState to) {
@@ -33,6 +35,7 @@ void ReplicaStateMachine::Change(const std::vector<Replica>& replicas, ReplicaSt
     }
     if (to == ReplicaState::kNonExistent) {
       context_.replica_states.erase(replica);
+      context_.absent_ends.erase(replica);
     } else {
       context_.replica_states[replica] = to;
     }
@@ -77,6 +80,7 @@ void ReplicaStateMachine::BecomeOnline(const Replica& replica, ReplicaState from
 
 void ReplicaStateMachine::BecomeOffline(const Replica& replica) {
   batch_.AddStopReplica(replica.broker, replica.partition, false);
+  context_.logs.erase(replica);
   const auto leadership = context_.leadership.find(replica.partition);
   if (leadership == context_.leadership.end()) return batch_.AddUpdateMetadata(replica.partition);
   TakeOutOfIsr(replica, leadership->second);
@@ -85,13 +89,14 @@ void ReplicaStateMachine::BecomeOffline(const Replica& replica) {
     if (other != replica.broker) batch_.AddLeaderAndIsr(other, replica.partition, false);
 }
 
-// The last member of an ISR stays: only it has all records. A leader epoch begins even if the replica was no member,
+// The last member of an ISR stays: it has all records. A leader epoch begins even if the replica was no member,
 // because it may come back without its newest records. The new epoch fences the fetches of its old process that are
 // still under way, and the leader's proposals to add it.
 void ReplicaStateMachine::TakeOutOfIsr(const Replica& replica, Leadership& leadership) {
   ++leadership.partition_epoch;
   if (leadership.leader == replica.broker) leadership.leader = BrokerId{-1};
-  if (leadership.isr.size() > 1) std::erase(leadership.isr, replica.broker);
+  const std::vector<BrokerId> others = Without(leadership.isr, {replica.broker});
+  SetIsr(replica.partition, others.empty() ? leadership.isr : others, context_, leadership);
   ++leadership.leader_epoch.value;
   log_.changed(absl::StrCat("partition ", replica.partition.ToString(), ": ", leadership.ToString()));
 }

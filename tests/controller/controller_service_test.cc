@@ -38,14 +38,24 @@ class ControllerServiceTest : public ::testing::Test {
     return response;
   }
   // `previous`: the epoch of this process's last registration; -1: it has just started.
-  int64_t Register(BrokerId broker, int64_t previous = -1) {
+  static BrokerRegistrationRequest RegistrationOf(BrokerId broker, int64_t previous = -1) {
     BrokerRegistrationRequest request;
     request.broker_id = broker;
     request.previous_broker_epoch = previous;
     request.listeners.push_back(
         {.name = "PLAINTEXT", .host = "127.0.0.1", .port = static_cast<uint16_t>(broker.value)});
-    return Ask(request).broker_epoch;
+    return request;
   }
+  int64_t Register(BrokerId broker, int64_t previous = -1) {
+    return Ask(RegistrationOf(broker, previous)).broker_epoch;
+  }
+  KafkaError Heartbeat(BrokerId broker, int64_t epoch, bool stops = false) {
+    return Ask(BrokerHeartbeatRequest{.broker_id = broker, .broker_epoch = epoch, .want_shut_down = stops}).error_code;
+  }
+  void RestartController() {
+    service_ = *ControllerService::Open(io_, SystemFileIo(), {.log_dir = dir_.path()}, [](const std::string&) {});
+  }
+  const Leadership& led() const { return service_->context().leadership.at({"t", 0}); }
   std::optional<std::string> SettingOf(const std::string& name) {
     const TopicSettings& settings = service_->context().topic_settings.at("t");
     const auto found = settings.find(name);
@@ -238,12 +248,80 @@ TEST_F(ControllerServiceTest, AnElectionSaysWhyNothingChanged) {
 
 // What happened: it lost records with its power, stayed in the ISR, and led.
 TEST_F(ControllerServiceTest, ABrokerThatRestartsAfterTheControllerLeavesTheIsr) {
-  service_ = *ControllerService::Open(io_, SystemFileIo(), {.log_dir = dir_.path()}, [](const std::string&) {});
-  EXPECT_GE(Register(k2, epochs_[k2]), 0) << "it went on running";
+  RestartController();
+  EXPECT_GE(Register(k2), 0);
+  EXPECT_EQ(led().leader, BrokerId{-1}) << "broker 3 has yet to say that it has lost nothing";
+  EXPECT_THAT(led().isr, ElementsAre(k3));
+  EXPECT_GE(Register(k3, epochs_[k3]), 0) << "it went on running";
+  EXPECT_EQ(led().leader, k3);
+  EXPECT_THAT(led().isr, ElementsAre(k3));
+}
+
+// No time passes in these tests. EL-03
+TEST_F(ControllerServiceTest, AfterACleanStopOfAllNobodyWaitsForASession) {
+  for (const BrokerId broker : {k3, k2, k1})
+    ASSERT_EQ(Heartbeat(broker, epochs_[broker], /*stops=*/true), KafkaError::kNone);
+  RestartController();
+  EXPECT_THAT(service_->context().awaited, IsEmpty());
+  BrokerRegistrationRequest request = RegistrationOf(k2);
+  request.clean_stop_epoch = epochs_[k2];
+  EXPECT_EQ(Ask(request).error_code, KafkaError::kNone);
+  EXPECT_EQ(led().leader, k2);
+}
+
+TEST_F(ControllerServiceTest, El03_AnOlderCopyOfALogDirIsNotClean) {
+  BrokerRegistrationRequest request = RegistrationOf(k3);
+  request.clean_stop_epoch = epochs_[k3];
+  Register(k2);
+  Ask(request);
+  ASSERT_EQ(led().leader, k3);
+  Ask(request);
+  EXPECT_EQ(led().leader, BrokerId{-1});
+}
+
+TEST_F(ControllerServiceTest, El03_ARepeatedRegistrationIsNoRestart) {
+  BrokerRegistrationRequest request = RegistrationOf(k3);
+  request.clean_stop_epoch = epochs_[k3];
+  request.incarnation_id = {1, 2};
+  Register(k2);
+  Ask(request);
+  Ask(request);
+  EXPECT_EQ(led().leader, k3);
+}
+
+TEST_F(ControllerServiceTest, El06_AReplacedProcessIsRefusedForGood) {
+  const int64_t successor = Register(k3);
+  EXPECT_EQ(Ask(RegistrationOf(k3, epochs_[k3])).error_code, KafkaError::kDuplicateBrokerRegistration);
+  EXPECT_EQ(Heartbeat(k3, successor), KafkaError::kNone);
+  RestartController();
+  EXPECT_EQ(Ask(RegistrationOf(k3, epochs_[k3])).error_code, KafkaError::kStaleBrokerEpoch);
+  EXPECT_GE(Register(k3, successor), 0);
+}
+
+TEST_F(ControllerServiceTest, El06_ALateRequestOfADeadProcessReplacesNobody) {
+  ASSERT_EQ(Heartbeat(k3, epochs_[k3]), KafkaError::kNone);
+  Register(k3);
+  RestartController();
   EXPECT_GE(Register(k3, epochs_[k3]), 0);
-  EXPECT_EQ(Register(k3), -1) << "it must wait until leaders are elected";
-  EXPECT_FALSE(service_->context().IsAlive(k3));
-  EXPECT_THAT(service_->context().leadership.at({"t", 0}).isr, ElementsAre(k2));
+}
+
+TEST(ControllerState, El07_AnOlderCopyLacksTheVersionsAfterIt) {
+  const TempDir dir, copy;
+  const auto open = [](const TempDir& in) { return *ControllerState::Open(SystemFileIo(), in.path()); };
+  std::unique_ptr<ControllerState> state = open(dir);
+  ASSERT_TRUE(state->Store({.controller_epoch = 2}).ok());
+  const StateVersion copied = state->version();
+  std::filesystem::copy_file(dir.path() / ControllerState::kFile, copy.path() / ControllerState::kFile);
+  ASSERT_TRUE(state->Store({.controller_epoch = 2, .topic_ids = {{"t", {1, 2}}}}).ok());
+  const StateVersion newest = state->version();
+  EXPECT_TRUE(open(dir)->Includes(newest));
+  for (int32_t epoch = 3; epoch < 6; ++epoch) {  // however often it starts
+    state = open(copy);
+    ASSERT_TRUE(state->Store({.controller_epoch = epoch}).ok());
+    EXPECT_TRUE(state->Includes(copied));
+    EXPECT_FALSE(state->Includes(newest));
+  }
+  EXPECT_FALSE(open(dir)->Includes(state->version()));
 }
 
 }  // namespace

@@ -93,9 +93,9 @@ TEST_F(ControllerTest, ARestartedControllerGoesOnWithWhatItStored) {
   EXPECT_EQ(stored.assignments, controller_.context().assignments);
   EXPECT_EQ(stored.topic_settings, controller_.context().topic_settings);
   Controller next(stored, {[](const std::string&) {}});
-  next.OnBrokerStarted(k3, {{"h", 1}, 1});
+  next.OnBrokerStarted(k3, {{"h", 1}, 1}, {});
   EXPECT_EQ(next.context().leadership.at(kT0).leader, k1) << "it may be alive too";
-  next.BeginElections();
+  next.StopWaiting();
   EXPECT_EQ(next.context().leadership.at(kT0).leader, k3);
   EXPECT_GT(next.context().leadership.at(kT0).leader_epoch, Of(kT0).leader_epoch);
 }
@@ -104,10 +104,10 @@ TEST_F(ControllerTest, ARestartedControllerGoesOnWithWhatItStored) {
 TEST_F(ControllerTest, Rs08_AProposalFromBeforeBothRestartedIsFenced) {
   ASSERT_EQ(Alter(kT1, k2, {k2}), KafkaError::kNone);
   const Leadership known = Of(kT1);
-  Controller next(StoreAndLoad(controller_.context()), {});
-  next.OnBrokerStarted(k2, {{"h", 2}, 10});
-  next.BeginElections();
-  next.OnBrokerStarted(k3, {{"h", 3}, 11});
+  Controller next(StoreAndLoad(controller_.context()), {[](const std::string&) {}});
+  next.OnBrokerStarted(k2, {{"h", 2}, 10}, {});
+  next.OnBrokerFailed(k3);
+  next.OnBrokerStarted(k3, {{"h", 3}, 11}, {.comeback = Comeback::kUnclean, .incarnation = {}});
   EXPECT_EQ(next.AlterIsr({kT1, k2}, known.leader_epoch, known.partition_epoch, {k2, k3}).error,
             KafkaError::kFencedLeaderEpoch);
 }
@@ -143,8 +143,7 @@ TEST_F(ControllerTest, SettingsReachTheBrokersInANewLeaderEpoch) {
 TEST_F(ControllerTest, EveryChangeOfStateIsTold) {
   std::vector<std::string> changes;
   Controller controller({}, {[](const std::string&) {}, [&](const std::string& line) { changes.push_back(line); }});
-  controller.BeginElections();
-  controller.OnBrokerStarted(k1, {{"h", 1}, 1});
+  controller.OnBrokerStarted(k1, {{"h", 1}, 1}, {});
   controller.CreateTopic("t", {3, 4}, {{k1}});
   EXPECT_THAT(changes, ElementsAre("partition t-0: not existent -> new", "replica 1 of t-0: not existent -> new",
                                    "partition t-0: leader 1, leader epoch 0, ISR 1, partition epoch 0, replicas 1",
@@ -207,9 +206,9 @@ TEST(ControllerState, TheStateOfAnotherClusterIsRefused) {
 TEST_F(ControllerTest, AfterARestartAFollowerThatIsNotThereLeavesTheIsr) {
   const ControllerContext stored = StoreAndLoad(controller_.context());
   Controller next(stored, {[](const std::string&) {}});
-  next.OnBrokerStarted(k1, {{"h", 1}, 1});
-  next.OnBrokerStarted(k2, {{"h", 2}, 2});
-  next.BeginElections();
+  next.OnBrokerStarted(k1, {{"h", 1}, 1}, {});
+  next.OnBrokerStarted(k2, {{"h", 2}, 2}, {});
+  next.StopWaiting();
   EXPECT_EQ(next.context().leadership.at(kT0).leader, k1);
   EXPECT_THAT(next.context().leadership.at(kT0).isr, ElementsAre(k1, k2));
 }

@@ -18,12 +18,12 @@ class ControllerTest : public ::testing::Test {
   const TopicPartition kT0{"t", 0}, kT1{"t", 1};
 
   ControllerTest() {
-    controller_.BeginElections();
     for (const BrokerId broker : {k1, k2, k3}) Start(broker);
     controller_.CreateTopic("t", {3, 4}, {{k1, k2, k3}, {k2, k3}});
   }
-  Controller::Requests Start(BrokerId broker) {
-    return controller_.OnBrokerStarted(broker, {{"h", static_cast<uint16_t>(9000 + broker.value)}, ++epoch_});
+  Controller::Requests Start(BrokerId broker, Comeback comeback = Comeback::kAfterCleanStop, int32_t min_isr = 1) {
+    return controller_.OnBrokerStarted(broker, {{"h", static_cast<uint16_t>(9000 + broker.value)}, ++epoch_},
+                                       {.comeback = comeback, .incarnation = {}, .min_isr = min_isr});
   }
   const Leadership& Of(const TopicPartition& partition) { return controller_.context().leadership.at(partition); }
   const std::vector<BrokerId>& ReplicasOf(const TopicPartition& partition) {

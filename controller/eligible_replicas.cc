@@ -1,0 +1,92 @@
+#include "controller/eligible_replicas.h"
+
+#include <absl/strings/numbers.h>
+
+#include <algorithm>
+#include <functional>
+#include <tuple>
+#include <utility>
+
+namespace slipstream {
+namespace {
+
+// Returns the smallest ISR with which this leader commits records. Each broker has its own default.
+size_t MinIsrOf(const TopicPartition& partition, BrokerId leader, const ControllerContext& context) {
+  const auto registered = context.registrations.find(leader);
+  int32_t min_isr = registered == context.registrations.end() ? 1 : registered->second.min_isr;
+  if (const auto settings = context.topic_settings.find(partition.topic); settings != context.topic_settings.end()) {
+    const auto setting = settings->second.find("min.insync.replicas");
+    if (setting != settings->second.end() && !absl::SimpleAtoi(setting->second, &min_isr)) min_isr = 1;
+  }
+  return std::min(static_cast<size_t>(std::max(min_isr, 1)), context.assignments.at(partition).size());
+}
+
+// Returns the leader epoch of the last record; -1: the log has none before `end`.
+LeaderEpoch EpochBefore(Offset end, const ReplicaLog& log) {
+  LeaderEpoch found;
+  for (const auto& [epoch, start] : log.epoch_starts)
+    if (start < end) found = epoch;
+  return found;
+}
+
+// Returns true if `log` goes on where `other` ends. Retention may have deleted that place in either.
+bool Continues(const ReplicaLog& log, const ReplicaLog& other) {
+  const LeaderEpoch here = EpochBefore(other.end, log), there = EpochBefore(other.end, other);
+  return log.end > other.end && (here == there || here < LeaderEpoch{0} || there < LeaderEpoch{0});
+}
+
+}  // namespace
+
+void SetIsr(const TopicPartition& partition, std::vector<BrokerId> isr, const ControllerContext& context,
+            Leadership& leadership) {
+  for (const BrokerId left : Without(leadership.isr, isr)) leadership.eligible.push_back(left);
+  leadership.isr = std::move(isr);
+  const bool may_commit =
+      leadership.leader >= BrokerId{0} && leadership.isr.size() >= MinIsrOf(partition, leadership.leader, context);
+  const auto is_over = [&](BrokerId broker) {
+    return may_commit || Contains(leadership.isr, broker) || !Contains(context.assignments.at(partition), broker);
+  };
+  std::erase_if(leadership.eligible, is_over);
+  std::erase_if(leadership.last_eligible, is_over);
+}
+
+bool Distrust(BrokerId broker, Leadership& leadership) {
+  const bool was_complete = std::erase(leadership.isr, broker) + std::erase(leadership.eligible, broker) > 0;
+  if (was_complete) leadership.last_eligible.push_back(broker);
+  return was_complete;
+}
+
+// The newest leader epoch alone does not decide. A replica that left the ISR long ago may end with uncommitted records
+// of epoch 6, while records of epoch 5 were committed in their place during epoch 7.
+BrokerId MostComplete(const TopicPartition& partition, const Leadership& leadership, const ControllerContext& context) {
+  std::vector<std::pair<BrokerId, const ReplicaLog*>> candidates;
+  for (const BrokerId broker : context.assignments.at(partition))
+    if (const auto log = context.logs.find({partition, broker}); log != context.logs.end())
+      candidates.emplace_back(broker, &log->second);
+  if (candidates.empty()) return BrokerId{-1};
+  std::ranges::stable_sort(candidates, std::greater(), [&](const auto& candidate) {
+    const ReplicaLog& log = *candidate.second;
+    return std::tuple(Contains(leadership.last_eligible, candidate.first), EpochBefore(log.end, log), log.end);
+  });
+  auto best = candidates.front();
+  for (const auto& candidate : candidates)
+    if (Continues(*candidate.second, *best.second)) best = candidate;
+  return best.first;
+}
+
+std::vector<BrokerId> ReplicasToWaitFor(const TopicPartition& partition, const Leadership& leadership,
+                                        const ControllerContext& context) {
+  std::vector<BrokerId> replicas = context.assignments.at(partition);
+  const auto best = context.logs.find({partition, MostComplete(partition, leadership, context)});
+  std::erase_if(replicas, [&](BrokerId broker) {
+    if (HasCompleteReplica(leadership))
+      return !Contains(leadership.isr, broker) && !Contains(leadership.eligible, broker);
+    const auto absent = context.absent_ends.find({partition, broker});
+    const bool has_no_more =
+        absent != context.absent_ends.end() && best != context.logs.end() && absent->second <= best->second.end;
+    return has_no_more || context.logs.contains({partition, broker});
+  });
+  return replicas;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,32 @@
+// Which replicas of a partition have all committed records (KIP-966), and which has the most if none is known to. Pure.
+// README.md says why the rules hold. All REQUIRE: the context has the partition's assignment.
+#pragma once
+
+#include <vector>
+
+#include "controller/controller_context.h"
+
+namespace slipstream {
+
+// Changes the ISR. Members that leave become eligible, unless the leader can go on to commit records: then nobody
+// outside the ISR is. Call it also after a change of the leader, the replicas or min.insync.replicas.
+void SetIsr(const TopicPartition& partition, std::vector<BrokerId> isr, const ControllerContext& context,
+            Leadership& leadership);
+
+// Takes a replica that may have lost records out of the ISR and the eligible ones. Returns false if it was in neither.
+// REQUIRES: it is not the leader.
+bool Distrust(BrokerId broker, Leadership& leadership);
+
+// Returns the replica with the most complete of the logs in the context; -1: the context has none.
+BrokerId MostComplete(const TopicPartition& partition, const Leadership& leadership, const ControllerContext& context);
+
+// For a partition without a leader: returns the replicas of which one must come back, because they have all committed
+// records. If there are none, returns those whose logs have yet to be compared; empty: MostComplete may lead.
+std::vector<BrokerId> ReplicasToWaitFor(const TopicPartition& partition, const Leadership& leadership,
+                                        const ControllerContext& context);
+
+inline bool HasCompleteReplica(const Leadership& leadership) {
+  return !leadership.isr.empty() || !leadership.eligible.empty();
+}
+
+}  // namespace slipstream

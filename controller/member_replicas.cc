@@ -1,0 +1,138 @@
+// ClusterMember: what the controller asks of this broker's replicas, and their end when it dismisses the broker.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "controller/cluster_member.h"
+#include "controller/controller_messages.h"
+
+namespace slipstream {
+
+// A request to an earlier process of this broker does not count: that one may have had records that this one lacks. Nor
+// does one from before the controller declared this broker dead: newer requests may have overtaken it.
+bool ClusterMember::IsForThisRegistration(int64_t broker_epoch) const {
+  return replicas_ != nullptr && broker_epoch >= 0 && broker_epoch == to_controller_->broker_epoch();
+}
+
+asio::awaitable<void> ClusterMember::Update(const UpdateMetadataRequest& request, UpdateMetadataResponse& response) {
+  if (!IsForThisRegistration(request.broker_epoch)) {
+    response.error_code = KafkaError::kStaleBrokerEpoch;
+    co_return;
+  }
+  controller_epoch_ = std::max(controller_epoch_, request.controller_epoch);
+  // A broker with a full disk must go on. The next request writes the file again.
+  seen_->Note({request.state_run, request.state_changes}).IgnoreError();
+  if (!view_.Update(request)) co_return;
+  MetadataDelta delta = ToDelta(request);  // a partition may wait for the address of its leader
+  (void)co_await replicas_->Apply(std::move(delta));
+  replicas_->OnBrokersChanged();
+}
+
+asio::awaitable<void> ClusterMember::Apply(const LeaderAndIsrRequest& request, LeaderAndIsrResponse& response) {
+  DeltaResult applied{.error = KafkaError::kStaleBrokerEpoch};
+  if (IsForThisRegistration(request.broker_epoch)) {
+    controller_epoch_ = std::max(controller_epoch_, request.controller_epoch);
+    view_.NoteSettings(request);
+    MetadataDelta delta = ToDelta(request);
+    for (const AssignedPartition& state : delta.changed) assigned_.insert(state.partition);
+    applied = co_await replicas_->Apply(std::move(delta));
+  }
+  response = ToResponse(request, applied);
+  for (size_t t = 0; t < response.topics.size(); ++t) {
+    const LeaderAndIsrTopicState& topic = request.topic_states[t];
+    for (size_t p = 0; p < topic.partition_states.size(); ++p) {
+      const LeaderAndIsrPartitionState& state = topic.partition_states[p];
+      DescribeLog({topic.topic_name, state.partition_index}, state.leader_epoch,
+                  response.topics[t].partition_errors[p]);
+    }
+  }
+}
+
+// No fetcher thread has the log in either case.
+void ClusterMember::DescribeLog(const TopicPartition& partition, LeaderEpoch leader_epoch,
+                                LeaderAndIsrPartitionError& answer) {
+  const auto replica = replicas_->replicas().find(partition);
+  if (answer.error_code != KafkaError::kNone || replica == replicas_->replicas().end()) return;
+  const AssignedPartition& state = replica->second.state;
+  const bool has_no_leader = state.leader < BrokerId{0};
+  const bool lacks_followers =
+      replica->second.role == ReplicaManager::Role::kLeader && state.isr.size() < state.replicas.size();
+  const PartitionLog* const log = logs_.Find(partition);
+  if (log == nullptr || state.leader_epoch != leader_epoch || !(has_no_leader || lacks_followers)) return;
+  answer.log_end_offset = log->log_end_offset();
+  if (has_no_leader)
+    for (const auto& [epoch, start] : log->epochs().entries()) answer.epoch_starts.push_back({epoch, start});
+}
+
+asio::awaitable<void> ClusterMember::Apply(const StopReplicaRequest& request, StopReplicaResponse& response) {
+  DeltaResult applied{.error = KafkaError::kStaleBrokerEpoch};
+  if (IsForThisRegistration(request.broker_epoch)) {
+    controller_epoch_ = std::max(controller_epoch_, request.controller_epoch);
+    MetadataDelta delta = ToDelta(request);
+    std::vector<TopicPartition> foreign;
+    auto stopped = delta.stopped.begin();
+    for (const StopReplicaTopicState& topic : request.topic_states) {
+      for (size_t p = 0; p < topic.partition_states.size(); ++p, ++stopped) {
+        if (!stopped->delete_records) continue;
+        if (stopped->leader_epoch < LeaderEpoch{0}) assigned_.erase(stopped->partition);  // else it may be refused
+        stopped->delete_records = !HasLogOfOtherTopic(stopped->partition, topic.topic_id);
+        if (!stopped->delete_records) foreign.push_back(stopped->partition);
+      }
+    }
+    applied = co_await replicas_->Apply(std::move(delta));
+    if (applied.error == KafkaError::kNone && !foreign.empty()) co_await SetAside(std::move(foreign));
+  }
+  response = ToResponse(request, applied);
+}
+
+bool ClusterMember::HasLogOfOtherTopic(const TopicPartition& partition, const Uuid& topic_id) {
+  Uuid id;
+  if (const auto replica = replicas_->replicas().find(partition); replica != replicas_->replicas().end())
+    id = replica->second.state.topic_id;
+  else if (const PartitionLog* const log = logs_.Find(partition))
+    id = log->topic_id().value_or(Uuid{});
+  return !id.IsZero() && !topic_id.IsZero() && id != topic_id;
+}
+
+asio::awaitable<void> ClusterMember::SetAside(std::vector<TopicPartition> partitions) {
+  co_await replicas_->role_changes().Take();
+  const TurnRelease release(replicas_->role_changes());
+  for (const TopicPartition& partition : partitions) {
+    if (replicas_->replicas().contains(partition) || logs_.Find(partition) == nullptr) continue;
+    const absl::StatusOr<std::filesystem::path> place = logs_.SetAside(partition);
+    notice_(absl::StrCat(
+        partition.ToString(), " is not deleted, as the controller means another topic of this name: ",
+        place.ok() ? absl::StrCat("it is set aside in ", place->native()) : std::string(place.status().message())));
+  }
+}
+
+asio::awaitable<void> ClusterMember::StopReplicas() {
+  MetadataDelta delta{.controller_epoch = controller_epoch_};
+  for (const TopicPartition& partition : std::exchange(assigned_, {}))
+    delta.stopped.push_back({partition, LeaderEpoch{-1}, /*delete_records=*/false});
+  if (!delta.stopped.empty()) {
+    (void)co_await replicas_->Apply(std::move(delta));
+    notice_("this broker leads and follows nothing until the controller accepts it; its logs are kept");
+  }
+  view_ = {};  // clients ask another broker
+}
+
+// Requests that waited while this process stood still are read before the controller can say who the broker is now.
+bool ClusterMember::RefuseProduce(const ProduceRequest& request, const ClientRights& /*rights*/,
+                                  ProduceResponse& response) const {
+  if (controller_ != nullptr || to_controller_ == nullptr || !to_controller_->MayBeReplaced()) return false;
+  for (const TopicProduceData& topic : request.topic_data) {
+    TopicProduceResponse& refused = response.responses.emplace_back();
+    refused.name = topic.name;
+    refused.topic_id = topic.topic_id;
+    for (const PartitionProduceData& partition : topic.partition_data) {
+      PartitionProduceResponse& answer = refused.partition_responses.emplace_back();
+      answer.index = partition.index;
+      answer.error_code = KafkaError::kNotLeaderOrFollower;
+    }
+  }
+  return true;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,33 @@
+// What the registration of a broker says about its logs. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "controller/controller_context.h"
+#include "session/wire/messages/broker_registration.h"
+
+namespace slipstream {
+
+enum class Comeback : uint8_t {
+  kSameProcess,     // it was declared dead, or the controller has restarted
+  kAfterCleanStop,  // of the process that was registered last
+  kUnclean,         // its logs may lack records: after a crash, with another disk, or with an older copy of its own
+  kReplaced,        // a newer process has taken its id
+};
+
+inline Comeback ComebackOf(const BrokerRegistrationRequest& request, const ControllerContext& context) {
+  const bool was_registered = request.previous_broker_epoch >= 0;
+  const auto found = context.registrations.find(request.broker_id);
+  // Earlier releases stored no registrations.
+  if (found == context.registrations.end()) return was_registered ? Comeback::kSameProcess : Comeback::kUnclean;
+  const Registration& last = found->second;
+  // The response to its last registration may have been lost.
+  const bool has_incarnation = !last.incarnation.IsZero() && request.incarnation_id == last.incarnation;
+  if (has_incarnation || request.previous_broker_epoch == last.epoch) return Comeback::kSameProcess;
+  // Without a heartbeat the newer registration may be a late request of a process that is long dead.
+  if (was_registered)
+    return request.previous_broker_epoch < last.confirmed_epoch ? Comeback::kReplaced : Comeback::kUnclean;
+  return request.clean_stop_epoch == last.epoch ? Comeback::kAfterCleanStop : Comeback::kUnclean;
+}
+
+}  // namespace slipstream

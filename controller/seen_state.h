@@ -1,0 +1,43 @@
+// The newest state of its controller that a broker has heard of, in a file of the broker's log dir.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "controller/state_version.h"
+#include "log/io/file_io.h"
+#include "log/state/heap_backend.h"
+#include "log/state/typed_state.h"
+
+namespace slipstream {
+
+class SeenState {
+ public:
+  static constexpr char kFile[] = "slipstream-cluster-seen";
+
+  // Ignores what the file says about other clusters. kDataLoss names the place where it is damaged. `io` outlives the
+  // result.
+  static absl::StatusOr<std::unique_ptr<SeenState>> Open(FileIo& io, const std::filesystem::path& log_dir,
+                                                         const std::string& cluster_id);
+
+  const StateVersion& version() const { return version_; }
+  // Ignores an older version of the same run. Blocking. After an error only this process knows the version.
+  absl::Status Note(const StateVersion& version);
+
+ private:
+  using Versions = ValueState<std::string, StateVersion>;
+
+  SeenState(std::unique_ptr<HeapBackend> backend, Versions versions, std::string cluster, StateVersion version)
+      : backend_(std::move(backend)), versions_(std::move(versions)), cluster_(std::move(cluster)), version_(version) {}
+
+  const std::unique_ptr<HeapBackend> backend_;
+  const Versions versions_;
+  const std::string cluster_;
+  StateVersion version_;
+};
+
+}  // namespace slipstream

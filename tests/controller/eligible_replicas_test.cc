@@ -1,0 +1,150 @@
+#include "controller/eligible_replicas.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/controller/controller_testing.h"
+
+namespace slipstream {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+// Broker 1 leads kT0, with brokers 2 and 3 in sync.
+class EligibleReplicasTest : public ControllerTest {
+ protected:
+  static constexpr BrokerId kNobody{-1};
+
+  void SetMinIsr(const char* value) { controller_.ConfigureTopic("t", {{"min.insync.replicas", value}}); }
+  void Fail(std::initializer_list<BrokerId> brokers) {
+    for (const BrokerId broker : brokers) controller_.OnBrokerFailed(broker);
+  }
+  static ReplicaLog Log(int64_t end, const std::map<int32_t, int64_t>& starts = {{0, 0}}) {
+    ReplicaLog log{.end = Offset{end}};
+    for (const auto& [epoch, start] : starts) log.epoch_starts[LeaderEpoch{epoch}] = Offset{start};
+    return log;
+  }
+  void Report(BrokerId broker, const ReplicaLog& log) {
+    controller_.OnLogsReported({{{kT0, broker}, Of(kT0).leader_epoch, log}});
+  }
+  void StartUnclean(BrokerId broker, const ReplicaLog& log) {
+    Start(broker, Comeback::kUnclean);
+    Report(broker, log);
+  }
+};
+
+TEST_F(EligibleReplicasTest, El01_OnlyThoseThatLeaveTooSmallAnIsrAreEligible) {
+  SetMinIsr("2");
+  Fail({k3});
+  EXPECT_THAT(Of(kT0).eligible, IsEmpty());
+  ASSERT_EQ(Alter(kT0, k1, {k1}), KafkaError::kNone);
+  EXPECT_THAT(Of(kT0).eligible, ElementsAre(k2));
+  EXPECT_EQ(StoreAndLoad(controller_.context()).leadership, controller_.context().leadership);
+  Start(k3);
+  ASSERT_EQ(Alter(kT0, k1, {k1, k3}), KafkaError::kNone);
+  EXPECT_THAT(Of(kT0).eligible, IsEmpty());
+}
+
+TEST_F(EligibleReplicasTest, El01_ALowerMinimumEndsEligibility) {
+  SetMinIsr("2");
+  Fail({k3, k2});
+  SetMinIsr("1");
+  EXPECT_THAT(Of(kT0).eligible, IsEmpty());
+}
+
+TEST_F(EligibleReplicasTest, El01_TheDefaultOfTheLeaderCounts) {
+  Fail({k2});
+  Start(k2, Comeback::kAfterCleanStop, /*min_isr=*/2);
+  ASSERT_EQ(Alter(kT0, k1, {k1, k2}), KafkaError::kNone);
+  Fail({k1});
+  EXPECT_THAT(Of(kT0).eligible, ElementsAre(k1));
+  Fail({k2});
+  Start(k1);
+  EXPECT_EQ(Of(kT0).leader, k1);
+  EXPECT_THAT(Of(kT0).eligible, IsEmpty()) << "broker 1 commits alone";
+}
+
+TEST_F(EligibleReplicasTest, El01_AMinimumAboveTheReplicasCountsAsAllOfThem) {
+  SetMinIsr("3");
+  Fail({k3});
+  ASSERT_EQ(controller_.Reassign(kT0, {{k1, k2}}).error.code, KafkaError::kNone);
+  EXPECT_THAT(Of(kT0).eligible, IsEmpty());
+}
+
+// What happened: the last member of the ISR came back with an empty disk, led, and the others truncated their logs.
+TEST_F(EligibleReplicasTest, El02_AnEmptyLastMemberWaitsForAnEligibleOne) {
+  SetMinIsr("2");
+  Fail({k3, k2, k1});
+  StartUnclean(k1, Log(0));
+  Start(k3);
+  Report(k3, Log(50));
+  EXPECT_EQ(Of(kT0).leader, kNobody);
+  EXPECT_THAT(log_, ::testing::Contains(HasSubstr("t-0 has no replica that can lead it now: it waits for broker 2,")));
+  Start(k2);
+  EXPECT_EQ(Of(kT0).leader, k2);
+  EXPECT_THAT(Of(kT0).isr, ElementsAre(k2));
+}
+
+TEST_F(EligibleReplicasTest, El04_AfterACrashOfAllTheLongestLogLeads) {
+  SetMinIsr("2");
+  Fail({k3, k2, k1});
+  StartUnclean(k1, Log(70));
+  StartUnclean(k2, Log(80));
+  EXPECT_EQ(Of(kT0).leader, kNobody);
+  StartUnclean(k3, Log(90));
+  EXPECT_EQ(Of(kT0).leader, k3);
+}
+
+TEST_F(EligibleReplicasTest, El04_ANewerEpochThatWasNeverCommittedDoesNotWin) {
+  Fail({k3, k2, k1});
+  StartUnclean(k1, Log(100, {{5, 0}}));
+  StartUnclean(k2, Log(100, {{5, 0}}));
+  StartUnclean(k3, Log(120, {{5, 0}, {6, 80}}));
+  EXPECT_EQ(Of(kT0).leader, k1);
+}
+
+TEST_F(EligibleReplicasTest, El04_TheLogOfADeadProcessDoesNotCount) {
+  Fail({k3, k2, k1});
+  StartUnclean(k1, Log(100));
+  Fail({k1});
+  Start(k1, Comeback::kUnclean);
+  controller_.OnLogsReported({{{kT0, k1}, LeaderEpoch{0}, Log(100)}});
+  StartUnclean(k2, Log(50));
+  StartUnclean(k3, Log(40));
+  EXPECT_EQ(Of(kT0).leader, kNobody);
+  Report(k1, Log(0));
+  EXPECT_EQ(Of(kT0).leader, k2);
+}
+
+TEST_F(EligibleReplicasTest, El05_AbsentReplicasAreAwaitedOnlyIfTheyMayHaveMore) {
+  Fail({k3, k2});
+  Report(k1, Log(100));
+  EXPECT_EQ(StoreAndLoad(controller_.context()).absent_ends, controller_.context().absent_ends);
+  Fail({k1});
+  StartUnclean(k1, Log(100));
+  EXPECT_EQ(Of(kT0).leader, k1);
+  Fail({k1});
+  StartUnclean(k1, Log(99));
+  EXPECT_EQ(Of(kT0).leader, kNobody);
+}
+
+TEST_F(EligibleReplicasTest, TheOnlyReplicaLeadsAtOnce) {
+  controller_.CreateTopic("alone", {5, 6}, {{k3}});
+  Fail({k3});
+  Start(k3, Comeback::kUnclean);
+  EXPECT_EQ(Of({"alone", 0}).leader, k3);
+}
+
+TEST_F(EligibleReplicasTest, AnUncleanElectionTakesTheBestThatIsThere) {
+  SetMinIsr("2");
+  Fail({k3, k2, k1});
+  StartUnclean(k1, Log(10));
+  StartUnclean(k3, Log(50));
+  controller_.ElectUnclean(kT0);
+  EXPECT_EQ(Of(kT0).leader, k3);
+  EXPECT_THAT(Of(kT0).eligible, IsEmpty()) << "broker 2 lacks what is written from now on";
+}
+
+}  // namespace
+}  // namespace slipstream
