@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/elections.h"
+#include "controller/eligible_replicas.h"
 #include "controller/replica_assignment.h"
 
 namespace slipstream::controller {
@@ -24,28 +25,54 @@ std::vector<int32_t> FromIds(const std::vector<BrokerId>& ids) {
   return brokers;
 }
 
-ControllerContext ContextOf(const Brokers& alive) {
+TopicPartition NameOf(const State& state) { return {state.partition.topic, state.partition.index}; }
+
+// The decisions are those of `slipstream lead`'s controller, for a cluster with this one partition.
+ControllerContext ContextOf(const State& state, const Brokers& alive, const Logs& logs = {}) {
   ControllerContext context;
   for (const int32_t broker : alive) context.brokers[BrokerId{broker}] = {};
+  context.assignments[NameOf(state)] = ToIds(state.replicas);
+  for (const int32_t broker : state.replicas) context.registrations[BrokerId{broker}].min_isr = state.min_isr;
+  for (const auto& [broker, stored] : logs) {
+    if (!alive.contains(broker) || stored.partition != state.partition || stored.topic_id != state.topic_id) continue;
+    ReplicaLog& log = context.logs[{NameOf(state), BrokerId{broker}}];
+    log.end = Offset{stored.log_end};
+    for (const auto& [epoch, start] : stored.epoch_starts) log.epoch_starts[LeaderEpoch{epoch}] = Offset{start};
+  }
   return context;
 }
 
-// The same decision as that of `slipstream lead`'s controller. `candidates`: the preferred one first.
+Leadership LeadershipOf(const State& state) {
+  return {.leader = BrokerId{state.leader},
+          .leader_epoch = LeaderEpoch{state.leader_epoch},
+          .isr = ToIds(state.isr),
+          .partition_epoch = state.partition_epoch,
+          .eligible = ToIds(state.eligible),
+          .last_eligible = ToIds(state.last_eligible)};
+}
+
+State With(State state, const Leadership& leadership) {
+  state.leader = leadership.leader.value;
+  state.leader_epoch = leadership.leader_epoch.value;
+  state.partition_epoch = leadership.partition_epoch;
+  state.isr = FromIds(leadership.isr);
+  state.eligible = FromIds(leadership.eligible);
+  state.last_eligible = FromIds(leadership.last_eligible);
+  return state;
+}
+
+State WithIsr(const State& state, const std::vector<int32_t>& isr) {
+  Leadership leadership = LeadershipOf(state);
+  SetIsr(NameOf(state), ToIds(isr), ContextOf(state, {}), leadership);
+  return With(state, leadership);
+}
+
+// `candidates`: the preferred one first.
 std::optional<State> ElectOneOf(const std::vector<int32_t>& candidates, Election election, const State& state,
-                                const Brokers& alive) {
-  const Leadership before{.leader = BrokerId{state.leader},
-                          .leader_epoch = LeaderEpoch{state.leader_epoch},
-                          .isr = ToIds(state.isr),
-                          .partition_epoch = state.partition_epoch};
+                                const Brokers& alive, const Logs& logs = {}) {
   const std::optional<Leadership> after =
-      Elect(election, {state.partition.topic, state.partition.index}, ToIds(candidates), before, ContextOf(alive));
-  if (!after) return std::nullopt;
-  State next = state;
-  next.leader = after->leader.value;
-  next.leader_epoch = after->leader_epoch.value;
-  next.partition_epoch = after->partition_epoch;
-  next.isr = FromIds(after->isr);
-  return next;
+      Elect(election, NameOf(state), ToIds(candidates), LeadershipOf(state), ContextOf(state, alive, logs));
+  return after ? std::optional(With(state, *after)) : std::nullopt;
 }
 
 // Keeps the leader if it can go on. `replicas` become those of the partition.
@@ -60,22 +87,26 @@ std::optional<State> ChangeReplicas(const State& state, const std::vector<int32_
   }
   if (!next) return std::nullopt;
   next->replicas = replicas;
-  std::erase_if(next->isr, [&](int32_t broker) { return !Has(replicas, broker); });
-  return next;
+  std::vector<int32_t> isr = next->isr;
+  std::erase_if(isr, [&](int32_t broker) { return !Has(replicas, broker); });
+  return WithIsr(*next, isr);
 }
 
 }  // namespace
 
 std::optional<State> Create(const Replicas::Partition& partition, const Replicas::TopicId& topic_id,
                             const std::vector<int32_t>& replicas, const Brokers& alive) {
-  const std::optional<Leadership> first =
-      ElectFirst({partition.topic, partition.index}, ToIds(replicas), ContextOf(alive));
-  if (!first) return std::nullopt;
-  return State{.partition = partition,
-               .topic_id = topic_id,
-               .replicas = replicas,
-               .isr = FromIds(first->isr),
-               .leader = first->leader.value};
+  const State state{.partition = partition, .topic_id = topic_id, .replicas = replicas, .isr = {}};
+  const std::optional<Leadership> first = ElectFirst(NameOf(state), ToIds(replicas), ContextOf(state, alive));
+  return first ? std::optional(With(state, *first)) : std::nullopt;
+}
+
+std::optional<State> SetMinIsr(const State& state, int32_t min_isr) {
+  if (state.min_isr == min_isr) return std::nullopt;
+  State next = state;
+  next.min_isr = min_isr;
+  ++next.partition_epoch;
+  return WithIsr(next, next.isr);
 }
 
 std::vector<std::vector<int32_t>> SpreadReplicas(const Brokers& brokers, int32_t partitions, int16_t factor) {
@@ -92,8 +123,19 @@ std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& ch
   const auto may_join = [&](int32_t broker) { return Has(state.replicas, broker) && alive.contains(broker); };
   State next = state;
   ++next.partition_epoch;
-  if (Has(change.isr, state.leader) && std::ranges::all_of(change.isr, may_join)) next.isr = change.isr;
+  if (Has(change.isr, state.leader) && std::ranges::all_of(change.isr, may_join)) return WithIsr(next, change.isr);
   return next;
+}
+
+std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive,
+                               const BrokerEpochs& epochs) {
+  Brokers current = alive;
+  for (size_t i = 0; i < std::min(change.isr.size(), change.broker_epochs.size()); ++i) {
+    const auto newest = epochs.find(change.isr[i]);
+    if (newest != epochs.end() && change.broker_epochs[i] >= 0 && change.broker_epochs[i] != newest->second)
+      current.erase(change.isr[i]);
+  }
+  return AcceptIsr(state, change, current);
 }
 
 std::optional<State> BrokerDied(const State& state, int32_t broker, const Brokers& alive) {
@@ -103,33 +145,50 @@ std::optional<State> BrokerDied(const State& state, int32_t broker, const Broker
   State next = state;
   ++next.partition_epoch;  // even if it was not in sync: the leader may just have asked for it
   if (state.leader != broker && state.leader >= 0) {
-    std::erase(next.isr, broker);
-    return next;
+    std::vector<int32_t> isr = state.isr;
+    std::erase(isr, broker);
+    return WithIsr(next, isr);
   }
   if (const auto elected = ElectOneOf(state.replicas, Election::kOffline, state, others)) return elected;
   if (state.leader < 0) return std::nullopt;
-  // The ISR stays: one of its members has to lead next.
+  // The ISR stays: its members have all records.
   next.leader = -1;
   ++next.leader_epoch;
   return next;
 }
 
-std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive) {
+std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive, LastStop stop) {
   if (!Has(state.replicas, broker)) return std::nullopt;
-  Brokers now = alive;
+  Brokers now = alive, others = alive;
   now.insert(broker);
-  if (state.leader >= 0 && state.leader != broker && now.contains(state.leader)) {
-    // It may have lost its newest records, so it has to catch up first. The new leader epoch fences the last fetches of
-    // its old process, and the changes of the ISR that the leader has asked for because of them.
-    std::optional<State> next = BrokerDied(state, broker, alive);
-    if (next) ++next->leader_epoch;
-    return next;
-  }
-  // For the same reason it leads only if no other member of the ISR can.
-  Brokers others = alive;
   others.erase(broker);
-  if (const auto elected = ElectOneOf(state.replicas, Election::kOffline, state, others)) return elected;
-  return ElectOneOf(state.replicas, Election::kOffline, state, now);
+  const bool keeps_leader = others.contains(state.leader);
+  Leadership led = LeadershipOf(keeps_leader ? BrokerDied(state, broker, alive).value_or(state) : state);
+  const bool is_distrusted = stop == LastStop::kUnclean && Distrust(BrokerId{broker}, led);
+  if (!keeps_leader) {
+    const State waiting = With(state, led);
+    if (const auto elected = ElectOneOf(state.replicas, Election::kOffline, waiting, others)) return elected;
+    if (const auto elected = ElectOneOf(state.replicas, Election::kOffline, waiting, now)) return elected;
+    if (!is_distrusted && !NeedsLogs(state)) return std::nullopt;
+    led.leader = BrokerId{-1};
+    ++led.partition_epoch;
+  }
+  // The new leader epoch fences the last fetches of its old process, and the changes of the ISR that the leader has
+  // asked for because of them. Without a leader it outdates the log that the old process has reported.
+  ++led.leader_epoch.value;
+  return With(state, led);
+}
+
+std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive) {
+  return BrokerStarted(state, broker, alive, state.min_isr > 1 ? LastStop::kUnclean : LastStop::kClean);
+}
+
+std::optional<State> ElectMostComplete(const State& state, const Logs& logs, const Brokers& alive) {
+  return NeedsLogs(state) ? ElectOneOf(state.replicas, Election::kOffline, state, alive, logs) : std::nullopt;
+}
+
+std::optional<State> ElectUnclean(const State& state, const Logs& logs, const Brokers& alive) {
+  return state.leader < 0 ? ElectOneOf(state.replicas, Election::kUnclean, state, alive, logs) : std::nullopt;
 }
 
 std::optional<State> MoveLeader(const State& state, int32_t broker, const Brokers& alive) {

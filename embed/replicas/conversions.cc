@@ -79,6 +79,7 @@ Replicas::Stored ToStored(const PartitionLog& log) {
                           .log_dir = std::filesystem::path(log.directory()).parent_path()};
   if (const auto id = log.topic_id()) stored.topic_id = ToTopicId(*id);
   if (const auto epoch = log.latest_epoch()) stored.leader_epoch = epoch->value;
+  for (const auto& [epoch, start] : log.epochs().entries()) stored.epoch_starts[epoch.value] = start.value;
   return stored;
 }
 
@@ -124,6 +125,7 @@ Replicas::IsrChange ToIsrChange(const IsrProposal& proposal) {
                              .leader_epoch = proposal.leader_epoch.value,
                              .partition_epoch = proposal.partition_epoch};
   for (const BrokerId broker : proposal.isr) change.isr.push_back(broker.value);
+  change.broker_epochs = proposal.registration_epochs;
   return change;
 }
 

@@ -34,6 +34,8 @@ Replicas::Engine::Engine(ReplicasSettings settings, const Options& options)
     const auto found = topics_.find(topic);
     return found == topics_.end() ? settings_.topics : found->second;
   };
+  settings_.replicas.fetcher.replica_epoch = &broker_epoch_;
+  settings_.replicas.registration_epoch = [this](BrokerId broker) { return EpochOf(broker); };
   if (on_readable_)
     settings_.replicas.on_high_watermark = [this](const TopicPartition& partition) { OnHighWatermark(partition); };
 }
@@ -59,7 +61,9 @@ absl::Status Replicas::Engine::OpenAll() {
                             .ends_if_a_log_dir_fails = false};
   SLIP_ASSIGN_OR_RETURN(
       broker_, Broker::Open(io, SystemFileIo(), *queue_, config, [this](const std::string& line) { Notice(line); }));
-  broker_->catalog().ReleaseAll();  // the embedder says what this broker leads
+  clean_stop_epoch_ = broker_->logs().previous_broker_epoch();
+  broker_->logs().SetBrokerEpoch(clean_stop_epoch_);  // a process that never registers loses nothing
+  broker_->catalog().ReleaseAll();                    // the embedder says what this broker leads
   replicas_ = std::make_unique<ReplicaManager>(io, settings_.replicas, broker_->logs(), broker_->catalog(), controller_,
                                                [this](const FollowNotice& notice) { Notice(notice); });
   waiting_reads_ = std::make_unique<WaitingReads>(io, broker_->catalog(), *replicas_, broker_->service().delayed());
@@ -196,6 +200,40 @@ void Replicas::Engine::OnHighWatermark(const TopicPartition& partition) {
     }
     on_readable_({readable.begin(), readable.end()});
   });
+}
+
+int64_t Replicas::Engine::EpochOf(BrokerId broker) const {
+  if (broker == settings_.replicas.broker) return broker_epoch_;
+  const auto known = broker_epochs_.find(broker);
+  return known == broker_epochs_.end() ? -1 : known->second;
+}
+
+Replicas::Status Replicas::Engine::SetBrokerEpoch(int64_t epoch) {
+  if (epoch < 0) return {Code::kInvalidArgument, absl::StrCat("broker epoch ", epoch, " is below 0")};
+  const auto set = [&]() -> asio::awaitable<Status> {
+    if (closing_) co_return ToStatus(Closed());
+    if (epoch < broker_epoch_)
+      co_return Status{Code::kStale, absl::StrCat("this broker has epoch ", broker_epoch_.load(), " already")};
+    broker_epoch_ = epoch;
+    broker_->logs().SetBrokerEpoch(epoch);
+    co_return Status();
+  };
+  return control_.Await<Status>(set).value_or(ToStatus(Closed()));
+}
+
+absl::Status Replicas::Engine::SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs) {
+  const auto set = [&]() -> asio::awaitable<absl::Status> {
+    if (closing_) co_return Closed();
+    bool has_changed = false;
+    for (const auto& [id, epoch] : epochs) {
+      if (BrokerId{id} == settings_.replicas.broker || epoch <= EpochOf(BrokerId{id})) continue;
+      broker_epochs_[BrokerId{id}] = epoch;
+      has_changed = true;
+    }
+    if (has_changed) replicas_->OnBrokersChanged();
+    co_return absl::OkStatus();
+  };
+  return control_.Await<absl::Status>(set).value_or(Closed());
 }
 
 absl::StatusOr<DeltaResult> Replicas::Engine::Apply(MetadataDelta delta) {

@@ -35,6 +35,9 @@ class Replicas::Engine final : private Cluster, private LogAccess {
 
   absl::Status Open();  // once
   const std::string& address() const { return address_; }
+  int64_t clean_stop_epoch() const { return clean_stop_epoch_; }
+  Status SetBrokerEpoch(int64_t epoch);
+  absl::Status SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs);
   // kCancelled: closed. kInternal: an exception has ended the control thread; the one of this call is thrown.
   absl::StatusOr<DeltaResult> Apply(MetadataDelta delta);
   // Calls `done` on the thread of the callbacks of Append.
@@ -71,6 +74,7 @@ class Replicas::Engine final : private Cluster, private LogAccess {
   asio::awaitable<void> WaitToRead(TopicPartition partition, Offset offset, size_t bytes_min,
                                    std::chrono::milliseconds wait);
   void OnHighWatermark(const TopicPartition& partition);
+  int64_t EpochOf(BrokerId broker) const;  // -1: unknown
   void ReportOfflineLogDirs();
   void ReportLeadersWithoutAddress();
 
@@ -78,6 +82,7 @@ class Replicas::Engine final : private Cluster, private LogAccess {
   void ChangeRequests(RequestTable& requests) override;
   std::optional<GroupHost> FindGroupHost() const override { return std::nullopt; }
   ReplicaManager* replicas() override { return replicas_.get(); }
+  bool IsCurrent(BrokerId broker, int64_t epoch) const override { return epoch < 0 || epoch >= EpochOf(broker); }
   void OnMaintained() override;
 
   void Notice(const FollowNotice& notice);
@@ -94,7 +99,9 @@ class Replicas::Engine final : private Cluster, private LogAccess {
   const std::function<void(const std::string&)> on_notice_;
   const std::function<void(const Event&)> on_event_;
   const std::function<void(const std::vector<Partition>&)> on_readable_;
-  std::string address_;  // set by Open
+  std::string address_;                    // set by Open
+  int64_t clean_stop_epoch_ = -1;          // likewise
+  std::atomic<int64_t> broker_epoch_{-1};  // read by the fetcher threads
   ControlThread control_;
   CallbackThread callbacks_;         // on_isr_changes, on_notice and on_event
   CallbackThread record_callbacks_;  // of appends and reads: of their own, as the others may wait for an append
@@ -108,6 +115,7 @@ class Replicas::Engine final : private Cluster, private LogAccess {
   std::set<std::filesystem::path> offline_;    // log dirs that were reported
   std::set<BrokerId> without_address_;         // leaders that were reported
   std::map<std::string, TopicConfig> topics_;  // with settings of their own
+  std::map<BrokerId, int64_t> broker_epochs_;  // of the others
   bool is_open_ = false, closing_ = false;
 
   std::mutex readable_mutex_;

@@ -57,6 +57,16 @@ Status Replicas::SetBrokers(const std::map<int32_t, std::string>& addresses) {
   });
 }
 
+int64_t Replicas::clean_stop_epoch() const { return engine_->clean_stop_epoch(); }
+
+Status Replicas::SetBrokerEpoch(int64_t epoch) {
+  return WithoutExceptions([&] { return engine_->SetBrokerEpoch(epoch); });
+}
+
+Status Replicas::SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs) {
+  return WithoutExceptions([&] { return ToStatus(engine_->SetBrokerEpochs(epochs)); });
+}
+
 Status Replicas::Become(const State& state) { return BecomeAll({state}).front(); }
 
 std::vector<Status> Replicas::BecomeAll(const std::vector<State>& states) {

@@ -1,5 +1,6 @@
 // A broker: keeps replicas as the controller says, and serves producers and consumers.
 //   broker ID CONTROLLER_PORT CLIENT_PORT DIRECTORY
+#include <slipstream/controller.h>
 #include <slipstream/records.h>
 #include <slipstream/replicas.h>
 
@@ -27,7 +28,7 @@ class BrokerProcess {
     options.cluster_id = "example";
     options.log_dirs = {directory};
     options.listen = "127.0.0.1:0";
-    options.properties = {{"min.insync.replicas", "2"}};
+    options.properties = {{"min.insync.replicas", std::to_string(kMinIsr)}};
     options.on_isr_changes = [this](const std::vector<Replicas::IsrChange>& changes) {
       for (const Replicas::IsrChange& change : changes) {
         std::ostringstream request;
@@ -45,12 +46,22 @@ class BrokerProcess {
     const std::lock_guard guard(mutex_);
     const std::string address = replicas_->address();
     std::ostringstream request;
-    request << "heartbeat " << id_ << ' ' << address.substr(address.find(':') + 1) << ' ' << client_port_ << ' '
-            << run_;
+    request << "heartbeat " << id_ << ' ' << address.substr(address.find(':') + 1) << ' ' << client_port_ << ' ' << run_
+            << ' ' << epoch_ << ' ' << replicas_->clean_stop_epoch();
     const std::optional<std::string> response = Ask(controller_port_, request.str());
     if (!response) return;
     ClusterState cluster;
     std::istringstream(*response) >> cluster;
+    if (!cluster.registrations.contains(id_)) return;  // the response was cut off
+    if (cluster.registrations[id_].run != run_) {
+      std::printf("another process is broker %d now\n", id_);
+      std::_Exit(EXIT_FAILURE);
+    }
+    epoch_ = cluster.registrations[id_].epoch;
+    Report(replicas_->SetBrokerEpoch(epoch_));
+    std::map<int32_t, int64_t> epochs;
+    for (const auto& [id, registration] : cluster.registrations) epochs[id] = registration.epoch;
+    Report(replicas_->SetBrokerEpochs(epochs));
 
     std::map<int32_t, std::string> addresses;
     for (const auto& [id, broker] : cluster.brokers)
@@ -60,6 +71,7 @@ class BrokerProcess {
     for (const auto& [partition, state] : cluster.partitions)
       if (std::ranges::find(state.replicas, id_) != state.replicas.end()) mine.push_back(state);
     for (const Replicas::Status& status : replicas_->BecomeAll(mine)) Report(status);
+    if (std::ranges::any_of(mine, slipstream::controller::NeedsLogs)) ReportLogs(cluster);
   }
 
   std::string Handle(const std::string& request) {
@@ -78,6 +90,17 @@ class BrokerProcess {
   }
 
  private:
+  // No replica is known to have all records, so the controller compares their logs.
+  void ReportLogs(const ClusterState& cluster) {
+    for (const Replicas::Stored& log : replicas_->stored()) {
+      const auto state = cluster.partitions.find(log.partition);
+      if (state == cluster.partitions.end() || !slipstream::controller::NeedsLogs(state->second)) continue;
+      std::ostringstream request;
+      request << "log " << id_ << ' ' << state->second.leader_epoch << ' ' << log;
+      Ask(controller_port_, request.str());
+    }
+  }
+
   std::string Produce(const Replicas::Partition& partition, const std::string& value) {
     std::vector<std::byte> batch = Replicas::MakeBatch({{.value = value}});
     int64_t offset = 0;
@@ -108,6 +131,7 @@ class BrokerProcess {
   const int controller_port_, client_port_;
   const int64_t run_;
   std::mutex mutex_;
+  int64_t epoch_ = -1;  // under the mutex: the broker epoch of this process
   std::unique_ptr<Replicas> replicas_;
 };
 

@@ -19,7 +19,7 @@ class Controller {
  public:
   explicit Controller(std::string file) : file_(std::move(file)) {
     std::ifstream(file_) >> cluster_;
-    // They count as alive until they are silent. Otherwise the first one that is heard would lead everything.
+    // They count as alive until they are silent.
     for (const auto& [id, broker] : cluster_.brokers) heard_at_[id] = Clock::now();
   }
 
@@ -30,6 +30,7 @@ class Controller {
     const std::lock_guard guard(mutex_);
     if (what == "heartbeat") OnHeartbeat(words);
     if (what == "isr") OnIsrChange(words);
+    if (what == "log") OnLog(words);
     if (what == "create") Create(words);
     return Store();
   }
@@ -50,20 +51,38 @@ class Controller {
   void OnHeartbeat(std::istream& words) {
     int32_t id = 0;
     Broker broker;
-    words >> id >> broker.replication_port >> broker.client_port >> broker.run;
+    Registration own;  // as the process knows it
+    int64_t clean_stop_epoch = -1;
+    words >> id >> broker.replication_port >> broker.client_port >> own.run >> own.epoch >> clean_stop_epoch;
+    Registration& newest = cluster_.registrations[id];
+    const bool is_new = own.run != newest.run;
+    if (is_new && own.epoch >= 0) return;  // it was replaced, as the response shows it
     heard_at_[id] = Clock::now();
-    const bool has_started = cluster_.brokers[id].run != broker.run;
-    cluster_.brokers[id] = broker;
-    if (!has_started) return;
+    const bool was_dead = cluster_.brokers.insert_or_assign(id, broker).second;
+    if (!is_new && !was_dead) return;
+    const auto stop = is_new ? controller::LastStopOf(newest.epoch, clean_stop_epoch) : controller::LastStop::kClean;
+    if (is_new) newest = {own.run, newest.epoch + 1};
     for (const auto& [partition, state] : std::map(cluster_.partitions))
-      Change(controller::BrokerStarted(state, id, Alive()));
+      Change(controller::BrokerStarted(state, id, Alive(), stop));
   }
 
   void OnIsrChange(std::istream& words) {
     Replicas::IsrChange change;
     words >> change;
+    controller::BrokerEpochs epochs;
+    for (const auto& [id, registration] : cluster_.registrations) epochs[id] = registration.epoch;
     const auto known = cluster_.partitions.find(change.partition);
-    if (known != cluster_.partitions.end()) Change(controller::AcceptIsr(known->second, change, Alive()));
+    if (known != cluster_.partitions.end()) Change(controller::AcceptIsr(known->second, change, Alive(), epochs));
+  }
+
+  void OnLog(std::istream& words) {
+    int32_t id = 0, leader_epoch = 0;
+    Replicas::Stored log;
+    words >> id >> leader_epoch >> log;
+    const auto known = cluster_.partitions.find(log.partition);
+    if (known == cluster_.partitions.end() || known->second.leader_epoch != leader_epoch) return;
+    logs_[log.partition][id] = log;
+    Change(controller::ElectMostComplete(known->second, logs_[log.partition], Alive()));
   }
 
   void Create(std::istream& words) {
@@ -74,7 +93,8 @@ class Controller {
     if (cluster_.partitions.contains(partition)) return;
     const auto topic_id = static_cast<uint8_t>(cluster_.partitions.size() + 1);
     for (const std::vector<int32_t>& replicas : controller::SpreadReplicas(Alive(), partitions, factor)) {
-      Change(controller::Create(partition, {topic_id}, replicas, Alive()));
+      if (const auto first = controller::Create(partition, {topic_id}, replicas, Alive()))
+        Change(controller::SetMinIsr(*first, kMinIsr).value_or(*first));
       ++partition.index;
     }
   }
@@ -86,7 +106,9 @@ class Controller {
   }
 
   void Change(const std::optional<Replicas::State>& next) {
-    if (next) cluster_.partitions[next->partition] = *next;
+    if (!next) return;
+    cluster_.partitions[next->partition] = *next;
+    logs_.erase(next->partition);
   }
 
   // Returns the state as text, once it is on the disk: what a broker has heard must still hold after a power cut.
@@ -112,6 +134,7 @@ class Controller {
   const std::string file_;
   std::mutex mutex_;
   ClusterState cluster_;
+  std::map<Replicas::Partition, controller::Logs> logs_;  // reported since the partition's last change
   std::string stored_;
   std::map<int32_t, Clock::time_point> heard_at_;
 };

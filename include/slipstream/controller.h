@@ -7,10 +7,15 @@
 //   }
 //
 // Each function returns the next state of a partition, or nullopt if nothing changes. `alive`: the ids of the brokers
-// that can lead now. A leader is always chosen from the in-sync replicas (ISR), so no acknowledged record is lost.
+// that can lead now.
+//
+// The in-sync replicas (ISR) have all records that were acknowledged with Acks::kAll. So have the eligible replicas
+// (KIP-966), which left an ISR that then was too small to acknowledge more. One of these leads. A broker that has not
+// stopped cleanly is neither, provided that you tell BrokerStarted how it stopped.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -21,11 +26,15 @@ namespace slipstream::controller {
 
 using State = Replicas::State;
 using Brokers = std::set<int32_t>;
+using BrokerEpochs = std::map<int32_t, int64_t>;  // by broker id: the epoch that its newest process was given
 
 // Returns the first state of a partition. The first of `replicas` that is alive leads, and all that are alive are in
 // sync. nullopt: none is alive.
 std::optional<State> Create(const Replicas::Partition& partition, const Replicas::TopicId& topic_id,
                             const std::vector<int32_t>& replicas, const Brokers& alive);
+// Sets State::min_isr; without it no replica is eligible. Call it for a new partition too. To raise
+// min.insync.replicas, first call Replicas::Configure on all brokers; to lower it, first store this state.
+std::optional<State> SetMinIsr(const State& state, int32_t min_isr);
 // Returns the replicas for the partitions 0 to `partitions` - 1 of a topic, `factor` for each. Every broker leads as
 // many as the others, as far as that is possible. Empty: there are fewer brokers than `factor`.
 std::vector<std::vector<int32_t>> SpreadReplicas(const Brokers& brokers, int32_t partitions, int16_t factor);
@@ -33,15 +42,41 @@ std::vector<std::vector<int32_t>> SpreadReplicas(const Brokers& brokers, int32_t
 // Decides on a change of the ISR that a leader wants. Refuses it, by a new partition epoch with the old ISR, if a
 // member is not alive. nullopt: the change is based on an older state, and the leader has yet to hear of this one.
 std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive);
+// Also refuses it if the leader knows a member by another broker epoch than its newest (KIP-903).
+std::optional<State> AcceptIsr(const State& state, const Replicas::IsrChange& change, const Brokers& alive,
+                               const BrokerEpochs& epochs);
 
 // Call these for each partition with a replica on the broker. `alive` is without the broker that has died, or is about
-// to stop, and with the one that has started. Another in-sync replica leads, if the broker did. Without one that is
-// alive, the partition waits without a leader.
+// to stop, and with the one that has started. Another in-sync replica leads, if the broker did, or else an eligible
+// one. Without one that is alive, the partition waits without a leader.
 std::optional<State> BrokerDied(const State& state, int32_t broker, const Brokers& alive);
-// A partition without a leader gets one. Otherwise the broker leaves the ISR until it has caught up, and a new leader
-// epoch begins: also if nobody has noticed that it was down. A controller that restarts must go on with the `alive`
-// that it had, or the first broker to come back would lead, even if it has lost records that the others have.
+
+enum class LastStop {
+  kClean,    // also for a process that was declared dead, but has run on
+  kUnclean,  // it may have lost records
+};
+// `given`: the broker epoch of its last process; -1: there was none. `found`: its Replicas::clean_stop_epoch.
+inline LastStop LastStopOf(int64_t given, int64_t found) {
+  return given >= 0 && found == given ? LastStop::kClean : LastStop::kUnclean;
+}
+// A partition without a leader gets one, if it can. Otherwise the broker leaves the ISR until it has caught up, and a
+// new leader epoch begins: also if nobody has noticed that it was down. After an unclean stop the broker leads at once
+// only if it has the only replica.
+std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive, LastStop stop);
+// As above, with kUnclean if state.min_isr is above 1. Otherwise it takes the stop for clean: the last member of the
+// ISR then leads even with an empty disk, and the others truncate their logs. A controller that restarts must go on
+// with the `alive` that it had, or the first broker to come back would lead.
 std::optional<State> BrokerStarted(const State& state, int32_t broker, const Brokers& alive);
+
+// By broker id: the partition's entry in Replicas::stored, taken after Become with the current state.
+using Logs = std::map<int32_t, Replicas::Stored>;
+// Returns true if no replica is known to have all records. The brokers must then report their logs.
+inline bool NeedsLogs(const State& state) { return state.leader < 0 && state.isr.empty() && state.eligible.empty(); }
+// For such a partition: elects the replica with the most complete log. nullopt: one has not reported, or is not alive.
+std::optional<State> ElectMostComplete(const State& state, const Logs& logs, const Brokers& alive);
+// For an operator who gives up on the replicas that are away: elects the best one that is alive. May lose acknowledged
+// records. nullopt: the partition has a leader, or no replica is alive.
+std::optional<State> ElectUnclean(const State& state, const Logs& logs, const Brokers& alive);
 
 // Makes an in-sync replica the leader. nullopt: it is that already, not in sync, or not alive.
 std::optional<State> MoveLeader(const State& state, int32_t broker, const Brokers& alive);

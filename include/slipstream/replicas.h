@@ -75,6 +75,11 @@ class Replicas final {
     std::vector<int32_t> replicas, isr;  // broker ids
     int32_t leader = -1;                 // its broker id; -1: none
     int32_t leader_epoch = 0, partition_epoch = 0;
+
+    // For the functions of controller.h; the controller must store them too. Become ignores them.
+    int32_t min_isr = 1;                      // at most the min.insync.replicas of the topic on any of its brokers
+    std::vector<int32_t> eligible = {};       // outside the ISR, but with all acknowledged records
+    std::vector<int32_t> last_eligible = {};  // were in the ISR or eligible until they stopped uncleanly
   };
 
   // A change of the ISR that a leader wants. The controller makes it if it has the same two epochs for the partition:
@@ -83,6 +88,7 @@ class Replicas final {
     Partition partition;
     int32_t leader_epoch = 0, partition_epoch = 0;
     std::vector<int32_t> isr;
+    std::vector<int64_t> broker_epochs = {};  // of each member of `isr`, as SetBrokerEpochs has it; -1: unknown
   };
 
   // What happened, for a log file and for programs.
@@ -136,6 +142,17 @@ class Replicas final {
   std::string address() const;  // where followers fetch, with the real port
   // Says where other brokers' Replicas listen, by broker id. Brokers that are not named keep their address.
   Status SetBrokers(const std::map<int32_t, std::string>& addresses);
+
+  // A broker epoch names one process of a broker: the controller gives a higher one to each that starts.
+  // Returns the epoch that the last process had when it closed these log dirs. -1: it had none or did not close them,
+  // or a log dir or log is missing or new. Pass it to the controller, which then knows whether records may be lost.
+  int64_t clean_stop_epoch() const;
+  // Sets the epoch of this process, before the first Become. Its fetches carry it, and Close writes it to the log dirs.
+  // kInvalidArgument: it is below 0. kStale: it is below that of an earlier call.
+  Status SetBrokerEpoch(int64_t epoch);
+  // Sets the epochs of other brokers, by broker id; never lowers one. As a leader this broker then does not count the
+  // fetches of a process that was replaced.
+  Status SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs);
 
   // Becomes the leader or a follower of a partition, and returns when it is one. Creates the log if there is none. A
   // follower truncates what its leader does not have. kStale: this broker has a newer state already.
@@ -204,6 +221,7 @@ class Replicas final {
     int64_t log_start = 0, log_end = 0, high_watermark = 0;
     uint64_t bytes = 0;
     std::filesystem::path log_dir;
+    std::map<int32_t, int64_t> epoch_starts = {};  // the first offset of each leader epoch
   };
   // Returns what the log dirs hold, by partition, also what Become has not named since Open. Asks for one partition
   // after the other, so do not call it every second if there are thousands.

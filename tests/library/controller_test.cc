@@ -83,6 +83,70 @@ TEST(ControllerTest, ARestartThatNobodyNoticedCountsAsADeath) {
   EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, 1), 1, {1, 2})), "1 / 1 / 12, 6, 10") << "nobody else can lead";
 }
 
+// Broker 1 leads; 3, 2 and 1 die in this order.
+State AfterAllHaveDied(int32_t min_isr) {
+  State state = Of({1, 2, 3}, {1, 2, 3}, 1);
+  state = SetMinIsr(state, min_isr).value_or(state);
+  Brokers alive{1, 2, 3};
+  for (const int32_t broker : {3, 2, 1}) {
+    alive.erase(broker);
+    state = BrokerDied(state, broker, alive).value_or(state);
+  }
+  return state;
+}
+
+Replicas::Stored LogUpTo(int64_t end) {
+  return {.partition = {"orders", 0}, .topic_id = {1}, .log_end = end, .log_dir = {}, .epoch_starts = {{0, 0}}};
+}
+
+// What happened: the last member of the ISR came back with an empty disk, led, and the others truncated their logs.
+TEST(ControllerTest, AnUncleanLastMemberWaitsForAnEligibleReplica) {
+  State state = AfterAllHaveDied(2);
+  EXPECT_THAT(state.eligible, ElementsAre(2));
+  EXPECT_EQ(Print(BrokerStarted(state, 1, {1}, LastStop::kClean)), "1 / 1 / 123, 7, 14");
+  EXPECT_EQ(Print(BrokerStarted(state, 1, {1})), "-1 /  / 123, 7, 14") << "how it stopped is not known";
+  state = BrokerStarted(state, 1, {1}, LastStop::kUnclean).value_or(state);
+  EXPECT_EQ(Print(state), "-1 /  / 123, 7, 14");
+  EXPECT_EQ(Print(BrokerStarted(state, 3, {1, 3}, LastStop::kClean)), "nothing");
+  EXPECT_EQ(Print(BrokerStarted(state, 2, {1, 2}, LastStop::kClean)), "2 / 2 / 123, 8, 15");
+  EXPECT_EQ(Print(ElectUnclean(state, {{1, LogUpTo(0)}, {3, LogUpTo(5)}}, {1, 3})), "3 / 3 / 123, 8, 15");
+}
+
+TEST(ControllerTest, WithoutACompleteReplicaTheLongestLogLeads) {
+  for (const int32_t min_isr : {1, 2}) {
+    State state = AfterAllHaveDied(min_isr);
+    Brokers alive;
+    for (const int32_t broker : {1, 2, 3}) {
+      alive.insert(broker);
+      state = BrokerStarted(state, broker, alive, LastStop::kUnclean).value_or(state);
+    }
+    ASSERT_TRUE(NeedsLogs(state));
+    Logs logs{{1, LogUpTo(0)}, {2, LogUpTo(100)}};
+    EXPECT_EQ(Print(ElectMostComplete(state, logs, alive)), "nothing");
+    logs[3] = LogUpTo(90);
+    EXPECT_EQ(ElectMostComplete(state, logs, alive).value_or(state).leader, 2);
+  }
+}
+
+TEST(ControllerTest, AnUncleanRestartThatNobodyNoticedEndsTheLeadership) {
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1}, 1), 1, {1, 2}, LastStop::kUnclean)), "-1 /  / 12, 6, 10");
+  EXPECT_EQ(Print(BrokerStarted(Of({1, 2}, {1, 2}, 1), 1, {1, 2}, LastStop::kUnclean)), "2 / 2 / 12, 6, 10");
+  EXPECT_EQ(Print(BrokerStarted(Of({1}, {1}, 1), 1, {1}, LastStop::kUnclean)), "1 / 1 / 1, 6, 10");
+}
+
+TEST(ControllerTest, OnlyTheEpochOfTheLastProcessMeansACleanStop) {
+  EXPECT_EQ(LastStopOf(7, 7), LastStop::kClean);
+  EXPECT_EQ(LastStopOf(7, 6), LastStop::kUnclean);
+  EXPECT_EQ(LastStopOf(-1, -1), LastStop::kUnclean);
+}
+
+TEST(ControllerTest, AReplacedProcessDoesNotJoinTheIsr) {
+  const State state = Of({1, 2}, {1}, 1);
+  const Replicas::IsrChange change{state.partition, 5, 9, {1, 2}, {10, 20}};
+  EXPECT_EQ(Print(AcceptIsr(state, change, {1, 2}, {{1, 10}, {2, 20}})), "1 / 12 / 12, 5, 10");
+  EXPECT_EQ(Print(AcceptIsr(state, change, {1, 2}, {{1, 10}, {2, 21}})), "1 / 1 / 12, 5, 10");
+}
+
 TEST(ControllerTest, OnlyALivingInSyncReplicaTakesOver) {
   const State state = Of({1, 2, 3}, {1, 2}, 1);
   EXPECT_EQ(Print(MoveLeader(state, 2, {1, 2, 3})), "2 / 12 / 123, 6, 10");
