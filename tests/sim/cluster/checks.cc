@@ -61,19 +61,24 @@ void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, std::optio
   CheckIsr(partition);
 }
 
-// INV-01 before the election: the controller may make any member of its ISR the leader at any time.
+// INV-01 before the election: the controller may make any member of its ISR, or an eligible replica, the leader at any
+// time.
 void Checks::CheckIsr(int32_t partition) {
   const Truth& truth = truths_[static_cast<size_t>(partition)];
   if (truth.committed.empty() || truth.excuses > 0) return;
   const size_t last = truth.committed.size() - 1;
-  for (const BrokerId member : truth.now.isr) {
+  // BeginToLead judges a leader that was elected by its log.
+  if (truth.without_complete.lower_bound(truth.newest) != truth.without_complete.end()) return;
+  std::vector<BrokerId> members = truth.now.isr;
+  members.insert(members.end(), truth.now.eligible.begin(), truth.now.eligible.end());
+  for (const BrokerId member : members) {
     const Copy& copy = CopyOf(partition, member.value);
-    // After a power cut it stays a member until the controller knows of the restart, or if it is the last one.
-    const bool is_excused = copy.lost_power && (!copy.is_assigned || truth.last_in_isr.contains(member));
+    // After a power cut it stays a member until the controller knows of the restart.
+    const bool is_excused = copy.lost_power && !copy.is_assigned;
     const bool has_it = last < copy.batches.size() ? copy.batches[last] == truth.committed[last]
                                                    : copy.end_at_crash >= truth.committed[last].next;
     if (!is_excused && !has_it)
-      Report("INV-01", partition, "node ", member.value, " is in the ISR and lacks the committed ",
+      Report("INV-01", partition, "node ", member.value, " is in the ISR or eligible, and lacks the committed ",
              truth.committed[last].ToString());
   }
 }
@@ -136,17 +141,19 @@ void Checks::BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch) {
   trace_.Tell("node ", node, " leads ", kTopic, "-", partition, " in epoch ", epoch.value, " from offset ",
               copy.end.value);
   if (epoch <= truth.newest) return;  // it heard of it late
-  truth.newest = epoch;
+  const auto compared = truth.without_complete.lower_bound(std::exchange(truth.newest, epoch));
   truth.newest_leader = node;
   const size_t common = CommonWithCommitted(truth, copy);
-  const bool lost_power = std::exchange(copy.lost_power, false);
+  copy.lost_power = false;
   copy.below_high_watermark = 0;
   copy.outdated = false;  // what it has counts from now on
   if (common == truth.committed.size()) return;
-  if (!lost_power || !truth.last_in_isr.contains(BrokerId{node}))
+  const auto has_more = [&](const Copy& other) { return CommonWithCommitted(truth, other) > common; };
+  if (compared == truth.without_complete.end() || *compared >= epoch ||
+      std::ranges::any_of(copies_[static_cast<size_t>(partition)], has_more))
     return Report("INV-01", partition, "node ", node, " leads in epoch ", epoch.value, " and lacks the committed ",
                   truth.committed[common].ToString());
-  trace_.Tell("excused: the last member of the ISR lost its newest records with its power");
+  trace_.Tell("excused: every replica has lost the newest records");
   ++truth.excuses;
   truth.committed.resize(common);
   for (Copy& other : copies_[static_cast<size_t>(partition)]) other.outdated = true;
@@ -196,34 +203,31 @@ void Checks::OnStarted(int32_t node, Process& process, SimulatedDisk& disk, bool
   }
 }
 
-// Before the leadership that follows from it is taken over.
-void Checks::LookAtRegistration(BrokerId broker) {
-  for (Truth& truth : truths_) {
-    const std::vector<BrokerId>& isr = truth.now.isr;
-    const bool is_member = std::ranges::find(isr, broker) != isr.end();
-    const bool is_last =
-        std::ranges::none_of(isr, [&](BrokerId member) { return member != broker && registrations_.contains(member); });
-    if (is_member && is_last)
-      truth.last_in_isr.insert(broker);
-    else
-      truth.last_in_isr.erase(broker);
+void Checks::OnDiskLost(int32_t node) {
+  for (int32_t partition = 0; partition < static_cast<int32_t>(truths_.size()); ++partition) {
+    Copy& copy = CopyOf(partition, node);
+    copy = {.lost_power = true, .end_before_loss = std::max({copy.end, copy.end_at_crash, copy.end_before_loss})};
   }
 }
 
-void Checks::LookAtController(const ControllerContext& context) {
-  for (const auto& [broker, live] : context.brokers) {
-    const auto known = registrations_.find(broker);
-    if (known == registrations_.end() || known->second != live.epoch) LookAtRegistration(broker);
+bool Checks::OthersHaveAll(int32_t node) const {
+  for (size_t partition = 0; partition < truths_.size(); ++partition) {
+    const Truth& truth = truths_[partition];
+    const auto has_all = [&](const Copy& copy) {
+      return &copy != &copies_[partition][static_cast<size_t>(node)] &&
+             CommonWithCommitted(truth, copy) == truth.committed.size();
+    };
+    if (std::ranges::none_of(copies_[partition], has_all)) return false;
   }
-  registrations_.clear();
-  for (const auto& [broker, live] : context.brokers) registrations_[broker] = live.epoch;
+  return true;
+}
+
+void Checks::LookAtController(const ControllerContext& context) {
   for (const auto& [name, leadership] : context.leadership) {
     Truth& truth = truths_[static_cast<size_t>(name.partition)];
     if (leadership == truth.now) continue;
-    std::string isr;
-    for (const BrokerId member : leadership.isr) absl::StrAppend(&isr, " ", member.value);
-    trace_.Tell("controller: ", name.ToString(), " is led by ", leadership.leader.value, " in epoch ",
-                leadership.leader_epoch.value, ", ISR", isr, ", partition epoch ", leadership.partition_epoch);
+    trace_.Tell("controller: ", name.ToString(), ": ", leadership.ToString());
+    if (leadership.isr.empty() && leadership.eligible.empty()) truth.without_complete.insert(leadership.leader_epoch);
     truth.now = leadership;
     CheckIsr(name.partition);
   }

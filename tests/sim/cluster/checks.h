@@ -2,8 +2,8 @@
 // the high watermark, who leads.
 //
 // A batch is committed once a leader has it below its high watermark. From then on every later leader has it, and no
-// replica has another one there below its own high watermark. The one excuse: the last member of the ISR lost its
-// newest records with its power. These cases are counted.
+// replica has another one there below its own high watermark. The one excuse: every replica that had it has lost it,
+// with its power or its disk, and the controller knew that none was complete. These cases are counted.
 #pragma once
 
 #include <map>
@@ -41,8 +41,11 @@ class Checks {
 
   // After each step of a broker's process; `disk`: its own.
   void Look(int32_t node, Process& process, SimulatedDisk& disk);
-  // A process has opened its logs. `lost_power`: the one before it ended with a power cut.
+  // A process has opened its logs. `lost_power`: the one before it ended with a power cut, or lost its disk.
   void OnStarted(int32_t node, Process& process, SimulatedDisk& disk, bool lost_power);
+  void OnDiskLost(int32_t node);
+  // Returns true if each partition has all its committed batches on another node.
+  bool OthersHaveAll(int32_t node) const;
   // The controller has decided something.
   void LookAtController(const ControllerContext& context);
 
@@ -86,12 +89,11 @@ class Checks {
     int32_t newest_leader = 0;
     uint64_t excuses = 0;
     std::vector<std::pair<Offset, uint32_t>> acknowledged;
-    Leadership now;                  // as the controller has it
-    std::set<BrokerId> last_in_isr;  // when they registered last, nobody else of the ISR was alive
+    Leadership now;                          // as the controller has it
+    std::set<LeaderEpoch> without_complete;  // in which the controller knew of no complete replica
   };
 
   void Look(int32_t node, int32_t partition, PartitionLog& log, std::optional<LeaderEpoch> leads_in);
-  void LookAtRegistration(BrokerId broker);
   void Truncate(int32_t partition, int32_t node, Offset end);
   void ReadNew(int32_t partition, int32_t node, PartitionLog& log, bool leads);
   void BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch);
@@ -107,9 +109,8 @@ class Checks {
   }
 
   sim::Trace& trace_;
-  std::vector<Truth> truths_;                  // by partition
-  std::vector<std::vector<Copy>> copies_;      // by partition and node
-  std::map<BrokerId, int64_t> registrations_;  // as the controller has them, by broker
+  std::vector<Truth> truths_;              // by partition
+  std::vector<std::vector<Copy>> copies_;  // by partition and node
   uint64_t elections_ = 0;
 };
 

@@ -16,6 +16,7 @@ void Faults::AfterStep(const Node& node) {
   WatchProposals(node);
   const ControllerService* const controller = node.process->controller();
   if (controller == nullptr) return;
+  LetLastMembersLoseDisks(controller->context());  // first: the next one notes the ISRs
   LetNewMembersTakeOver(controller->context());
   LetNewLeadersFail(controller->context());
 }
@@ -77,6 +78,8 @@ void Faults::Begin() {
     MoveLeader({kTopic, static_cast<int32_t>(partition)}, BrokerId{node.number});
   });
   Every(options_.slow_disk_every, [this](Node& node) { SlowDown(node); });
+  Every(options_.empty_disk_every, [this](Node& node) { LoseDisk(node); });
+  Every(options_.replace_every, [this](Node& node) { Replace(node); });
 }
 
 void Faults::SlowDown(Node& node) {
@@ -85,13 +88,48 @@ void Faults::SlowDown(Node& node) {
   scheduler_.After(random_.WaitUpTo(Ms(3000)), [this, &node] { node.disk_options = options_.disk; });
 }
 
-// They keep their power: else all members of the ISR could lose the same records.
+// Without their power, all replicas may lose the same records.
 void Faults::KillAll() {
   if (healed_) return;
-  trace_.Tell("all nodes are killed");
+  const bool lose_power = random_.Chance(options_.all_lose_power);
+  trace_.Tell(lose_power ? "all nodes lose power" : "all nodes are killed");
   for (const std::unique_ptr<Node>& node : nodes_) {
-    node->next_crash = Ending::kKill;
+    node->next_crash = lose_power ? Ending::kPowerCut : Ending::kKill;
     Crash(*node, Ms(5));
+  }
+}
+
+// The controller's disk has the cluster's state.
+bool Faults::MayLoseDisk(const Node& node) const {
+  return !healed_ && node.number != Process::kController && node.process != nullptr && !node.paused &&
+         !node.disk->crashed() && checks_.OthersHaveAll(node.number);
+}
+
+void Faults::LoseDisk(Node& node) {
+  if (MayLoseDisk(node)) CrashNow(node, Ending::kDiskLost);
+}
+
+// The old process wakes up as a follower of its time, with all that it had. If it led, it wakes up once its clients and
+// followers have given up their requests: the checks know one log of each broker.
+void Faults::Replace(Node& node) {
+  if (!MayLoseDisk(node)) return;
+  trace_.Tell("node ", node.number, " is frozen and replaced");
+  node.paused = true;
+  const Ms at_least = node.process->catalog().topics().empty() ? Ms(0) : options_.request_timeout;
+  scheduler_.After(at_least + random_.WaitUpTo(options_.pause_max), [this, &node] {
+    trace_.Tell("the replaced node ", node.number, " wakes up");
+    node.paused = false;
+    scheduler_.After(random_.WaitUpTo(options_.pause_max), [this, &node] { CrashNow(node, Ending::kKill); });
+  });
+  replace_(node);
+}
+
+void Faults::LetLastMembersLoseDisks(const ControllerContext& context) {
+  for (const auto& [partition, leadership] : context.leadership) {
+    if (leadership.isr.size() != 1 || isrs_[partition].size() <= 1 || !random_.Chance(options_.last_loses_disk))
+      continue;
+    scheduler_.After(random_.WaitUpTo(Ms(100)),
+                     [this, last = leadership.isr.front()] { LoseDisk(*nodes_[static_cast<size_t>(last.value) - 1]); });
   }
 }
 

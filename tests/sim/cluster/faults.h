@@ -5,22 +5,26 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
+#include "tests/sim/cluster/checks.h"
 #include "tests/sim/cluster/node.h"
 
 namespace slipstream::cluster {
 
 class Faults {
  public:
-  // Both outlive this.
-  Faults(World& world, const Nodes& nodes)
+  // All outlive this. `replace` puts a new machine in the node's place.
+  Faults(World& world, const Nodes& nodes, const Checks& checks, std::function<void(Node&)> replace)
       : options_(world.options),
         random_(world.random),
         scheduler_(world.scheduler),
         trace_(world.trace),
         network_(world.network),
-        nodes_(nodes) {}
+        nodes_(nodes),
+        checks_(checks),
+        replace_(std::move(replace)) {}
 
   void Begin();
   // Call it after each step of a node that has a process. A node that must end has a crashed disk afterwards.
@@ -37,6 +41,10 @@ class Faults {
   void FailRack(Node& node);
   void SlowDown(Node& node);
   void KillAll();
+  bool MayLoseDisk(const Node& node) const;
+  void LoseDisk(Node& node);
+  void Replace(Node& node);
+  void LetLastMembersLoseDisks(const ControllerContext& context);
   void LetNewMembersTakeOver(const ControllerContext& context);
   void LetNewLeadersFail(const ControllerContext& context);
   void WatchProposals(const Node& leader);
@@ -51,6 +59,8 @@ class Faults {
   sim::Trace& trace_;
   Network& network_;
   const Nodes& nodes_;
+  const Checks& checks_;
+  const std::function<void(Node&)> replace_;
   std::map<TopicPartition, std::vector<BrokerId>> isrs_;  // as the controller had them last
   std::map<TopicPartition, BrokerId> leaders_;            // likewise
   std::map<int32_t, std::set<int32_t>> proposing_;        // by node: the partitions that wait for a decision on the ISR

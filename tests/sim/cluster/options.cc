@@ -65,6 +65,12 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed) {
     o.heartbeat_every = o.session_timeout / 4;
     o.away_max = Ms(20);
   }
+  if (random.Chance({1, 4})) o.all_lose_power = {1, 2};
+  if (random.Chance({1, 2})) {
+    o.empty_disk_every = MaybeEvery(random, 1000, 5000);
+    o.replace_every = MaybeEvery(random, 1000, 5000);
+    if (random.Chance({1, 2})) o.last_loses_disk = {1, static_cast<uint32_t>(random.Between(1, 3))};
+  }
   o.request_timeout = std::max(o.request_timeout, o.fetch_wait_max + 4 * o.delay_max);  // or no fetch would succeed
   return o;
 }
@@ -81,7 +87,9 @@ std::string ClusterOptions::ToString() const {
       move_every.count(), " take over ", takes_over.part, "/", takes_over.of, " cut at a proposal ",
       cut_at_proposal.part, "/", cut_at_proposal.of, " rack at a proposal ", rack_at_proposal.part, "/",
       rack_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ", fails_when_elected.part, "/",
-      fails_when_elected.of, " checkpoint ", checkpoint_every.count(), ", away within ", away_max.count(),
+      fails_when_elected.of, " all lose power ", all_lose_power.part, "/", all_lose_power.of, " empty disk ",
+      empty_disk_every.count(), " last loses disk ", last_loses_disk.part, "/", last_loses_disk.of, " replace ",
+      replace_every.count(), " checkpoint ", checkpoint_every.count(), ", away within ", away_max.count(),
       " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(), " ms, power cuts ", power_cut.part,
       "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ", fetch_wait_max.count(),
       " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);

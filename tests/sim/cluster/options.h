@@ -42,6 +42,11 @@ struct ClusterOptions {
   Ratio rack_at_proposal{0, 1};    // likewise: these followers lose power, and the controller is killed
   Ms rack_fails_every{0};          // the controller is killed while another broker loses power
   Ratio fails_when_elected{0, 1};  // of the elections: the new leader loses power before it hears of it
+  Ratio all_lose_power{0, 1};      // when all are killed
+  // These leave a replica with all committed records.
+  Ms empty_disk_every{0};       // a broker comes back with an empty disk
+  Ratio last_loses_disk{0, 1};  // likewise, when the ISR has shrunk to it
+  Ms replace_every{0};          // a process is frozen, a new one with an empty disk takes its id, and it wakes up
   Ms faults_last{5000};
 
   Ms fetch_wait_max{500}, fetch_backoff{200}, checkpoint_every{1000};

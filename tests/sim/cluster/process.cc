@@ -38,9 +38,10 @@ Process::Process(World& world, int32_t node, asio::io_context& io, std::shared_p
 Process::~Process() = default;
 
 std::unique_ptr<Process> Process::Start(World& world, int32_t node, asio::io_context& io,
-                                        std::shared_ptr<SimulatedDisk> disk, const sim::Options& disk_options) {
+                                        std::shared_ptr<SimulatedDisk> disk, const sim::Options& disk_options,
+                                        const std::string& log_dir) {
   std::unique_ptr<Process> process(new Process(world, node, io, std::move(disk), disk_options));
-  const absl::Status opened = process->Open();
+  const absl::Status opened = process->Open(log_dir);
   if (opened.ok()) return process;
   world.trace.Tell("node ", node, " does not start: ", opened.message());
   if (!process->disk_->crashed())
@@ -48,9 +49,8 @@ std::unique_ptr<Process> Process::Start(World& world, int32_t node, asio::io_con
   return nullptr;
 }
 
-absl::Status Process::Open() {
+absl::Status Process::Open(const std::string& log_dir) {
   const auto notice = [this](const std::string& text) { world_.trace.Tell("node ", node_, ": ", text); };
-  const std::string log_dir = absl::StrCat("/disk/node", node_);  // a lock knows it by its path
   BrokerConfig config{.id = BrokerId{node_},
                       .is_member = true,
                       .logs = {},
@@ -86,6 +86,8 @@ absl::Status Process::Open() {
 asio::awaitable<void> Process::Run() {
   const Endpoint self{absl::StrCat("node", node_), static_cast<uint16_t>(node_)};  // GCC 12 destroys it twice otherwise
   const absl::Status joined = co_await member_->Join(self);
+  if (!joined.ok() && !absl::IsCancelled(joined) && !disk_->crashed())
+    world_.trace.Report("INV-18", absl::StrCat("node ", node_, " does not join: ", joined.message()));
   if (joined.ok() && !over_) {
     const absl::Status ran = co_await broker_->Run();
     if (!ran.ok() && !disk_->crashed())

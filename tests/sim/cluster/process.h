@@ -29,7 +29,8 @@ class Process {
 
   // nullptr: the disk died on the way. `io` and `disk_options` outlive it.
   static std::unique_ptr<Process> Start(World& world, int32_t node, asio::io_context& io,
-                                        std::shared_ptr<SimulatedDisk> disk, const sim::Options& disk_options);
+                                        std::shared_ptr<SimulatedDisk> disk, const sim::Options& disk_options,
+                                        const std::string& log_dir);
   ~Process();
 
   // Has the call served, and responds, unless the process ends before.
@@ -50,12 +51,13 @@ class Process {
   bool HasReplica(const TopicPartition& partition) {
     return member_->replicas() != nullptr && member_->replicas()->replicas().contains(partition);
   }
+  bool is_dismissed() const { return member_->is_dismissed(); }
   ControllerService* controller() { return member_->controller(); }  // nullptr: it is on another node
 
  private:
   Process(World& world, int32_t node, asio::io_context& io, std::shared_ptr<SimulatedDisk> disk,
           const sim::Options& disk_options);
-  absl::Status Open();
+  absl::Status Open(const std::string& log_dir);
   asio::awaitable<void> Run();
   asio::awaitable<void> ServeCall(std::shared_ptr<PendingCall> call);
   asio::awaitable<absl::StatusOr<Frame>> Handle(Frame request);

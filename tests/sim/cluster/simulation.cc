@@ -4,7 +4,9 @@
 
 #include <boost/asio/co_spawn.hpp>
 
+#include <algorithm>
 #include <cstdio>
+#include <utility>
 
 #include "log/check.h"
 #include "tests/sim/cluster/checks.h"
@@ -30,11 +32,9 @@ class ClusterSimulation {
         network_(options_, random_, scheduler_, [this](int32_t node) { return FindProcess(node); }),
         world_{options_, random_, scheduler_, trace_, network_},
         checks_(options_, trace_),
-        faults_(world_, nodes_) {
-    for (int32_t number = 1; number <= options_.nodes; ++number) {
-      Node& node = *nodes_.emplace_back(std::make_unique<Node>(number, options_.disk));
-      SLIP_CHECK(node.disk->CreateDirectories("/disk").ok() && node.disk->SyncDirectory("/").ok());
-    }
+        faults_(world_, nodes_, checks_, [this](Node& node) { Replace(node); }) {
+    for (int32_t number = 1; number <= options_.nodes; ++number)
+      nodes_.push_back(std::make_unique<Node>(number, options_.disk));
   }
   ~ClusterSimulation() { EndAll(); }
 
@@ -87,14 +87,17 @@ class ClusterSimulation {
 
   // One handler of the clients or of a node, drawn among those that have one.
   bool RunOneReady() {
-    const size_t count = nodes_.size() + 1;
+    const size_t count = nodes_.size() + replaced_.size() + 1;
     const size_t first = random_.Below(count);
     for (size_t i = 0; i < count; ++i) {
       const size_t at = (first + i) % count;
-      if (at == nodes_.size()) {
+      if (at == count - 1) {
         if (scheduler_.RunOneReady()) return true;
-      } else if (!nodes_[at]->paused && nodes_[at]->io.poll_one() > 0) {
-        Observe(*nodes_[at]);
+        continue;
+      }
+      Node& node = at < nodes_.size() ? *nodes_[at] : *replaced_[at - nodes_.size()];
+      if (!node.paused && node.io.poll_one() > 0) {
+        Observe(node);
         return true;
       }
     }
@@ -112,6 +115,14 @@ class ClusterSimulation {
 
   void Observe(Node& node) {
     if (node.process == nullptr) return;
+    if (node.is_replaced) {
+      if (node.disk->crashed()) EndProcess(node, Ending::kKill);
+      return;
+    }
+    // If the old process has woken up first, the controller may have chosen that one. An operator restarts this one.
+    const auto had_its_id = [&](const std::unique_ptr<Node>& old) { return old->number == node.number; };
+    if (faults_.healed() && node.process->is_dismissed() && std::ranges::any_of(replaced_, had_its_id))
+      node.process->StopCleanly();
     checks_.Look(node.number, *node.process, *node.disk);
     if (const ControllerService* const controller = node.process->controller(); controller != nullptr)
       checks_.LookAtController(controller->context());
@@ -127,19 +138,31 @@ class ClusterSimulation {
     if (node.process != nullptr) return;
     ++node.process_number;
     node.next_crash.reset();
-    node.process = Process::Start(world_, node.number, node.io, node.disk, node.disk_options);
+    node.process = Process::Start(world_, node.number, node.io, node.disk, node.disk_options, node.log_dir);
     trace_.Tell("node ", node.number, " starts");
     if (node.process != nullptr)
-      checks_.OnStarted(node.number, *node.process, *node.disk, node.last_ending == Ending::kPowerCut);
+      checks_.OnStarted(node.number, *node.process, *node.disk,
+                        node.last_ending == Ending::kPowerCut || node.last_ending == Ending::kDiskLost);
+  }
+
+  void Replace(Node& old) {
+    old.is_replaced = true;
+    std::unique_ptr<Node>& place = nodes_[static_cast<size_t>(old.number) - 1];
+    replaced_.push_back(std::exchange(place, std::make_unique<Node>(old.number, options_.disk)));
+    place->log_dir = old.log_dir + "+";
+    place->process_number = old.process_number;
+    place->last_ending = Ending::kDiskLost;
+    StartProcess(*place);
   }
 
   void EndProcess(Node& node, Ending ending) {
-    constexpr const char* kHow[] = {" is killed", " loses power", " stops"};
-    trace_.Tell("node ", node.number, kHow[static_cast<int>(ending)]);
+    constexpr const char* kHow[] = {" is killed", " loses power", " stops", " loses its disk"};
+    trace_.Tell(node.is_replaced ? "the replaced node " : "node ", node.number, kHow[static_cast<int>(ending)]);
     if (ending != Ending::kCleanStop) node.disk->CrashAfter(0);
     std::unique_ptr<Process> process = std::move(node.process);
     process->End();
-    while (node.io.poll_one() > 0) checks_.Look(node.number, *process, *node.disk);
+    while (node.io.poll_one() > 0)
+      if (!node.is_replaced) checks_.Look(node.number, *process, *node.disk);
     if (!process->ended())
       for (const std::string& event : trace_.last_events()) std::fprintf(stderr, "  %s\n", event.c_str());
     SLIP_CHECK(process->ended());
@@ -154,11 +177,14 @@ class ClusterSimulation {
       constexpr Survives kSurvives[] = {Survives::kNothing, Survives::kEverything, Survives::kRandomPart,
                                         Survives::kTornAnywhere};
       node.disk = node.disk->AfterPowerCut(random_.Pick(kSurvives), random_.Next());
+    } else if (ending == Ending::kDiskLost) {
+      node.disk = EmptyDisk();
+      checks_.OnDiskLost(node.number);
     } else {
       node.disk->Restart();
     }
     node.last_ending = ending;
-    if (over_) return;
+    if (over_ || node.is_replaced) return;
     scheduler_.After(random_.WaitUpTo(faults_.healed() ? Ms(100) : options_.away_max), [this, &node] {
       if (!over_) StartProcess(node);
     });
@@ -193,13 +219,15 @@ class ClusterSimulation {
   void EndAll() {
     over_ = true;
     for (const std::unique_ptr<Client>& client : clients_) client->Close();
-    for (const std::unique_ptr<Node>& node : nodes_)
-      if (node->process != nullptr) EndProcess(*node, Ending::kKill);
+    for (const Nodes* const nodes : {&nodes_, &replaced_})
+      for (const std::unique_ptr<Node>& node : *nodes)
+        if (node->process != nullptr) EndProcess(*node, Ending::kKill);
     scheduler_.clock().Advance(2 * kLastPauses);
     bool ran = true;
     while (ran) {
       ran = scheduler_.RunOneReady();
-      for (const std::unique_ptr<Node>& node : nodes_) ran |= node->io.poll_one() > 0;
+      for (const Nodes* const nodes : {&nodes_, &replaced_})
+        for (const std::unique_ptr<Node>& node : *nodes) ran |= node->io.poll_one() > 0;
     }
     SLIP_CHECK_EQ(clients_running_, 0);
     ended_.clear();
@@ -212,7 +240,7 @@ class ClusterSimulation {
   Network network_;
   World world_;
   Checks checks_;
-  Nodes nodes_;
+  Nodes nodes_, replaced_;
   Faults faults_;
   std::vector<std::unique_ptr<Process>> ended_;  // something of them may still sleep
   std::vector<std::unique_ptr<Client>> clients_;
