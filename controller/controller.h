@@ -33,7 +33,7 @@ class Controller {
     Uuid incarnation;
     int32_t min_isr = 1;
   };
-  // REQUIRES: the broker is not alive; call OnBrokerFailed first. It is not replaced.
+  // REQUIRES: it is not replaced. OnBrokerFailed was called if it counted as alive, or was awaited and has restarted.
   Requests OnBrokerStarted(BrokerId broker, LiveBroker live, const BrokerStart& start);
   // Notes a heartbeat of a live broker. Returns true if it is the first of its registration.
   bool OnHeartbeat(BrokerId broker);
