@@ -13,7 +13,7 @@ std::string Batch::ToString() const {
   return absl::StrCat("batch at offset ", base.value, ", epoch ", epoch.value, ", CRC ", crc);
 }
 
-Checks::Checks(const ClusterOptions& options, sim::Trace& trace) : trace_(trace) {
+Checks::Checks(const ClusterOptions& options, sim::Trace& trace) : trace_(trace), flushes_each_(options.flushes_each) {
   truths_.resize(static_cast<size_t>(options.partitions));
   copies_.resize(truths_.size());
   for (std::vector<Copy>& copies : copies_) copies.resize(static_cast<size_t>(options.nodes) + 1);
@@ -156,8 +156,19 @@ void Checks::BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch) {
   trace_.Tell("excused: every replica has lost the newest records");
   ++truth.excuses;
   truth.committed.resize(common);
+  CheckDurable(partition);
   for (Copy& other : copies_[static_cast<size_t>(partition)]) other.outdated = true;
   copy.outdated = false;
+}
+
+void Checks::CheckDurable(int32_t partition) {
+  const Truth& truth = truths_[static_cast<size_t>(partition)];
+  for (const auto& [base, crc] : truth.durable) {
+    const auto found = std::ranges::lower_bound(truth.committed, base, {}, &Batch::base);
+    if (found == truth.committed.end() || found->base != base || found->crc != crc)
+      return Report("INV-11", partition, "the batch at offset ", base.value,
+                    " was acknowledged with flush.messages=1, and is lost");
+  }
 }
 
 void Checks::RaiseHighWatermark(int32_t partition, int32_t node, Offset to, std::optional<LeaderEpoch> leads_in) {
@@ -235,6 +246,7 @@ void Checks::LookAtController(const ControllerContext& context) {
 
 void Checks::OnAcknowledged(int32_t partition, Offset base, uint32_t crc) {
   Truth& truth = truths_[static_cast<size_t>(partition)];
+  if (flushes_each_) truth.durable.emplace_back(base, crc);
   if (truth.excuses > 0) return;
   truth.acknowledged.emplace_back(base, crc);
   const auto found = std::ranges::lower_bound(truth.committed, base, {}, &Batch::base);
@@ -296,6 +308,7 @@ void Checks::CheckEnd() {
     for (const Batch& batch : truth.committed)
       if (batch.producer_id >= 0 && !sequences.insert({batch.producer_id, batch.sequence}).second)
         Report("INV-01", partition, "the ", batch.ToString(), " of an idempotent producer is there twice");
+    CheckDurable(partition);
     if (truth.excuses > 0) continue;
     for (const auto& [base, crc] : truth.acknowledged) {
       const auto found = std::ranges::lower_bound(truth.committed, base, {}, &Batch::base);

@@ -4,6 +4,7 @@
 // A batch is committed once a leader has it below its high watermark. From then on every later leader has it, and no
 // replica has another one there below its own high watermark. The one excuse: every replica that had it has lost it,
 // with its power or its disk, and the controller knew that none was complete. These cases are counted.
+// With flush.messages=1 nothing excuses the loss of a batch that was acknowledged with acks=all.
 #pragma once
 
 #include <map>
@@ -89,8 +90,9 @@ class Checks {
     int32_t newest_leader = 0;
     uint64_t excuses = 0;
     std::vector<std::pair<Offset, uint32_t>> acknowledged;
-    Leadership now;                          // as the controller has it
-    std::set<LeaderEpoch> without_complete;  // in which the controller knew of no complete replica
+    std::vector<std::pair<Offset, uint32_t>> durable;  // acknowledged with flush.messages=1, also after an excuse
+    Leadership now;                                    // as the controller has it
+    std::set<LeaderEpoch> without_complete;            // in which the controller knew of no complete replica
   };
 
   void Look(int32_t node, int32_t partition, PartitionLog& log, std::optional<LeaderEpoch> leads_in);
@@ -99,6 +101,7 @@ class Checks {
   void BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch);
   void RaiseHighWatermark(int32_t partition, int32_t node, Offset to, std::optional<LeaderEpoch> leads_in);
   void CheckIsr(int32_t partition);
+  void CheckDurable(int32_t partition);
   size_t CommonWithCommitted(const Truth& truth, const Copy& copy) const;
   Copy& CopyOf(int32_t partition, int32_t node) {
     return copies_[static_cast<size_t>(partition)][static_cast<size_t>(node)];
@@ -109,6 +112,7 @@ class Checks {
   }
 
   sim::Trace& trace_;
+  const bool flushes_each_;
   std::vector<Truth> truths_;              // by partition
   std::vector<std::vector<Copy>> copies_;  // by partition and node
   uint64_t elections_ = 0;

@@ -71,6 +71,14 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed) {
     o.replace_every = MaybeEvery(random, 1000, 5000);
     if (random.Chance({1, 2})) o.last_loses_disk = {1, static_cast<uint32_t>(random.Between(1, 3))};
   }
+  if (random.Chance({1, 5})) {
+    o.flushes_each = true;
+    o.kill_all_every = Ms(random.Between(1000, 4000));
+    o.all_lose_power = {1, 1};
+    // Only the leader must have synced a record, so its disk has to stay.
+    o.empty_disk_every = o.replace_every = Ms(0);
+    o.last_loses_disk = {0, 1};
+  }
   o.request_timeout = std::max(o.request_timeout, o.fetch_wait_max + 4 * o.delay_max);  // or no fetch would succeed
   return o;
 }
@@ -78,21 +86,21 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed) {
 std::string ClusterOptions::ToString() const {
   return absl::StrCat(
       "nodes ", nodes, ", partitions ", partitions, ", replication factor ", replication_factor, ", min ISR ", min_isr,
-      ", session timeout ", session_timeout.count(), " ms, replica lag ", replica_lag_max.count(),
-      " ms, network within ", delay_max.count(), " ms, controller within ", controller_delay_max.count(),
-      " ms, timeout ", request_timeout.count(), " ms, repeated ", repeated.part, "/", repeated.of, ", lost ", lost.part,
-      "/", lost.of, ", producers ", producers, ", ms between: produce ", produce_every.count(), " crash ",
-      crash_every.count(), " kill all ", kill_all_every.count(), " stop ", stop_every.count(), " pause ",
-      pause_every.count(), " cut ", cut_every.count(), " slow disk ", slow_disk_every.count(), " move ",
-      move_every.count(), " take over ", takes_over.part, "/", takes_over.of, " cut at a proposal ",
-      cut_at_proposal.part, "/", cut_at_proposal.of, " rack at a proposal ", rack_at_proposal.part, "/",
-      rack_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ", fails_when_elected.part, "/",
-      fails_when_elected.of, " all lose power ", all_lose_power.part, "/", all_lose_power.of, " empty disk ",
-      empty_disk_every.count(), " last loses disk ", last_loses_disk.part, "/", last_loses_disk.of, " replace ",
-      replace_every.count(), " checkpoint ", checkpoint_every.count(), ", away within ", away_max.count(),
-      " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(), " ms, power cuts ", power_cut.part,
-      "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ", fetch_wait_max.count(),
-      " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);
+      flushes_each ? ", flush.messages=1" : "", ", session timeout ", session_timeout.count(), " ms, replica lag ",
+      replica_lag_max.count(), " ms, network within ", delay_max.count(), " ms, controller within ",
+      controller_delay_max.count(), " ms, timeout ", request_timeout.count(), " ms, repeated ", repeated.part, "/",
+      repeated.of, ", lost ", lost.part, "/", lost.of, ", producers ", producers, ", ms between: produce ",
+      produce_every.count(), " crash ", crash_every.count(), " kill all ", kill_all_every.count(), " stop ",
+      stop_every.count(), " pause ", pause_every.count(), " cut ", cut_every.count(), " slow disk ",
+      slow_disk_every.count(), " move ", move_every.count(), " take over ", takes_over.part, "/", takes_over.of,
+      " cut at a proposal ", cut_at_proposal.part, "/", cut_at_proposal.of, " rack at a proposal ",
+      rack_at_proposal.part, "/", rack_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ",
+      fails_when_elected.part, "/", fails_when_elected.of, " all lose power ", all_lose_power.part, "/",
+      all_lose_power.of, " empty disk ", empty_disk_every.count(), " last loses disk ", last_loses_disk.part, "/",
+      last_loses_disk.of, " replace ", replace_every.count(), " checkpoint ", checkpoint_every.count(),
+      ", away within ", away_max.count(), " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(),
+      " ms, power cuts ", power_cut.part, "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ",
+      fetch_wait_max.count(), " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);
 }
 
 }  // namespace slipstream::cluster

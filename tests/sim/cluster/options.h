@@ -21,6 +21,7 @@ struct ClusterOptions {
   int32_t nodes = 3, partitions = 1;
   int16_t replication_factor = 3;
   int32_t min_isr = 1;
+  bool flushes_each = false;  // the topic has flush.messages=1
   Ms session_timeout{1000}, heartbeat_every{100}, replica_lag_max{1000};
 
   // Network, per message.

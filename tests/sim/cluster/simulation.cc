@@ -196,6 +196,7 @@ class ClusterSimulation {
       CreateTopicsRequest request;
       request.topics.push_back(
           {.name = kTopic, .num_partitions = options_.partitions, .replication_factor = options_.replication_factor});
+      if (options_.flushes_each) request.topics.front().configs.push_back({"flush.messages", "1"});
       CreateTopicsResponse response;
       ControllerService& controller = *nodes_.front()->process->controller();
       const bool all_there = controller.context().brokers.size() == nodes_.size();
