@@ -47,7 +47,7 @@ absl::StatusOr<Horizon> ReadHorizon(ObjectStore& store, int64_t state) {
     return json.is_object() && json.contains(name) && json[name].is_number_integer() ? json[name].get<int64_t>()
                                                                                      : otherwise;
   };
-  return Horizon{state, {number("time", -1)}, number("entry", 0), number("keep_ms", -1)};
+  return Horizon{state, {number("time", -1)}, number("entry", 0), number("keep_ms", -1), number("held", 0) != 0};
 }
 
 absl::StatusOr<PruneFacts> ReadPruneFacts(const Catalog& catalog) {
@@ -137,7 +137,10 @@ absl::Status WriteHorizons(ObjectStore& store, const PrunePlan& plan) {
   for (const int64_t state : plan.withdrawn) SLIP_RETURN_IF_ERROR(store.Delete(NumberedName(kHorizonFolder, state)));
   if (!plan.added) return absl::OkStatus();
   return CreateNote(store, NumberedName(kHorizonFolder, plan.added->state),
-                    {{"time", plan.added->time}, {"entry", plan.added->entry}, {"keep_ms", plan.added->keep_ms}});
+                    {{"time", plan.added->time},
+                     {"entry", plan.added->entry},
+                     {"keep_ms", plan.added->keep_ms},
+                     {"held", plan.added->is_held ? 1 : 0}});
 }
 
 // Describes these moments, and the objects that `garbage` has and `before` has not.

@@ -47,7 +47,8 @@ void FindHeld(std::vector<AgreedHorizon>& waiting, size_t deleted, size_t moment
   for (AgreedHorizon& each : waiting) {
     const bool follows =
         passing != nullptr && passing->horizon.keep_ms == each.horizon.keep_ms && each.age < kGraceByDefault;
-    each.is_held = 2 * (each.moments - (follows ? passing->moments : deleted)) > moments - deleted;
+    each.is_held =
+        each.horizon.is_held || 2 * (each.moments - (follows ? passing->moments : deleted)) > moments - deleted;
     if (!each.is_held) passing = &each;
   }
 }
@@ -77,6 +78,8 @@ PrunePlan PlanPrune(const PruneFacts& facts, milliseconds keep, std::optional<mi
   }
 
   for (const AgreedHorizon& each : agreed) {
+    if (each.horizon.is_held && each.age < grace.value_or(kGraceForMostMoments))
+      break;  // later ones mark its moments too
     const bool is_most = 2 * each.moments > facts.moments.size();
     if (each.age < grace.value_or(is_most ? kGraceForMostMoments : kGraceByDefault)) continue;
     plan.oldest_state = each.horizon.state;
@@ -92,6 +95,7 @@ PrunePlan PlanPrune(const PruneFacts& facts, milliseconds keep, std::optional<mi
   plan.marked = agreed.back().moments - plan.deleted;
   // The oldest horizon says when the first moments may go, which is how long the user has to correct a mistake.
   const AgreedHorizon& first = plan.is_held ? *std::ranges::find_if(agreed, &AgreedHorizon::is_held) : agreed.front();
+  if (plan.added && plan.added->state == first.horizon.state) plan.added->is_held = plan.is_held;
   const milliseconds left = grace.value_or(plan.is_held ? kGraceForMostMoments : kGraceByDefault) - first.age;
   plan.deletion_at = {facts.now.value + std::clamp<int64_t>(left.count(), 0, int64_t{1} << 50)};
   return plan;

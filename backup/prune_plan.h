@@ -20,6 +20,7 @@ struct Horizon {
   Timestamp time;        // when it was written; -1: it cannot be read
   int64_t entry = 0;     // the newest one then; 0: not known
   int64_t keep_ms = -1;  // of the prune that wrote it; -1: not known
+  bool is_held = false;  // its prune has said that it waits a week, however many moments come meanwhile
 };
 
 // What a backup has. All lists are in the order of their numbers.

@@ -56,18 +56,20 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
 
 asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
   if (is_leaving_) co_return absl::CancelledError("closed");  // nobody would close its client any more
-  ControllerClientConfig client{.controller = config_.controller.value_or(advertised),
-                                .client = config_.client,
-                                .broker = config_.broker,
-                                .advertised = advertised,
-                                .heartbeat_interval = std::min(config_.heartbeat_interval, config_.session_timeout / 4),
-                                .session_timeout = config_.session_timeout,
-                                .clock = &catalog_.clock(),
-                                .min_isr = config_.min_isr,
-                                .clean_stop_epoch = logs_.previous_broker_epoch(),
-                                .seen_state = [this] { return seen_->version(); },
-                                .on_registered = [this](int64_t broker_epoch) { logs_.SetBrokerEpoch(broker_epoch); },
-                                .on_dismissed = [this] { return StopReplicas(); }};
+  const bool is_upgraded = config_.has_clean_mark && logs_.previous_broker_epoch() < 0 && seen_->version().run.IsZero();
+  ControllerClientConfig client{
+      .controller = config_.controller.value_or(advertised),
+      .client = config_.client,
+      .broker = config_.broker,
+      .advertised = advertised,
+      .heartbeat_interval = std::min(config_.heartbeat_interval, config_.session_timeout / 4),
+      .session_timeout = config_.session_timeout,
+      .clock = &catalog_.clock(),
+      .min_isr = config_.min_isr,
+      .clean_stop_epoch = is_upgraded ? kCleanStopOfEarlierRelease : logs_.previous_broker_epoch(),
+      .seen_state = [this] { return seen_->version(); },
+      .on_registered = [this](int64_t broker_epoch) { logs_.SetBrokerEpoch(broker_epoch); },
+      .on_dismissed = [this] { return StopReplicas(); }};
   to_controller_ = std::make_unique<ControllerClient>(io_, std::move(client), notice_);
   std::string cluster_id = catalog_.cluster_id();
   if (controller_ == nullptr) {

@@ -29,6 +29,7 @@ struct ClusterMemberConfig {
   std::chrono::milliseconds session_timeout{3'000};
   std::chrono::milliseconds heartbeat_interval{500};  // or a quarter of session_timeout, if that is less
   ClientConfig client;                                // to the other brokers
+  bool has_clean_mark = false;                        // the log dir had a clean-shutdown marker before it was opened
   MakePartitionFetchers make_fetchers;                // empty: fetcher threads
 };
 

@@ -97,7 +97,7 @@ std::optional<Controller::Requests> Controller::OnLogsReported(const std::vector
   return has_changed ? std::optional(batch_.Take()) : std::nullopt;
 }
 
-// A leader epoch has begun since they left (RS-08), and they cannot fetch in it.
+// Notes the leader's log end for each absent replica. A new leader epoch keeps them from fetching (RS-08).
 bool Controller::NoteAbsentEnds(const TopicPartition& partition, Offset leader_end) {
   bool is_new = false;
   for (const BrokerId broker : context_.assignments.at(partition)) {

@@ -82,8 +82,10 @@ std::vector<BrokerId> ReplicasToWaitFor(const TopicPartition& partition, const L
     if (HasCompleteReplica(leadership))
       return !Contains(leadership.isr, broker) && !Contains(leadership.eligible, broker);
     const auto absent = context.absent_ends.find({partition, broker});
-    const bool has_no_more =
-        absent != context.absent_ends.end() && best != context.logs.end() && absent->second <= best->second.end;
+    // Another log than that of a last ISR member may be as long with records that were never committed.
+    const bool has_no_more = absent != context.absent_ends.end() && best != context.logs.end() &&
+                             Contains(leadership.last_eligible, best->first.broker) &&
+                             absent->second <= best->second.end;
     return has_no_more || context.logs.contains({partition, broker});
   });
   return replicas;

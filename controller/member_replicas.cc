@@ -49,7 +49,7 @@ asio::awaitable<void> ClusterMember::Apply(const LeaderAndIsrRequest& request, L
   }
 }
 
-// No fetcher thread has the log in either case.
+// Reads the log only as its leader or without a leader, when no fetcher uses it.
 void ClusterMember::DescribeLog(const TopicPartition& partition, LeaderEpoch leader_epoch,
                                 LeaderAndIsrPartitionError& answer) {
   const auto replica = replicas_->replicas().find(partition);

@@ -16,7 +16,7 @@ void PartitionStateMachine::Refuse(const TopicPartition& partition, const char* 
 void PartitionStateMachine::ExplainWait(const TopicPartition& partition) {
   const Leadership& leadership = context_.leadership.at(partition);
   std::vector<BrokerId> away = ReplicasToWaitFor(partition, leadership, context_);
-  // Those are heard of within a session.
+  // Skips brokers that will report or time out within one session.
   std::erase_if(away, [&](BrokerId broker) {
     return context_.IsOnline({partition, broker}) || context_.awaited.contains(broker);
   });

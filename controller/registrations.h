@@ -15,11 +15,16 @@ enum class Comeback : uint8_t {
   kReplaced,        // a newer process has taken its id
 };
 
+// Stands for the clean_stop_epoch of a log dir that an earlier release has closed: those stored no broker epoch.
+inline constexpr int64_t kCleanStopOfEarlierRelease = -2;
+
 inline Comeback ComebackOf(const BrokerRegistrationRequest& request, const ControllerContext& context) {
   const bool was_registered = request.previous_broker_epoch >= 0;
   const auto found = context.registrations.find(request.broker_id);
   // Earlier releases stored no registrations.
-  if (found == context.registrations.end()) return was_registered ? Comeback::kSameProcess : Comeback::kUnclean;
+  const Comeback otherwise =
+      request.clean_stop_epoch == kCleanStopOfEarlierRelease ? Comeback::kAfterCleanStop : Comeback::kUnclean;
+  if (found == context.registrations.end()) return was_registered ? Comeback::kSameProcess : otherwise;
   const Registration& last = found->second;
   // The response to its last registration may have been lost.
   const bool has_incarnation = !last.incarnation.IsZero() && request.incarnation_id == last.incarnation;
@@ -27,7 +32,7 @@ inline Comeback ComebackOf(const BrokerRegistrationRequest& request, const Contr
   // Without a heartbeat the newer registration may be a late request of a process that is long dead.
   if (was_registered)
     return request.previous_broker_epoch < last.confirmed_epoch ? Comeback::kReplaced : Comeback::kUnclean;
-  return request.clean_stop_epoch == last.epoch ? Comeback::kAfterCleanStop : Comeback::kUnclean;
+  return request.clean_stop_epoch == last.epoch ? Comeback::kAfterCleanStop : otherwise;
 }
 
 }  // namespace slipstream

@@ -12,7 +12,9 @@ ReplicaOutcome OutcomeOf(BrokerId broker, const LeaderAndIsrRequest& request, co
     for (size_t i = 0; i < topic.partition_errors.size(); ++i) {  // in the order of the request
       const LeaderAndIsrPartitionError& partition = topic.partition_errors[i];
       const Replica replica{{asked->topic_name, partition.partition_index}, broker};
-      if (partition.error_code == KafkaError::kKafkaStorageError) outcome.failed.push_back(replica);
+      if (partition.error_code == KafkaError::kKafkaStorageError ||
+          partition.error_code == KafkaError::kInconsistentTopicId)
+        outcome.failed.push_back(replica);
       if (partition.log_end_offset < Offset{0} || i >= asked->partition_states.size()) continue;
       outcome.logs.push_back({replica, asked->partition_states[i].leader_epoch, {.end = partition.log_end_offset}});
       for (const auto& [epoch, start] : partition.epoch_starts) outcome.logs.back().log.epoch_starts[epoch] = start;

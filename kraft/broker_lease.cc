@@ -60,11 +60,11 @@ absl::Status Refused(KafkaError error, BrokerId broker) {
 
 }  // namespace
 
-absl::Status RegistrationIsOver(BrokerId broker) {
+absl::Status StaleRegistrationError(BrokerId broker) {
   return absl::FailedPreconditionError(
       absl::StrCat("this process is no longer broker ", broker.value,
-                   ": another one has taken the node.id, it was unregistered, or the controller's metadata was "
-                   "restored. Its logs are kept; find out which before you start it again"));
+                   ": the controller has another registration for this node.id, or none. Its logs are kept; "
+                   "check that no other process has the id before you start it again"));
 }
 
 BrokerLease::BrokerLease(BrokerLeaseConfig config, std::function<void()> changed,
@@ -231,7 +231,7 @@ asio::awaitable<absl::Status> BrokerLease::SendHeartbeat() {
   BrokerHeartbeatResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(request, response));
   if (response.error_code == KafkaError::kStaleBrokerEpoch || response.error_code == KafkaError::kBrokerIdNotRegistered)
-    co_return RegistrationIsOver(config_.broker);
+    co_return StaleRegistrationError(config_.broker);
   if (response.error_code != KafkaError::kNone) co_return Refused(response.error_code, config_.broker);
   SetState({.epoch = state_.epoch, .is_fenced = response.is_fenced, .may_shut_down = response.should_shut_down});
   co_return absl::OkStatus();

@@ -37,7 +37,7 @@ struct BrokerLeaseConfig {
 };
 
 // Returns the error with which a process ends whose registration the controller no longer has.
-absl::Status RegistrationIsOver(BrokerId broker);
+absl::Status StaleRegistrationError(BrokerId broker);
 
 // Registers once. If the controller drops that registration, the lease fails: another process may be the broker now.
 class BrokerLease {

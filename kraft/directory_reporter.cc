@@ -82,17 +82,17 @@ void DirectoryReporter::ReportMissing(const ClusterImage& image) const {
   }
 }
 
-asio::awaitable<void> DirectoryReporter::Run(std::function<void()> on_told) {
+asio::awaitable<void> DirectoryReporter::Run(std::function<void()> on_reported) {
   bool reported = false;
   while (!closed_) {
     if (directories_.empty()) {
       co_await changed_.Wait();
       continue;
     }
-    const absl::Status taken = co_await TellSome();
+    const absl::Status taken = co_await SendAssignments();
     if (closed_) break;
     if (taken.ok()) {
-      on_told();
+      on_reported();
       continue;
     }
     controller_.Drop();  // another controller may be active now
@@ -103,7 +103,7 @@ asio::awaitable<void> DirectoryReporter::Run(std::function<void()> on_told) {
   }
 }
 
-asio::awaitable<absl::Status> DirectoryReporter::TellSome() {
+asio::awaitable<absl::Status> DirectoryReporter::SendAssignments() {
   AssignReplicasToDirsRequest request = directories_.NextRequest();
   request.broker_epoch = epoch_;
   AssignReplicasToDirsResponse response;

@@ -23,8 +23,8 @@ class DirectoryReporter {
   DirectoryReporter(asio::io_context& io, const KraftMemberConfig& config, LogManager& logs,
                     std::function<void(const std::string&)> notice);
 
-  // Runs until Close. Calls `on_told` each time the controller has taken a request.
-  asio::awaitable<void> Run(std::function<void()> on_told);
+  // Runs until Close. Calls `on_reported` each time the controller has taken a request.
+  asio::awaitable<void> Run(std::function<void()> on_reported);
   void Close();
 
   // Looks at the replicas that have changed; the first time at all of them. REQUIRES: `image` has the registration of
@@ -32,12 +32,12 @@ class DirectoryReporter {
   void Look(const ClusterImage& image, const ClusterChanges& changes);
   void LeaveIsr(const AssignedPartition& replica);  // see ReplicaDirectories
 
-  bool has_told_all() const { return epoch_ >= 0 && directories_.empty(); }
+  bool has_reported_all() const { return epoch_ >= 0 && directories_.empty(); }
   const ReplicaDirectories& directories() const { return directories_; }
 
  private:
   void ReportMissing(const ClusterImage& image) const;
-  asio::awaitable<absl::Status> TellSome();
+  asio::awaitable<absl::Status> SendAssignments();
 
   const KraftMemberConfig& config_;
   LogManager& logs_;

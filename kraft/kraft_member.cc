@@ -21,6 +21,7 @@ namespace {
 constexpr std::chrono::milliseconds kLookAgain{200};
 constexpr std::chrono::seconds kShutdownMax{30};  // for leaders to be elected elsewhere
 constexpr int16_t kReplicaEpochsFrom = 10;  // the metadata.version from which followers name their epoch (KIP-903)
+constexpr int16_t kDirectoryIdsFrom = 17;   // and that from which the controller knows log dirs (KIP-858)
 
 std::optional<StandardAuthorizer> MakeAuthorizer(const KraftMemberConfig& config, const ClusterImage& image) {
   if (!config.authorizer) return std::nullopt;
@@ -43,7 +44,7 @@ KraftMember::KraftMember(asio::io_context& io, KraftMemberConfig config, LogMana
       image_(config_.broker),
       topic_config_(notice_),
       directories_(io, config_, logs, notice_),
-      leader_mover_(io, config_, image_, notice_),
+      transfers_(io, config_, image_, notice_),
       authorizer_(MakeAuthorizer(config_, image_)),
       transactions_(io, config_.replicas.client, image_, config_.inter_broker_listener, config_.broker),
       requests_(io, config_, catalog, image_, epoch_, authorizer_ ? &*authorizer_ : nullptr, notice_),
@@ -60,7 +61,7 @@ void KraftMember::Close() {
   lease_.reset();
   metadata_.Close();
   isr_connection_.Close();
-  leader_mover_.Close();
+  transfers_.Close();
   directories_.Close();
   requests_.Close();
   transactions_.Close();
@@ -73,7 +74,7 @@ void KraftMember::Fail(const absl::Status& why) {
   if (!failure_.ok() || closed_) return;
   failure_ = why;
   metadata_.Close();
-  leader_mover_.Close();
+  transfers_.Close();
   directories_.Close();
   stops_replicas_ = true;
   asio::co_spawn(io_, StopReplicas(), RethrowException{});
@@ -131,8 +132,8 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   asio::co_spawn(io_, FollowMetadata(), RethrowException{});
   asio::co_spawn(io_, directories_.Run([this] { UpdateWish(); }), RethrowException{});
   asio::co_spawn(io_, WatchDisks(), RethrowException{});
-  if (config_.mode != MemberMode::kPassive && config_.moves_leaders)
-    asio::co_spawn(io_, leader_mover_.Run(), RethrowException{});
+  if (config_.mode != MemberMode::kPassive && config_.transfers_leaders)
+    asio::co_spawn(io_, transfers_.Run(), RethrowException{});
   while (!closed_ && failure().ok()) {
     const bool is_active = config_.mode == MemberMode::kPassive || !lease_->state().is_fenced;
     if (SeesOwnRegistration() && is_active) co_return absl::OkStatus();
@@ -204,7 +205,7 @@ void KraftMember::UpdateWish() {
   if (epoch_.exchange(epoch) != epoch) logs_.SetBrokerEpoch(epoch);
   if (leaving_ || config_.mode == MemberMode::kPassive) return;
   const bool may_lead =
-      failure_.ok() && SeesOwnRegistration() && (directories_.has_told_all() || !lease_->state().is_fenced);
+      failure_.ok() && SeesOwnRegistration() && (directories_.has_reported_all() || !lease_->state().is_fenced);
   lease_->SetWantedState(may_lead ? BrokerLease::WantedState::kActive : BrokerLease::WantedState::kFenced);
 }
 
@@ -222,20 +223,20 @@ asio::awaitable<void> KraftMember::FollowMetadata() {
     if (lease_ != nullptr) lease_->SetMetadataOffset(last);
     if (has_changed) {
       UpdateWish();
-      leader_mover_.OnClusterChanged();
+      transfers_.OnClusterChanged();
       cluster_changed_();
     }
     changed_.NotifyAll();
   }
 }
 
-// A heartbeat would tell of a successor too, but later: by then this process might lead in the successor's place.
+// Checks the registration here, because the next heartbeat may come after this process has acted as its successor.
 absl::Status KraftMember::CheckImage() const {
   const auto self = image_.brokers().find(config_.broker);
   const int64_t registered = self == image_.brokers().end() ? -1 : self->second.epoch;
   const bool has_unregistered = lease_ == nullptr;
   if (registered > epoch_ || (registered < epoch_ && has_seen_registration_ && !has_unregistered))
-    return RegistrationIsOver(config_.broker);
+    return StaleRegistrationError(config_.broker);
   if (!image_.acls().empty() && !config_.authorizer && config_.mode != MemberMode::kPassive)
     return absl::FailedPreconditionError(
         "the cluster has ACLs, and this broker would not check them: set authorizer.class.name and super.users as "
@@ -260,6 +261,7 @@ asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
   }
   if (!metadata.is_whole) CreateNewLogs(changes);
   MetadataDelta delta = DeltaOf(changes, metadata.is_whole);
+  if (metadata.is_whole) RecreateLostLogs(delta.changed);
   if (!delta.brokers.empty() || !delta.stopped.empty() || !delta.changed.empty())
     (void)co_await replicas_->Apply(std::move(delta));
   if (!failure_.ok()) co_return false;
@@ -273,6 +275,8 @@ MetadataDelta KraftMember::DeltaOf(const ClusterChanges& changes, bool is_whole)
   MetadataDelta delta = DeltaFor(config_.broker, image_, changes, config_.inter_broker_listener);
   for (AssignedPartition& changed : delta.changed)
     if (changed.leader == config_.broker && directories().IsLost(changed)) changed.leader = BrokerId{-1};
+  std::erase_if(delta.changed,
+                [this](const AssignedPartition& changed) { return directories().AwaitsItsDisk(changed); });
   if (!is_whole) return delta;
   // This broker has seen no record that removes the logs which a whole image lacks. So it keeps them, as Kafka does.
   std::set<TopicPartition> strays;
@@ -290,7 +294,8 @@ MetadataDelta KraftMember::DeltaOf(const ClusterChanges& changes, bool is_whole)
   return delta;
 }
 
-// While a log dir is offline, ReplicaManager creates no log, since that log dir may have it. It cannot have these.
+// Creates the logs of newly assigned replicas while a log dir is offline. ReplicaManager then creates none, since it
+// cannot tell them from those in that log dir.
 void KraftMember::CreateNewLogs(const ClusterChanges& changes) {
   if (changes.partitions.empty() || logs_.offline_directories().empty()) return;
   std::vector<NewLog> wanted;
@@ -302,12 +307,28 @@ void KraftMember::CreateNewLogs(const ClusterChanges& changes) {
   logs_.CreateNew(wanted);
 }
 
+// Puts the logs of a missing disk into the empty log dirs, which have taken its place. If the disk was only unmounted,
+// a second log of its partitions on another disk would stop the start after the next mount.
+void KraftMember::RecreateLostLogs(const std::vector<AssignedPartition>& replicas) {
+  std::vector<std::filesystem::path> empty = logs_.online_directories();
+  for (const TopicPartition& partition : logs_.partitions()) std::erase(empty, logs_.log_dir(partition));
+  std::vector<NewLog> wanted;
+  for (const AssignedPartition& replica : replicas)
+    if (!empty.empty() && directories().IsLost(replica))
+      wanted.push_back({replica.partition, replica.topic_id, empty[wanted.size() % empty.size()]});
+  logs_.CreateMissing(wanted);
+}
+
 asio::awaitable<void> KraftMember::WatchDisks() {
   std::set<std::filesystem::path> reported;
   for (const LogManager::OfflineDirectory& offline : logs_.offline_directories()) reported.insert(offline.path);
   for (co_await disks_changed_.Wait(); !closed_ && failure_.ok(); co_await disks_changed_.Wait()) {
     for (const LogManager::OfflineDirectory& offline : logs_.offline_directories()) {
       if (!logs_.any_online() || !reported.insert(offline.path).second) continue;
+      if (image_.rules().FeatureLevel(kMetadataVersion) < kDirectoryIdsFrom) {
+        Fail(offline.cause);  // the controller could not elect other leaders for one log dir alone
+        co_return;
+      }
       notice_(absl::StrCat(offline.path.native(), " is offline: ", offline.cause.message(),
                            ". The other log dirs go on; repair or replace its disk, then restart this broker"));
       co_await replicas_->StopOffline();
@@ -315,15 +336,16 @@ asio::awaitable<void> KraftMember::WatchDisks() {
     if (closed_) break;
     for (const auto& [name, topic] : catalog_.topics())
       for (const auto& [number, hosted] : topic->partitions)
-        if (!hosted->log.write_error().ok() || !hosted->log.failure().ok()) LeaveIsrIfItHelps(hosted->log.partition());
-    for (const TopicPartition& partition : replicas_->followed().Unwritable()) LeaveIsrIfItHelps(partition);
-    for (const auto& [partition, why] : replicas_->unusable()) LeaveIsrIfItHelps(partition);
+        if (!hosted->log.write_error().ok() || !hosted->log.failure().ok())
+          LeaveIsrIfOthersSuffice(hosted->log.partition());
+    for (const TopicPartition& partition : replicas_->followed().Unwritable()) LeaveIsrIfOthersSuffice(partition);
+    for (const auto& [partition, why] : replicas_->unusable()) LeaveIsrIfOthersSuffice(partition);
   }
 }
 
-// For a replica that cannot write. As the leader it refuses all records. As a follower it holds up acks=all until the
-// leader drops it, after replica.lag.time.max.ms.
-void KraftMember::LeaveIsrIfItHelps(const TopicPartition& name) {
+// Takes a replica that cannot write out of the ISR. As the leader it would refuse all records. As a follower it would
+// hold up acks=all until the leader drops it, after replica.lag.time.max.ms.
+void KraftMember::LeaveIsrIfOthersSuffice(const TopicPartition& name) {
   const AssignedPartition* const partition = image_.Find(name);
   if (partition == nullptr || !absl::c_linear_search(partition->isr, config_.broker)) return;
   const auto others = std::ranges::count_if(

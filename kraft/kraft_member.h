@@ -19,13 +19,13 @@
 #include "kraft/controller_connection.h"
 #include "kraft/directory_reporter.h"
 #include "kraft/isr_channel.h"
-#include "kraft/leader_mover.h"
 #include "kraft/member_config.h"
 #include "kraft/member_requests.h"
 #include "kraft/member_settings.h"
 #include "kraft/metadata_log.h"
 #include "kraft/standard_authorizer.h"
 #include "kraft/transaction_link.h"
+#include "kraft/transfer_requester.h"
 #include "log/log_manager.h"
 
 namespace slipstream {
@@ -87,10 +87,11 @@ class KraftMember final : public Cluster {
   absl::Status CheckImage() const;
   MetadataDelta DeltaOf(const ClusterChanges& changes, bool is_whole);
   void CreateNewLogs(const ClusterChanges& changes);
+  void RecreateLostLogs(const std::vector<AssignedPartition>& replicas);
   void Fail(const absl::Status& why);
   asio::awaitable<void> StopReplicas();
   asio::awaitable<void> WatchDisks();
-  void LeaveIsrIfItHelps(const TopicPartition& name);
+  void LeaveIsrIfOthersSuffice(const TopicPartition& name);
   void UpdateWish();
   int64_t EpochOf(BrokerId broker) const;
   TopicConfig ConfigOf(const std::string& topic);
@@ -109,7 +110,7 @@ class KraftMember final : public Cluster {
   TopicConfigReader topic_config_;
   NotEnforcedNotices not_enforced_;
   DirectoryReporter directories_;
-  LeaderMover leader_mover_;
+  TransferRequester transfers_;
   const std::optional<StandardAuthorizer> authorizer_;  // nullopt: clients may do everything
   TransactionLink transactions_;
   MemberRequests requests_;

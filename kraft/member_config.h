@@ -36,7 +36,7 @@ struct KraftMemberConfig {
   bool auto_create_topics = true;                          // auto.create.topics.enable
   int32_t num_partitions = -1;                             // of these topics; -1: as the controller says
   int32_t default_replication_factor = -1;                 // the same
-  bool moves_leaders = true;                               // see kraft/leader_moves.h
+  bool transfers_leaders = true;                           // see kraft/leader_transfers.h
   LostLogDirs lost_log_dirs;
   std::optional<StandardAuthorizerConfig> authorizer;  // nullopt: clients may do everything
   ReplicaManagerConfig replicas;                       // without `broker` and the functions

@@ -48,7 +48,7 @@ constexpr ApiVersion kForController[] = {
     {ApiKey::kUnregisterBroker, 0, 0},
 };
 
-// A client may still take this broker for a transaction's coordinator (`leader_moves`). It looks again once it
+// A client may still take this broker for a transaction's coordinator (`leader_transfers`). It looks again once it
 // hears NOT_COORDINATOR from another broker, or loses the connection.
 constexpr ApiVersion kForTransactionCoordinators[] = {
     {ApiKey::kAddPartitionsToTxn, 0, 5}, {ApiKey::kAddOffsetsToTxn, 0, 4},      {ApiKey::kEndTxn, 0, 5},
@@ -62,9 +62,9 @@ constexpr ApiVersion kForAnyBroker[] = {
     {ApiKey::kListConfigResources, 0, 0},
 };
 
-// Nobody can send these for a client, which loses its connection and looks again. Brokers give each client its own
-// tokens. The heartbeats come while this broker is still named as a group's coordinator: a client gives up for good if
-// ApiVersions lacks them.
+// These cannot be forwarded, so the broker closes the connection and the client retries elsewhere. Brokers give each
+// client its own tokens. The heartbeats come while this broker is still named as a group's coordinator: a client gives
+// up for good if ApiVersions lacks them.
 constexpr ApiVersion kOnlyForKafka[] = {
     {ApiKey::kConsumerGroupHeartbeat, 0, 1},  {ApiKey::kShareGroupHeartbeat, 1, 1},
     {ApiKey::kStreamsGroupHeartbeat, 0, 0},   {ApiKey::kCreateDelegationToken, 1, 3},

@@ -132,7 +132,7 @@ asio::awaitable<absl::Status> MetadataLog::Fetch() {
     co_return co_await FetchSnapshot(partition.snapshot_id);
   if (partition.error_code == KafkaError::kUnknownLeaderEpoch) {
     older_epoch_since_ = older_since.value_or(std::chrono::steady_clock::now());
-    if (std::chrono::steady_clock::now() - *older_epoch_since_ > kOlderEpochMax) co_return GoBack();
+    if (std::chrono::steady_clock::now() - *older_epoch_since_ > kOlderEpochMax) co_return OnCommittedRecordsMissing();
   }
   co_return HandleResponse(partition);
 }
@@ -148,7 +148,7 @@ absl::Status MetadataLog::HandleResponse(const PartitionData& partition) {
       [[fallthrough]];
     case KafkaError::kNotLeaderOrFollower:
     case KafkaError::kUnknownLeaderEpoch: return absl::UnavailableError("another controller takes over");
-    case KafkaError::kOffsetOutOfRange: return GoBack();
+    case KafkaError::kOffsetOutOfRange: return OnCommittedRecordsMissing();
     case KafkaError::kClusterAuthorizationFailed:
       return absl::PermissionDeniedError(
           "the controller refuses the metadata log: this user needs ClusterAction on the cluster");
@@ -171,12 +171,13 @@ absl::Status MetadataLog::HandleResponse(const PartitionData& partition) {
 // Drops what was never committed: the controller's log has `epoch` or an earlier one up to `end`.
 absl::Status MetadataLog::Truncate(Offset end, LeaderEpoch epoch) {
   while (!batches_.empty() && (batches_.back().next_offset > end || batches_.back().epoch > epoch)) batches_.pop_back();
-  return batches_.empty() && (returned_ > end || returned_epoch_ > epoch) ? GoBack() : absl::OkStatus();
+  return batches_.empty() && (returned_ > end || returned_epoch_ > epoch) ? OnCommittedRecordsMissing()
+                                                                          : absl::OkStatus();
 }
 
 // The controller lacks committed records, so it was restored from an old copy, or has lost its disk. What it says from
 // now on would undo decisions that this broker has carried out.
-absl::Status MetadataLog::GoBack() {
+absl::Status MetadataLog::OnCommittedRecordsMissing() {
   if (has_returned_)
     return absl::FailedPreconditionError(
         "the controller's metadata went back: it lacks records that it had committed, as after a restore from an older "
@@ -196,7 +197,7 @@ void MetadataLog::BeginAgain() {
 }
 
 asio::awaitable<absl::Status> MetadataLog::FetchSnapshot(SnapshotId id) {
-  if (id.end_offset < returned_ || id.epoch < returned_epoch_) co_return GoBack();
+  if (id.end_offset < returned_ || id.epoch < returned_epoch_) co_return OnCommittedRecordsMissing();
   std::vector<std::byte> content;
   int64_t size = 1;
   while (static_cast<int64_t>(content.size()) < size) {

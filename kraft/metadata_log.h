@@ -53,7 +53,7 @@ class MetadataLog {
   absl::Status HandleResponse(const PartitionData& partition);
   asio::awaitable<absl::Status> FetchSnapshot(SnapshotId id);
   absl::Status Truncate(Offset end, LeaderEpoch epoch);
-  absl::Status GoBack();
+  absl::Status OnCommittedRecordsMissing();
   void BeginAgain();
   void Report(const absl::Status& fetched);
 

@@ -13,6 +13,7 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kAgedBatchBytesMax = 256 << 20;  // of one batch, once decompressed
+constexpr int64_t kWriteDelayMsMax = 10'000;      // from the timestamp of a record to its write, as a rule
 
 // Returns true for an error of the file's content: damaged batches, or a message format before magic 2.
 bool IsUnreadable(const absl::Status& status) { return absl::IsDataLoss(status) || absl::IsUnimplemented(status); }
@@ -66,14 +67,16 @@ absl::StatusOr<Timestamp> Segment::MaxTimestamp() {
   return entry.timestamp;
 }
 
-// Reads the headers from the batch with the largest timestamp on: mostly that is the last one. Opens the last batch,
-// and those whose headers cannot be right.
+// Reads the headers from the batch with the largest timestamp on, which mostly is the last one. Reads all of them if
+// the file is younger than that timestamp. Opens the last batch, and those whose headers cannot be right.
 absl::Status Segment::LookForRecordFrom(Timestamp time) {
   SLIP_ASSIGN_OR_RETURN(const TimeIndexEntry entry, MaxTimestampEntry());
   SLIP_ASSIGN_OR_RETURN(const std::optional<BatchPlace> first, Find(entry.offset));
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, LogFile());
   const FilePosition end{written_.bytes};
-  BatchHeaderReader reader(*file, first ? first->position : FilePosition{0}, end);
+  SLIP_ASSIGN_OR_RETURN(const Timestamp modified, file->ModifiedAt());
+  const bool file_agrees = modified.value - kWriteDelayMsMax <= entry.timestamp.value;
+  BatchHeaderReader reader(*file, first && file_agrees ? first->position : FilePosition{0}, end);
   while (newest_seen_ < time) {
     SLIP_ASSIGN_OR_RETURN(const bool more, reader.Next());
     if (!more) return reader.next_position() == end ? absl::OkStatus() : absl::DataLossError("the last batch is torn");

@@ -108,8 +108,8 @@ void AddLeaderProperties(PropertyTable& table, LogConfig& log) {
   table.AddChoice("compression.type", "how batches are stored; producer: as they come", std::move(codecs),
                   log.compression);
   table.AddInt32("compression.gzip.level", "for batches that this broker compresses with gzip", log.gzip_level);
-  table.AddInt32("compression.lz4.level", "the same for lz4", log.lz4_level);
-  table.AddInt32("compression.zstd.level", "the same for zstd", log.zstd_level);
+  table.AddInt32("compression.lz4.level", "for batches that this broker compresses with lz4", log.lz4_level);
+  table.AddInt32("compression.zstd.level", "for batches that this broker compresses with zstd", log.zstd_level);
 }
 
 void AddInterval(PropertyTable& table, std::string name, std::string help, std::chrono::milliseconds& field) {

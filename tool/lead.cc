@@ -11,6 +11,7 @@
 #include "controller/cluster_member.h"
 #include "log/clock.h"
 #include "log/io/io_ring.h"
+#include "log/meta_properties.h"
 #include "log/status.h"
 #include "settings/throttled_topics.h"
 #include "tool/exit_code.h"
@@ -61,6 +62,7 @@ class Lead {
   std::unique_ptr<ClusterMember> member_;  // nullptr: a cluster of one
   std::unique_ptr<LeadStatus> status_;     // nullptr: no --http
   std::unique_ptr<StatusServer> http_;
+  bool has_clean_mark_ = false;
   StopSignals signals_;  // last, because its thread uses the members above
 };
 
@@ -86,6 +88,7 @@ absl::Status Lead::OpenBroker() {
   config.logs.log = options_.log;
   if (options_.cluster.has_several()) {
     config.is_member = true;
+    has_clean_mark_ = HasCleanShutdownMark(SystemFileIo(), options_.log_dir);
     config.logs.node_id = options_.cluster.broker_id;
     SLIP_RETURN_IF_ERROR(CorrectNodeId(SystemFileIo(), options_.log_dir, *config.logs.node_id));
   }
@@ -146,7 +149,8 @@ absl::Status Lead::OpenMember() {
                              .auto_create = options_.auto_create,
                              .min_isr = options_.cluster.min_insync_replicas,
                              .replica_lag_max = options_.cluster.replica_lag_time_max,
-                             .session_timeout = options_.cluster.broker_session_timeout};
+                             .session_timeout = options_.cluster.broker_session_timeout,
+                             .has_clean_mark = has_clean_mark_};
   SLIP_ASSIGN_OR_RETURN(member_,
                         ClusterMember::Open(io_, SystemFileIo(), std::move(config), broker_->logs(), broker_->catalog(),
                                             [](const std::string& line) { PrintTrouble(line); }));

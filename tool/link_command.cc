@@ -165,8 +165,8 @@ absl::Status RunLink(const MirrorFlags& flags) {
     if (!checked.ok()) return CannotStart(checked);
   }
   LinkTask task(std::move(config), settings->member.broker, flags.format == "json");
-  settings->member.moves_leaders = false;     // the link gives away whatever it does not copy
-  settings->member.lost_log_dirs.all = true;  // a copy gets the same records again from its source
+  settings->member.transfers_leaders = false;  // the link gives away whatever it does not copy
+  settings->member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
   settings->member.replicas.leads_alone = [&task](const std::string& topic) { return task.LeadsAlone(topic); };
   return BrokerRun(*std::move(settings), flags.http, "link", &task).Run();
 }

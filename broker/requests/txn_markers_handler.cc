@@ -53,9 +53,26 @@ KafkaError CheckTxnMarker(const ProducerState* known, const WritableTxnMarker& m
                                                              : KafkaError::kNone;
 }
 
-// Returns where the log ends with the marker; nullopt: refused, `answer` has the error.
+// Calls `appended` with the new log end before the high watermark may pass the marker.
+asio::awaitable<absl::StatusOr<Offset>> AppendMarker(HostedPartition& partition, const WritableTxnMarker& marker,
+                                                     IoQueue& queue, std::function<void(Offset)> appended) {
+  std::vector<std::byte> batch =
+      BuildEndTransactionMarker({.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch},
+                                marker.transaction_result ? ControlType::kCommit : ControlType::kAbort,
+                                marker.coordinator_epoch, partition.clock.WallTime());
+  const absl::StatusOr<Offset> offset = co_await partition.log.AppendAsLeader(queue, batch, partition.leader_epoch);
+  if (!offset.ok()) co_return offset;
+  partition.beginning.Leave(marker.producer_id);
+  appended(*offset + 1);
+  partition.OnAppended(batch.size());
+  co_return *offset + 1;
+}
+
+// Returns where the log ends with the marker, and calls `start_flush` with that; nullopt: refused, `answer` has the
+// error.
 asio::awaitable<std::optional<Offset>> Write(HostedPartition& partition, const WritableTxnMarker& marker,
-                                             IoQueue& queue, WrittenTxnMarkerPartition& answer) {
+                                             IoQueue& queue, const std::function<void(Offset)>& start_flush,
+                                             WrittenTxnMarkerPartition& answer) {
   co_await partition.append_turn.Take();
   const TurnRelease release(partition.append_turn);
   const ProducerState* const known = partition.log.producers().Find(marker.producer_id);
@@ -63,11 +80,14 @@ asio::awaitable<std::optional<Offset>> Write(HostedPartition& partition, const W
     answer.error_code = KafkaError::kNotLeaderOrFollower;
     co_return std::nullopt;
   }
-  if (IsRepeated(known, marker)) co_return partition.log.log_end_offset();
+  if (IsRepeated(known, marker)) {
+    start_flush(partition.log.log_end_offset());
+    co_return partition.log.log_end_offset();
+  }
   answer.error_code =
       partition.replicas.HasEnough(partition.min_isr) ? CheckTxnMarker(known, marker) : KafkaError::kNotEnoughReplicas;
   if (answer.error_code != KafkaError::kNone) co_return std::nullopt;
-  const absl::StatusOr<Offset> end = co_await AppendTxnMarker(partition, marker, queue);
+  const absl::StatusOr<Offset> end = co_await AppendMarker(partition, marker, queue, start_flush);
   if (end.ok()) co_return *end;
   answer.error_code = KafkaError::kKafkaStorageError;
   co_return std::nullopt;
@@ -77,15 +97,7 @@ asio::awaitable<std::optional<Offset>> Write(HostedPartition& partition, const W
 
 asio::awaitable<absl::StatusOr<Offset>> AppendTxnMarker(HostedPartition& partition, const WritableTxnMarker& marker,
                                                         IoQueue& queue) {
-  std::vector<std::byte> batch =
-      BuildEndTransactionMarker({.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch},
-                                marker.transaction_result ? ControlType::kCommit : ControlType::kAbort,
-                                marker.coordinator_epoch, partition.clock.WallTime());
-  const absl::StatusOr<Offset> appended = co_await partition.log.AppendAsLeader(queue, batch, partition.leader_epoch);
-  if (!appended.ok()) co_return appended;
-  partition.beginning.Leave(marker.producer_id);
-  partition.OnAppended(batch.size());
-  co_return *appended + 1;
+  return AppendMarker(partition, marker, queue, [](Offset) {});
 }
 
 asio::awaitable<void> HandleWriteTxnMarkers(const WriteTxnMarkersRequest& request, TopicCatalog& catalog,
@@ -111,10 +123,12 @@ asio::awaitable<void> HandleWriteTxnMarkers(const WriteTxnMarkersRequest& reques
           continue;
         }
         auto use = std::make_unique<PartitionUse>(partition->users);
-        const std::optional<Offset> end = co_await Write(*partition, marker, queue, answer);
-        if (!end) continue;
-        written.push_back({std::move(use), partition, *end, &answer,
-                           flushes == nullptr ? nullptr : flushes->FlushFor(*partition, *end, executor)});
+        std::shared_ptr<PendingFlush> flush;
+        const std::function<void(Offset)> start_flush = [&](Offset log_end) {
+          if (flushes != nullptr) flush = flushes->FlushFor(*partition, log_end, executor);
+        };
+        const std::optional<Offset> end = co_await Write(*partition, marker, queue, start_flush, answer);
+        if (end) written.push_back({std::move(use), partition, *end, &answer, std::move(flush)});
       }
     }
   }

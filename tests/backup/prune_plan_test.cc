@@ -63,6 +63,13 @@ TEST_F(PrunePlanTest, MoreThanHalfOfThemWaitAWeek) {
   EXPECT_EQ(Prune(days(2)).deleted, 27u);
 }
 
+TEST_F(PrunePlanTest, NewMomentsDoNotShortenThePromisedWeek) {
+  Run(30);
+  const Timestamp promised = Prune(days(13)).deletion_at;
+  for (Run(1); facts_.now < promised; Run(1)) EXPECT_EQ(Prune(days(13)).deleted, 0u);
+  EXPECT_GE(Prune(days(13)).deleted, 16u);
+}
+
 TEST_F(PrunePlanTest, AGraceThatIsGivenHoldsForAll) {
   Run(10);
   EXPECT_FALSE(Prune(days(1), hours(1)).is_held);

@@ -129,6 +129,26 @@ TEST_F(EligibleReplicasTest, El05_AbsentReplicasAreAwaitedOnlyIfTheyMayHaveMore)
   EXPECT_EQ(Of(kT0).leader, kNobody);
 }
 
+TEST_F(EligibleReplicasTest, El05_ALongLogThatDivergedEndsNoWait) {
+  Fail({k2, k3});
+  Report(k1, Log(100, {{0, 0}, {2, 50}}));
+  Fail({k1});
+  StartUnclean(k1, Log(0, {}));
+  StartUnclean(k2, Log(150, {{0, 0}, {1, 50}}));
+  EXPECT_EQ(Of(kT0).leader, kNobody);
+  StartUnclean(k3, Log(100, {{0, 0}, {2, 50}}));
+  EXPECT_EQ(Of(kT0).leader, k3);
+}
+
+TEST_F(EligibleReplicasTest, ACleanStopOfAnEarlierReleaseIsTrusted) {
+  for (const BrokerId broker : {k1, BrokerId{9}}) {  // with and without a stored registration
+    BrokerRegistrationRequest request{.broker_id = broker, .incarnation_id = Uuid::Random()};
+    EXPECT_EQ(ComebackOf(request, controller_.context()), Comeback::kUnclean);
+    request.clean_stop_epoch = kCleanStopOfEarlierRelease;
+    EXPECT_EQ(ComebackOf(request, controller_.context()), Comeback::kAfterCleanStop);
+  }
+}
+
 TEST_F(EligibleReplicasTest, TheOnlyReplicaLeadsAtOnce) {
   controller_.CreateTopic("alone", {5, 6}, {{k3}});
   Fail({k3});

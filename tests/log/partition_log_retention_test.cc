@@ -355,7 +355,7 @@ TEST_F(RetentionTest, Log107_AWrongTimestampInAHeaderDeletesNothing) {
     log_->UpdateHighWatermark(log_->log_end_offset());
   };
   append(/*first=*/20'000, /*claimed=*/0);
-  append(/*first=*/-5000, /*claimed=*/0);
+  append(/*first=*/1000, /*claimed=*/6000);
   EXPECT_EQ(Maintain(35'000), 5) << "a header that contradicts itself";
   EXPECT_EQ(Maintain(35'001), 9);
   append(/*first=*/40'000, /*claimed=*/40'000);

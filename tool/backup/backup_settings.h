@@ -34,7 +34,7 @@ struct BackupSettings {
   bool has_keep = false;  // it is written, if only as -1
   S3Settings s3;
   std::string for_bucket;  // the first setting that only a bucket has: "--endpoint", "s3.region (FILE line 3)"; or ""
-  bool endpoint_is_for_location = false;  // false also if a flag replaces the location of the endpoint's file
+  bool endpoint_is_for_location = false;  // false if --to overrides the file that set the endpoint
   std::string http;
   std::string notice;  // a remark about the settings, to print once; "": none
 };

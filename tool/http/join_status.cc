@@ -2,6 +2,8 @@
 
 #include <absl/algorithm/container.h>
 
+#include <algorithm>
+
 namespace slipstream {
 
 void JoinStatus::AddMetadata(const AssignedPartition& assigned, PartitionStatus& shown) const {
@@ -11,18 +13,27 @@ void JoinStatus::AddMetadata(const AssignedPartition& assigned, PartitionStatus&
   }
   if (member_.config().mode == MemberMode::kPassive) return;
   shown.in_isr = absl::c_linear_search(assigned.isr, member_.config().broker) ? 1 : 0;
-  if (member_.directories().AwaitsItsDisk(assigned)) {
-    shown.state = NameOf(PartitionState::kOffline);
-    shown.severity = NoticeSeverity::kError;
-    shown.reason = DescribeAwaitedDisk(assigned);
-  } else if (shown.in_isr == 0 && shown.severity == NoticeSeverity::kInfo) {
+  if (shown.in_isr == 0 && shown.severity == NoticeSeverity::kInfo) {
     shown.severity = NoticeSeverity::kWarning;
     shown.reason = "it is not in the ISR";
   }
 }
 
+// They have no log here, so ReplicaManager does not know them.
+void JoinStatus::AddThoseWithoutDisk(RunStatus& status) const {
+  for (const auto& [id, topic] : member_.image().topics())
+    for (const auto& [number, assigned] : topic.partitions)
+      if (assigned.HasReplica(member_.config().broker) && member_.directories().AwaitsItsDisk(assigned))
+        status.partitions.push_back({.partition = assigned.partition,
+                                     .state = NameOf(PartitionState::kOffline),
+                                     .severity = NoticeSeverity::kError,
+                                     .reason = DescribeAwaitedDisk(assigned)});
+  std::ranges::sort(status.partitions, {}, &PartitionStatus::partition);
+}
+
 RunStatus JoinStatus::Status() {
   RunStatus status = replicas_.Status();
+  AddThoseWithoutDisk(status);
   for (PartitionStatus& shown : status.partitions)
     if (const AssignedPartition* const assigned = member_.image().Find(shown.partition)) AddMetadata(*assigned, shown);
   CountReplicas(status);

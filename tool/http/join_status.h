@@ -17,6 +17,7 @@ class JoinStatus final : public StatusSource {
   RunStatus Status() override;
 
  private:
+  void AddThoseWithoutDisk(RunStatus& status) const;
   void AddMetadata(const AssignedPartition& assigned, PartitionStatus& shown) const;
 
   const LogManager& logs_;

@@ -1,4 +1,4 @@
-// Lets other brokers lead what this one shall not: it reorders the replicas, and asks for an election of the preferred
+// Transfers leadership away from this broker: it reorders the replicas, and asks for an election of the preferred
 // leader. No replica leaves an ISR for that.
 //
 // The leader of a partition of __consumer_offsets or __transaction_state is a coordinator, which this broker cannot be.
@@ -14,7 +14,7 @@
 
 namespace slipstream {
 
-struct LeaderMoves {
+struct LeaderTransfers {
   AlterPartitionReassignmentsRequest reassign;  // makes another replica the preferred leader
   ElectLeadersRequest elect;                    // lets preferred leaders lead that have all records
 
@@ -22,14 +22,14 @@ struct LeaderMoves {
 };
 
 // Sends nothing itself.
-class LeaderMovePlanner {
+class TransferPlanner {
  public:
-  LeaderMovePlanner(BrokerId self, bool is_standby) : self_(self), is_standby_(is_standby) {}
+  TransferPlanner(BrokerId self, bool is_standby) : self_(self), is_standby_(is_standby) {}
 
   // Returns what the controller shall do next. The other replicas keep their order in the end:
   //   [3, 1, 2], this is broker 3, and 1 is down: reorder to [2, 1, 3], elect, reorder to [1, 2, 3].
   // A coordinator's partition without another replica moves to another live broker.
-  LeaderMoves Plan(const ClusterImage& image);
+  LeaderTransfers Plan(const ClusterImage& image);
 
  private:
   struct Detour {

@@ -1,4 +1,4 @@
-#include "kraft/leader_moves.h"
+#include "kraft/leader_transfers.h"
 
 #include <absl/algorithm/container.h>
 
@@ -10,24 +10,24 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kMovesMax = 2'000;  // in one round: a controller refuses requests that need over 10,000 records
+constexpr size_t kTransfersMax = 2'000;  // in one round: a controller refuses requests that need over 10,000 records
 
 }  // namespace
 
-bool LeaderMovePlanner::MayTakeOver(const AssignedPartition& partition, BrokerId replica,
-                                    const ClusterImage& image) const {
+bool TransferPlanner::MayTakeOver(const AssignedPartition& partition, BrokerId replica,
+                                  const ClusterImage& image) const {
   if (replica == self_) return false;
   const auto broker = image.brokers().find(replica);
   return IsInternalTopic(partition.partition.topic) || broker == image.brokers().end() || !broker->second.is_standby;
 }
 
-bool LeaderMovePlanner::CanLeadNow(const AssignedPartition& partition, BrokerId replica,
-                                   const ClusterImage& image) const {
+bool TransferPlanner::CanLeadNow(const AssignedPartition& partition, BrokerId replica,
+                                 const ClusterImage& image) const {
   return MayTakeOver(partition, replica, image) && image.IsAlive(replica) &&
          absl::c_linear_search(partition.isr, replica);
 }
 
-std::vector<BrokerId> LeaderMovePlanner::WantedReplicas(const AssignedPartition& partition, const ClusterImage& image) {
+std::vector<BrokerId> TransferPlanner::WantedReplicas(const AssignedPartition& partition, const ClusterImage& image) {
   const bool is_internal = IsInternalTopic(partition.partition.topic), leads = partition.leader == self_;
   if (partition.replicas.size() == 1) {
     if (!is_internal) return partition.replicas;
@@ -52,11 +52,11 @@ std::vector<BrokerId> LeaderMovePlanner::WantedReplicas(const AssignedPartition&
   return replicas;
 }
 
-LeaderMoves LeaderMovePlanner::Plan(const ClusterImage& image) {
-  LeaderMoves moves;
-  moves.elect.election_type = ElectionType::kPreferred;
-  moves.elect.topic_partitions.emplace();
-  if (LiveBrokerIds(image, self_).empty()) return moves;
+LeaderTransfers TransferPlanner::Plan(const ClusterImage& image) {
+  LeaderTransfers transfers;
+  transfers.elect.election_type = ElectionType::kPreferred;
+  transfers.elect.topic_partitions.emplace();
+  if (LiveBrokerIds(image, self_).empty()) return transfers;
   std::erase_if(detours_, [&](const auto& detour) { return image.Find(detour.first) == nullptr; });
   size_t count = 0;
   for (const auto& [id, topic] : image.topics()) {
@@ -64,7 +64,7 @@ LeaderMoves LeaderMovePlanner::Plan(const ClusterImage& image) {
     ReassignableTopic reassigned{.name = topic.name, .partitions = {}};
     ElectLeadersTopic elected{.topic = topic.name, .partitions = {}};
     for (const auto& [number, partition] : topic.partitions) {
-      if (count == kMovesMax || !partition.HasReplica(self_) || topic.IsReassigned(number)) continue;
+      if (count == kTransfersMax || !partition.HasReplica(self_) || topic.IsReassigned(number)) continue;
       if (std::vector<BrokerId> wanted = WantedReplicas(partition, image); wanted != partition.replicas)
         reassigned.partitions.push_back({number, std::move(wanted)});
       else if (partition.leader == self_ && CanLeadNow(partition, partition.replicas.front(), image))
@@ -73,10 +73,10 @@ LeaderMoves LeaderMovePlanner::Plan(const ClusterImage& image) {
         continue;
       ++count;
     }
-    if (!reassigned.partitions.empty()) moves.reassign.topics.push_back(std::move(reassigned));
-    if (!elected.partitions.empty()) moves.elect.topic_partitions->push_back(std::move(elected));
+    if (!reassigned.partitions.empty()) transfers.reassign.topics.push_back(std::move(reassigned));
+    if (!elected.partitions.empty()) transfers.elect.topic_partitions->push_back(std::move(elected));
   }
-  return moves;
+  return transfers;
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-#include "kraft/leader_moves.h"
+#include "kraft/leader_transfers.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,9 +15,9 @@ using ::testing::SizeIs;
 constexpr BrokerId kThis{3};
 constexpr Uuid kOffsets{1, 1}, kOwnTopic{1, 2};
 
-class LeaderMovesTest : public ::testing::Test {
+class LeaderTransfersTest : public ::testing::Test {
  protected:
-  LeaderMovesTest() {
+  LeaderTransfersTest() {
     AddBroker(1);
     AddBroker(3);
     image_.Apply(TopicRecord{.name = "__consumer_offsets", .topic_id = kOffsets});
@@ -49,30 +49,30 @@ class LeaderMovesTest : public ::testing::Test {
     std::vector<std::vector<BrokerId>> orders;
     for (int round = 0; round < 10; ++round) {
       AddPartition(kOwnTopic, 0, replicas, isr, leader);
-      const LeaderMoves moves = standby_.Plan(image_);
-      if (moves.empty()) return orders;
-      if (moves.reassign.topics.empty())
+      const LeaderTransfers transfers = standby_.Plan(image_);
+      if (transfers.empty()) return orders;
+      if (transfers.reassign.topics.empty())
         leader = replicas.front();
       else
-        orders.push_back(replicas = moves.reassign.topics[0].partitions.at(0).replicas.value());
+        orders.push_back(replicas = transfers.reassign.topics[0].partitions.at(0).replicas.value());
     }
-    ADD_FAILURE() << "the moves do not end";
+    ADD_FAILURE() << "the transfers do not end";
     return orders;
   }
 
   ClusterImage image_{kThis};
-  LeaderMovePlanner member_{kThis, /*is_standby=*/false}, standby_{kThis, /*is_standby=*/true};
+  TransferPlanner member_{kThis, /*is_standby=*/false}, standby_{kThis, /*is_standby=*/true};
 };
 
-TEST_F(LeaderMovesTest, LeavesOtherTopicsAlone) {
+TEST_F(LeaderTransfersTest, LeavesOtherTopicsAlone) {
   AddPartition(kOwnTopic, 0, {BrokerId{3}, BrokerId{1}}, {BrokerId{3}, BrokerId{1}}, kThis);
   AddPartition(kOffsets, 0, {BrokerId{1}, BrokerId{3}}, {BrokerId{3}, BrokerId{1}}, BrokerId{1});
   EXPECT_TRUE(member_.Plan(image_).empty());
 }
 
-TEST_F(LeaderMovesTest, PutsItselfLastThenLetsTheFirstLead) {
+TEST_F(LeaderTransfersTest, PutsItselfLastThenLetsTheFirstLead) {
   AddPartition(kOffsets, 4, {BrokerId{3}, BrokerId{1}}, {BrokerId{3}}, kThis);
-  const LeaderMoves first = member_.Plan(image_);
+  const LeaderTransfers first = member_.Plan(image_);
   ASSERT_THAT(first.reassign.topics, SizeIs(1));
   EXPECT_EQ(first.reassign.topics[0].name, "__consumer_offsets");
   ASSERT_THAT(first.reassign.topics[0].partitions, SizeIs(1));
@@ -83,22 +83,23 @@ TEST_F(LeaderMovesTest, PutsItselfLastThenLetsTheFirstLead) {
   AddPartition(kOffsets, 4, {BrokerId{1}, BrokerId{3}}, {BrokerId{3}}, kThis);
   EXPECT_TRUE(member_.Plan(image_).empty()) << "the other one lacks records";
   AddPartition(kOffsets, 4, {BrokerId{1}, BrokerId{3}}, {BrokerId{3}, BrokerId{1}}, kThis);
-  const LeaderMoves second = member_.Plan(image_);
+  const LeaderTransfers second = member_.Plan(image_);
   EXPECT_THAT(second.reassign.topics, IsEmpty());
   ASSERT_THAT(*second.elect.topic_partitions, SizeIs(1));
   EXPECT_THAT(second.elect.topic_partitions->front().partitions, ElementsAre(4));
 }
 
-TEST_F(LeaderMovesTest, AReplicaThatCanLeadNowComesFirst) {
+TEST_F(LeaderTransfersTest, AReplicaThatCanLeadNowComesFirst) {
   AddPartition(kOffsets, 0, {BrokerId{2}, kThis, BrokerId{1}}, {kThis, BrokerId{1}}, kThis);  // broker 2 is down
-  const LeaderMoves moves = member_.Plan(image_);
-  ASSERT_THAT(moves.reassign.topics, SizeIs(1));
-  EXPECT_THAT(moves.reassign.topics[0].partitions.at(0).replicas.value(), ElementsAre(BrokerId{1}, BrokerId{2}, kThis));
+  const LeaderTransfers transfers = member_.Plan(image_);
+  ASSERT_THAT(transfers.reassign.topics, SizeIs(1));
+  EXPECT_THAT(transfers.reassign.topics[0].partitions.at(0).replicas.value(),
+              ElementsAre(BrokerId{1}, BrokerId{2}, kThis));
   AddPartition(kOffsets, 0, {BrokerId{1}, BrokerId{2}, kThis}, {kThis, BrokerId{1}}, kThis);
   EXPECT_THAT(*member_.Plan(image_).elect.topic_partitions, SizeIs(1));
 }
 
-TEST_F(LeaderMovesTest, AReassignmentOfSomebodyElseGoesOn) {
+TEST_F(LeaderTransfersTest, AReassignmentOfSomebodyElseGoesOn) {
   AddPartition(kOffsets, 0, {kThis, BrokerId{1}}, {kThis}, kThis);
   PartitionChangeRecord change;
   change.topic_id = kOffsets;
@@ -110,16 +111,16 @@ TEST_F(LeaderMovesTest, AReassignmentOfSomebodyElseGoesOn) {
   EXPECT_FALSE(member_.Plan(image_).empty());
 }
 
-TEST_F(LeaderMovesTest, APartitionOfItsOwnMovesToALiveBroker) {
+TEST_F(LeaderTransfersTest, APartitionOfItsOwnMovesToALiveBroker) {
   AddPartition(kOffsets, 0, {kThis}, {kThis}, kThis);
-  const LeaderMoves moves = member_.Plan(image_);
-  ASSERT_THAT(moves.reassign.topics, SizeIs(1));
-  EXPECT_THAT(moves.reassign.topics[0].partitions.at(0).replicas.value(), ElementsAre(BrokerId{1}));
+  const LeaderTransfers transfers = member_.Plan(image_);
+  ASSERT_THAT(transfers.reassign.topics, SizeIs(1));
+  EXPECT_THAT(transfers.reassign.topics[0].partitions.at(0).replicas.value(), ElementsAre(BrokerId{1}));
   image_.Apply(FenceBrokerRecord{.broker_id = BrokerId{1}});
   EXPECT_TRUE(member_.Plan(image_).empty());
 }
 
-TEST_F(LeaderMovesTest, AStandbyHandsBackAndKeepsTheOrderOfTheOthers) {
+TEST_F(LeaderTransfersTest, AStandbyHandsBackAndKeepsTheOrderOfTheOthers) {
   constexpr BrokerId kUp{1}, kDown{2}, kStandby{4};
   AddBroker(kStandby.value, /*is_standby=*/true);
   struct Case {

@@ -1,4 +1,4 @@
-#include "kraft/leader_mover.h"
+#include "kraft/transfer_requester.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -18,8 +18,8 @@ constexpr std::chrono::milliseconds kRoundPause{200}, kRoundPauseMax{10'000};
 
 }  // namespace
 
-LeaderMover::LeaderMover(asio::io_context& io, const KraftMemberConfig& config, const ClusterImage& image,
-                         std::function<void(const std::string&)> notice)
+TransferRequester::TransferRequester(asio::io_context& io, const KraftMemberConfig& config, const ClusterImage& image,
+                                     std::function<void(const std::string&)> notice)
     : image_(image),
       notice_(std::move(notice)),
       planner_(config.broker, config.mode == MemberMode::kStandby),
@@ -27,55 +27,55 @@ LeaderMover::LeaderMover(asio::io_context& io, const KraftMemberConfig& config, 
       changed_(io.get_executor()),
       pause_(io.get_executor()) {}
 
-void LeaderMover::Close() {
+void TransferRequester::Close() {
   closed_ = true;
   controller_.Close();
   pause_.Interrupt();
   changed_.NotifyAll();
 }
 
-asio::awaitable<void> LeaderMover::Run() {
+asio::awaitable<void> TransferRequester::Run() {
   int rounds = 0;
   auto last_round = std::chrono::steady_clock::now();
   while (!closed_) {
-    const LeaderMoves moves = planner_.Plan(image_);
-    if (moves.empty()) {
+    const LeaderTransfers transfers = planner_.Plan(image_);
+    if (transfers.empty()) {
       co_await changed_.Wait();
       continue;
     }
     if (std::chrono::steady_clock::now() - last_round > 2 * kRoundPauseMax) rounds = 0;
     last_round = std::chrono::steady_clock::now();
-    const absl::Status moved = co_await Request(moves);
+    const absl::Status result = co_await Request(transfers);
     if (closed_) break;
-    if (!moved.ok()) controller_.Drop();  // another controller may be active now
-    Report(moves, moved);
+    if (!result.ok()) controller_.Drop();  // another controller may be active now
+    Report(transfers, result);
     ++rounds;
     co_await pause_.For(BackoffAfter(std::max(1, rounds - kQuickRounds), kRoundPause, kRoundPauseMax, kNoJitter));
   }
 }
 
-asio::awaitable<absl::Status> LeaderMover::Request(const LeaderMoves& moves) {
+asio::awaitable<absl::Status> TransferRequester::Request(const LeaderTransfers& transfers) {
   absl::Status result;
   const auto note = [&result](KafkaError error) {
     if (error != KafkaError::kNone) result.Update(absl::UnavailableError(KafkaErrorName(error)));
   };
-  if (!moves.reassign.topics.empty()) {
+  if (!transfers.reassign.topics.empty()) {
     AlterPartitionReassignmentsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(moves.reassign, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(transfers.reassign, response));
     note(response.error_code);
     for (const ReassignableTopicResponse& topic : response.responses)
       for (const ReassignablePartitionResponse& partition : topic.partitions) note(partition.error_code);
   }
-  if (!moves.elect.topic_partitions->empty()) {
+  if (!transfers.elect.topic_partitions->empty()) {
     ElectLeadersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(moves.elect, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(transfers.elect, response));
     note(response.error_code);
   }
   co_return result;
 }
 
-void LeaderMover::Report(const LeaderMoves& moves, const absl::Status& result) {
-  for (const ReassignableTopic& topic : moves.reassign.topics) {
+void TransferRequester::Report(const LeaderTransfers& transfers, const absl::Status& result) {
+  for (const ReassignableTopic& topic : transfers.reassign.topics) {
     if (!IsInternalTopic(topic.name) && !std::exchange(reported_reordering_, true))
       notice_(absl::StrCat("this standby reorders the replicas of partitions that it would lead, first in topic ",
                            topic.name));
