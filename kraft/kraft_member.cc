@@ -1,13 +1,11 @@
 #include "kraft/kraft_member.h"
 
-#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <filesystem>
 #include <set>
 #include <utility>
 
@@ -21,7 +19,6 @@ namespace {
 constexpr std::chrono::milliseconds kLookAgain{200};
 constexpr std::chrono::seconds kShutdownMax{30};  // for leaders to be elected elsewhere
 constexpr int16_t kReplicaEpochsFrom = 10;  // the metadata.version from which followers name their epoch (KIP-903)
-constexpr int16_t kDirectoryIdsFrom = 17;   // and that from which the controller knows log dirs (KIP-858)
 
 std::optional<StandardAuthorizer> MakeAuthorizer(const KraftMemberConfig& config, const ClusterImage& image) {
   if (!config.authorizer) return std::nullopt;
@@ -44,12 +41,12 @@ KraftMember::KraftMember(asio::io_context& io, KraftMemberConfig config, LogMana
       image_(config_.broker),
       topic_config_(notice_),
       directories_(io, config_, logs, notice_),
+      disks_(io, config_, logs, image_, directories_, notice_),
       transfers_(io, config_, image_, notice_),
       authorizer_(MakeAuthorizer(config_, image_)),
       transactions_(io, config_.replicas.client, image_, config_.inter_broker_listener, config_.broker),
       requests_(io, config_, catalog, image_, epoch_, authorizer_ ? &*authorizer_ : nullptr, notice_),
-      changed_(io.get_executor()),
-      disks_changed_(io.get_executor()) {
+      changed_(io.get_executor()) {
   catalog_.ReleaseAll();                                // the metadata log says what this broker leads
   logs_.SetBrokerEpoch(logs_.previous_broker_epoch());  // valid until the first change, which needs a registration
 }
@@ -63,11 +60,11 @@ void KraftMember::Close() {
   isr_connection_.Close();
   transfers_.Close();
   directories_.Close();
+  disks_.Close();
   requests_.Close();
   transactions_.Close();
   if (replicas_ != nullptr) replicas_->Close();
   changed_.NotifyAll();
-  disks_changed_.NotifyAll();
 }
 
 void KraftMember::Fail(const absl::Status& why) {
@@ -76,6 +73,7 @@ void KraftMember::Fail(const absl::Status& why) {
   metadata_.Close();
   transfers_.Close();
   directories_.Close();
+  disks_.Close();
   stops_replicas_ = true;
   asio::co_spawn(io_, StopReplicas(), RethrowException{});
 }
@@ -117,7 +115,7 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   replicas.registration_epoch = [this](BrokerId broker) { return EpochOf(broker); };
   replicas.is_alive = replicas.may_join_isr = [this](BrokerId broker) { return image_.IsAlive(broker); };
   replicas_ = std::make_unique<ReplicaManager>(io_, replicas, logs_, catalog_, isr_channel_, notice_);
-  replicas_->followed().OnWriteFailed([this] { disks_changed_.NotifyAll(); });
+  replicas_->followed().OnWriteFailed([this] { disks_.Wake(); });
   consumer_reads_.emplace(io_, *replicas_, [this](const Uuid& id) {
     const ClusterTopic* const topic = image_.FindTopic(id);
     return topic == nullptr ? "" : topic->name;
@@ -204,8 +202,8 @@ void KraftMember::UpdateWish() {
   const int64_t epoch = lease_->state().epoch;
   if (epoch_.exchange(epoch) != epoch) logs_.SetBrokerEpoch(epoch);
   if (leaving_ || config_.mode == MemberMode::kPassive) return;
-  const bool may_lead =
-      failure_.ok() && SeesOwnRegistration() && (directories_.has_reported_all() || !lease_->state().is_fenced);
+  const bool may_lead = failure_.ok() && !disks_.wants_fence() && SeesOwnRegistration() &&
+                        (directories_.has_reported_all() || !lease_->state().is_fenced);
   lease_->SetWantedState(may_lead ? BrokerLease::WantedState::kActive : BrokerLease::WantedState::kFenced);
 }
 
@@ -259,9 +257,8 @@ asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
     for (const auto& [id, endpoint] : OtherBrokers()) others.push_back(endpoint);
     requests_.SetBrokers(std::move(others));
   }
-  if (!metadata.is_whole) CreateNewLogs(changes);
   MetadataDelta delta = DeltaOf(changes, metadata.is_whole);
-  if (metadata.is_whole) RecreateLostLogs(delta.changed);
+  disks_.PlaceNewLogs(changes, metadata.is_whole);
   if (!delta.brokers.empty() || !delta.stopped.empty() || !delta.changed.empty())
     (void)co_await replicas_->Apply(std::move(delta));
   if (!failure_.ok()) co_return false;
@@ -273,8 +270,10 @@ asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
 
 MetadataDelta KraftMember::DeltaOf(const ClusterChanges& changes, bool is_whole) {
   MetadataDelta delta = DeltaFor(config_.broker, image_, changes, config_.inter_broker_listener);
-  for (AssignedPartition& changed : delta.changed)
-    if (changed.leader == config_.broker && directories().IsLost(changed)) changed.leader = BrokerId{-1};
+  for (AssignedPartition& changed : delta.changed) {
+    const bool leads = changed.leader == config_.broker;
+    if (leads ? directories().IsLost(changed) : disks_.AwaitsRoom(changed.partition)) changed.leader = BrokerId{-1};
+  }
   std::erase_if(delta.changed,
                 [this](const AssignedPartition& changed) { return directories().AwaitsItsDisk(changed); });
   if (!is_whole) return delta;
@@ -294,64 +293,11 @@ MetadataDelta KraftMember::DeltaOf(const ClusterChanges& changes, bool is_whole)
   return delta;
 }
 
-// Creates the logs of newly assigned replicas while a log dir is offline. ReplicaManager then creates none, since it
-// cannot tell them from those in that log dir.
-void KraftMember::CreateNewLogs(const ClusterChanges& changes) {
-  if (changes.partitions.empty() || logs_.offline_directories().empty()) return;
-  std::vector<NewLog> wanted;
-  for (const auto& [name, replicas_before] : changes.partitions) {
-    const AssignedPartition* const now = image_.Find(name.first, name.second);
-    if (now != nullptr && now->HasReplica(config_.broker) && !absl::c_linear_search(replicas_before, config_.broker))
-      wanted.push_back({now->partition, now->topic_id, {}});
-  }
-  logs_.CreateNew(wanted);
-}
-
-// Puts the logs of a missing disk into the empty log dirs, which have taken its place. If the disk was only unmounted,
-// a second log of its partitions on another disk would stop the start after the next mount.
-void KraftMember::RecreateLostLogs(const std::vector<AssignedPartition>& replicas) {
-  std::vector<std::filesystem::path> empty = logs_.online_directories();
-  for (const TopicPartition& partition : logs_.partitions()) std::erase(empty, logs_.log_dir(partition));
-  std::vector<NewLog> wanted;
-  for (const AssignedPartition& replica : replicas)
-    if (!empty.empty() && directories().IsLost(replica))
-      wanted.push_back({replica.partition, replica.topic_id, empty[wanted.size() % empty.size()]});
-  logs_.CreateMissing(wanted);
-}
-
 asio::awaitable<void> KraftMember::WatchDisks() {
-  std::set<std::filesystem::path> reported;
-  for (const LogManager::OfflineDirectory& offline : logs_.offline_directories()) reported.insert(offline.path);
-  for (co_await disks_changed_.Wait(); !closed_ && failure_.ok(); co_await disks_changed_.Wait()) {
-    for (const LogManager::OfflineDirectory& offline : logs_.offline_directories()) {
-      if (!logs_.any_online() || !reported.insert(offline.path).second) continue;
-      if (image_.rules().FeatureLevel(kMetadataVersion) < kDirectoryIdsFrom) {
-        Fail(offline.cause);  // the controller could not elect other leaders for one log dir alone
-        co_return;
-      }
-      notice_(absl::StrCat(offline.path.native(), " is offline: ", offline.cause.message(),
-                           ". The other log dirs go on; repair or replace its disk, then restart this broker"));
-      co_await replicas_->StopOffline();
-    }
-    if (closed_) break;
-    for (const auto& [name, topic] : catalog_.topics())
-      for (const auto& [number, hosted] : topic->partitions)
-        if (!hosted->log.write_error().ok() || !hosted->log.failure().ok())
-          LeaveIsrIfOthersSuffice(hosted->log.partition());
-    for (const TopicPartition& partition : replicas_->followed().Unwritable()) LeaveIsrIfOthersSuffice(partition);
-    for (const auto& [partition, why] : replicas_->unusable()) LeaveIsrIfOthersSuffice(partition);
-  }
-}
-
-// Takes a replica that cannot write out of the ISR. As the leader it would refuse all records. As a follower it would
-// hold up acks=all until the leader drops it, after replica.lag.time.max.ms.
-void KraftMember::LeaveIsrIfOthersSuffice(const TopicPartition& name) {
-  const AssignedPartition* const partition = image_.Find(name);
-  if (partition == nullptr || !absl::c_linear_search(partition->isr, config_.broker)) return;
-  const auto others = std::ranges::count_if(
-      partition->isr, [this](BrokerId member) { return member != config_.broker && image_.IsAlive(member); });
-  const int32_t needed = partition->leader == config_.broker ? 1 : std::max(1, ConfigOf(name.topic).min_isr);
-  if (others >= needed) directories_.LeaveIsr(*partition);
+  const DiskWatch::Calls calls{.min_isr_of = [this](const std::string& topic) { return ConfigOf(topic).min_isr; },
+                               .fence_changed = [this] { UpdateWish(); }};
+  const absl::Status watched = co_await disks_.Run(*replicas_, catalog_, calls);
+  if (!watched.ok()) Fail(watched);
 }
 
 asio::awaitable<void> KraftMember::Leave(bool for_good) {

@@ -18,6 +18,7 @@
 #include "kraft/cluster_image.h"
 #include "kraft/controller_connection.h"
 #include "kraft/directory_reporter.h"
+#include "kraft/disk_watch.h"
 #include "kraft/isr_channel.h"
 #include "kraft/member_config.h"
 #include "kraft/member_requests.h"
@@ -72,10 +73,11 @@ class KraftMember final : public Cluster {
   const KraftMemberConfig& config() const { return config_; }
   ReplicaManager* replicas() override { return replicas_.get(); }
   const ReplicaDirectories& directories() const { return directories_.directories(); }
+  const DiskWatch& disks() const { return disks_; }
   // Once this is an error, the broker fetches, acknowledges and deletes nothing more.
   absl::Status failure() const override { return failure_; }
   void OnFailed(std::function<void()> failed) { failed_ = std::move(failed); }
-  void OnMaintained() override { disks_changed_.NotifyAll(); }
+  void OnMaintained() override { disks_.Wake(); }
 
  private:
   asio::awaitable<absl::Status> FindCluster();
@@ -86,12 +88,9 @@ class KraftMember final : public Cluster {
   // Returns why this process must not act on the image.
   absl::Status CheckImage() const;
   MetadataDelta DeltaOf(const ClusterChanges& changes, bool is_whole);
-  void CreateNewLogs(const ClusterChanges& changes);
-  void RecreateLostLogs(const std::vector<AssignedPartition>& replicas);
   void Fail(const absl::Status& why);
   asio::awaitable<void> StopReplicas();
   asio::awaitable<void> WatchDisks();
-  void LeaveIsrIfOthersSuffice(const TopicPartition& name);
   void UpdateWish();
   int64_t EpochOf(BrokerId broker) const;
   TopicConfig ConfigOf(const std::string& topic);
@@ -110,6 +109,7 @@ class KraftMember final : public Cluster {
   TopicConfigReader topic_config_;
   NotEnforcedNotices not_enforced_;
   DirectoryReporter directories_;
+  DiskWatch disks_;
   TransferRequester transfers_;
   const std::optional<StandardAuthorizer> authorizer_;  // nullopt: clients may do everything
   TransactionLink transactions_;
@@ -118,8 +118,7 @@ class KraftMember final : public Cluster {
   std::optional<ConsumerReads> consumer_reads_;  // nullopt: before Join
   std::unique_ptr<BrokerLease> lease_;
   std::function<void()> cluster_changed_ = [] {}, failed_ = [] {};
-  AsyncEvent changed_;        // notified when metadata was applied, or the lease has changed
-  AsyncEvent disks_changed_;  // notified when a write may have failed
+  AsyncEvent changed_;  // notified when metadata was applied, or the lease has changed
   absl::Status failure_;
   bool has_seen_registration_ = false;  // SeesOwnRegistration() was true once: clients are served from then on
   bool stops_replicas_ = false, leaving_ = false, closed_ = false;

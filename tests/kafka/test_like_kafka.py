@@ -18,7 +18,7 @@ from log_files import read_log
 
 KINDS = ("kafka", "join")
 PATIENCE, BRIEFLY = 60, 2  # seconds: for what is to happen, and to see that something does not
-NO_LAG_LIMIT = "replica.lag.time.max.ms=600000"  # a follower that cannot write has to leave the ISR by itself
+LAG_MAX_MS = 600_000  # so a follower that cannot write has to get out of the way by itself
 node_ids = itertools.count(10)
 
 
@@ -29,8 +29,9 @@ class Broker:
         self.test, self.is_ours, self.node = test, kind == "join", node or next(node_ids)
         self.name = f"{kind}-{self.node}-{next(node_ids)}"
         self.log_dirs = log_dirs or [test.work / self.name]
-        self.config = write_config(test.work, self.name, f"127.0.0.1:{test.cluster.port}", self.node, log_dirs=",".join(map(str, self.log_dirs)),
-                                   broker_heartbeat_interval_ms=500, log_cleaner_enable="false", initial_broker_registration_timeout_ms=120000)
+        self.config = write_config(test.work, self.name, "", self.node, controller_quorum_voters=f"1@127.0.0.1:{test.cluster.port}",
+                                   log_dirs=",".join(map(str, self.log_dirs)), broker_heartbeat_interval_ms=500, log_cleaner_dedupe_buffer_size=2 << 20,
+                                   replica_lag_time_max_ms=LAG_MAX_MS)
         self.address = self.config.read_text().split("listeners=PLAINTEXT://")[1].split()[0]
         self.run = None
         for log_dir in self.log_dirs:
@@ -89,7 +90,7 @@ def on_both(scenario):
 class LikeKafkaTestCase(KafkaTestCase):
     """Broker 1 of Kafka is the controller, and holds the other replica."""
 
-    properties = (USUAL_SESSIONS, NO_LAG_LIMIT)
+    properties = (USUAL_SESSIONS, f"replica.lag.time.max.ms={LAG_MAX_MS}")
     shares_clusters = True
 
     def create(self, broker, partitions=1, **settings):
@@ -101,14 +102,14 @@ class LikeKafkaTestCase(KafkaTestCase):
                 self.assertEqual(self.ledger.writable(self.topics[role], PATIENCE), partitions, str(broker.run))
 
     def write(self, step, role, expected):
-        """Tries all partitions of a topic. With `join` at least as many must confirm as with Kafka, and exactly `expected`."""
+        """Tries all partitions of a topic. With `join` at least as many must confirm as with Kafka, and at least `expected`."""
         topic = self.topics[role]
         if self.kind == "kafka":
             self.with_kafka[step, role] = self.ledger.writable(topic, 15 if expected else BRIEFLY, expected)
             return
         needed = max(expected, self.with_kafka[step, role])
         written = self.ledger.writable(topic, PATIENCE if needed else BRIEFLY, needed)
-        self.assertEqual(written, needed, f"{step}: {self.ledger.describe(topic)}\n{self.runs[-1]}")
+        self.assertGreaterEqual(written, needed, f"{step}: {self.ledger.describe(topic)}\n{self.runs[-1]}")
 
     def lost_after_repair(self, partitions=1):
         for role, topic in self.topics.items():
@@ -255,7 +256,7 @@ class FailingDiskTest(LikeKafkaTestCase):
         for topic, partition, _ in itertools.product(self.topics.values(), range(count), range(3)):
             self.ledger.write(topic, partition, size=20_000, timeout_ms=200)
         self.write(step, "led", count)
-        self.write(step, "followed", count)
+        self.write(step, "followed", 1)  # with two disks, Kafka's leader waits for the follower on the bad one
         if count > 1:
             self.assertGreaterEqual(self.ledger.writable(self.topics["alone"], PATIENCE, enough=1), 1, "the other disk goes on")
 
