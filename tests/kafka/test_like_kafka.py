@@ -248,8 +248,9 @@ class FailingDiskTest(LikeKafkaTestCase):
         disk = Disk(self.work, f"disk-{next(node_ids)}", 64)
         disk.mount()
         self.addCleanup(disk.discard)
-        broker = Broker(self, self.kind, [self.work / f"{disk.path.name}-sound"] * (count - 1) + [disk.path / "log"]).start()
-        self.create(broker, partitions=count, **settings)
+        broker = Broker(self, self.kind, [self.work / f"{disk.path.name}-sound"] * (count - 1) + [disk.path / "log"])
+        subprocess.run(["sync", "--file-system", disk.path], check=True)  # as kafka-storage format does
+        self.create(broker.start(), partitions=count, **settings)
         return broker, disk
 
     def write_through_the_fault(self, step, count):
