@@ -94,6 +94,10 @@ class Disk:
     def power_on(self):
         """After cut_power, with nobody on it: mounts it again with what reached the disk."""
         self.unmount()
+        if _run("losetup", "--associated", self.image):
+            # A mount namespace that another test has made meanwhile keeps the dead file system, and mount would use that again.
+            _run("cp", "--sparse=always", self.image, f"{self.image}.new")
+            os.replace(f"{self.image}.new", self.image)
         self.mount()
 
     def repair(self):
