@@ -56,7 +56,8 @@ absl::StatusOr<std::unique_ptr<ClusterMember>> ClusterMember::Open(asio::io_cont
 
 asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
   if (is_leaving_) co_return absl::CancelledError("closed");  // nobody would close its client any more
-  const bool is_upgraded = config_.has_clean_mark && logs_.previous_broker_epoch() < 0 && seen_->version().run.IsZero();
+  const bool is_upgraded =
+      config_.has_clean_mark && logs_.previous_broker_epoch() < 0 && !files_.Exists(config_.log_dir / SeenState::kFile);
   ControllerClientConfig client{
       .controller = config_.controller.value_or(advertised),
       .client = config_.client,
