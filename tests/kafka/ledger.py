@@ -71,7 +71,8 @@ class Ledger:
         partitions = {}
         for _ in range(response.take("i")):
             _error, number, leader = response.take("hii")
-            partitions[number] = {"leader": leader, "address": addresses.get(leader), "replicas": response.numbers(), "isr": sorted(response.numbers())}
+            replicas, isr = response.numbers(), response.numbers()
+            partitions[number] = {"leader": leader, "address": addresses.get(leader), "replicas": replicas, "isr": sorted(isr)}
         return [partitions[number] for number in sorted(partitions)]
 
     def wait_for_full_isr(self, topic):

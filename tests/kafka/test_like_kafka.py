@@ -30,8 +30,8 @@ class Broker:
         self.name = f"{kind}-{self.node}-{next(node_ids)}"
         self.log_dirs = log_dirs or [test.work / self.name]
         self.config = write_config(test.work, self.name, "", self.node, controller_quorum_voters=f"1@127.0.0.1:{test.cluster.port}",
-                                   log_dirs=",".join(map(str, self.log_dirs)), broker_heartbeat_interval_ms=500, log_cleaner_dedupe_buffer_size=2 << 20,
-                                   replica_lag_time_max_ms=LAG_MAX_MS)
+                                   log_dirs=",".join(map(str, self.log_dirs)), broker_heartbeat_interval_ms=500,
+                                   log_cleaner_dedupe_buffer_size=2 << 20, replica_lag_time_max_ms=LAG_MAX_MS)
         self.address = self.config.read_text().split("listeners=PLAINTEXT://")[1].split()[0]
         self.run = None
         for log_dir in self.log_dirs:
