@@ -202,7 +202,7 @@ absl::StatusOr<PruneResult> PruneBackup(ObjectStore& store, const PruneOptions& 
   SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
   const std::chrono::milliseconds of_backup(catalog.head().header.writer.keep_ms);
   if (!options.keep && of_backup.count() < 0)
-    return absl::InvalidArgumentError("the backup runs without --keep, so say how long to keep: --keep 30d");
+    return absl::InvalidArgumentError("the backup was written without --keep, so say how long to keep: --keep 30d");
   absl::StatusOr<PruneResult> result = PruneCatalog(catalog, options.keep.value_or(of_backup), options);
   if (!result.ok()) return NothingIsDeleted(result.status());
   return result;

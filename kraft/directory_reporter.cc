@@ -13,6 +13,16 @@ namespace {
 
 constexpr std::chrono::milliseconds kTellAgain{200};
 
+std::string DescribeLostDisk(const AssignedPartition& replica) {
+  const std::string log_dir = "the log dir with directory.id=" + replica.directory.value_or(Uuid()).ToString();
+  if (replica.replicas.size() == 1)
+    return absl::StrCat(log_dir, " is given up: partitions that had their only replica there, such as ",
+                        replica.partition.ToString(), ", begin again at offset 0. Keep its disk out of log.dirs");
+  return absl::StrCat(log_dir, " is missing, and with it logs of this broker, such as that of ",
+                      replica.partition.ToString(), ": they are copied again. If a disk is not mounted, stop this ",
+                      "broker and mount it; if you have just mounted one, this is the id of its mount point");
+}
+
 }  // namespace
 
 std::string DescribeAwaitedDisk(const AssignedPartition& replica) {
@@ -68,18 +78,11 @@ void DirectoryReporter::ReportMissing(const ClusterImage& image) const {
     for (const auto& [number, partition] : topic.partitions) {
       if (!partition.HasReplica(config_.broker) || !directories_.IsLost(partition)) continue;
       const AssignedPartition*& example = examples[partition.directory.value_or(Uuid())];
-      if (example == nullptr || directories_.AwaitsItsDisk(partition)) example = &partition;
+      if (example == nullptr || partition.replicas.size() == 1) example = &partition;
     }
   }
-  for (const auto& [id, example] : examples) {
-    if (directories_.AwaitsItsDisk(*example))
-      notice_(DescribeAwaitedDisk(*example));
-    else
-      notice_(absl::StrCat("the log dir with directory.id=", id.ToString(),
-                           " is missing, and with it logs of this broker, such as that of ",
-                           example->partition.ToString(),
-                           ": if its disk is not mounted, stop this broker and mount it"));
-  }
+  for (const auto& [id, example] : examples)
+    notice_(directories_.AwaitsItsDisk(*example) ? DescribeAwaitedDisk(*example) : DescribeLostDisk(*example));
 }
 
 asio::awaitable<void> DirectoryReporter::Run(std::function<void()> on_reported) {

@@ -234,6 +234,7 @@ class MissingDiskTest(LikeKafkaTestCase):
         broker.stop()
         broker.start("--property", setting)
         self.assertEqual(self.ledger.writable(self.topics["alone"], PATIENCE), 1)
+        self.assertIn(f"is given up: partitions that had their only replica there, such as {self.topics['alone']}-0", broker.run.stderr)
 
 
 class FailingDiskTest(LikeKafkaTestCase):
