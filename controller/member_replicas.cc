@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/requests/error_responses.h"
 #include "controller/cluster_member.h"
 #include "controller/controller_messages.h"
 
@@ -21,7 +22,7 @@ asio::awaitable<void> ClusterMember::Update(const UpdateMetadataRequest& request
     co_return;
   }
   controller_epoch_ = std::max(controller_epoch_, request.controller_epoch);
-  // A broker with a full disk must go on. The next request writes the file again.
+  // A broker with a full disk must keep running. The next request writes the file again.
   seen_->Note({request.state_run, request.state_changes}).IgnoreError();
   if (!view_.Update(request)) co_return;
   MetadataDelta delta = ToDelta(request);  // a partition may wait for the address of its leader
@@ -122,16 +123,7 @@ asio::awaitable<void> ClusterMember::StopReplicas() {
 bool ClusterMember::RefuseProduce(const ProduceRequest& request, const ClientRights& /*rights*/,
                                   ProduceResponse& response) const {
   if (controller_ != nullptr || to_controller_ == nullptr || !to_controller_->MayBeReplaced()) return false;
-  for (const TopicProduceData& topic : request.topic_data) {
-    TopicProduceResponse& refused = response.responses.emplace_back();
-    refused.name = topic.name;
-    refused.topic_id = topic.topic_id;
-    for (const PartitionProduceData& partition : topic.partition_data) {
-      PartitionProduceResponse& answer = refused.partition_responses.emplace_back();
-      answer.index = partition.index;
-      answer.error_code = KafkaError::kNotLeaderOrFollower;
-    }
-  }
+  RespondWithError(request, KafkaError::kNotLeaderOrFollower, response);
   return true;
 }
 

@@ -50,17 +50,13 @@ bool LinkCluster::RefuseProduce(const ProduceRequest& request, const ClientRight
            rights.May(RightFor(ApiKey::kProduce), known == nullptr ? topic.name : known->name);
   };
   if (std::ranges::none_of(request.topic_data, is_linked)) return false;
-  for (const TopicProduceData& topic : request.topic_data) {
-    TopicProduceResponse& refused = response.responses.emplace_back();
-    refused.name = topic.name;
-    refused.topic_id = topic.topic_id;
-    for (const PartitionProduceData& partition : topic.partition_data) {
-      PartitionProduceResponse& result = refused.partition_responses.emplace_back();
-      result.index = partition.index;
-      result.error_code = KafkaError::kNotLeaderOrFollower;
+  RespondWithError(request, KafkaError::kNotLeaderOrFollower, response);
+  for (size_t t = 0; t < request.topic_data.size(); ++t) {
+    const TopicProduceData& topic = request.topic_data[t];
+    for (PartitionProduceResponse& result : response.responses[t].partition_responses) {
       // At the end of a cut-over clients may write at the new leader.
       const bool has_moved =
-          linked_.has_cut_over_begun() && NewLeaderOf(topic.name, topic.topic_id, partition.index) >= BrokerId{0};
+          linked_.has_cut_over_begun() && NewLeaderOf(topic.name, topic.topic_id, result.index) >= BrokerId{0};
       if (!is_linked(topic) || has_moved) continue;
       result.error_code = KafkaError::kPolicyViolation;
       result.error_message = kWhy;

@@ -118,6 +118,19 @@ void RespondWithError(const OffsetFetchRequest& request, KafkaError error, Offse
     response.groups.push_back({.group_id = group.group_id, .error_code = error});
 }
 
+void RespondWithError(const ProduceRequest& request, KafkaError error, ProduceResponse& response) {
+  for (const TopicProduceData& topic : request.topic_data) {
+    TopicProduceResponse& answers = response.responses.emplace_back();
+    answers.name = topic.name;
+    answers.topic_id = topic.topic_id;
+    for (const PartitionProduceData& partition : topic.partition_data) {
+      PartitionProduceResponse& answer = answers.partition_responses.emplace_back();
+      answer.index = partition.index;
+      answer.error_code = error;
+    }
+  }
+}
+
 void RespondWithError(const WriteTxnMarkersRequest& request, KafkaError error, WriteTxnMarkersResponse& response) {
   for (const WritableTxnMarker& marker : request.markers) {
     WrittenTxnMarker& answer = response.markers.emplace_back();

@@ -19,6 +19,7 @@
 #include "session/wire/messages/offset_commit.h"
 #include "session/wire/messages/offset_fetch.h"
 #include "session/wire/messages/offset_for_leader_epoch.h"
+#include "session/wire/messages/produce.h"
 #include "session/wire/messages/write_txn_markers.h"
 
 namespace slipstream {
@@ -48,6 +49,7 @@ void RespondWithError(const OffsetCommitRequest& request, KafkaError error, Offs
 void RespondWithError(const OffsetFetchRequest& request, KafkaError error, OffsetFetchResponse& response);
 void RespondWithError(const OffsetForLeaderEpochRequest& request, KafkaError error,
                       OffsetForLeaderEpochResponse& response);
+void RespondWithError(const ProduceRequest& request, KafkaError error, ProduceResponse& response);
 void RespondWithError(const WriteTxnMarkersRequest& request, KafkaError error, WriteTxnMarkersResponse& response);
 
 // For all others.
