@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "backup/catalog_entry.h"
 #include "backup/json_forms.h"
 #include "backup/object_names.h"
 #include "log/status.h"
@@ -30,9 +31,8 @@ absl::StatusOr<std::string> ReadBackupFile(ObjectStore& store) {
 }
 
 absl::Status CreateBackupFile(ObjectStore& store, const std::string& cluster_id) {
-  const std::string text = JsonText({{"format", kBackupFormat}, {"cluster_id", cluster_id}}, 1) + "\n";
-  const absl::string_view content = text;
-  return store.Create(kBackupFile, {&content, 1}, ObjectKind::kCatalog);
+  return CreateCatalogObject(store, kBackupFile,
+                             JsonText({{"format", kBackupFormat}, {"cluster_id", cluster_id}}, 1) + "\n");
 }
 
 absl::Status CheckPlaceOfNewBackup(ObjectStore& store) {

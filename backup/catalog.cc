@@ -29,10 +29,6 @@ std::vector<int64_t> NumbersBetween(int64_t after, int64_t last) {
   return numbers;
 }
 
-absl::Status CreateCatalogObject(ObjectStore& store, const std::string& name, absl::string_view content) {
-  return store.Create(name, {&content, 1}, ObjectKind::kCatalog);
-}
-
 absl::Status OtherClusterInBackup(const ObjectStore& store, const std::string& found, const std::string& source) {
   return absl::FailedPreconditionError(
       absl::StrCat(store.location(), " is the backup of cluster ", found, ", but the source is cluster ", source,

@@ -93,9 +93,7 @@ absl::StatusOr<Garbage> FindGarbage(const Catalog& catalog, int64_t horizon, con
 
 absl::Status CreateNote(ObjectStore& store, const std::string& name, nlohmann::json fields) {
   fields["format"] = kBackupFormat;
-  const std::string text = JsonText(fields);
-  const absl::string_view content = text;
-  const absl::Status created = store.Create(name, {&content, 1}, ObjectKind::kCatalog);
+  const absl::Status created = CreateCatalogObject(store, name, JsonText(fields));
   return absl::IsAlreadyExists(created) ? absl::OkStatus() : created;  // another prune was faster
 }
 

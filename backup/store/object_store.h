@@ -66,4 +66,8 @@ class ObjectStore {
   virtual uint64_t request_count() const = 0;
 };
 
+inline absl::Status CreateCatalogObject(ObjectStore& store, const std::string& name, absl::string_view content) {
+  return store.Create(name, {&content, 1}, ObjectKind::kCatalog);
+}
+
 }  // namespace slipstream
