@@ -23,7 +23,7 @@ class Controller {
   using Requests = std::map<BrokerId, BrokerRequests>;
 
   // Begins with the topics of an earlier run. Brokers that were running then are awaited: until they register again,
-  // they go on to lead and stay in the ISR, but are not elected.
+  // they keep leading and stay in the ISR, but are not elected.
   Controller(ControllerContext stored, ControllerLog log);
   // Declares the brokers dead that are still awaited.
   Requests StopWaiting();

@@ -29,7 +29,7 @@ LeaderEpoch EpochBefore(Offset end, const ReplicaLog& log) {
   return found;
 }
 
-// Returns true if `log` goes on where `other` ends. Retention may have deleted that place in either.
+// Returns true if `log` continues where `other` ends. Retention may have deleted that place in either.
 bool Continues(const ReplicaLog& log, const ReplicaLog& other) {
   const LeaderEpoch here = EpochBefore(other.end, log), there = EpochBefore(other.end, other);
   return log.end > other.end && (here == there || here < LeaderEpoch{0} || there < LeaderEpoch{0});

@@ -8,7 +8,7 @@
 
 namespace slipstream {
 
-// Changes the ISR. Members that leave become eligible, unless the leader can go on to commit records: then nobody
+// Changes the ISR. Members that leave become eligible, unless the leader can still commit records: then nobody
 // outside the ISR is. Call it also after a change of the leader, the replicas or min.insync.replicas.
 void SetIsr(const TopicPartition& partition, std::vector<BrokerId> isr, const ControllerContext& context,
             Leadership& leadership);

@@ -93,7 +93,7 @@ asio::awaitable<absl::Status> DiskWatch::StopOfflineLogDirs(ReplicaManager& repl
     if (!logs_.any_online() || !offline_.insert(offline.path).second) continue;
     if (image_.rules().FeatureLevel(kMetadataVersion) < kDirectoryIdsFrom) co_return offline.cause;
     notice_(absl::StrCat(offline.path.native(), " is offline: ", offline.cause.message(),
-                         ". The other log dirs go on; repair or replace its disk, then restart this broker"));
+                         ". The other log dirs still work; repair or replace its disk, then restart this broker"));
     co_await replicas.StopOffline();
   }
   co_return absl::OkStatus();
