@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "log/block_signals.h"
-#include "log/check.h"
 
 namespace slipstream {
 namespace {
@@ -52,11 +51,14 @@ asio::awaitable<absl::Status> BackgroundCall::Run(std::function<void()> work) {
     Cancel();
     co_return absl::UnavailableError(no_thread);
   }
-  auto [error] = co_await ended_.async_wait(asio::posix::stream_descriptor::wait_read, kAwait);
+  // A wait can end early: Asio may deliver the last event of a closed descriptor to the next one that is opened.
+  bool is_cancelled = false;
+  do {
+    auto [error] = co_await ended_.async_wait(asio::posix::stream_descriptor::wait_read, kAwait);
+    is_cancelled = error || !ended_.is_open();
+  } while (!is_cancelled && !shared->has_ended.load(std::memory_order_acquire));
   Cancel();
-  if (error) co_return absl::CancelledError("cancelled");
-  SLIP_CHECK(shared->has_ended.load(std::memory_order_acquire));
-  co_return absl::OkStatus();
+  co_return is_cancelled ? absl::CancelledError("cancelled") : absl::OkStatus();
 }
 
 void BackgroundCall::Cancel() {

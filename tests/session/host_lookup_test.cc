@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/eventfd.h>
 
 #include <boost/asio/co_spawn.hpp>
 
@@ -107,6 +108,29 @@ TEST_F(HostLookupTest, AfterACancelledLookUpAnotherOneWorks) {
   Find("broker.example");
   EXPECT_TRUE(Finish().ok());
   answer.set_value();
+}
+
+// Both descriptors become ready in one poll. Asio then reuses the state of the closed one, with its event queued.
+TEST_F(HostLookupTest, IgnoresTheLastEventOfAClosedDescriptor) {
+  std::promise<void> answer;
+  lookup_.emplace(io_.get_executor(), [held = answer.get_future().share()](const std::string&) {
+    held.wait();
+    return HostAddresses{asio::ip::make_address("192.0.2.7")};
+  });
+  asio::posix::stream_descriptor first(io_, ::eventfd(0, EFD_CLOEXEC)), second(io_, ::eventfd(0, EFD_CLOEXEC));
+  const auto find_after_first = [&]() -> asio::awaitable<void> {
+    co_await first.async_wait(asio::posix::stream_descriptor::wait_read, kAwait);
+    second.close();
+    found_ = co_await lookup_->Find("broker.example");
+  };
+  asio::co_spawn(io_, find_after_first(), RethrowException{});
+  io_.poll();
+  ASSERT_EQ(::eventfd_write(first.native_handle(), 1), 0);
+  ASSERT_EQ(::eventfd_write(second.native_handle(), 1), 0);
+  io_.poll();
+  EXPECT_FALSE(found_);
+  answer.set_value();
+  EXPECT_TRUE(Finish().ok());
 }
 
 }  // namespace
