@@ -228,7 +228,13 @@ bool Checks::OthersHaveAll(int32_t node) const {
       return &copy != &copies_[partition][static_cast<size_t>(node)] &&
              CommonWithCommitted(truth, copy) == truth.committed.size();
     };
-    if (std::ranges::none_of(copies_[partition], has_all)) return false;
+    const auto looks_newer = [&](const Copy& copy) {
+      const size_t common = CommonWithCommitted(truth, copy);
+      return common < std::min(truth.committed.size(), copy.batches.size()) &&
+             copy.batches.back().epoch > truth.committed.back().epoch;
+    };
+    if (std::ranges::none_of(copies_[partition], has_all) || std::ranges::any_of(copies_[partition], looks_newer))
+      return false;
   }
   return true;
 }

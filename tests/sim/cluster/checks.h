@@ -45,7 +45,8 @@ class Checks {
   // A process has opened its logs. `lost_power`: the one before it ended with a power cut, or lost its disk.
   void OnStarted(int32_t node, Process& process, SimulatedDisk& disk, bool lost_power);
   void OnDiskLost(int32_t node);
-  // Returns true if each partition has all its committed batches on another node.
+  // Returns true if each partition has all its committed batches on another node, and no log with other batches in
+  // their place ends in a newer epoch. From the logs alone, no controller could tell which of the two was committed.
   bool OthersHaveAll(int32_t node) const;
   // The controller has decided something.
   void LookAtController(const ControllerContext& context);

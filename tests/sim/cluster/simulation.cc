@@ -152,6 +152,7 @@ class ClusterSimulation {
     place->log_dir = old.log_dir + "+";
     place->process_number = old.process_number;
     place->last_ending = Ending::kDiskLost;
+    checks_.OnDiskLost(old.number);  // until the new process has registered, the old one may go on as the broker
     StartProcess(*place);
   }
 
