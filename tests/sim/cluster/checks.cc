@@ -52,8 +52,7 @@ void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, std::optio
   if (copy.outdated) {
     const Truth& truth = truths_[static_cast<size_t>(partition)];
     const Offset committed = truth.committed.empty() ? Offset{0} : truth.committed.back().next;
-    copy.outdated = CommonWithCommitted(truth, copy) < std::min(truth.committed.size(), copy.batches.size()) ||
-                    log.high_watermark() > committed;
+    copy.outdated = HasDiverged(truth, copy) || log.high_watermark() > committed;
     copy.below_high_watermark = 0;
   }
   if (!copy.outdated) RaiseHighWatermark(partition, node, log.high_watermark(), leads_in);
@@ -130,6 +129,10 @@ void Checks::ReadNew(int32_t partition, int32_t node, PartitionLog& log, bool le
 size_t Checks::CommonWithCommitted(const Truth& truth, const Copy& copy) const {
   const auto [differs, unused] = std::ranges::mismatch(truth.committed, copy.batches);
   return static_cast<size_t>(differs - truth.committed.begin());
+}
+
+bool Checks::HasDiverged(const Truth& truth, const Copy& copy) const {
+  return CommonWithCommitted(truth, copy) < std::min(truth.committed.size(), copy.batches.size());
 }
 
 // INV-01: all that was ever committed is there.
@@ -229,9 +232,7 @@ bool Checks::OthersHaveAll(int32_t node) const {
              CommonWithCommitted(truth, copy) == truth.committed.size();
     };
     const auto looks_newer = [&](const Copy& copy) {
-      const size_t common = CommonWithCommitted(truth, copy);
-      return common < std::min(truth.committed.size(), copy.batches.size()) &&
-             copy.batches.back().epoch > truth.committed.back().epoch;
+      return HasDiverged(truth, copy) && copy.batches.back().epoch > truth.committed.back().epoch;
     };
     if (std::ranges::none_of(copies_[partition], has_all) || std::ranges::any_of(copies_[partition], looks_newer))
       return false;

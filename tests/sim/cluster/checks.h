@@ -104,6 +104,8 @@ class Checks {
   void CheckIsr(int32_t partition);
   void CheckDurable(int32_t partition);
   size_t CommonWithCommitted(const Truth& truth, const Copy& copy) const;
+  // Returns true if the log has another batch where one was committed.
+  bool HasDiverged(const Truth& truth, const Copy& copy) const;
   Copy& CopyOf(int32_t partition, int32_t node) {
     return copies_[static_cast<size_t>(partition)][static_cast<size_t>(node)];
   }

@@ -152,7 +152,9 @@ class ClusterSimulation {
     place->log_dir = old.log_dir + "+";
     place->process_number = old.process_number;
     place->last_ending = Ending::kDiskLost;
-    checks_.OnDiskLost(old.number);  // until the new process has registered, the old one may go on as the broker
+    // The old process stays in the ISR until the new one registers, so the checks must not count the new, empty log
+    // yet.
+    checks_.OnDiskLost(old.number);
     StartProcess(*place);
   }
 
