@@ -109,7 +109,8 @@ file(GLOB replicas_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/replica
 file(GLOB records_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/records/*.cc)
 set(elections_sources ${PROJECT_SOURCE_DIR}/controller/elections.cc ${PROJECT_SOURCE_DIR}/controller/eligible_replicas.cc
   ${PROJECT_SOURCE_DIR}/controller/replica_assignment.cc)
-set(parts ${state_sources} ${replicas_sources} ${records_sources} ${elections_sources})
+file(GLOB command_settings_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/settings/*/*.cc)  # they need kraft/ and mirror/
+set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${elections_sources})
 
 set(SLIPSTREAM_PRECOMPILE OFF)
 if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -145,10 +146,11 @@ slipstream_folder(broker slipstream_fetcher)
 slipstream_library(elections "${elections_sources}" slipstream_session)
 slipstream_folder(controller slipstream_broker slipstream_elections absl::time)
 slipstream_folder(kraft slipstream_broker)
-slipstream_folder(mirror slipstream_broker)
+slipstream_folder(mirror slipstream_fetcher)
 slipstream_folder(link slipstream_mirror slipstream_kraft)
-slipstream_folder(backup slipstream_mirror)
+slipstream_folder(backup slipstream_broker)
 slipstream_folder(settings slipstream_fetcher)
+slipstream_library(command_settings "${command_settings_sources}" slipstream_settings slipstream_kraft slipstream_mirror)
 slipstream_folder(embed slipstream_settings)
 slipstream_library(embed_replicas "${replicas_sources}" slipstream_settings slipstream_broker slipstream_elections)
 slipstream_library(embed_records "${records_sources}" slipstream_log)
@@ -166,7 +168,7 @@ include(cmake/released_headers.cmake)
 target_include_directories(slipstream_engine INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/released>)
 add_library(slipstream::slipstream ALIAS slipstream_engine)
 
-slipstream_folder(tool slipstream_settings slipstream_backup slipstream_link slipstream_controller fmt absl::time)
+slipstream_folder(tool slipstream_command_settings slipstream_backup slipstream_link slipstream_controller fmt absl::time)
 # The page that --http serves is a part of the program.
 set(page ${PROJECT_SOURCE_DIR}/tool/http/page.html)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})

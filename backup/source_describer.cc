@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "mirror/committed_offsets.h"
-#include "mirror/copied_settings.h"
+#include "log/deletion_settings.h"
+#include "session/admin/committed_offsets.h"
 #include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/list_groups.h"
 

@@ -9,8 +9,8 @@
 
 #include "backup/source_description.h"
 #include "fetcher/topic_patterns.h"
-#include "mirror/broker_connections.h"
-#include "mirror/group_coordinators.h"
+#include "session/admin/broker_connections.h"
+#include "session/admin/group_coordinators.h"
 
 namespace slipstream {
 

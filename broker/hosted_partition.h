@@ -7,7 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "broker/partition/append_turn.h"
 #include "broker/partition/high_watermark_waits.h"
 #include "broker/partition/in_sync_replicas.h"
 #include "broker/partition/partition_use.h"
@@ -15,6 +14,7 @@
 #include "broker/partition/recent_records.h"
 #include "broker/transactions.h"
 #include "fetcher/log_responses.h"
+#include "log/append_turn.h"
 #include "log/offset.h"
 #include "log/partition_log.h"
 #include "session/wire/kafka_error.h"

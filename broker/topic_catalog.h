@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "broker/hosted_partition.h"
-#include "broker/partition/append_turn.h"
 #include "broker/topic_settings.h"
 #include "broker/topic_settings_file.h"
+#include "log/append_turn.h"
 #include "log/asio.h"
 #include "log/io/file_io.h"
 #include "log/log_manager.h"

@@ -11,7 +11,7 @@ install(TARGETS slipstream_follower slipstream_replicas EXPORT slipstreamFollowe
 install(TARGETS slipstream_log slipstream_throttle slipstream_session slipstream_fetcher slipstream_broker slipstream_engine
   EXPORT slipstream ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} ${not_by_default})
 install(DIRECTORY include/slipstream/ ${PROJECT_BINARY_DIR}/released/ log throttle session fetcher broker DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/slipstream
-  ${not_by_default} FILES_MATCHING PATTERN "*.h")
+  ${not_by_default} FILES_MATCHING PATTERN "*.h" REGEX "/(session/admin|fetcher/client)$" EXCLUDE)
 install(FILES docs/develop/embedding.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 

@@ -1,6 +1,7 @@
 # Headers that have moved: the paths that they had in earlier releases, and where they are now. Programs that include them by an old path
 # still compile.
 set(released_headers
+  broker/partition/append_turn.h log/append_turn.h
   fetcher/fetch_error.h fetcher/lane/fetch_error.h
   fetcher/fetch_lane.h fetcher/lane/fetch_lane.h
   fetcher/fetcher_id.h fetcher/threads/fetcher_id.h
@@ -11,7 +12,7 @@ set(released_headers
   fetcher/lane_partitions.h fetcher/lane/lane_partitions.h
   fetcher/lane_quota.h fetcher/lane/lane_quota.h
   fetcher/lane_run.h fetcher/lane/lane_run.h
-  fetcher/leader/append_turn.h broker/partition/append_turn.h
+  fetcher/leader/append_turn.h log/append_turn.h
   fetcher/leader/configs_handler.h broker/requests/configs_handler.h
   fetcher/leader/coordinator_handler.h broker/requests/coordinator_handler.h
   fetcher/leader/create_topics_handler.h broker/requests/create_topics_handler.h

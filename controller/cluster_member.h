@@ -12,10 +12,10 @@
 #include "broker/replica_manager.h"
 #include "broker/requests/broker_settings.h"
 #include "broker/topic_catalog.h"
-#include "controller/cluster_view.h"
-#include "controller/controller_client.h"
 #include "controller/controller_service.h"
-#include "controller/seen_state.h"
+#include "controller/member/cluster_view.h"
+#include "controller/member/controller_client.h"
+#include "controller/member/seen_state.h"
 
 namespace slipstream {
 

@@ -12,7 +12,7 @@
 
 #include "broker/metadata_delta.h"
 #include "broker/topic_settings.h"
-#include "kraft/acl_table.h"
+#include "kraft/acls/acl_table.h"
 #include "kraft/cluster_rules.h"
 #include "kraft/metadata_records.h"
 #include "log/offset.h"

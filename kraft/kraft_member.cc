@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-#include "kraft/authorizer_check.h"
+#include "kraft/acls/authorizer_check.h"
 #include "log/status.h"
 #include "session/wire/messages/unregister_broker.h"
 

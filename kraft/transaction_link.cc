@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "kraft/client_requests.h"
+#include "kraft/requests/client_requests.h"
 #include "session/wire/messages/broker_add_partitions_to_txn.h"
 
 namespace slipstream {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/requests/txn_markers_handler.h"
-#include "kraft/replica_directories.h"
+#include "kraft/disks/replica_directories.h"
 #include "link/source_settings.h"
 #include "log/status.h"
 

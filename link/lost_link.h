@@ -16,7 +16,7 @@
 #include "kraft/member_config.h"
 #include "kraft/metadata_log.h"
 #include "link/producer_ids.h"
-#include "mirror/broker_connections.h"
+#include "session/admin/broker_connections.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 
 #include "log/async_event.h"
 #include "log/status.h"
-#include "mirror/task_group.h"
+#include "log/task_group.h"
 #include "session/connection.h"
 #include "session/wire/messages/allocate_producer_ids.h"
 #include "session/wire/messages/init_producer_id.h"

@@ -6,8 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "log/deletion_settings.h"
 #include "log/status.h"
-#include "mirror/topic_sync.h"
+#include "mirror/topics/topic_sync.h"
 #include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/incremental_alter_configs.h"
 

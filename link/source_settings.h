@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "mirror/copied_settings.h"
+#include "mirror/topics/copied_settings.h"
 #include "session/connection.h"
 
 namespace slipstream {

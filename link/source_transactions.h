@@ -7,7 +7,7 @@
 #include <map>
 #include <vector>
 
-#include "mirror/broker_connections.h"
+#include "session/admin/broker_connections.h"
 #include "session/wire/messages/list_transactions.h"
 
 namespace slipstream {

@@ -11,7 +11,7 @@
 #include "link/copy_check.h"
 #include "log/status.h"
 #include "mirror/advice.h"
-#include "mirror/broker_connections.h"
+#include "session/admin/broker_connections.h"
 #include "session/wire/messages/create_partitions.h"
 #include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/elect_leaders.h"

@@ -16,7 +16,7 @@
 #include "link/linked_topics.h"
 #include "mirror/failure_notice.h"
 #include "mirror/partition_reader.h"
-#include "mirror/topic_sync.h"
+#include "mirror/topics/topic_sync.h"
 #include "session/cluster_client.h"
 #include "session/wire/messages/alter_partition_reassignments.h"
 

@@ -14,7 +14,7 @@
 #include "log/async_event.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
-#include "mirror/group_coordinators.h"
+#include "session/admin/group_coordinators.h"
 #include "session/wire/messages/join_group.h"
 
 namespace slipstream {

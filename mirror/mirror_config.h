@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "fetcher/topic_patterns.h"
-#include "mirror/copied_settings.h"
 #include "mirror/start_at.h"
+#include "mirror/topics/copied_settings.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
 #include "throttle/replication_quota.h"

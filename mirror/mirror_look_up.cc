@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "log/status.h"
-#include "mirror/copy_end.h"
 #include "mirror/mirror.h"
+#include "mirror/position/copy_end.h"
 
 namespace slipstream {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "mirror/mirror.h"
-#include "mirror/noted_position.h"
-#include "mirror/open_question.h"
+#include "mirror/position/noted_position.h"
+#include "mirror/position/open_question.h"
 
 namespace slipstream {
 namespace {

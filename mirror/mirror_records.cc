@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "mirror/mirror.h"
-#include "mirror/outgoing_records.h"
+#include "mirror/records/outgoing_records.h"
 
 namespace slipstream {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "mirror/mirror.h"
-#include "mirror/way_back.h"
+#include "mirror/position/way_back.h"
 
 namespace slipstream {
 namespace {

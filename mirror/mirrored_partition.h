@@ -16,11 +16,11 @@
 #include "log/offset.h"
 #include "log/topic_partition.h"
 #include "log/uuid.h"
-#include "mirror/copied_offsets.h"
-#include "mirror/copy_evidence.h"
-#include "mirror/mirror_position.h"
-#include "mirror/outgoing_records.h"
-#include "mirror/position_note.h"
+#include "mirror/groups/copied_offsets.h"
+#include "mirror/position/mirror_position.h"
+#include "mirror/position/position_note.h"
+#include "mirror/records/outgoing_records.h"
+#include "mirror/topics/copy_evidence.h"
 #include "session/producer/batch_sender.h"
 
 namespace slipstream {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "log/status.h"
+#include "log/task_group.h"
 #include "mirror/mirror_config.h"
-#include "mirror/task_group.h"
 
 namespace slipstream {
 

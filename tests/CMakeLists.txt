@@ -95,7 +95,7 @@ slipstream_tests(session 30 slipstream_broker)  # these two have a broker of our
 slipstream_tests(fetcher 70 slipstream_broker)
 slipstream_tests(broker 20 slipstream_broker)
 slipstream_tests(controller 1 slipstream_controller)
-slipstream_tests(settings 1 slipstream_settings)
+slipstream_tests(settings 1 slipstream_command_settings)
 slipstream_tests(library 1 slipstream_embed_replicas slipstream_embed_records)
 slipstream_tests(kraft 1 slipstream_kraft)
 slipstream_tests(mirror 1 slipstream_mirror)

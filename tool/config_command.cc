@@ -10,16 +10,16 @@
 #include <utility>
 #include <vector>
 
+#include "settings/broker/join_settings.h"
 #include "settings/follow_settings.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
-#include "tool/join_settings.h"
-#include "tool/json_line.h"
-#include "tool/log_lines.h"
-#include "tool/mirror_settings.h"
-#include "tool/print.h"
+#include "tool/mirror/mirror_settings.h"
+#include "tool/output/json_line.h"
+#include "tool/output/log_lines.h"
+#include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {

@@ -9,13 +9,13 @@
 #include <string>
 
 #include "tool/backup/backup_settings.h"
-#include "tool/consume_settings.h"
-#include "tool/follow.h"
-#include "tool/join.h"
-#include "tool/lead_command.h"
-#include "tool/log_lines.h"
-#include "tool/mirror_flags.h"
-#include "tool/produce_settings.h"
+#include "tool/broker/join.h"
+#include "tool/broker/lead_command.h"
+#include "tool/console/consume_settings.h"
+#include "tool/console/produce_settings.h"
+#include "tool/follow/follow.h"
+#include "tool/mirror/mirror_flags.h"
+#include "tool/output/log_lines.h"
 
 namespace slipstream {
 

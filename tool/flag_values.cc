@@ -9,7 +9,7 @@
 
 #include "settings/paths.h"
 #include "settings/units.h"
-#include "tool/start_at_flag.h"
+#include "tool/mirror/start_at_flag.h"
 
 namespace slipstream {
 namespace {

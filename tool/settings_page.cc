@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "settings/follow_settings.h"
+#include "settings/mirror/mirror_properties.h"
 #include "tool/backup/backup_settings.h"
-#include "tool/consume_settings.h"
-#include "tool/join.h"
-#include "tool/lead_command.h"
-#include "tool/mirror_properties.h"
-#include "tool/produce_settings.h"
+#include "tool/broker/join.h"
+#include "tool/broker/lead_command.h"
+#include "tool/console/consume_settings.h"
+#include "tool/console/produce_settings.h"
 
 namespace slipstream {
 namespace {

@@ -14,7 +14,7 @@
 #include "backup/catalog.h"
 #include "backup/write/parcel.h"
 #include "log/async_event.h"
-#include "mirror/task_group.h"
+#include "log/task_group.h"
 
 namespace slipstream {
 

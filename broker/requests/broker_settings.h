@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/append_turn.h"
 #include "broker/requests/error_responses.h"
 #include "broker/requests/named_once.h"
+#include "log/append_turn.h"
 #include "log/io/file_io.h"
 #include "log/offset.h"
 #include "log/state/map_file.h"

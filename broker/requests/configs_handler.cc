@@ -9,9 +9,9 @@
 #include <set>
 #include <utility>
 
-#include "broker/partition/append_turn.h"
 #include "broker/requests/error_responses.h"
 #include "broker/requests/named_once.h"
+#include "log/append_turn.h"
 #include "log/split_list.h"
 #include "log/status.h"
 

@@ -9,12 +9,12 @@
 #include <span>
 #include <vector>
 
-#include "broker/partition/append_turn.h"
 #include "broker/partition/delayed_operation.h"
 #include "broker/partition/led_flushes.h"
 #include "broker/requests/produce_checks.h"
 #include "broker/topic_catalog.h"
 #include "broker/transactions.h"
+#include "log/append_turn.h"
 #include "log/io/file_io.h"
 #include "session/wire/messages/produce.h"
 

@@ -1,4 +1,5 @@
 // Every header that has moved since it was released, by its old path. Never remove a line.
+#include <broker/partition/append_turn.h>
 #include <fetcher/fetch_error.h>
 #include <fetcher/fetch_lane.h>
 #include <fetcher/fetcher_id.h>

@@ -1,4 +1,4 @@
-#include "kraft/client_requests.h"
+#include "kraft/requests/client_requests.h"
 
 #include <gtest/gtest.h>
 

@@ -13,9 +13,9 @@
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
-#include "tool/human_bytes.h"
-#include "tool/json_line.h"
-#include "tool/print.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {

@@ -11,8 +11,8 @@
 #include "settings/paths.h"
 #include "settings/security_properties.h"
 #include "settings/units.h"
+#include "tool/console/line_flags.h"
 #include "tool/flag_checks.h"
-#include "tool/line_flags.h"
 #include "tool/time_limit.h"
 
 namespace slipstream {

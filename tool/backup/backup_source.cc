@@ -10,7 +10,7 @@
 #include "backup/read/coordinator_state.h"
 #include "backup/read/moment_reader.h"
 #include "tool/backup/moment_time.h"
-#include "tool/human_bytes.h"
+#include "tool/output/human_bytes.h"
 
 namespace slipstream {
 namespace {

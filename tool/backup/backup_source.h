@@ -10,7 +10,7 @@
 
 #include "backup/read/transaction_ledger.h"
 #include "tool/backup/opened_backup.h"
-#include "tool/batch_source.h"
+#include "tool/verify/batch_source.h"
 
 namespace slipstream {
 

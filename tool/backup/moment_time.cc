@@ -5,7 +5,7 @@
 #include <absl/strings/strip.h>
 
 #include "settings/printable.h"
-#include "tool/json_line.h"
+#include "tool/output/json_line.h"
 
 namespace slipstream {
 

@@ -9,8 +9,8 @@
 #include "tool/backup/location_checks.h"
 #include "tool/backup/moment_time.h"
 #include "tool/flag_checks.h"
-#include "tool/log_lines.h"
-#include "tool/print.h"
+#include "tool/output/log_lines.h"
+#include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "tool/batch_source.h"
+#include "tool/verify/batch_source.h"
 
 namespace slipstream {
 

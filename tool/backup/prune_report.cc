@@ -4,8 +4,8 @@
 
 #include "settings/units.h"
 #include "tool/backup/moment_time.h"
-#include "tool/human_bytes.h"
-#include "tool/print.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {

@@ -13,13 +13,13 @@
 #include "fetcher/follow/notice_joiner.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
-#include "tool/copy_figures.h"
-#include "tool/cpu_seconds.h"
 #include "tool/end_on_signal.h"
 #include "tool/flag_checks.h"
-#include "tool/human_bytes.h"
-#include "tool/json_line.h"
-#include "tool/print.h"
+#include "tool/output/copy_figures.h"
+#include "tool/output/cpu_seconds.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "settings/follow_settings.h"
+#include "settings/mirror/mirror_properties.h"
 #include "settings/paths.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/disk_checks.h"
@@ -17,9 +18,8 @@
 #include "tool/doctor/system_checks.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
-#include "tool/json_line.h"
-#include "tool/mirror_properties.h"
-#include "tool/print.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {

@@ -5,7 +5,7 @@
 
 #include <CLI/App.hpp>
 
-#include "tool/follow.h"
+#include "tool/follow/follow.h"
 
 namespace slipstream {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "log/status.h"
-#include "mirror/position_store.h"
-#include "mirror/topic_origins.h"
+#include "mirror/position/position_store.h"
+#include "mirror/topics/topic_origins.h"
 #include "tool/doctor/advice.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/mirror_rights.h"

@@ -1,8 +1,8 @@
 // Checks both clusters of a mirror, and what its users may do there. Changes nothing.
 #pragma once
 
+#include "settings/mirror/mirror_properties.h"
 #include "tool/doctor/finding.h"
-#include "tool/mirror_properties.h"
 
 namespace slipstream {
 

@@ -9,12 +9,12 @@
 #include "log/status.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
-#include "tool/http/metrics_text.h"
 #include "tool/http/page.h"
 #include "tool/http/request_guard.h"
-#include "tool/http/status_json.h"
-#include "tool/json_line.h"
-#include "tool/log_lines.h"
+#include "tool/output/json_line.h"
+#include "tool/output/log_lines.h"
+#include "tool/status/metrics_text.h"
+#include "tool/status/status_json.h"
 
 namespace slipstream {
 namespace {

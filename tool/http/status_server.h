@@ -12,8 +12,8 @@
 #include <string>
 
 #include "tool/http/http_server.h"
-#include "tool/http/run_history.h"
-#include "tool/http/run_status.h"
+#include "tool/status/run_history.h"
+#include "tool/status/run_status.h"
 
 namespace slipstream {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "mirror/position_note.h"
+#include "mirror/position/position_note.h"
 #include "tests/sim/mirror/model_log.h"
 #include "tests/sim/trace.h"
 

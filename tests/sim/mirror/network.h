@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "log/async_event.h"
-#include "mirror/task_group.h"
+#include "log/task_group.h"
 #include "session/network.h"
 #include "tests/sim/mirror/model_cluster.h"
 #include "tests/sim/mirror/options.h"

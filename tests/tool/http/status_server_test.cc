@@ -9,9 +9,9 @@
 #include <nlohmann/json.hpp>
 
 #include "tool/exit_code.h"
-#include "tool/http/metrics_text.h"
-#include "tool/http/status_command.h"
-#include "tool/http/status_json.h"
+#include "tool/status/metrics_text.h"
+#include "tool/status/status_command.h"
+#include "tool/status/status_json.h"
 
 namespace slipstream {
 namespace {

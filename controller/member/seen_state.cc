@@ -1,0 +1,37 @@
+#include "controller/member/seen_state.h"
+
+#include <optional>
+
+#include "log/clock.h"
+#include "log/state/container_codec.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kVersionName[] = "controller";
+
+}  // namespace
+
+template <>
+struct StateCodec<StateVersion> : FieldsCodec<StateVersion, &StateVersion::run, &StateVersion::changes> {};
+
+absl::StatusOr<std::unique_ptr<SeenState>> SeenState::Open(FileIo& io, const std::filesystem::path& log_dir,
+                                                           const std::string& cluster_id) {
+  HeapBackendOptions options{.clock = [] { return SystemClock().WallTime(); }, .log_dirs = {}, .sync = true};
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<HeapBackend> backend,
+                        HeapBackend::Open(io, log_dir / kFile, std::move(options)));
+  SLIP_ASSIGN_OR_RETURN(Versions versions, Versions::Open(*backend, "seen-versions"));
+  SLIP_ASSIGN_OR_RETURN(const std::optional<StateVersion> seen, versions.Get(cluster_id, kVersionName));
+  return std::unique_ptr<SeenState>(
+      new SeenState(std::move(backend), std::move(versions), cluster_id, seen.value_or(StateVersion{})));
+}
+
+absl::Status SeenState::Note(const StateVersion& version) {
+  if (version.run.IsZero() || (version.run == version_.run && version.changes <= version_.changes))
+    return absl::OkStatus();
+  version_ = version;
+  return versions_.Put(cluster_, kVersionName, version);
+}
+
+}  // namespace slipstream

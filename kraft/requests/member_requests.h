@@ -1,0 +1,99 @@
+// Responds to clients where the logs of this broker are not enough: from the cluster's metadata, or with the help of
+// the controller or another broker.
+#pragma once
+
+#include <absl/status/statusor.h>
+#include <absl/strings/str_cat.h>
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/request_table.h"
+#include "broker/topic_catalog.h"
+#include "kraft/acls/standard_authorizer.h"
+#include "kraft/cluster_image.h"
+#include "kraft/member_config.h"
+#include "kraft/requests/broker_relay.h"
+#include "kraft/requests/controller_relay.h"
+#include "kraft/requests/share_requests.h"
+#include "log/asio.h"
+#include "session/wire/messages/create_topics.h"
+#include "session/wire/messages/describe_acls.h"
+#include "session/wire/messages/describe_configs.h"
+#include "session/wire/messages/find_coordinator.h"
+#include "session/wire/messages/init_producer_id.h"
+#include "session/wire/messages/metadata.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog.
+class MemberRequests {
+ public:
+  // All outlive this. `epoch`: of this broker's registration. `authorizer`: nullptr if clients may do everything.
+  // `notice` gets lines for the user.
+  MemberRequests(asio::io_context& io, const KraftMemberConfig& config, const TopicCatalog& catalog,
+                 const ClusterImage& image, const std::atomic<int64_t>& epoch, const StandardAuthorizer* authorizer,
+                 std::function<void(const std::string&)> notice)
+      : io_(io),
+        config_(config),
+        catalog_(catalog),
+        image_(image),
+        epoch_(epoch),
+        authorizer_(authorizer),
+        controller_(io, config.controllers, ForClients(config)),
+        relay_(io, config.replicas.client),
+        share_(io, image, config.broker, std::move(notice)) {}
+
+  // Leaves those rows that need the logs alone. Groups have no coordinator here, so their requests get NOT_COORDINATOR.
+  void AddTo(RequestTable& requests);
+  // Sets where the other live brokers are reached.
+  void SetBrokers(std::vector<Endpoint> others) { relay_.SetBrokers(std::move(others)); }
+  // Gives out no producer ids below `id` from now on.
+  void BeginProducerIdsAt(int64_t id) { lowest_producer_id_ = id; }
+  void Close() {
+    controller_.Close();
+    relay_.Close();
+  }
+
+ private:
+  // The controller has as long for a client's request as another broker has.
+  static ClientConfig ForClients(const KraftMemberConfig& config) {
+    ClientConfig client = config.controller_client;
+    client.request_timeout = config.replicas.client.request_timeout;
+    return client;
+  }
+  std::string OwnName() const { return absl::StrCat(config_.broker.value); }  // as the resource of its settings
+  // Checks settings of brokers, which the controller does not. Returns true if it has refused the request, in `frame`.
+  template <class Request>
+  asio::awaitable<absl::StatusOr<bool>> RefusesSettings(ClientRequest& from);
+  // Names the coordinators; lets another broker create their topic if there is none yet.
+  asio::awaitable<void> HandleFindCoordinator(const FindCoordinatorRequest& request, FindCoordinatorResponse& response,
+                                              const ClientRequest& from);
+  asio::awaitable<void> HandleInitProducerId(const ClientRights& rights, const InitProducerIdRequest& request,
+                                             InitProducerIdResponse& response);
+  // Lets the controller create the topics that the client has asked for and that are not there.
+  void CreateMissing(const MetadataRequest& request, const ClientIdentity& client, MetadataResponse& response);
+  asio::awaitable<void> Create(CreateTopicsRequest request, ClientIdentity client);
+  void HandleDescribeAcls(const DescribeAclsRequest& request, DescribeAclsResponse& response) const;
+  void HandleDescribeConfigs(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) const;
+
+  asio::io_context& io_;
+  const KraftMemberConfig& config_;
+  const TopicCatalog& catalog_;
+  const ClusterImage& image_;
+  const std::atomic<int64_t>& epoch_;
+  const StandardAuthorizer* const authorizer_;
+  ControllerRelay controller_;
+  BrokerRelay relay_;
+  ShareRequests share_;
+  std::set<std::string> being_created_;                  // topics
+  int64_t next_producer_id_ = 0, producer_ids_end_ = 0;  // of the block that the controller has given out
+  int64_t lowest_producer_id_ = 0;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,124 @@
+// Carries the committed offsets of consumer groups to the target, so that a group can move there at any time and
+// continues where it was: no record is read twice, none is left out.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fetcher/follow_notice.h"
+#include "log/async_event.h"
+#include "mirror/failure_notice.h"
+#include "mirror/groups/group_listing.h"
+#include "mirror/mirror_config.h"
+#include "mirror/mirrored_partition.h"
+#include "mirror/partition_reader.h"
+#include "mirror/topics/mirror_maker_topics.h"
+#include "session/admin/broker_connections.h"
+#include "session/admin/group_coordinators.h"
+#include "session/wire/messages/offset_fetch.h"
+
+namespace slipstream {
+
+enum class GroupState : uint8_t {
+  kSynced,          // the target has its offsets, as far as their records are copied
+  kActiveAtTarget,  // it has members there: its offsets are its own now
+  kFailed,
+};
+constexpr absl::string_view NameOf(GroupState state) {
+  switch (state) {
+    case GroupState::kSynced: return "synced";
+    case GroupState::kActiveAtTarget: return "active_at_target";
+    case GroupState::kFailed: return "failed";
+  }
+  return "unknown";
+}
+
+struct MirroredGroup {
+  GroupState state = GroupState::kSynced;
+  std::string reason;
+  std::chrono::system_clock::time_point since;
+  // The offsets that were carried last, by the source's partitions.
+  struct Carried {
+    Offset source, target;
+    std::optional<Uuid> target_topic_id;  // the topic may have been created again since
+    std::string metadata;                 // that the consumer stored beside its offset
+    std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
+  };
+  std::map<TopicPartition, Carried> offsets;
+
+  // Returns what was carried for this offset of the source, to this topic; nullptr: nothing.
+  const Carried* Find(const TopicPartition& partition, Offset source, const std::optional<Uuid>& target_topic_id) const;
+};
+
+// Used on one thread.
+class GroupSync {
+ public:
+  // Returns the partition; nullptr: its records are not being copied.
+  using PartitionLookup = std::function<const MirroredPartition*(const TopicPartition& source)>;
+
+  // All outlive this. `checkpoints` gets each translated offset.
+  GroupSync(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+            const ClusterMetadata& target, PartitionLookup partitions, MirrorMakerTopics& checkpoints,
+            const std::function<void(const FollowNotice&)>& notice);
+
+  // Runs until Close.
+  asio::awaitable<void> Run();
+  void Close();
+  // Begins a pass when the running one is done, not at the next interval.
+  void BeginPassSoon();
+  const std::map<std::string, MirroredGroup>& groups() const { return groups_; }
+  // A pass looks at every group once. It counts as done unless a leader or coordinator was unavailable.
+  uint64_t passes_begun() const { return passes_begun_; }
+  uint64_t passes_done() const { return passes_done_; }
+
+ private:
+  struct Commit {
+    TopicPartition source, target;
+    MirroredGroup::Carried offsets;
+  };
+
+  asio::awaitable<absl::Status> SyncGroupsOf(BrokerId coordinator);
+  asio::awaitable<absl::Status> SyncUnlistedGroups();
+  asio::awaitable<absl::Status> SyncGroups(std::vector<FetchedOffsetsOfGroup> groups);
+  // Carries the offsets that can be translated, even if others cannot, and returns the error of the others.
+  asio::awaitable<absl::StatusOr<GroupState>> SyncGroup(FetchedOffsetsOfGroup group);
+  // Stores the offsets at the target, unless the group is ahead there or has members.
+  asio::awaitable<absl::StatusOr<GroupState>> Carry(std::string group, std::vector<Commit> commits);
+  // Returns the target's offset; nullopt: nothing new to carry.
+  asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> Translate(const MirroredPartition& partition,
+                                                                                   const FetchedOffset& committed,
+                                                                                   const MirroredGroup& group);
+  // Drops the commits that would move a group backwards.
+  asio::awaitable<absl::Status> LeaveOutOlder(Connection& coordinator, std::string group, std::vector<Commit>& commits);
+  asio::awaitable<absl::StatusOr<GroupState>> Store(Connection& coordinator, std::string group,
+                                                    std::vector<Commit> commits);
+  // Returns the first error of the response. Both outlive the call.
+  asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(Connection& coordinator, const std::string& group,
+                                                        const std::vector<Commit>& commits);
+  void NoteCarried(const std::string& group, const std::vector<Commit>& commits);
+  void ReportNoGroups(bool are_none);
+  void SetState(const std::string& group, GroupState state, std::string reason = "");
+
+  const MirrorConfig& config_;
+  const ClusterMetadata& source_;
+  PartitionLookup partitions_;
+  MirrorMakerTopics& checkpoints_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  GroupListing listing_;
+  GroupCoordinators coordinators_;  // at the target
+  PartitionReader source_records_, target_records_;
+  InterruptibleSleep pause_;
+  std::map<std::string, MirroredGroup> groups_;
+  FailureNotice failure_;
+  uint64_t passes_begun_ = 0, passes_done_ = 0;
+  size_t wanted_groups_ = 0;   // that the running pass has found at the source
+  bool lacks_groups_ = false;  // the last pass has found none
+  bool begin_soon_ = false;
+  bool closed_ = false;
+};
+
+}  // namespace slipstream

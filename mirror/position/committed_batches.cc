@@ -1,0 +1,47 @@
+#include "mirror/position/committed_batches.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/records/outgoing_records.h"
+
+namespace slipstream {
+
+asio::awaitable<absl::StatusOr<const CommittedBatch*>> CommittedBatches::Next() {
+  for (;;) {
+    while (walker_ && walker_->Next()) {
+      const RecordBatchView batch = walker_->batch();
+      const bool is_aborted = aborted_->Contains(batch);
+      if (batch.next_offset() <= at_) continue;
+      at_ = batch.next_offset();
+      has_found_any_ = true;
+      batch_.emplace(batch, !is_aborted && !batch.is_control());
+      co_return &*batch_;
+    }
+    if (walker_ && !walker_->status().ok()) co_return Annotate(walker_->status(), partition_.ToString());
+    if (walker_ && !has_found_any_) co_return nullptr;
+    const absl::StatusOr<const PartitionData*> data =
+        co_await reader_.Read(partition_, at_, exchange_, std::exchange(bytes_, kReadBytes));
+    if (!data.ok()) co_return data.status();
+    stable_end_ = (*data)->last_stable_offset;
+    aborted_.emplace(**data);
+    walker_.emplace((*data)->records.bytes);
+    has_found_any_ = false;
+  }
+}
+
+absl::Status CommittedBatches::VisitRecords(const std::function<void(const Record&)>& visit) {
+  absl::Status visited = CheckCrc(batch_->view);
+  if (visited.ok() && batch_->is_visible) visited = ForEachRecord(batch_->view, start_, storage_, visit);
+  return Annotate(visited, partition_.ToString());
+}
+
+absl::Status CommittedBatches::CheckNoneIsOpenBelow(Offset end) const {
+  if (!IsOpenBelow(end)) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("a transaction is still open in the ", reader_.cluster(), "'s ",
+                                             partition_.ToString(), ", and will write there"));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,289 @@
+#include "mirror/position/noted_position.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/position/committed_batches.h"
+#include "mirror/position/record_stretch.h"
+
+namespace slipstream {
+namespace {
+
+// Returns the number nearest to `near` that leads from sequence `first` to `last`: sequences wrap at 2^31.
+int64_t SequencesBetween(int32_t first, int32_t last, int64_t near) {
+  constexpr int64_t kSequences = int64_t{std::numeric_limits<int32_t>::max()} + 1;
+  int64_t rest = (int64_t{last} - first - near) % kSequences;
+  if (rest > kSequences / 2) rest -= kSequences;
+  if (rest < -kSequences / 2) rest += kSequences;
+  return near + rest;
+}
+
+// Returns who may write after the log's last batch; nullopt: no batch is left.
+asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(PartitionReader& reader,
+                                                                               TopicPartition partition, Offset end) {
+  const absl::StatusOr<Offset> start = co_await reader.StartOf(partition);
+  if (!start.ok()) co_return start.status();
+  if (*start >= end) co_return std::nullopt;
+  constexpr int32_t kHeaderIsEnough = 1;  // a leader sends the first batch whole, however large it is
+  CommittedBatches batches(reader, std::move(partition), end + -1, kHeaderIsEnough);
+  const absl::StatusOr<const CommittedBatch*> last = co_await batches.Next();
+  if (!last.ok()) co_return last.status();
+  SLIP_CO_RETURN_IF_ERROR(batches.CheckNoneIsOpenBelow(end));
+  if (*last == nullptr || (*last)->view.base_offset() >= end) co_return std::nullopt;
+  co_return ProducerAfter((*last)->view);
+}
+
+// Who has written to a part of the target's log.
+struct Writers {
+  bool has_others = false;          // records of another producer, which consumers see
+  int64_t others_offsets = 0;       // of all batches of other producers, also of those that consumers do not see
+  std::optional<int32_t> next_own;  // sequence after the last batch of the mirror's own producer; nullopt: it has none
+};
+asio::awaitable<absl::StatusOr<Writers>> ReadWriters(PartitionReader& reader, TopicPartition partition, Offset start,
+                                                     Offset end, int64_t producer_id) {
+  Writers read;
+  const absl::StatusOr<Offset> log_start = co_await reader.StartOf(partition);
+  if (!log_start.ok()) co_return log_start.status();
+  CommittedBatches batches(reader, std::move(partition), std::max(start, *log_start));
+  for (Offset at = start; at < end;) {
+    const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
+    if (!next.ok()) co_return next.status();
+    if (*next == nullptr) break;
+    const RecordBatchView batch = (*next)->view;
+    at = batch.next_offset();
+    if (batch.producer_id() == producer_id) {
+      read.next_own = AdvanceSequence(batch.last_sequence(), 1);
+    } else {
+      read.others_offsets += batch.last_offset_delta() + 1;
+      read.has_others = read.has_others || ((*next)->is_visible && batch.record_count() > 0);
+    }
+  }
+  co_return read;
+}
+
+// Returns the last record before `end` that a mirror copies; nullopt: none is left near it.
+asio::awaitable<absl::StatusOr<std::optional<RecordFingerprint>>> ReadLastRecord(PartitionReader& reader,
+                                                                                 TopicPartition partition, Offset end) {
+  constexpr int64_t kNear = 100;
+  const absl::StatusOr<Offset> start = co_await reader.StartOf(partition);
+  if (!start.ok()) co_return start.status();
+  const absl::StatusOr<Stretch> near = co_await ReadRecords(reader, partition, std::max(*start, end + -kNear), end);
+  if (!near.ok()) co_return near.status();
+  if (near->records.empty()) co_return std::nullopt;
+  co_return near->records.back();
+}
+
+// Returns false if the records before these two places differ. Where one is gone, nothing speaks against the places.
+asio::awaitable<absl::StatusOr<bool>> EndAlike(PartitionReader& source, TopicPartition from, Offset source_end,
+                                               PartitionReader& target, TopicPartition to, Offset target_end) {
+  const absl::StatusOr<std::optional<RecordFingerprint>> here = co_await ReadLastRecord(source, from, source_end);
+  if (!here.ok()) co_return here.status();
+  const absl::StatusOr<std::optional<RecordFingerprint>> there = co_await ReadLastRecord(target, to, target_end);
+  if (!there.ok()) co_return there.status();
+  co_return !*here || !*there || **here == **there;
+}
+
+MirrorPosition AtNote(const PositionNote& note) {
+  return {.source_next = note.next.source,
+          .last_epoch = note.last_epoch,
+          .target_end = note.next.target,
+          .producer = note.producer};
+}
+
+}  // namespace
+
+CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next) {
+  const int64_t more = end - note.next.target;
+  if (end <= Offset{0} && more < 0) return {SinceNote::kNoLongerCounts};  // a new topic, or one that lost everything
+  if (more == 0) return {SinceNote::kCopied, 0};
+  if (!next) return more > 0 ? CopiedSince{SinceNote::kCopied, more} : CopiedSince{SinceNote::kLostEnd};
+  if (next->producer_id != note.producer.producer_id || next->producer_id < 0)
+    return {more > 0 ? SinceNote::kOthersWrote : SinceNote::kNoLongerCounts};
+  if (next->producer_epoch > note.producer.producer_epoch) return {SinceNote::kNoLongerCounts};
+  if (next->producer_epoch < note.producer.producer_epoch)
+    return {more < 0 ? SinceNote::kLostEnd : SinceNote::kJumpNotBegun};
+  const int64_t copied = SequencesBetween(note.producer.base_sequence, next->base_sequence, more);
+  if (copied == more) return more < 0 ? CopiedSince{SinceNote::kLostEnd} : CopiedSince{SinceNote::kCopied, copied};
+  if (copied > more) return {SinceNote::kLacksRecords, copied};
+  return {copied < 0 ? SinceNote::kNoLongerCounts : SinceNote::kHasMore, copied};
+}
+
+std::optional<OlderPlace> FindOlderPlace(const PositionNote& note, Offset end) {
+  OffsetPair later = note.next;
+  for (const OffsetPair& pair : note.older) {
+    if (pair.target <= end) return OlderPlace{pair, later.source - pair.source == later.target - pair.target};
+    later = pair;
+  }
+  return std::nullopt;
+}
+
+asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& source, TopicPartition partition,
+                                                          Offset start, int64_t count) {
+  CountedPlace place{.next = start, .last_epoch = {}};
+  const absl::StatusOr<Offset> log_start = co_await source.StartOf(partition);
+  if (!log_start.ok()) co_return log_start.status();
+  int64_t left = count;
+  const auto pass = [&](Offset to, bool is_there) {
+    const int64_t passed = std::min(left, to - place.next);
+    if (!is_there && passed > 0) place.last_epoch = LeaderEpoch{-1};  // one may have begun there
+    place.is_exact = place.is_exact && (is_there || passed == 0);
+    place.next = place.next + passed;
+    left -= passed;
+  };
+  if (*log_start > start) pass(*log_start, false);
+  place.is_expired = !place.is_exact;
+  CommittedBatches batches(source, std::move(partition), place.next);
+  while (left > 0) {
+    const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
+    if (!next.ok()) co_return next.status();
+    if (*next == nullptr) co_return absl::OutOfRangeError(absl::StrCat("the log ends at offset ", place.next.value));
+    const RecordBatchView batch = (*next)->view;
+    if (batch.base_offset() > place.next) pass(batch.base_offset(), false);
+    if (left == 0) break;
+    if ((*next)->is_visible)
+      pass(batch.next_offset(), batch.record_count() == batch.last_offset_delta() + 1);
+    else
+      place.next = batch.next_offset();
+    place.last_epoch = batch.partition_leader_epoch();
+  }
+  co_return place;
+}
+
+std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const LogEnds& ends) {
+  if (ends.target_end != note.next.target || ends.source_end < note.next.source) return std::nullopt;
+  MirrorPosition position = AtNote(note);
+  if (ends.source_start > note.next.source) {
+    position.has_gap = position.is_jump = true;
+    position.gap_start = note.next.source;
+    position.source_next = ends.source_start;
+    position.last_epoch = LeaderEpoch{-1};
+  }
+  return position;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
+                                                                                 TopicPartition from,
+                                                                                 PartitionReader& target,
+                                                                                 TopicPartition to, PositionNote note) {
+  const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
+  if (!target_end.ok()) co_return target_end.status();
+  std::optional<ProducerStamp> next;
+  if (*target_end != note.next.target && *target_end > Offset{0}) {
+    const absl::StatusOr<std::optional<ProducerStamp>> read = co_await ReadNextProducer(target, to, *target_end);
+    if (!read.ok()) co_return read.status();
+    next = *read;
+  }
+  MirrorPosition position = AtNote(note);
+  position.target_end = *target_end;
+  OffsetPair counted_from = note.next;
+  CopiedSince since = CompareWithNote(note, *target_end, next);
+  switch (since.what) {
+    case SinceNote::kCopied:
+      position.producer.base_sequence = SequenceAfter(note.producer.base_sequence, since.count);
+      break;
+    case SinceNote::kJumpNotBegun: co_return std::nullopt;  // an earlier release may have copied them since
+    case SinceNote::kLostEnd: {
+      const std::optional<OlderPlace> older = FindOlderPlace(note, *target_end);
+      if (!older) co_return std::nullopt;
+      counted_from = older->from;
+      since.count = *target_end - counted_from.target;
+      position.source_next = counted_from.source;
+      position.last_epoch = LeaderEpoch{-1};
+      position.is_jump = true;
+      if (older->is_exact) {
+        position.source_next = counted_from.source + since.count;
+        since.count = 0;
+      }
+      break;
+    }
+    case SinceNote::kHasMore:  // mostly a batch that was written twice, by a leader that had forgotten the producer
+    case SinceNote::kOthersWrote: {
+      const absl::StatusOr<Writers> since_note =
+          co_await ReadWriters(target, to, note.next.target, *target_end, note.producer.producer_id);
+      if (!since_note.ok()) co_return since_note.status();
+      if (since_note->has_others) position.question = OpenQuestion::kOthersWrote;
+      position.has_own_behind = since.what == SinceNote::kHasMore;
+      since.count = since_note->next_own
+                        ? std::max<int64_t>(0, SequencesBetween(note.producer.base_sequence, *since_note->next_own, 0))
+                        : 0;
+      position.is_jump = true;
+      position.breaks_pairs = true;
+      position.doubled = *target_end - note.next.target - since.count - since_note->others_offsets;
+      break;
+    }
+    case SinceNote::kLacksRecords: position.question = OpenQuestion::kTargetLacksRecords; break;
+    case SinceNote::kNoLongerCounts: co_return std::nullopt;
+  }
+  // Fails while a new leader's high watermark lags: then the records to count may lie above it.
+  const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
+  if (!source_end.ok()) co_return source_end.status();
+  Offset alike_to = counted_from.source;  // if the source has lost records that were copied
+  if (since.count > 0 && note.last_epoch >= LeaderEpoch{0}) {
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.last_epoch);
+    if (!end.ok()) co_return end.status();
+    if (*end && (*end)->end_offset < note.next.source) {
+      position.question = OpenQuestion::kSourceLostRecords;
+      position.source_next = (*end)->end_offset;
+      co_return position;
+    }
+    if (*end) alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
+  }
+  if (since.count > 0 && note.read_epoch > note.last_epoch) {
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.read_epoch);
+    if (!end.ok()) co_return end.status();
+    if (*end && (*end)->leader_epoch == note.read_epoch)
+      alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
+  }
+  if (since.count > 0) {
+    const absl::StatusOr<CountedPlace> place = co_await CountCopied(source, from, counted_from.source, since.count);
+    if (absl::IsOutOfRange(place.status())) {
+      position.question = OpenQuestion::kSourceLostRecords;
+      position.source_next = alike_to;
+      co_return position;
+    }
+    if (!place.ok()) co_return place.status();
+    position.source_next = place->next;
+    position.last_epoch = place->last_epoch;
+    position.is_jump = position.is_jump || !place->is_exact;
+    position.breaks_pairs = position.breaks_pairs || !place->is_exact;
+    position.may_double = place->is_expired;
+    // A later election may have replaced copied records. The replacements must not count as copied.
+    if (place->next > alike_to && !place->is_exact) {
+      // Where the place is not exact, equal records prove nothing. So what the last epoch lacks is copied again.
+      const absl::StatusOr<Offset> first = co_await source.StartOf(from);
+      if (!first.ok()) co_return first.status();
+      const Offset certain = std::max(alike_to, *first);
+      if (note.read_epoch >= LeaderEpoch{0} && certain < place->next) {
+        position.source_next = certain;
+        position.last_epoch = LeaderEpoch{-1};
+        position.may_double = true;
+      }
+    } else if (place->next > alike_to) {
+      const absl::StatusOr<bool> is_same = co_await EndAlike(source, from, place->next, target, to, *target_end);
+      if (!is_same.ok()) co_return is_same.status();
+      if (!*is_same) {
+        position.question = OpenQuestion::kSourceLostRecords;
+        position.source_next = alike_to;
+        co_return position;
+      }
+    }
+  }
+  const absl::StatusOr<Offset> source_start = co_await source.StartOf(from);
+  if (!source_start.ok()) co_return source_start.status();
+  if (*source_end < position.source_next && position.question == OpenQuestion::kNone) {
+    position.question = OpenQuestion::kSourceLostRecords;
+    position.source_next = *source_end;
+  }
+  if (*source_start > position.source_next) {
+    position.has_gap = position.is_jump = true;
+    position.gap_start = std::exchange(position.source_next, *source_start);
+    position.last_epoch = LeaderEpoch{-1};
+  }
+  co_return position;
+}
+
+}  // namespace slipstream

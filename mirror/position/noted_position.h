@@ -1,0 +1,65 @@
+// Finds where the copy of a partition continues, from the note that a mirror has left. The header of the target's last
+// batch tells how many records were copied after the note, and they are counted in the source.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <optional>
+
+#include "mirror/partition_reader.h"
+#include "mirror/position/mirror_position.h"
+#include "mirror/position/position_note.h"
+
+namespace slipstream {
+
+// What the target's log has behind the note.
+enum class SinceNote : uint8_t {
+  kCopied,         // `count` records, copied one after the other; 0: none
+  kLostEnd,        // the log ends before the place of the note
+  kJumpNotBegun,   // records that were sent before the note; none after it
+  kHasMore,        // `count` copied records, and others
+  kLacksRecords,   // fewer records than were copied
+  kOthersWrote,    // the last batch is somebody else's; consumers may not see it, if it was aborted
+  kNoLongerCounts  // the copy has jumped since, or the topic is a new one
+};
+struct CopiedSince {
+  SinceNote what;
+  int64_t count = 0;
+};
+// `end`: of the target's log. `next`: who wrote its last batch, with the sequence after it; nullopt: no batch is left.
+// Pure.
+CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next);
+
+// The last known pair at or before `end`, an offset of the target. Pure.
+struct OlderPlace {
+  OffsetPair from;
+  bool is_exact = false;  // both logs run equally from there to the next known pair
+};
+std::optional<OlderPlace> FindOlderPlace(const PositionNote& note, Offset end);
+
+// A place in the source, behind a number of copied records.
+struct CountedPlace {
+  Offset next;
+  LeaderEpoch last_epoch;   // of the batch before it; -1: unknown
+  bool is_exact = true;     // false: records are missing there by now; the place may be too early, but not too late
+  bool is_expired = false;  // they were at the log's start, so that no later ones replace them
+};
+// Counts `count` records from `start` on that a mirror copies. Missing ones count too. kOutOfRange: the source has
+// fewer.
+asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& source, TopicPartition partition,
+                                                          Offset start, int64_t count);
+
+// The ends of both logs, for a partition with a note.
+struct LogEnds {
+  Offset source_start, source_end;
+  Offset target_end;  // all in-sync replicas have it
+};
+// Returns the position if it follows from the ends alone, without reading a record; nullopt: see FindNotedPosition.
+std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const LogEnds& ends);
+// nullopt: the note does not count, so the logs have to be compared.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
+                                                                                 TopicPartition from,
+                                                                                 PartitionReader& target,
+                                                                                 TopicPartition to, PositionNote note);
+
+}  // namespace slipstream

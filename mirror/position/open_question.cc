@@ -1,0 +1,62 @@
+#include "mirror/position/open_question.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "mirror/advice.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kTroubleshooting[] = "docs/operate/troubleshooting.md";
+
+std::string Describe(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target) {
+  const int64_t next = position.source_next.value, end = position.target_end.value;
+  switch (position.question) {
+    case OpenQuestion::kNone: break;
+    case OpenQuestion::kNoPlace:
+      return absl::StrCat("the last records of the target's ", target.ToString(), " are not in the source's ",
+                          source.ToString(), ", or are there several times; the target's log ends at offset ", end);
+    case OpenQuestion::kNewTopic:
+      return absl::StrCat("topic ", source.topic, " was deleted and created again at the source");
+    case OpenQuestion::kSourceLostRecords:
+      return absl::StrCat(
+          "the source lost records that were copied already: its log differs from the copy from offset ", next, " on");
+    case OpenQuestion::kOthersWrote:
+      return absl::StrCat("something else has written to the target's ", target.ToString(),
+                          " since its records were copied up to offset ", next, " of the source");
+    case OpenQuestion::kTargetLacksRecords:
+      return absl::StrCat(
+          "the target's ", target.ToString(),
+          " has lost records between others that were copied: a replica without them became the leader");
+    case OpenQuestion::kAhead: break;  // see DescribeAhead
+  }
+  return "";
+}
+
+// After a failover. No advice to delete anything: these records may be nowhere else.
+std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
+  return absl::StrCat("the target's ", target.ToString(), " has records from offset ", position.ahead_from.value,
+                      " to ", position.target_end.value - 1,
+                      " that were never copied. After a failover, --start-at common-end keeps them and resumes at ",
+                      "offset ", position.source_next.value,
+                      " of the source; if source and target are swapped, exchange them");
+}
+
+}  // namespace
+
+std::string DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
+                             const ClusterMetadata& target_cluster) {
+  if (position.question == OpenQuestion::kAhead) return DescribeAhead(position, target);
+  const std::string what = Describe(position, source, target);
+  if (position.question == OpenQuestion::kNewTopic)
+    return absl::StrCat(what, "; --start-at '", source.topic, "=beginning' appends the new topic to the copy; or ",
+                        HowToCopyAgain(target.topic, target_cluster));
+  if (position.question == OpenQuestion::kNoPlace)
+    return absl::StrCat(what, ". Check that source and target are not swapped, then see ", kTroubleshooting);
+  const char* const unless_moved =
+      position.question == OpenQuestion::kOthersWrote ? "After a failover, exchange source and target; otherwise " : "";
+  return absl::StrCat(what, ". ", unless_moved, "--start-at common-end resumes at offset ", position.source_next.value,
+                      " and appends to the target: see ", kTroubleshooting);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,250 @@
+#include "mirror/position/position_finder.h"
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "log/status.h"
+#include "mirror/position/committed_batches.h"
+#include "mirror/position/noted_position.h"
+#include "mirror/position/record_fingerprint.h"
+#include "mirror/position/record_stretch.h"
+
+namespace slipstream {
+namespace {
+
+// How many offsets of the one log are looked at for records to find in the other. Records may be alike, so there are at
+// least two timestamps among them: if not, the next number is tried.
+constexpr std::array<int64_t, 3> kComparedOffsets = {16, 1'000, 100'000};
+
+// A row of equal records has a place at each of them. More places than this tell no more.
+constexpr size_t kPlacesMax = 1 << 20;
+
+bool HaveTwoTimestamps(const std::vector<RecordFingerprint>& records) {
+  return !records.empty() && records.front().timestamp != records.back().timestamp;
+}
+
+// Returns the first record from `offset` on; nullopt: there is none.
+asio::awaitable<absl::StatusOr<std::optional<RecordFingerprint>>> ReadNextRecord(PartitionReader& reader,
+                                                                                 TopicPartition partition,
+                                                                                 Offset offset) {
+  std::optional<RecordFingerprint> found;
+  CommittedBatches batches(reader, std::move(partition), offset, kFirstReadBytes);
+  while (!found) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) break;
+    const absl::Status visited = batches.VisitRecords([&](const Record& record) {
+      if (!found) found = RecordFingerprint::Of(record);
+    });
+    if (!visited.ok()) co_return visited;
+  }
+  co_return found;
+}
+
+// In a compacted log, Kafka may find no record from a timestamp on although there are some: it looks only at the first
+// segment that ever had a record as new as that, and the cleaner may have removed it. Then the search begins earlier.
+constexpr std::array<std::chrono::milliseconds, 5> kStepsBack = {std::chrono::milliseconds(0), std::chrono::seconds(1),
+                                                                 std::chrono::minutes(1), std::chrono::hours(1),
+                                                                 std::chrono::hours(24)};
+
+struct Beginning {
+  Offset offset;
+  bool is_exact = false;  // it is the first record from the timestamp on; false: it may lie earlier
+};
+asio::awaitable<absl::StatusOr<Beginning>> FindBeginning(PartitionReader& reader, TopicPartition partition,
+                                                         Timestamp timestamp) {
+  for (const std::chrono::milliseconds back : kStepsBack) {
+    if (timestamp < Timestamp{0}) break;  // a record without one, which no search by time finds
+    const Timestamp from{std::max<int64_t>(0, timestamp.value - back.count())};
+    SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> found, co_await reader.OffsetAt(partition, from));
+    if (found) co_return Beginning{*found, back.count() == 0};
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
+  co_return Beginning{start, false};
+}
+
+struct Search {
+  std::optional<Offset> from;        // the log's first record from the oldest timestamp on; nullopt: not known
+  std::vector<Offset> after_row;     // where the whole row of records ends, each time that it is there
+  std::optional<Offset> after_last;  // where the last one found ends, if compaction removed others
+  bool has_last = false;             // the last record of the row is the one that was found last
+  bool has_all = false;              // the records, in their order, though others may lie between them
+  bool has_batches = false;          // from there on
+  bool has_holes = false;            // the log has been compacted
+};
+
+// Looks for the records in another log, from `start` on; nullopt: from the oldest timestamp among them. Stops at the
+// end of the log, or once it has found them in `places_max` places. REQUIRES: there are records.
+asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, TopicPartition partition,
+                                                    const std::vector<RecordFingerprint>& records, size_t places_max,
+                                                    std::optional<Offset> start = std::nullopt) {
+  Beginning beginning{start.value_or(Offset{0})};
+  if (!start) {
+    const Timestamp oldest = std::ranges::min(records, {}, &RecordFingerprint::timestamp).timestamp;
+    SLIP_CO_ASSIGN_OR_RETURN(beginning, co_await FindBeginning(reader, partition, oldest));
+  }
+  Search search;
+  if (beginning.is_exact) search.from = beginning.offset;
+  RecordRowFinder finder(records);
+  absl::flat_hash_map<RecordFingerprint, size_t> places;
+  for (size_t i = 0; i < records.size(); ++i) places[records[i]] = i;
+  size_t last_place = 0, in_order = 0;
+  CommittedBatches batches(reader, std::move(partition), beginning.offset, kFirstReadBytes);
+  for (Offset at = beginning.offset; search.after_row.size() < places_max;) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
+    if (next == nullptr) break;
+    const absl::Status visited = batches.VisitRecords([&](const Record& record) {
+      const RecordFingerprint print = RecordFingerprint::Of(record);
+      if (finder.Add(print) && search.after_row.size() < places_max) search.after_row.push_back(record.offset + 1);
+      if (!search.has_all && print == records[in_order]) search.has_all = ++in_order == records.size();
+      const auto place = places.find(print);
+      if (place == places.end() || place->second < last_place) return;
+      last_place = place->second;
+      search.has_last = last_place + 1 == records.size();
+      search.after_last = record.offset + 1;
+    });
+    if (!visited.ok()) co_return visited;
+    const RecordBatchView batch = next->view;
+    search.has_batches = true;
+    search.has_holes =
+        search.has_holes || batch.base_offset() > at || batch.record_count() <= batch.last_offset_delta();
+    at = batch.next_offset();
+  }
+  co_return search;
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& source, TopicPartition from,
+                                                            PartitionReader& target, TopicPartition to) {
+  MirrorPosition position{.last_epoch = {}};
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
+  position.target_end = target_end;
+  std::optional<Search> search;
+  for (const int64_t count : kComparedOffsets) {
+    const Offset from_offset = std::max(target_start, position.target_end + -count);
+    SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail, co_await ReadRecords(target, to, from_offset, position.target_end));
+    position.producer = tail.next_producer;
+    const bool is_last = from_offset == target_start || count == kComparedOffsets.back();
+    if (!is_last && !HaveTwoTimestamps(tail.records)) continue;
+    if (tail.records.empty()) break;
+
+    // Fails while a new leader's high watermark lags: the records that are looked for may lie above it.
+    const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
+    if (!source_end.ok()) co_return source_end.status();
+    SLIP_CO_ASSIGN_OR_RETURN(Search found, co_await FindRecords(source, from, tail.records, kPlacesMax));
+    search = std::move(found);
+    // The records were written several times, so a longer row may be there only once.
+    if (search->after_row.size() > 1 && !is_last) continue;
+    const bool target_has_holes = std::ssize(tail.records) < position.target_end - from_offset;
+    if (search->has_holes || (target_has_holes && search->has_all && search->has_last)) {
+      // Of records that came again, compaction leaves only the last ones. What is behind them is new, but what is
+      // before them may be new too. A copy never has more offsets than its source, so it does not reach beyond its own
+      // end.
+      const std::optional<Offset> after = search->after_row.empty() ? search->after_last : search->after_row.front();
+      if (!after && !is_last) continue;
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
+      position.source_next = std::max(start, std::min(after.value_or(start), position.target_end));
+      position.is_jump = true;
+      co_return position;
+    }
+    if (search->after_row.size() == 1) {
+      position.source_next = search->after_row.front();
+      co_return position;
+    }
+    if (is_last) break;
+  }
+  // Read after the search, because the source deletes records at any time.
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
+  position.source_next = source_start;
+  position.is_empty = !search;
+  if (position.is_empty) co_return position;
+  if (!search->after_row.empty()) {
+    // If both logs are whole, the copy has as many records as its end says.
+    position.question = OpenQuestion::kNoPlace;
+    if (source_start > Offset{0}) co_return position;
+    const absl::StatusOr<CountedPlace> place = co_await CountCopied(source, from, Offset{0}, position.target_end.value);
+    if (!place.ok() && !absl::IsOutOfRange(place.status())) co_return place.status();
+    if (!place.ok() || !std::ranges::binary_search(search->after_row, place->next)) co_return position;
+    position.source_next = place->next;
+    position.question = OpenQuestion::kNone;
+    co_return position;
+  }
+  const bool all_is_newer = search->from ? *search->from <= source_start : !search->has_batches;
+  if (all_is_newer && search->has_last) {  // the source has deleted only older ones of the compared records
+    position.source_next = *search->after_last;
+  } else if (!all_is_newer || source_start == Offset{0}) {
+    position.question = OpenQuestion::kNoPlace;
+  } else if (position.target_end != source_start) {
+    // A copy never has more offsets than its source. So only one that ends at the source's start is known to lack
+    // nothing.
+    position.has_gap = true;
+  }
+  co_return position;
+}
+
+asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source, TopicPartition from, Offset offset,
+                                                         PartitionReader& target, TopicPartition to,
+                                                         std::optional<Offset> lowest) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
+  if (lowest) lowest = std::max(*lowest, target_start);
+  // Before the source is read: records that come later are new to the consumer.
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.EndOf(to));
+  if (target_start == target_end) co_return target_end;  // the copy begins later, or its records have expired
+  std::vector<RecordFingerprint> before;
+  bool has_holes = false;
+  // Rows may repeat. The first place that has them is not too late only if none was removed from the place itself, or
+  // if the target begins with them.
+  const auto must_have = [&](const Search& search, size_t records) {
+    if (has_holes || search.has_holes || search.after_row.empty()) return false;
+    const auto count = static_cast<int64_t>(records);
+    const bool is_at_beginning = target_start == Offset{0} && search.after_row.front() == Offset{count};
+    return is_at_beginning || *lowest + -count >= target_start;
+  };
+  // A search by time would pass over the holes where compaction has removed the row.
+  const auto start_of = [&](size_t records) -> std::optional<Offset> {
+    if (!lowest) return std::nullopt;
+    return std::max(target_start, *lowest + -static_cast<int64_t>(records));
+  };
+  for (const int64_t count : kComparedOffsets) {
+    const Offset row_start = std::max(start, offset + -count);
+    SLIP_CO_ASSIGN_OR_RETURN(Stretch row, co_await ReadRecords(source, from, row_start, offset));
+    before = std::move(row.records);
+    has_holes = row.has_holes;
+    if (row_start == start || HaveTwoTimestamps(before)) break;
+  }
+  if (!before.empty()) {
+    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, before, 1, start_of(before.size())));
+    if (lowest && !must_have(search, before.size())) co_return *lowest;
+    // The consumer may read records again, but leaves none out.
+    if (!search.after_row.empty()) co_return search.after_row.front();
+    if (search.after_last) co_return *search.after_last;
+    if (search.from == target_start) co_return target_start;  // the copy begins later
+    co_return absl::NotFoundError("its records are not at the target");
+  }
+  // The source has no older records left, so the next one is looked for.
+  Offset next_place = target_end;  // if nothing is left to read
+  const absl::StatusOr<std::optional<RecordFingerprint>> next =
+      co_await ReadNextRecord(source, from, std::max(start, offset));
+  if (!next.ok()) co_return next.status();
+  if (*next) {
+    const std::vector<RecordFingerprint> row = {**next};
+    SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(target, to, row, 1, start_of(0)));
+    if (lowest && !must_have(search, 0)) co_return *lowest;
+    if (!search.after_row.empty())
+      next_place = search.after_row.front() + -1;
+    else if (search.from)
+      next_place = *search.from;  // the target has deleted it
+  }
+  // The target may still have records that the source has deleted before the consumer read them.
+  const int64_t deleted = std::max<int64_t>(0, start - offset);
+  co_return std::max(target_start, next_place + -deleted);
+}
+
+}  // namespace slipstream

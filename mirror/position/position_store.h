@@ -1,0 +1,63 @@
+// Keeps the notes about positions in the target cluster, where each mirror of a group finds them, on any machine: as
+// metadata of committed offsets, which every cluster has a place for.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "fetcher/follow_notice.h"
+#include "mirror/mirror_config.h"
+#include "mirror/position/position_note.h"
+#include "session/admin/group_coordinators.h"
+
+namespace slipstream {
+
+// Groups with this prefix belong to mirrors. No mirror copies their offsets.
+inline constexpr char kMirrorGroups[] = "slipstream-mirror-";
+
+// Used on one thread; calls may overlap.
+class PositionStore {
+ public:
+  // All outlive this.
+  PositionStore(asio::io_context& io, const MirroredCluster& target, const ClusterMetadata& source_metadata,
+                const ClusterMetadata& target_metadata, const std::function<void(const FollowNotice&)>& notice)
+      : source_(source_metadata),
+        target_(target_metadata),
+        notice_(notice),
+        coordinators_(io, target.client, target_metadata, "target") {}
+
+  // Reads all notes. OK also if the target keeps none, or does not show them: a notice says so. Other errors may pass.
+  asio::awaitable<absl::Status> Read();
+  const PositionNote* Find(const TopicPartition& target) const;  // nullptr: there is none
+  bool is_refused() const { return is_refused_; }
+  // Returns true if no mirror between these clusters has ever noted anything.
+  bool is_known_to_be_empty() const { return notes_.empty() && !is_refused_; }
+
+  struct Entry {
+    TopicPartition partition;  // of the target
+    PositionNote note;
+  };
+  // Returns the partitions whose notes are stored, or never will be because the target refuses them. The others may be
+  // tried again.
+  asio::awaitable<std::set<TopicPartition>> Store(std::vector<Entry> entries);
+  void Close() { coordinators_.Close(); }
+
+ private:
+  std::string GroupId() const;
+  // Takes entries for one request from the end of `entries`.
+  asio::awaitable<absl::Status> StoreSome(std::vector<Entry>& entries, std::set<TopicPartition>& stored);
+  void Refuse(const absl::Status& why);
+
+  const ClusterMetadata& source_;
+  const ClusterMetadata& target_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  GroupCoordinators coordinators_;
+  std::map<TopicPartition, PositionNote> notes_;
+  size_t older_max_ = 30;                 // fewer, if the target takes less metadata
+  size_t request_bytes_max_ = 500 << 10;  // fewer, if its batches must be smaller
+  bool is_refused_ = false;               // the mirror goes on without notes
+};
+
+}  // namespace slipstream

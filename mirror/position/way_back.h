@@ -1,0 +1,25 @@
+// The way back after a failover: the old source becomes the target. The notes of the mirror that copied in the other
+// direction, which lie in the present source, tell where both logs are alike last.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <optional>
+
+#include "mirror/partition_reader.h"
+#include "mirror/position/mirror_position.h"
+#include "mirror/position/position_note.h"
+
+namespace slipstream {
+
+// `there`: the note of that mirror, so its source is our target. nullopt: it tells nothing any more.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindWayBack(PartitionReader& source, TopicPartition from,
+                                                                           PartitionReader& target, TopicPartition to,
+                                                                           PositionNote there);
+
+// Returns whether there are records from `start` to `end` that a mirror copies. kUnavailable: a transaction is open
+// there, which may still be committed.
+asio::awaitable<absl::StatusOr<bool>> HasRecords(PartitionReader& reader, TopicPartition partition, Offset start,
+                                                 Offset end);
+
+}  // namespace slipstream

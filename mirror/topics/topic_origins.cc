@@ -1,0 +1,265 @@
+#include "mirror/topics/topic_origins.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "session/admin/committed_offsets.h"
+#include "session/wire/messages/offset_commit.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kStoreInterval{60};
+// A cluster that never had a group creates the topic for its offsets first.
+constexpr std::chrono::seconds kFirstTime{10};
+constexpr std::chrono::milliseconds kRetryInterval{100};
+constexpr std::chrono::seconds kMirrorIsRunning{130};  // until it has missed two intervals
+// Brokers take 4096 bytes of metadata by default, and an id has 22.
+constexpr size_t kOriginsMax = 100;
+
+std::chrono::sys_seconds Now() { return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()); }
+
+void Merge(const Origins& from, Origins& into) {
+  for (const auto& [cluster, time] : from) into[cluster] = std::max(into[cluster], time);
+}
+
+bool HaveSameClusters(const Origins& a, const Origins& b) {
+  return std::ranges::equal(a, b, {}, &Origins::value_type::first, &Origins::value_type::first);
+}
+
+constexpr char kEnded[] = "ended", kStopped[] = "stopped";  // in notes
+
+}  // namespace
+
+std::string PrintOrigins(const Origins& origins) {
+  return absl::StrJoin(origins, ",", [](std::string* out, const auto& origin) {
+    absl::StrAppend(out, origin.first, " ", origin.second.time_since_epoch().count());
+  });
+}
+
+Origins ParseOrigins(absl::string_view text) {
+  Origins origins;
+  for (const absl::string_view part : absl::StrSplit(text, ',', absl::SkipEmpty())) {
+    const std::pair<absl::string_view, absl::string_view> origin = absl::StrSplit(part, ' ');
+    int64_t seconds = 0;
+    if (origin.first.empty() || !absl::SimpleAtoi(origin.second, &seconds)) continue;
+    origins[std::string(origin.first)] = std::chrono::sys_seconds(std::chrono::seconds(seconds));
+  }
+  return origins;
+}
+
+std::string PrintNote(const TopicNote& note) {
+  std::string text = PrintOrigins(note.origins);
+  for (const auto& [name, value] : note.given)
+    if (value) absl::StrAppend(&text, text.empty() ? "" : ",", name, "=", absl::StrReplaceAll(*value, {{",", "+"}}));
+  for (const std::string& cluster : note.ended) absl::StrAppend(&text, ",", kEnded, "=", cluster);
+  if (const auto seconds = note.stopped.time_since_epoch().count(); seconds != 0)
+    absl::StrAppend(&text, ",", kStopped, "=", seconds);
+  return text;
+}
+
+TopicNote ParseNote(absl::string_view text) {
+  TopicNote note{.origins = ParseOrigins(text), .given = {}, .ended = {}, .stopped = {}};
+  for (const absl::string_view part : absl::StrSplit(text, ',', absl::SkipEmpty())) {
+    const std::pair<absl::string_view, absl::string_view> setting = absl::StrSplit(part, absl::MaxSplits('=', 1));
+    if (DecidesAboutDeletion(setting.first))
+      note.given[std::string(setting.first)] = absl::StrReplaceAll(setting.second, {{"+", ","}});
+    if (setting.first == kEnded) note.ended.emplace(setting.second);
+    if (int64_t seconds = 0; setting.first == kStopped && absl::SimpleAtoi(setting.second, &seconds))
+      note.stopped = std::chrono::sys_seconds(std::chrono::seconds(seconds));
+  }
+  return note;
+}
+
+TopicOrigins::TopicOrigins(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+                           const ClusterMetadata& target, const std::function<void(const FollowNotice&)>& notice)
+    : config_(config),
+      source_(source),
+      target_(target),
+      notice_(notice),
+      pause_(io.get_executor()),
+      source_groups_(io, config.source.client, source, "source"),
+      target_groups_(io, config.target.client, target, "target") {}
+
+void TopicOrigins::Close() {
+  closed_ = true;
+  pause_.Interrupt();
+  source_groups_.Close();
+  target_groups_.Close();
+}
+
+asio::awaitable<void> TopicOrigins::Look() {
+  const Attempt read = [this]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await Read(source_groups_));
+    at_source_ = std::move(found);
+    co_return absl::OkStatus();
+  };
+  const absl::Status looked = co_await Try(read, has_looked_);
+  if (!looked.ok()) co_return Report(looked);
+  const auto is_copied_back = [&](const auto& topic) { return topic.second.origins.contains(target_.cluster_id); };
+  if (std::ranges::any_of(at_source_, is_copied_back)) co_await LookAtTarget();  // which has `stopped`
+  circles_.clear();
+  for (const auto& [topic, note] : at_source_) {
+    const auto target = note.origins.find(target_.cluster_id);
+    if (target == note.origins.end()) continue;
+    const Circle circle = config_.topic_prefix.empty() ? Watch(topic, note, target->second) : Circle::kClosed;
+    if (circle != Circle::kNone) circles_[topic] = circle;
+  }
+}
+
+Circle TopicOrigins::Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign) {
+  const auto now = std::chrono::steady_clock::now();
+  Sign& sign = signs_.try_emplace(topic, last_sign, now).first->second;
+  if (sign.last != last_sign) sign = {last_sign, now, true};
+  const auto ours = at_target_.find(topic);
+  const bool is_known = ours != at_target_.end() && ours->second.stopped == last_sign;
+  if (note.ended.contains(target_.cluster_id) || is_known || now - sign.seen_at >= kMirrorIsRunning) {
+    at_target_[topic].stopped = last_sign;  // for the next Store
+    return Circle::kNone;
+  }
+  return sign.has_changed ? Circle::kClosed : Circle::kUnclear;
+}
+
+asio::awaitable<void> TopicOrigins::LookAtTarget() {
+  if (knows_target_) co_return;
+  const Attempt read = [this]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await Read(target_groups_));
+    at_target_ = std::move(found);
+    knows_target_ = true;
+    co_return absl::OkStatus();
+  };
+  Report(co_await Try(read, has_looked_at_target_));
+}
+
+void TopicOrigins::ForgetTarget(const std::string& topic_at_target) {
+  at_target_.erase(topic_at_target);
+  stored_.erase(topic_at_target);
+}
+
+bool TopicOrigins::IsNotedCopy(const std::string& topic_at_target) const {
+  const auto note = at_target_.find(topic_at_target);
+  return note != at_target_.end() && note->second.origins.contains(source_.cluster_id);
+}
+
+const CopiedSettings& TopicOrigins::GivenSettings(const std::string& topic_at_target) const {
+  static const CopiedSettings kNone;
+  const auto note = at_target_.find(topic_at_target);
+  return note == at_target_.end() ? kNone : note->second.given;
+}
+
+void TopicOrigins::NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given) {
+  at_target_[topic_at_target].given = std::move(given);
+}
+
+asio::awaitable<void> TopicOrigins::Store(const MirroredTopics& topics) {
+  const Attempt commit = [&] { return Commit(topics, false); };
+  Report(co_await Try(commit, has_stored_));
+}
+
+asio::awaitable<void> TopicOrigins::StoreEnd(const MirroredTopics& topics) {
+  if (has_stored_ && !stored_.empty()) (void)co_await Commit(topics, true);  // else others wait until they are sure
+}
+
+asio::awaitable<absl::Status> TopicOrigins::Try(const Attempt& attempt, bool& tried_before) {
+  absl::Status result = co_await attempt();
+  const auto deadline = std::chrono::steady_clock::now() + kFirstTime;
+  while (!tried_before && absl::IsUnavailable(result) && std::chrono::steady_clock::now() < deadline && !closed_) {
+    co_await pause_.For(kRetryInterval);
+    result = co_await attempt();
+  }
+  tried_before = true;
+  co_return result;
+}
+
+void TopicOrigins::Report(const absl::Status& result) {
+  if (result.ok() || absl::IsUnavailable(result) || absl::IsUnimplemented(result) || closed_ ||
+      std::exchange(reported_, true))
+    return;
+  notice_({.text = absl::StrCat("circles of mirrors over a third cluster are not recognised: ", result.message())});
+}
+
+asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(GroupCoordinators& cluster) {
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await cluster.Of(kOriginsGroup));
+  std::vector<std::string> one = {kOriginsGroup};
+  const absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups =
+      co_await FetchCommittedOffsets(*coordinator, std::move(one));
+  if (!groups.ok()) co_return groups.status();
+  NotesByTopic all;
+  for (const FetchedOffsetsOfGroup& group : *groups) {
+    if (group.error_code != KafkaError::kNone)
+      co_return cluster.Refused(kOriginsGroup, absl::StrCat("reading group ", kOriginsGroup), group.error_code);
+    for (const FetchedOffsetsOfTopic& topic : group.topics)
+      for (const FetchedOffset& partition : topic.partitions) {
+        TopicNote note = ParseNote(partition.metadata.value_or(""));
+        Merge(note.origins, all[topic.name].origins);
+        all[topic.name].given.merge(note.given);
+        all[topic.name].ended.merge(note.ended);
+        all[topic.name].stopped = std::max(all[topic.name].stopped, note.stopped);
+      }
+  }
+  co_return all;
+}
+
+asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics, bool has_ended) {
+  const auto now = std::chrono::steady_clock::now();
+  const bool all_are_due = now >= store_at_ || has_ended;
+  NotesByTopic wanted;
+  std::vector<std::string> changed;
+  for (const auto& [from, to] : topics) {
+    if (CircleOf(from) != Circle::kNone || !target_.topics.contains(to)) continue;
+    TopicNote& note = wanted[to];
+    if (const auto found = at_source_.find(from); found != at_source_.end()) note.origins = found->second.origins;
+    note.origins[source_.cluster_id] = Now();
+    note.given = GivenSettings(to);
+    if (const auto known = at_target_.find(to); known != at_target_.end()) note.stopped = known->second.stopped;
+    const auto stored = stored_.find(to);
+    const bool is_stored = stored != stored_.end() && stored->second.given == note.given &&
+                           stored->second.stopped == note.stopped &&
+                           HaveSameClusters(stored->second.origins, note.origins);
+    if (all_are_due || !is_stored) changed.push_back(to);
+  }
+  if (changed.empty()) co_return absl::OkStatus();
+  // Other mirrors may write to the same topics.
+  SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic at_target, co_await Read(target_groups_));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await target_groups_.Of(kOriginsGroup));
+  OffsetCommitRequest request;
+  request.group_id = kOriginsGroup;
+  for (const std::string& topic : changed) {
+    TopicNote& merged = at_target[topic];
+    Merge(wanted[topic].origins, merged.origins);
+    merged.stopped = wanted[topic].stopped;
+    if (has_ended)
+      merged.ended.insert(source_.cluster_id);
+    else
+      merged.ended.erase(source_.cluster_id);
+    if (at_target_.contains(topic)) merged.given = wanted[topic].given;  // else an earlier run may know more
+    while (merged.origins.size() > kOriginsMax)
+      merged.origins.erase(std::ranges::min_element(merged.origins, {}, &Origins::value_type::second));
+    request.topics.push_back(
+        {.name = topic,
+         .partitions = {
+             {.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = PrintNote(merged)}}});
+  }
+  OffsetCommitResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await coordinator->Call(request, response));
+  for (const CommittedOffsetsOfTopic& topic : response.topics)
+    for (const CommittedOffset& partition : topic.partitions)
+      if (partition.error_code != KafkaError::kNone)
+        co_return target_groups_.Refused(kOriginsGroup, absl::StrCat("writing group ", kOriginsGroup),
+                                         partition.error_code);
+  at_target_ = std::move(at_target);
+  knows_target_ = true;
+  stored_ = std::move(wanted);
+  if (all_are_due) store_at_ = now + kStoreInterval;
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream

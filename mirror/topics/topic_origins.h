@@ -1,0 +1,118 @@
+// Recognises records that would go round in a circle of mirrors, also over a third cluster: east -> west -> south ->
+// east.
+//
+// Each mirror stores in the target through which clusters a topic's records came, and when it last did so. It is the
+// metadata of a committed offset of the group kOriginsGroup: every cluster has a place for that, and expires it.
+//
+// These times come from the clocks of different machines, so they are never compared with our own: a mirror runs if its
+// time changes while we look.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "fetcher/follow_notice.h"
+#include "log/async_event.h"
+#include "mirror/mirror_config.h"
+#include "mirror/topics/copied_settings.h"
+#include "mirror/topics/topic_sync.h"
+#include "session/admin/group_coordinators.h"
+
+namespace slipstream {
+
+inline constexpr char kOriginsGroup[] = "slipstream-mirror-origins";
+
+// By cluster id: when a mirror last said that records come from that cluster.
+using Origins = std::map<std::string, std::chrono::sys_seconds>;
+std::string PrintOrigins(const Origins& origins);
+Origins ParseOrigins(absl::string_view text);  // leaves out what it does not understand
+
+// What the mirrors to a cluster have noted about one of its topics.
+struct TopicNote {
+  Origins origins;
+  // The rest is written behind the origins: "ID TIME,ID TIME,retention.ms=60000,ended=ID,stopped=TIME".
+  CopiedSettings given;              // SettingPlan::given
+  std::set<std::string> ended;       // origins whose mirror has ended as it should
+  std::chrono::sys_seconds stopped;  // the last sign of a mirror in the other direction, which has stopped; 0: none
+};
+
+// Whether a topic's records would go round in a circle.
+enum class Circle : uint8_t {
+  kNone,
+  kUnclear,  // a mirror from the target to the source has copied the topic, and may still run
+  kClosed,
+};
+std::string PrintNote(const TopicNote& note);
+TopicNote ParseNote(absl::string_view text);  // leaves out what it does not understand
+
+// Used on one thread.
+class TopicOrigins {
+ public:
+  // All outlive this.
+  TopicOrigins(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+               const ClusterMetadata& target, const std::function<void(const FollowNotice&)>& notice);
+
+  // Looks up where the records of the source's topics come from; the first time it waits up to 10 seconds for that.
+  // Where a cluster does not allow it, a circle over a third cluster is not recognised, and a notice says so.
+  asio::awaitable<void> Look();
+  // Reads what earlier runs have noted in the target; the first time it waits up to 10 seconds for that. Without it
+  // nothing is known of them.
+  asio::awaitable<void> LookAtTarget();
+  void LookAtTargetAgain() { knows_target_ = false; }     // at the next call of LookAtTarget
+  void ForgetTarget(const std::string& topic_at_target);  // which was deleted
+  // Returns true if a mirror has noted in the target that this topic comes from the source.
+  bool IsNotedCopy(const std::string& topic_at_target) const;
+  // The settings that the mirrors have given to the topic, as far as they decide about deletion.
+  const CopiedSettings& GivenSettings(const std::string& topic_at_target) const;
+  void NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given);  // for the next Store
+
+  // Stores the origins of the target's topics, for mirrors that copy from there; the first time it waits up to 10
+  // seconds for that. Call it before the first record is copied, but only for topics that are copied.
+  asio::awaitable<void> Store(const MirroredTopics& topics);
+  // Notes that this mirror has ended, so that one in the other direction can begin at once.
+  asio::awaitable<void> StoreEnd(const MirroredTopics& topics);
+  // Says whether the target is among the clusters that the topic's records came through. Where topics keep their names,
+  // only a mirror counts that is running: after a failover the way back is no circle.
+  Circle CircleOf(const std::string& topic) const {
+    const auto circle = circles_.find(topic);
+    return circle == circles_.end() ? Circle::kNone : circle->second;
+  }
+  void Close();
+
+ private:
+  using NotesByTopic = std::map<std::string, TopicNote>;
+  static asio::awaitable<absl::StatusOr<NotesByTopic>> Read(GroupCoordinators& cluster);
+  // `has_ended`: this mirror has.
+  asio::awaitable<absl::Status> Commit(const MirroredTopics& topics, bool has_ended);
+  Circle Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
+  using Attempt = std::function<asio::awaitable<absl::Status>()>;
+  // The first time it tries again for up to 10 seconds while the cluster is not ready. Both outlive the call.
+  asio::awaitable<absl::Status> Try(const Attempt& attempt, bool& tried_before);
+  void Report(const absl::Status& result);
+
+  const MirrorConfig& config_;
+  const ClusterMetadata& source_;
+  const ClusterMetadata& target_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  InterruptibleSleep pause_;
+  GroupCoordinators source_groups_, target_groups_;
+  NotesByTopic at_source_, at_target_;
+  std::map<std::string, Circle> circles_;  // by the source's topics
+  struct Sign {
+    std::chrono::sys_seconds last;  // of a mirror in the other direction
+    std::chrono::steady_clock::time_point seen_at;
+    bool has_changed = false;
+  };
+  std::map<std::string, Sign> signs_;               // by the source's topics
+  NotesByTopic stored_;                             // by the target's topics
+  std::chrono::steady_clock::time_point store_at_;  // next, if nothing changes
+  bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;
+  bool reported_ = false, closed_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,94 @@
+// Creates topics at the target, with the partitions and settings that they have at the source.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "fetcher/follow_notice.h"
+#include "mirror/mirror_config.h"
+#include "mirror/topics/copied_settings.h"
+#include "session/cluster_client.h"
+#include "session/wire/messages/describe_configs.h"
+
+namespace slipstream {
+
+// The names of topics at the target, by their names at the source.
+using MirroredTopics = std::map<std::string, std::string>;
+
+// Returns true if the patterns ask for a topic with this name at the source.
+absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config);
+// Returns the topics that the patterns select, with their names at the target. Kafka's internal topics are never among
+// them, because each cluster writes its own.
+absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const MirrorConfig& config);
+// Returns why SelectTopics selects none, in one line for the user.
+absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config);
+
+// Divides topics that are to be created among several requests: Kafka refuses a request for more than 10,000 topics,
+// partitions and settings.
+std::vector<std::vector<std::string>> DivideAmongRequests(const std::vector<std::string>& topics,
+                                                          const ClusterMetadata& source);
+
+// Synonyms tell which value a setting would have without the topic's own.
+asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> DescribeTopics(Connection& broker,
+                                                                        std::vector<std::string> topics);
+
+class TopicSync {
+ public:
+  // All outlive this.
+  TopicSync(const MirrorConfig& config, ClusterClient& source, ClusterClient& target,
+            const std::function<void(const FollowNotice&)>& notice)
+      : config_(config), source_(source), target_(target), notice_(notice) {}
+
+  // Creates the topics that the target lacks. Returns true if it changed the target. Reports a topic that the target
+  // refuses once, and tries again at the next call.
+  asio::awaitable<absl::StatusOr<bool>> Create(const MirroredTopics& topics);
+  bool HasCreated(const std::string& topic_at_target) const { return created_.contains(topic_at_target); }
+  void Forget(const std::string& topic_at_target) { created_.erase(topic_at_target); }  // it was deleted there
+  // Adds the partitions that the target's topics lack. Returns as Create.
+  asio::awaitable<absl::StatusOr<bool>> AddPartitions(const MirroredTopics& topics);
+  // Returns why a topic that the target lacks is not created there. OK: it is, or the next call of Create may do it.
+  absl::Status RefusalOf(const std::string& topic_at_target) const;
+  // What is known of topics, by their names at the target.
+  using TargetTopics = std::map<std::string, TargetTopic>;
+  // Gives the target's topics the settings that the source's have now. `topics` has all of them in `known`. Returns
+  // their SettingPlan::given. Reports where the target keeps records for another time than the source.
+  asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> SyncSettings(const MirroredTopics& topics,
+                                                                                      const TargetTopics& known);
+
+ private:
+  static asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> Describe(ClusterClient& cluster,
+                                                                           std::vector<std::string> topics);
+  // Returns the settings of each topic whose settings we may read.
+  static asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(
+      ClusterClient& cluster, std::vector<std::string> topics);
+  asio::awaitable<absl::StatusOr<bool>> CreateSome(std::vector<std::string> missing, const MirroredTopics& topics);
+  asio::awaitable<absl::StatusOr<bool>> AddToSome(std::vector<std::string> grown, const MirroredTopics& topics);
+  // Topics by what is to be said about them.
+  struct Differences {
+    std::map<std::string, std::vector<std::string>> longer, shorter;
+  };
+  void NoteDifferences(const std::string& topic, const SettingPlan& plan, const DescribedSettings& source,
+                       Differences& differences);
+  // Takes note of the settings that the target refuses by name: its release is older or newer than the source's.
+  // Returns true if there are new ones, so that another try without them may succeed.
+  template <class Settings>
+  bool NoteUnknown(const Settings& settings, KafkaError error, const std::optional<std::string>& why);
+  // `what` is refused, as in "to create topic orders".
+  void Refused(const std::string& topic, absl::string_view what, KafkaError error,
+               const std::optional<std::string>& why);
+  void ReportOnce(const std::string& topic, const absl::Status& refusal);
+
+  const MirrorConfig& config_;
+  ClusterClient& source_;
+  ClusterClient& target_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  std::set<std::string> created_;           // topics of the target
+  std::set<std::string> unknown_settings_;  // to the target
+  // What was reported, by the target's names.
+  std::map<std::string, absl::Status> refused_;
+  std::map<std::string, CopiedSettings> told_differences_;
+};
+
+}  // namespace slipstream

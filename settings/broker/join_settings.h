@@ -1,0 +1,45 @@
+// The settings of `slipstream join`, from the properties file of a Kafka broker.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string>
+#include <vector>
+
+#include "kraft/kraft_member.h"
+#include "log/compaction/compaction_limits.h"
+#include "log/log_manager.h"
+#include "session/server.h"
+#include "settings/properties.h"
+#include "settings/security_properties.h"
+
+namespace slipstream {
+
+struct JoinFlags {
+  std::string config;  // the properties file of a Kafka broker
+  std::vector<std::string> properties;
+  std::string mode = "standby";
+  std::string http;  // "" or HOST:PORT of the status page
+};
+
+struct ServedListener {
+  std::string name;
+  Endpoint listen;
+  ServerConfig server;
+};
+
+struct JoinSettings {
+  KraftMemberConfig member;
+  LogManagerConfig logs;
+  CompactionLimits compaction;
+  std::vector<ServedListener> listeners;  // the brokers' first; empty: nobody connects to a passive broker
+  std::vector<std::string> notices;       // about settings that have no effect here, to print once
+};
+
+std::string JoinPropertiesHelp();
+std::vector<SettingDescription> DescribeJoinSettings();  // for docs/reference/settings.md
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const JoinFlags& flags);  // for `slipstream config`
+// kInvalidArgument names what is wrong, and where.
+absl::StatusOr<JoinSettings> ReadJoinSettings(const JoinFlags& flags);
+
+}  // namespace slipstream

@@ -1,0 +1,159 @@
+#include "settings/mirror/mirror_maker_settings.h"
+
+#include <absl/algorithm/container.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "log/nearest.h"
+#include "mirror/topics/copied_settings.h"
+
+namespace slipstream {
+namespace {
+
+// MirrorMaker's own defaults, since Kafka 4.0.
+constexpr char kTopicsExcluded[] = "mm2.*\\.internal, .*\\.replica, __.*";
+constexpr char kGroupsExcluded[] = "console-consumer-.*, connect-.*, __.*";
+// With its length, because g++ with -fsanitize=undefined cannot measure an inline array at compile time.
+constexpr absl::string_view kDefaultExclusions(kSettingsExcluded, sizeof(kSettingsExcluded) - 1);
+
+// The settings of a flow. Without a flow's name in front they apply to all flows.
+constexpr std::array<FlowSetting, 21> kFlowSettings = {{
+    {"enabled", "false", "copy from the first cluster to the second"},
+    {"topics", ".*", "topics to copy: names or patterns", "", true, true},
+    {"topics.exclude", kTopicsExcluded, "topics to leave out", "topics.blacklist", true, true},
+    {"groups", ".*", "groups whose offsets are copied", "", true, true},
+    {"groups.exclude", kGroupsExcluded, "groups to leave out", "groups.blacklist", true, true},
+    {"replication.factor", "-1", "of topics that the mirror creates; -1: the target's default"},
+    {"replication.policy.class", "DefaultReplicationPolicy",
+     "names at the target: DefaultReplicationPolicy puts the source's name in front, IdentityReplicationPolicy keeps "
+     "them"},
+    {"replication.policy.separator", ".", "between the source's name and the topic's; may be empty", "", false, true},
+    {"replication.policy.internal.topic.separator.enabled", "true",
+     "whether names of MirrorMaker's own topics have this separator too; false: a point"},
+    {"consumer.auto.offset.reset", "earliest",
+     "where the first run begins new copies; earliest; latest: only records from now on; by_duration:P7D: those of the "
+     "last 7 days. Only for one flow or source: FROM->TO.consumer... or FROM.consumer..."},
+    {"refresh.topics.interval.seconds", "5", "how often to look for new topics, partitions and settings", "", true},
+    {"sync.group.offsets.enabled", "false", "copy the committed offsets of groups"},
+    {"sync.group.offsets.interval.seconds", "1", "how often to copy them", "", true},
+    {"sync.topic.acls.enabled", "true", "let clients read at the target what they may read at the source"},
+    {"sync.topic.configs.enabled", "true", "copy the settings of topics"},
+    {"config.properties.exclude", kDefaultExclusions,
+     "settings of topics that are not copied: the target's topics keep theirs", "config.properties.blacklist", true,
+     true},
+    {"topic.configs", "",
+     "settings of the target's topics that win over the source's, such as "
+     "retention.ms=86400000,cleanup.policy=[compact,delete]",
+     "", true, true},
+    {"use.defaults.from", "",
+     "where topics get settings from that the source's topic has from its brokers; target: the target's brokers; "
+     "source: the source's; without it the target's, but records are kept at least as long as at the source",
+     "", true},
+    {"emit.checkpoints.enabled", "false", "write MirrorMaker's topic of translated offsets"},
+    {"emit.heartbeats.enabled", "false", "write MirrorMaker's topic of heartbeats"},
+    {"throttle", "none", "average rate limit of the flow, such as 50MB/s; --throttle wins", "", true},
+}};
+
+struct Explained {
+  absl::string_view name;          // without the names of clusters
+  absl::string_view harmless;      // ends of the values that change nothing, separated by blanks
+  absl::string_view mirror_maker;  // "MirrorMaker 2 would ..."
+  absl::string_view ours;          // "this mirror ..."
+  bool is_refused = true;          // with other values
+};
+
+constexpr char kUseTopics[] = "selects them by topics and topics.exclude; write the names there";
+constexpr char kUseGroups[] = "selects them by groups and groups.exclude; write the names there";
+constexpr char kAsTheyAre[] = "copies the bytes as they are";
+
+constexpr std::array<Explained, 23> kExplained = {{
+    {"topic.filter.class", "DefaultTopicFilter", "select topics with this class", kUseTopics},
+    {"group.filter.class", "DefaultGroupFilter", "select groups with this class", kUseGroups},
+    {"config.property.filter.class", "DefaultConfigPropertyFilter", "select settings of topics with this class",
+     "selects them by config.properties.exclude; write the names there"},
+    {"refresh.topics.enabled", "true", "copy only topics that are there at the start",
+     "also copies later ones; name the topics one by one in topics"},
+    {"refresh.groups.enabled", "true", "copy the offsets only of groups that are there at the start",
+     "also copies those of later ones; name the groups one by one in groups"},
+    {"transforms", "", "change the records", kAsTheyAre},
+    {"consumer.interceptor.classes", "", "change the records with these classes", kAsTheyAre},
+    {"producer.interceptor.classes", "", "change the records with these classes", kAsTheyAre},
+    {"key.converter", "ByteArrayConverter", "convert the records' keys", kAsTheyAre},
+    {"value.converter", "ByteArrayConverter", "convert the records' values", kAsTheyAre},
+    {"header.converter", "ByteArrayConverter SimpleHeaderConverter", "convert the records' headers", kAsTheyAre},
+    {"consumer.isolation.level", "read_committed", "also copy records of aborted transactions",
+     "copies committed ones only", false},
+    {"heartbeats.replication.enabled", "", "copy topics of heartbeats whatever topics says", "copies what topics says",
+     false},
+    {"producer.acks", "all -1", "not wait for all in-sync replicas", "does", false},
+    {"producer.compression.type", "", "compress the records again", "keeps their compression", false},
+    {"errors.tolerance", "none", "leave out records that cannot be converted", "leaves out none", false},
+    {"exactly.once.source.support", "", "write in transactions", "writes each record once without them", false},
+    {"forwarding.admin.class", "ForwardingAdmin", "create and change topics with this class",
+     "sends these requests itself", false},
+    {"sync.topic.configs.interval.seconds", "", "copy changed settings at this interval", "does so every minute",
+     false},
+    {"sync.topic.acls.interval.seconds", "", "copy ACLs at this interval", "does so every minute", false},
+    {"refresh.groups.interval.seconds", "", "look for new groups at this interval",
+     "does so at sync.group.offsets.interval.seconds", false},
+    {"emit.offset-syncs.enabled", "", "write its topic of offset syncs, or not", "has no such topic", false},
+    {"tasks.max", "", "divide the work among this many tasks", "needs only one; see --group-id for several machines",
+     false},
+}};
+
+// Returns the setting's own name if it is one of these flows or their clusters; empty: it has no effect on them.
+absl::string_view NameOfFlows(absl::string_view key, const std::vector<std::string>& flows) {
+  bool is_of_source = false, is_of_target = false, has_cluster = false;
+  for (const std::string& flow : flows) {
+    const std::pair<std::string, std::string> ends = absl::StrSplit(flow, "->");
+    if (absl::ConsumePrefix(&key, flow + ".")) {
+      is_of_source = is_of_target = true;
+    } else if (absl::StartsWith(key, ends.first + ".")) {
+      is_of_source = has_cluster = true;
+    } else if (absl::StartsWith(key, ends.second + ".")) {
+      is_of_target = has_cluster = true;
+    }
+  }
+  if (has_cluster) key.remove_prefix(key.find('.') + 1);
+  if (!absl::ConsumePrefix(&key, "source.")) absl::ConsumePrefix(&key, "target.");
+  const bool has_effect = absl::StartsWith(key, "consumer.")   ? is_of_source
+                          : absl::StartsWith(key, "producer.") ? is_of_target
+                                                               : true;
+  return has_effect ? key : "";
+}
+
+bool IsHarmless(const Explained& setting, absl::string_view value) {
+  if (value.empty()) return true;
+  for (absl::string_view rest = setting.harmless; !rest.empty();) {
+    const absl::string_view end = rest.substr(0, rest.find(' '));
+    if (absl::EndsWithIgnoreCase(value, end)) return true;
+    rest.remove_prefix(std::min(rest.size(), end.size() + 1));
+  }
+  return false;
+}
+
+}  // namespace
+
+std::span<const FlowSetting> FlowSettings() { return kFlowSettings; }
+
+UnsupportedSetting ExplainUnsupported(absl::string_view key, absl::string_view value,
+                                      const std::vector<std::string>& flows, const std::vector<std::string>& known) {
+  const absl::string_view name = NameOfFlows(key, flows);
+  const auto* const found = absl::c_find_if(kExplained, [name](const Explained& each) { return each.name == name; });
+  if (found != kExplained.end() && !IsHarmless(*found, value))
+    return {absl::StrCat(key, " is not supported. MirrorMaker 2 would ", found->mirror_maker, "; this mirror ",
+                         found->ours),
+            found->is_refused};
+  const std::string meant = found == kExplained.end() ? NearestWord(name, known) : "";
+  if (!meant.empty() && name != meant && EditDistance(name, meant) <= 2)
+    return {absl::StrCat("there is no setting ", key, ", did you mean ", meant, "?"), true};
+  return {absl::StrCat(key, " is not supported, so it has no effect")};
+}
+
+}  // namespace slipstream

@@ -1,0 +1,434 @@
+#include "settings/mirror/mirror_properties.h"
+
+#include <absl/hash/hash.h>
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+#include <absl/time/clock.h>
+#include <absl/time/time.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "log/io/file_io.h"
+#include "log/nearest.h"
+#include "log/status.h"
+#include "settings/java_properties.h"
+#include "settings/mirror/mirror_maker_file.h"
+#include "settings/mirror/mirror_maker_settings.h"
+#include "settings/mirror/topic_configs.h"
+#include "settings/paths.h"
+#include "settings/units.h"
+
+namespace slipstream {
+namespace {
+
+constexpr uint64_t kFileBytesMax = 1 << 20;
+
+// Returns false for what must not be shown: a part of a key or password, of which a backslash at the end of the line
+// before is missing.
+bool LooksLikeASetting(absl::string_view key, const std::vector<std::string>& known) {
+  const auto is_of_a_name = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("._->", c); };
+  const auto is_like = [key](const std::string& name) { return key.size() > 4 && EditDistance(key, name) <= 1; };
+  return key == "listeners" || key == "transforms" || std::ranges::any_of(known, is_like) ||
+         (absl::StrContains(key, '.') && std::ranges::all_of(key, is_of_a_name));
+}
+
+// Of "est->west.topics": "est", if the file has no such cluster. Empty: the key is of no flow, or its clusters are
+// there.
+std::string UnknownClusterIn(const std::string& key, const std::vector<std::string>& clusters) {
+  const size_t arrow = key.find("->"), dot = key.find('.', arrow);
+  if (arrow == std::string::npos || dot == std::string::npos) return "";
+  for (std::string name : {key.substr(0, arrow), key.substr(arrow + 2, dot - arrow - 2)})
+    if (std::ranges::find(clusters, name) == clusters.end()) return name;
+  return "";
+}
+
+std::vector<std::string> ListOf(absl::string_view text) {
+  std::vector<std::string> parts;
+  for (absl::string_view part : absl::StrSplit(text, ','))
+    if (part = absl::StripAsciiWhitespace(part); !part.empty()) parts.emplace_back(part);
+  return parts;
+}
+
+// MirrorMaker's own topics, as patterns.
+std::string OwnTopics(absl::string_view separator) {
+  return absl::StrCat("mm2.*\\Q", separator, "internal\\E, .*\\Q", separator, "checkpoints", separator, "internal\\E");
+}
+
+bool IsOfConsumers(const FlowSetting& setting) { return absl::StartsWith(setting.name, "consumer."); }
+
+// Reads a duration as Java writes it: "P7D", "PT1H30M".
+std::optional<std::chrono::milliseconds> ParseIsoDuration(absl::string_view text) {
+  std::chrono::milliseconds all{0};
+  absl::string_view units = "D";
+  if (!absl::ConsumePrefix(&text, "P") || text.empty()) return std::nullopt;
+  while (!text.empty()) {
+    if (absl::ConsumePrefix(&text, "T")) units = "HMS";
+    const size_t unit = text.find_first_not_of("0123456789.");
+    if (unit == absl::string_view::npos || !absl::StrContains(units, text[unit])) return std::nullopt;
+    const absl::StatusOr<std::chrono::milliseconds> part =
+        ParseDuration(absl::AsciiStrToLower(text.substr(0, unit + 1)));
+    if (!part.ok()) return std::nullopt;
+    all += *part;
+    text.remove_prefix(unit + 1);
+  }
+  return all;
+}
+
+// A flow's settings as text, by their names without the flow's.
+struct WrittenFlow {
+  std::string from, to;
+  std::map<std::string, std::string> values;
+
+  std::string name() const { return absl::StrCat(from, "->", to); }
+  const std::string& operator[](const char* key) const { return values.at(key); }
+  bool Is(const char* key) const { return absl::EqualsIgnoreCase(values.at(key), "true"); }
+  bool keeps_names() const {
+    return absl::EndsWith(values.at("replication.policy.class"), "IdentityReplicationPolicy");
+  }
+};
+
+// Returns what stands between the parts of the names of MirrorMaker's own topics.
+std::string OwnSeparator(const WrittenFlow& flow) {
+  return flow.Is("replication.policy.internal.topic.separator.enabled") ? flow["replication.policy.separator"] : ".";
+}
+
+std::string CheckpointTopic(const WrittenFlow& flow) {
+  return absl::StrJoin({flow.from, std::string("checkpoints"), std::string("internal")}, OwnSeparator(flow));
+}
+
+class FlowReader {
+ public:
+  explicit FlowReader(MirrorMakerFile file) : file_(std::move(file)) {}
+
+  absl::StatusOr<MirrorFlows> Read() {
+    absl::StatusOr<MirrorFlows> flows = ReadFlows();
+    SLIP_RETURN_IF_ERROR(file_.CheckReferences());  // first, as it may be the cause of the other error
+    return flows;
+  }
+
+ private:
+  absl::StatusOr<MirrorFlows> ReadFlows() {
+    MirrorFlows result;
+    const SettingInUse clusters = file_.Find("clusters", {"clusters"}, ""), http = file_.Find("http", {"http"}, "");
+    const std::vector<std::string> names = ListOf(clusters.value);
+    if (names.size() < 2)
+      return absl::InvalidArgumentError(
+          absl::StrCat(file_.path(), ": 'clusters' names fewer than two clusters; such as clusters = east, west"));
+    result.settings = {file_.Show(clusters), file_.Show(http)};
+    result.http = http.value;
+    for (const std::string& from : names) {
+      for (const std::string& to : names) {
+        if (from == to) continue;
+        SLIP_ASSIGN_OR_RETURN(std::optional<MirrorFlow> flow, ReadFlow(from, to));
+        if (!flow) continue;
+        result.flows.push_back(*std::move(flow));
+        for (const SettingInUse& setting : found_)
+          if (!setting.warning.empty()) result.notices.push_back(setting.warning);
+        for (SettingInUse& setting : found_)  // two flows may have a cluster in common
+          if (std::ranges::find(result.settings, setting.name, &SettingInUse::name) == result.settings.end())
+            result.settings.push_back(std::move(setting));
+      }
+    }
+    if (result.flows.empty()) return RefuseNoFlow(names);
+    SLIP_RETURN_IF_ERROR(RefuseCircles(result.flows));
+    SLIP_RETURN_IF_ERROR(ExplainOthers(names, result));
+    return result;
+  }
+
+  absl::Status RefuseNoFlow(const std::vector<std::string>& clusters) const {
+    for (const PropertyLine& setting : file_.Unused())
+      if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
+        return absl::InvalidArgumentError(
+            absl::StrCat(file_.PlaceOf(setting), ": ", setting.key, ": 'clusters' has no ", unknown));
+    return absl::InvalidArgumentError(absl::StrCat(file_.path(), ": no flow is enabled; such as ", clusters[0], "->",
+                                                   clusters[1], ".enabled = true"));
+  }
+
+  // Adds a notice for each setting without effect, or refuses it.
+  absl::Status ExplainOthers(const std::vector<std::string>& clusters, MirrorFlows& result) const {
+    std::vector<std::string> flows, known = {"clusters", "http"};
+    for (const MirrorFlow& flow : result.flows) flows.push_back(flow.name);
+    for (const FlowSetting& setting : FlowSettings()) known.emplace_back(setting.name);
+    for (const PropertyLine& setting : file_.Unused()) {
+      UnsupportedSetting unsupported{.text = "this line has no meaning"};
+      if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
+        unsupported.text = absl::StrCat(setting.key, " has no effect: 'clusters' has no ", unknown);
+      else if (LooksLikeASetting(setting.key, known))
+        unsupported = ExplainUnsupported(setting.key, setting.value, flows, known);
+      const std::string text = absl::StrCat(file_.PlaceOf(setting), ": ", unsupported.text);
+      if (unsupported.is_refused) return absl::InvalidArgumentError(text);
+      result.notices.push_back(text);
+      result.settings.push_back(
+          {.name = setting.key, .value = "", .origin = absl::StrCat(file_.path(), ":", setting.line), .ignored = true});
+    }
+    return absl::OkStatus();
+  }
+
+  // The flow's own setting wins over the one for all flows. Those of consumers are also settings of the source, and in
+  // this order.
+  SettingInUse FindOfFlow(const std::string& flow, const FlowSetting& setting) {
+    std::vector<std::string> keys;
+    if (IsOfConsumers(setting))
+      keys = {absl::StrCat(flow, ".source.", setting.name),
+              absl::StrCat(flow.substr(0, flow.find("->")), ".", setting.name), absl::StrCat(flow, ".", setting.name)};
+    else
+      for (const absl::string_view name : {setting.name, setting.old_name})
+        if (!name.empty()) keys.insert(keys.end(), {absl::StrCat(flow, ".", name), std::string(name)});
+    SettingInUse found = file_.Find(absl::StrCat(flow, ".", setting.name), keys, setting.by_default);
+    if (found.value.empty() && !setting.may_be_empty) found.value = std::string(setting.by_default);
+    return found;
+  }
+
+  absl::Status Wrong(const WrittenFlow& flow, const char* key, absl::string_view what) const {
+    const std::string name = flow.name();
+    return absl::InvalidArgumentError(
+        absl::StrCat(file_.path(), ": ", key, " of ", name, ": ", file_.Explain(absl::StrCat(name, ".", key), what)));
+  }
+
+  absl::StatusOr<MirroredCluster> ReadCluster(const std::string& name) {
+    const std::string key = name + ".bootstrap.servers";
+    const std::string servers = file_.Take(key);
+    if (servers.empty()) return absl::InvalidArgumentError(absl::StrCat(file_.path(), ": ", key, " is missing"));
+    absl::StatusOr<std::vector<Endpoint>> endpoints = ParseEndpoints(servers);
+    if (!endpoints.ok())
+      return absl::InvalidArgumentError(
+          absl::StrCat(file_.path(), ": ", key, ": ", file_.Explain(key, endpoints.status().message())));
+    MirroredCluster cluster{*std::move(endpoints), {}};
+    absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(TakeSecurity(name));
+    if (!security.ok()) return Annotate(security.status(), absl::StrCat(file_.path(), ": cluster ", name));
+    cluster.client.security = *std::move(security);
+    SLIP_RETURN_IF_ERROR(Annotate(CheckListenerProtocols(servers, cluster.client.security), file_.path()));
+    return cluster;
+  }
+
+  // A cluster's own "east.security.protocol" wins over "security.protocol", which counts for all.
+  std::map<std::string, std::string> TakeSecurity(const std::string& cluster) {
+    std::map<std::string, std::string> found;
+    const auto take = [&](absl::string_view setting) {
+      for (const std::string& key : {std::string(setting), absl::StrCat(cluster, ".", setting)})
+        if (file_.Has(key))
+          found[std::string(setting)] =
+              absl::EndsWith(setting, ".location") ? ExpandHome(file_.Take(key)) : file_.Take(key);
+    };
+    for (const SecuritySetting& setting : SecuritySettings()) {
+      take(setting.name);
+      for (const absl::string_view alias : absl::StrSplit(setting.aliases, ' ', absl::SkipEmpty())) take(alias);
+    }
+    return found;
+  }
+
+  absl::StatusOr<TopicPatterns> ReadPatterns(const WrittenFlow& flow, const char* key, const std::string& text) {
+    if (text.empty()) return TopicPatterns();
+    absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse({text});
+    if (!patterns.ok()) return Wrong(flow, key, patterns.status().message());
+    return patterns;
+  }
+
+  absl::StatusOr<std::chrono::milliseconds> ReadSeconds(const WrittenFlow& flow, const char* key) {
+    int64_t seconds = 0;
+    if (!absl::SimpleAtoi(flow[key], &seconds) || seconds < 1 || seconds > 86'400)
+      return Wrong(flow, key, absl::StrCat("'", flow[key], "' is not a number of seconds from 1 to 86400"));
+    return std::chrono::milliseconds(1000 * seconds);
+  }
+
+  absl::StatusOr<std::optional<MirrorFlow>> ReadFlow(const std::string& from, const std::string& to) {
+    WrittenFlow written{from, to, {}};
+    const std::string name = written.name();
+    found_.clear();
+    for (const FlowSetting& setting : FlowSettings()) {
+      if (IsOfConsumers(setting) && !written.Is("enabled")) continue;  // they may belong to another flow
+      const SettingInUse found = FindOfFlow(name, setting);
+      written.values[std::string(setting.name)] = found.value;
+      SettingInUse& shown = found_.emplace_back(file_.Show(found));
+      if (const std::optional<Doubt> doubt =
+              setting.name == "throttle" ? DoubtAboutByteRate(found.value) : std::nullopt)
+        shown.warning = absl::StrCat(shown.origin, ": ", shown.name, " = '", shown.value, "' ", doubt->AsWarning());
+    }
+    if (!written.Is("enabled")) return std::nullopt;
+    MirrorFlow flow{.name = name, .config = {}, .fingerprints = {}};
+    for (const auto& [key, value] : written.values) flow.fingerprints[key] = absl::HashOf(value);
+    for (const std::string& cluster : {from, to}) FindCluster(cluster, flow.fingerprints);
+    MirrorConfig& config = flow.config;
+    SLIP_ASSIGN_OR_RETURN(config.source, ReadCluster(from));
+    SLIP_ASSIGN_OR_RETURN(config.target, ReadCluster(to));
+    SLIP_RETURN_IF_ERROR(ReadTopics(written, config));
+    SLIP_RETURN_IF_ERROR(ReadSettingsOfTopics(written, config));
+    SLIP_RETURN_IF_ERROR(ReadStart(written, config));
+    const absl::StatusOr<int64_t> rate = ParseByteRate(written["throttle"]);
+    if (!rate.ok())
+      return Wrong(written, "throttle", absl::StrCat("'", written["throttle"], "' ", rate.status().message()));
+    config.bytes_per_second = *rate;
+    config.copy_acls = written.Is("sync.topic.acls.enabled");
+    config.mirror_maker = {.source = from,
+                           .target = to,
+                           .checkpoint_topic = CheckpointTopic(written),
+                           .checkpoints = written.Is("emit.checkpoints.enabled"),
+                           .heartbeats = written.Is("emit.heartbeats.enabled")};
+    config.commit_group_offsets = written.Is("sync.group.offsets.enabled");
+    if (config.commit_group_offsets || config.mirror_maker.checkpoints) {
+      SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written["groups"]));
+      SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written["groups.exclude"]));
+    }
+    for (const auto& [key, interval] : {std::pair("refresh.topics.interval.seconds", &config.refresh_interval),
+                                        std::pair("sync.group.offsets.interval.seconds", &config.group_interval)}) {
+      SLIP_ASSIGN_OR_RETURN(*interval, ReadSeconds(written, key));
+    }
+    return flow;
+  }
+
+  // Adds how to reach a cluster to what `slipstream config` shows.
+  void FindCluster(const std::string& cluster, std::map<std::string, size_t>& fingerprints) {
+    const std::string servers = cluster + ".bootstrap.servers";
+    const SettingInUse found = file_.Find(servers, {servers}, "");
+    fingerprints[servers] = absl::HashOf(found.value);
+    found_.push_back(file_.Show(found));
+    for (const auto& [key, value] : TakeSecurity(cluster)) {
+      const std::string own = absl::StrCat(cluster, ".", key);
+      fingerprints[own] = absl::HashOf(value);
+      found_.push_back(file_.Show(file_.Find(own, {own, key}, "")));
+      if (IsSecretSetting(key)) found_.back().value = "(hidden)";
+    }
+  }
+
+  // Reads which topics are copied, and their names at the target.
+  absl::Status ReadTopics(const WrittenFlow& flow, MirrorConfig& config) {
+    const std::string &policy = flow["replication.policy.class"], &separator = flow["replication.policy.separator"];
+    if (!flow.keeps_names() && !absl::EndsWith(policy, "DefaultReplicationPolicy"))
+      return Wrong(
+          flow, "replication.policy.class",
+          absl::StrCat("'", policy, "' is not supported; use DefaultReplicationPolicy or IdentityReplicationPolicy"));
+    if (!std::ranges::all_of(
+            separator, [](unsigned char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; }))
+      return Wrong(flow, "replication.policy.separator",
+                   absl::StrCat("'", separator, "' cannot be part of a topic's name; use '.', '_' or '-'"));
+    if (!flow.keeps_names()) config.topic_prefix = absl::StrCat(flow.from, separator);
+    SLIP_ASSIGN_OR_RETURN(config.topics, ReadPatterns(flow, "topics", flow["topics"]));
+    // MirrorMaker's own topics and those that it takes for Kafka's are never copied, whatever the file says. Its own
+    // may be older than the separator.
+    std::vector<std::string> excluded = {"__.*, \\..*", OwnTopics("."), OwnTopics(OwnSeparator(flow))};
+    if (!flow["topics.exclude"].empty()) excluded.insert(excluded.begin(), flow["topics.exclude"]);
+    // What came from the target is not sent back to it. Without a separator its names do not tell: "western" may be a
+    // topic of the source.
+    if (!flow.keeps_names() && !separator.empty()) excluded.push_back(absl::StrCat("\\Q", flow.to, separator, "\\E.*"));
+    // The mirror itself writes the copy of this topic.
+    if (flow.Is("emit.heartbeats.enabled")) excluded.emplace_back("heartbeats");
+    SLIP_ASSIGN_OR_RETURN(config.exclude, ReadPatterns(flow, "topics.exclude", absl::StrJoin(excluded, ", ")));
+    config.selection = absl::StrCat(flow["topics"], "\n", absl::StrJoin(excluded, ", "));
+    config.may_share = true;
+    const std::string& replicas = flow["replication.factor"];
+    int factor = 0;
+    if (!absl::SimpleAtoi(replicas, &factor) || (factor != -1 && (factor < 1 || factor > 32767)))
+      return Wrong(flow, "replication.factor", absl::StrCat("'", replicas, "' is neither -1 nor 1 to 32767"));
+    config.replication_factor = static_cast<int16_t>(factor);
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadSettingsOfTopics(const WrittenFlow& flow, MirrorConfig& config) {
+    config.copy_settings = flow.Is("sync.topic.configs.enabled");
+    SLIP_ASSIGN_OR_RETURN(config.setting_rules.exclude,
+                          ReadPatterns(flow, "config.properties.exclude", flow["config.properties.exclude"]));
+    absl::StatusOr<std::map<std::string, std::string>> of_target = ParseTopicConfigs(flow["topic.configs"]);
+    if (!of_target.ok()) return Wrong(flow, "topic.configs", of_target.status().message());
+    config.setting_rules.of_target = *std::move(of_target);
+    const std::string& defaults = flow["use.defaults.from"];
+    if (absl::EqualsIgnoreCase(defaults, "source"))
+      config.setting_rules.defaults_from = DefaultsFrom::kSource;
+    else if (absl::EqualsIgnoreCase(defaults, "target"))
+      config.setting_rules.defaults_from = DefaultsFrom::kTarget;
+    else if (!defaults.empty())
+      return Wrong(flow, "use.defaults.from", absl::StrCat("'", defaults, "' is neither source nor target"));
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadStart(const WrittenFlow& flow, MirrorConfig& config) const {
+    constexpr char kReset[] = "consumer.auto.offset.reset";
+    absl::string_view reset = flow[kReset];
+    if (absl::EqualsIgnoreCase(reset, "earliest")) return absl::OkStatus();
+    StartAt start{.name = "", .place = StartPlace::kEnd};
+    if (absl::ConsumePrefix(&reset, "by_duration:")) {
+      const std::optional<std::chrono::milliseconds> age = ParseIsoDuration(reset);
+      if (!age) return Wrong(flow, kReset, absl::StrCat("'", reset, "' is no duration, such as P7D or PT12H"));
+      start.place = StartPlace::kTime;
+      start.value = absl::ToUnixMillis(absl::Now()) - age->count();
+    } else if (!absl::EqualsIgnoreCase(reset, "latest")) {
+      return Wrong(flow, kReset, absl::StrCat("'", reset, "' is none of earliest, latest and by_duration:P7D"));
+    }
+    config.start_at.push_back(std::move(start));
+    return absl::OkStatus();
+  }
+
+  // Two flows that keep the names would send each other's records back and forth for ever.
+  absl::Status RefuseCircles(const std::vector<MirrorFlow>& flows) const {
+    for (const MirrorFlow& flow : flows) {
+      const std::vector<std::string> ends = absl::StrSplit(flow.name, "->");
+      const std::string back = absl::StrCat(ends[1], "->", ends[0]);
+      const auto other = std::ranges::find(flows, back, &MirrorFlow::name);
+      if (other != flows.end() && flow.config.topic_prefix.empty() && other->config.topic_prefix.empty())
+        return absl::InvalidArgumentError(
+            absl::StrCat(file_.path(), ": ", flow.name, " and ", back,
+                         " both keep the names of topics: records would go round in a circle; enable one of them, or "
+                         "remove replication.policy.class"));
+    }
+    return absl::OkStatus();
+  }
+
+  MirrorMakerFile file_;
+  std::vector<SettingInUse> found_;  // of the flow that was read last
+};
+
+}  // namespace
+
+std::vector<std::string> SettingsForNextStart(const MirrorFlow& before, const MirrorFlow& after) {
+  std::map<std::string, size_t> all = before.fingerprints;
+  all.insert(after.fingerprints.begin(), after.fingerprints.end());
+  std::vector<std::string> changed;
+  for (const auto& [key, fingerprint] : all) {
+    const auto was = before.fingerprints.find(key), is = after.fingerprints.find(key);
+    const bool is_same =
+        was != before.fingerprints.end() && is != after.fingerprints.end() && was->second == is->second;
+    const auto setting = std::ranges::find(FlowSettings(), key, &FlowSetting::name);
+    if (!is_same && (setting == FlowSettings().end() || !setting->is_live)) changed.push_back(key);
+  }
+  return changed;
+}
+
+bool IsMirrorFile(const std::string& path) {
+  std::error_code unreadable;  // reading the settings gives a better error
+  if (!std::filesystem::is_regular_file(path, unreadable)) return false;
+  const absl::StatusOr<std::string> text = ReadUserFile(path, kFileBytesMax);
+  if (!text.ok()) return false;
+  const absl::StatusOr<std::vector<PropertyLine>> lines = ParseJavaProperties(*text);
+  return lines.ok() && std::ranges::any_of(*lines, [](const PropertyLine& line) {
+           return line.key == "clusters" || absl::StrContains(line.key, "->");
+         });
+}
+
+absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::string_view path) {
+  absl::StatusOr<std::vector<PropertyLine>> lines = ParseJavaProperties(text);
+  if (!lines.ok()) return Annotate(lines.status(), path);
+  return FlowReader(MirrorMakerFile(path, *std::move(lines))).Read();
+}
+
+absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path) {
+  SLIP_ASSIGN_OR_RETURN(const std::string text, ReadUserFile(path, kFileBytesMax));
+  return ParseMirrorProperties(text, path);
+}
+
+std::vector<SettingDescription> DescribeMirrorMakerSettings() {
+  std::vector<SettingDescription> settings;
+  for (const FlowSetting& setting : FlowSettings()) {
+    settings.push_back({std::string(setting.name), std::string(setting.by_default), "", std::string(setting.help), {}});
+    if (!setting.old_name.empty()) settings.back().aliases.emplace_back(setting.old_name);
+  }
+  return settings;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,73 @@
+#include "mirror/position/noted_position.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace slipstream {
+namespace {
+
+// The record at offset 500 of the source goes to offset 300 of the target, with sequence 40 of producer 7 in epoch 2.
+const PositionNote kNote = {.source_topic_id = {},
+                            .target_topic_id = {},
+                            .next = {Offset{500}, Offset{300}},
+                            .last_epoch = LeaderEpoch{1},
+                            .producer = {7, 2, 40},
+                            .older = {{Offset{450}, Offset{250}}, {Offset{100}, Offset{0}}}};
+
+TEST(NotedPosition, TheLastBatchTellsHowManyRecordsWereCopiedSince) {
+  struct Case {
+    const char* what;
+    int64_t end;
+    std::optional<ProducerStamp> next;
+    SinceNote expected;
+    int64_t count;
+  };
+  const Case cases[] = {
+      {"nothing", 300, std::nullopt, SinceNote::kCopied, 0},
+      {"a killed mirror", 310, ProducerStamp{7, 2, 50}, SinceNote::kCopied, 10},
+      {"a killed mirror whose records have expired since", 310, std::nullopt, SinceNote::kCopied, 10},
+      {"sequences that began again", int64_t{300} + 2'147'483'640, ProducerStamp{7, 2, 32}, SinceNote::kCopied,
+       2'147'483'640},
+      {"a batch that was written twice", 320, ProducerStamp{7, 2, 50}, SinceNote::kHasMore, 10},
+      {"a batch that is missing", 310, ProducerStamp{7, 2, 60}, SinceNote::kLacksRecords, 20},
+      {"a lost end", 280, ProducerStamp{7, 2, 20}, SinceNote::kLostEnd, 0},
+      {"a lost end, and a batch behind it", 290, ProducerStamp{7, 2, 50}, SinceNote::kLacksRecords, 10},
+      {"a lost end of an earlier epoch", 280, ProducerStamp{7, 1, 900}, SinceNote::kLostEnd, 0},
+      {"all was lost", 0, std::nullopt, SinceNote::kNoLongerCounts, 0},
+      {"a late request from before the jump", 310, ProducerStamp{7, 1, 50}, SinceNote::kJumpNotBegun, 0},
+      {"a jump since", 310, ProducerStamp{7, 3, 10}, SinceNote::kNoLongerCounts, 0},
+      {"another producer", 310, ProducerStamp{8, 0, 10}, SinceNote::kOthersWrote, 0},
+      {"a producer without idempotence", 310, ProducerStamp{}, SinceNote::kOthersWrote, 0},
+  };
+  for (const Case& each : cases) {
+    const CopiedSince since = CompareWithNote(kNote, Offset{each.end}, each.next);
+    EXPECT_EQ(since.what, each.expected) << each.what;
+    EXPECT_EQ(since.count, each.count) << each.what;
+  }
+}
+
+TEST(NotedPosition, OlderPairsTellWhereALostEndWas) {
+  const std::optional<OlderPlace> near = FindOlderPlace(kNote, Offset{280});
+  EXPECT_EQ(near->from.source, Offset{450});
+  EXPECT_TRUE(near->is_exact);
+  const std::optional<OlderPlace> far = FindOlderPlace(kNote, Offset{240});
+  EXPECT_EQ(far->from.source, Offset{100});
+  EXPECT_FALSE(far->is_exact) << "350 offsets of the source hold 250 records";
+}
+
+TEST(NotedPosition, NoRecordIsReadWhereNothingHasMoved) {
+  const std::optional<MirrorPosition> same = PositionFromEnds(kNote, {Offset{0}, Offset{900}, Offset{300}});
+  EXPECT_EQ(same->source_next, Offset{500});
+  EXPECT_EQ(same->producer.base_sequence, 40);
+  EXPECT_FALSE(same->is_jump || same->has_gap);
+  EXPECT_FALSE(PositionFromEnds(kNote, {Offset{500}, Offset{500}, Offset{300}})->has_gap) << "all of it has expired";
+  const std::optional<MirrorPosition> gap = PositionFromEnds(kNote, {Offset{510}, Offset{900}, Offset{300}});
+  EXPECT_TRUE(gap->has_gap && gap->is_jump);
+  EXPECT_EQ(gap->gap_start, Offset{500});
+  EXPECT_EQ(gap->source_next, Offset{510});
+  EXPECT_FALSE(PositionFromEnds(kNote, {Offset{0}, Offset{499}, Offset{300}}).has_value()) << "the source lost records";
+  EXPECT_FALSE(PositionFromEnds(kNote, {Offset{0}, Offset{900}, Offset{301}}).has_value());
+}
+
+}  // namespace
+}  // namespace slipstream

@@ -1,0 +1,290 @@
+#include "mirror/records/outgoing_records.h"
+
+#include <absl/strings/str_cat.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <numeric>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "log/compression.h"
+#include "log/record_batch_writer.h"
+
+namespace slipstream {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::SizeIs;
+
+struct Given {
+  int64_t base_offset = 0;
+  std::vector<int32_t> deltas;  // of the records
+  size_t value_bytes = 1;
+  int64_t producer_id = -1;
+  bool is_transactional = false;
+  std::optional<Timestamp> append_time = std::nullopt;
+  Compression compression = Compression::kNone;
+};
+
+std::vector<std::byte> Build(const Given& given) {
+  RecordBatchWriter writer({.base_offset = {given.base_offset},
+                            .partition_leader_epoch = LeaderEpoch{5},
+                            .compression = given.compression,
+                            .log_append_time = given.append_time,
+                            .producer_id = given.producer_id,
+                            .producer_epoch = static_cast<int16_t>(given.producer_id < 0 ? -1 : 0),
+                            .base_sequence = given.producer_id < 0 ? -1 : 0,
+                            .is_transactional = given.is_transactional});
+  for (const int32_t delta : given.deltas) {
+    std::string value = absl::StrCat(given.base_offset + delta);
+    value.resize(std::max(value.size(), given.value_bytes), '.');
+    writer.AppendAt(delta, {.timestamp = {1000 + given.base_offset + delta}, .value = AsBytes(value)});
+  }
+  return *std::move(writer).Finish();
+}
+
+std::vector<std::byte> Marker(int64_t offset, int64_t producer_id, ControlType type,
+                              LeaderEpoch epoch = LeaderEpoch{5}) {
+  return BuildEndTransactionMarker({.base_offset = {offset},
+                                    .partition_leader_epoch = epoch,
+                                    .producer_id = producer_id,
+                                    .producer_epoch = 0,
+                                    .is_transactional = true,
+                                    .is_control = true},
+                                   type, 0, Timestamp{1});
+}
+
+// What a response holds, and what becomes of it.
+struct Prepared {
+  std::shared_ptr<std::vector<std::byte>> frame = std::make_shared<std::vector<std::byte>>();
+  PartitionData data;
+
+  explicit Prepared(const std::vector<std::vector<std::byte>>& batches) {
+    for (const std::vector<std::byte>& batch : batches) frame->insert(frame->end(), batch.begin(), batch.end());
+    data.records.bytes = *frame;
+  }
+  OutgoingResponse At(int64_t fetch_offset) {
+    absl::StatusOr<OutgoingResponse> response = PrepareRecords(data, Offset{fetch_offset}, LeaderEpoch{-1}, frame);
+    EXPECT_EQ(response.status(), absl::OkStatus());
+    return *std::move(response);
+  }
+};
+
+// The timestamps of a batch's records, which tell the records apart.
+std::vector<int64_t> TimesOf(const OutgoingRecords& records) {
+  const RecordBatchView batch(records.batch);
+  EXPECT_TRUE(batch.CrcValid());
+  EXPECT_EQ(batch.record_count(), batch.last_offset_delta() + 1);
+  EXPECT_EQ(batch.record_count(), records.record_count);
+  EXPECT_FALSE(batch.is_transactional() || batch.has_log_append_time());
+  std::vector<std::byte> storage;
+  const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, 1 << 20, storage);
+  std::vector<int64_t> times;
+  for (RecordCursor cursor(batch, *plain); cursor.Next();) times.push_back(cursor.record().timestamp.value);
+  return times;
+}
+
+TEST(OutgoingRecords, LargeBatchesPassWhereTheyAre) {
+  Prepared prepared(
+      {Build({.base_offset = 10, .deltas = {0, 1}, .value_bytes = 140'000, .compression = Compression::kNone}),
+       Build({.base_offset = 12, .deltas = {0}, .value_bytes = 20'000})});
+  const std::byte* first = prepared.frame->data();
+  const OutgoingResponse response = prepared.At(10);
+  ASSERT_THAT(response.batches, SizeIs(2));
+  EXPECT_EQ(response.batches[0].batch.data(), first);
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1010, 1011));
+  EXPECT_EQ(response.next_offset, Offset{13});
+  EXPECT_EQ(response.last_epoch, LeaderEpoch{5});
+}
+
+TEST(OutgoingRecords, BatchesOfAFewLargeRecordsAreJoinedInPlace) {
+  std::vector<std::vector<std::byte>> batches;
+  for (int64_t offset = 0; offset < 12; offset += 2)
+    batches.push_back(Build({.base_offset = offset, .deltas = {0, 1}, .value_bytes = 50'000}));
+  Prepared prepared(batches);
+  const OutgoingResponse response = prepared.At(0);
+  ASSERT_THAT(response.batches, SizeIs(2));
+  EXPECT_EQ(response.batches[0].batch.data(), prepared.frame->data());
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1001, 1002, 1003, 1004, 1005, 1006, 1007, 1008, 1009));
+  EXPECT_THAT(TimesOf(response.batches[1]), ElementsAre(1010, 1011));
+}
+
+TEST(OutgoingRecords, BatchesOfManyRecordsAreNotJoined) {
+  std::vector<int32_t> deltas(20);
+  std::iota(deltas.begin(), deltas.end(), 0);
+  Prepared prepared({Build({.base_offset = 0, .deltas = deltas, .value_bytes = 1'000}),
+                     Build({.base_offset = 20, .deltas = deltas, .value_bytes = 1'000})});
+  EXPECT_THAT(prepared.At(0).batches, SizeIs(2));
+}
+
+TEST(OutgoingRecords, SmallBatchesAreJoined) {
+  for (const Compression compression : {Compression::kNone, Compression::kZstd}) {
+    Prepared prepared({Build({.base_offset = 0, .deltas = {0}, .compression = compression}),
+                       Build({.base_offset = 1, .deltas = {0, 1}, .compression = compression}),
+                       Build({.base_offset = 3, .deltas = {0}, .compression = compression})});
+    const OutgoingResponse response = prepared.At(0);
+    ASSERT_THAT(response.batches, SizeIs(1));
+    EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1001, 1002, 1003));
+    EXPECT_EQ(RecordBatchView(response.batches[0].batch).compression_code(), static_cast<int8_t>(compression));
+    ASSERT_THAT(response.batches[0].source_runs, SizeIs(1));
+  }
+}
+
+TEST(OutgoingRecords, BatchesOfSeveralResponsesAreJoinedWhileTheyWait) {
+  for (const Compression second : {Compression::kNone, Compression::kZstd}) {
+    std::vector<OutgoingRecords> waiting;
+    for (const Given& given :
+         {Given{.base_offset = 0, .deltas = {0, 3}}, Given{.base_offset = 4, .deltas = {0}, .compression = second},
+          Given{.base_offset = 6, .deltas = {0}, .value_bytes = 70'000}, Given{.base_offset = 7, .deltas = {0}},
+          Given{.base_offset = 8, .deltas = {0}}}) {
+      OutgoingResponse response = Prepared({Build(given)}).At(given.base_offset);
+      ASSERT_THAT(response.batches, SizeIs(1));
+      waiting.push_back(std::move(response.batches[0]));
+    }
+    const std::vector<OutgoingRecords> joined = JoinWaiting(std::move(waiting), kJoinedBytesMax);
+    ASSERT_THAT(joined, SizeIs(3));
+    EXPECT_THAT(TimesOf(joined[0]), ElementsAre(1000, 1003, 1004));
+    EXPECT_THAT(TimesOf(joined[1]), ElementsAre(1006));
+    EXPECT_THAT(TimesOf(joined[2]), ElementsAre(1007, 1008));
+    EXPECT_EQ(joined[0].source_next, Offset{5});
+    ASSERT_THAT(joined[0].source_runs, SizeIs(2));
+    EXPECT_EQ(joined[0].source_runs[1].first, Offset{3});
+    EXPECT_EQ(joined[0].source_runs[1].count, 2);
+  }
+}
+
+TEST(OutgoingRecords, WaitingBatchesStayAloneIfJoinedOnesAreTooLarge) {
+  std::vector<OutgoingRecords> waiting;
+  for (const int64_t offset : {0, 1, 2}) {
+    OutgoingResponse response = Prepared({Build({.base_offset = offset, .deltas = {0}})}).At(offset);
+    waiting.push_back(std::move(response.batches[0]));
+  }
+  const size_t two = 2 * waiting[0].batch.size();
+  EXPECT_THAT(JoinWaiting(waiting, two), SizeIs(2));
+  EXPECT_THAT(JoinWaiting(waiting, 0), SizeIs(3));
+}
+
+TEST(OutgoingRecords, HolesAreClosedAndRemembered) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0, 3, 4}, .value_bytes = 20'000})});
+  const OutgoingResponse response = prepared.At(0);
+  ASSERT_THAT(response.batches, SizeIs(1));
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1003, 1004));
+  ASSERT_THAT(response.batches[0].source_runs, SizeIs(2));
+  EXPECT_EQ(response.batches[0].source_runs[1].first, Offset{3});
+  EXPECT_EQ(response.batches[0].source_runs[1].count, 2);
+}
+
+TEST(OutgoingRecords, RecordsBelowTheFetchOffsetAreLeftOut) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0, 1, 2, 3}, .value_bytes = 20'000})});
+  const OutgoingResponse response = prepared.At(2);
+  ASSERT_THAT(response.batches, SizeIs(1));
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1002, 1003));
+}
+
+TEST(OutgoingRecords, AppendTimesBecomeTheRecordsOwn) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0, 1}, .value_bytes = 20'000, .append_time = Timestamp{77}})});
+  const OutgoingResponse response = prepared.At(0);
+  ASSERT_THAT(response.batches, SizeIs(1));
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(77, 77));
+}
+
+TEST(OutgoingRecords, AbortedTransactionsAndMarkersAreLeftOut) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0}, .producer_id = 1, .is_transactional = true}),
+                     Build({.base_offset = 1, .deltas = {0}, .producer_id = 2, .is_transactional = true}),
+                     Marker(2, 1, ControlType::kAbort), Marker(3, 2, ControlType::kCommit),
+                     Build({.base_offset = 4, .deltas = {0}, .producer_id = 1, .is_transactional = true}),
+                     Marker(5, 1, ControlType::kCommit)});
+  prepared.data.aborted_transactions = {{.producer_id = 1, .first_offset = Offset{0}}};
+  const OutgoingResponse response = prepared.At(0);
+  ASSERT_THAT(response.batches, SizeIs(1));
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1001, 1004));
+  EXPECT_EQ(response.next_offset, Offset{6});
+}
+
+// Everything about the copied records that must arrive.
+std::string Describe(const Record& record) {
+  std::string text = absl::StrCat(record.timestamp.value, " key ", record.key ? AsText(*record.key) : "none", " value ",
+                                  record.value ? AsText(*record.value) : "none");
+  for (RecordHeaders left = record.headers; std::optional<RecordHeader> header = left.Next();)
+    absl::StrAppend(&text, " ", header->key, "=", header->value ? AsText(*header->value) : "none");
+  return text;
+}
+
+// Batches of one to 40 records with gaps, and timestamps so far apart that records grow when they are joined.
+std::vector<std::vector<std::byte>> RandomBatches(std::mt19937& random) {
+  const auto upto = [&](int32_t max) { return std::uniform_int_distribution<int32_t>(0, max)(random); };
+  std::vector<std::vector<std::byte>> batches;
+  for (int64_t offset = upto(5), end = offset + 400; offset < end; offset += upto(3)) {
+    RecordBatchWriter writer(
+        {.base_offset = {offset},
+         .compression = upto(9) == 0 ? Compression::kLz4 : Compression::kNone,
+         .log_append_time = upto(9) == 0 ? std::optional(Timestamp{upto(1'000'000)}) : std::nullopt});
+    int32_t delta = 0;
+    for (int32_t left = upto(3) == 0 ? upto(40) : 0; left >= 0; --left, delta += 1 + (upto(9) == 0 ? upto(3) : 0)) {
+      const std::string value(static_cast<size_t>(upto(9) == 0 ? upto(30'000) : upto(20)),
+                              static_cast<char>('a' + upto(25)));
+      const std::string key = absl::StrCat(offset + delta);
+      const RecordHeader header{.key = "h", .value = AsBytes(key)};
+      writer.AppendAt(delta, {.timestamp = {upto(3) == 0 ? upto(2'000'000'000) : 1'000},
+                              .key = upto(1) == 0 ? std::optional(AsBytes(key)) : std::nullopt,
+                              .value = upto(5) == 0 ? std::nullopt : std::optional(AsBytes(value)),
+                              .headers = std::span(&header, static_cast<size_t>(upto(1)))});
+    }
+    batches.push_back(*std::move(writer).Finish());
+    offset += delta;
+  }
+  return batches;
+}
+
+TEST(OutgoingRecords, EveryRecordArrivesOnceAndUnchanged) {
+  for (uint32_t seed = 0; seed < 200; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    Prepared prepared(RandomBatches(random));
+    const Offset fetch_offset{static_cast<int64_t>(seed % 20)};
+    std::vector<std::string> expected, copied;
+    std::vector<int64_t> expected_offsets, copied_offsets;
+    ASSERT_TRUE(ForEachCopiedRecord(prepared.data, fetch_offset, [&](const Record& record) {
+                  expected.push_back(Describe(record));
+                  expected_offsets.push_back(record.offset.value);
+                }).ok());
+    const OutgoingResponse response = prepared.At(fetch_offset.value);
+    for (const OutgoingRecords& records : response.batches) {
+      EXPECT_THAT(TimesOf(records), SizeIs(static_cast<size_t>(records.record_count)));
+      const RecordBatchView batch(records.batch);
+      std::vector<std::byte> storage;
+      const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, 1 << 30, storage);
+      int64_t newest = -1;
+      for (RecordCursor cursor(batch, *plain); cursor.Next();) {
+        copied.push_back(Describe(cursor.record()));
+        newest = std::max(newest, cursor.record().timestamp.value);
+      }
+      EXPECT_EQ(batch.max_timestamp().value, newest);
+      for (const SourceRun& run : records.source_runs)
+        for (int32_t i = 0; i < run.count; ++i) copied_offsets.push_back(run.first.value + i);
+    }
+    EXPECT_EQ(copied, expected);
+    EXPECT_EQ(copied_offsets, expected_offsets);
+  }
+}
+
+// What would happen: the leader takes a fetch with the epoch before for a diverging one.
+TEST(OutgoingRecords, AMarkerMayBeginALeaderEpoch) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0}, .producer_id = 1, .is_transactional = true}),
+                     Marker(1, 1, ControlType::kCommit, LeaderEpoch{6})});
+  EXPECT_EQ(prepared.At(0).last_epoch, LeaderEpoch{6});
+}
+
+TEST(OutgoingRecords, ACorruptBatchIsNamed) {
+  std::vector<std::byte> bad = Build({.base_offset = 9, .deltas = {0}});
+  bad.back() ^= std::byte{1};
+  Prepared prepared({bad});
+  const absl::Status status = PrepareRecords(prepared.data, Offset{9}, LeaderEpoch{-1}, prepared.frame).status();
+  EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
+  EXPECT_THAT(std::string(status.message()), ::testing::HasSubstr("offset 9"));
+}
+
+}  // namespace
+}  // namespace slipstream

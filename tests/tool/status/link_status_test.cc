@@ -1,0 +1,66 @@
+#include "tool/status/link_status.h"
+
+#include <gmock/gmock.h>
+
+#include "tool/status/metrics_text.h"
+#include "tool/status/status_command.h"
+#include "tool/status/status_json.h"
+
+namespace slipstream {
+namespace {
+
+using std::chrono::seconds;
+using testing::HasSubstr;
+
+class LinkStatusTest : public testing::Test {
+ protected:
+  LinkStatusTest() {
+    copy_.copied_to = Offset{100};
+    copy_.NoteSourceEnd(Offset{107});
+    heard_ = *copy_.heard_at;
+  }
+  PartitionStatus After(seconds silence) const {
+    PartitionStatus status{.partition = {"t", 0}, .state = "leading"};
+    AddSourceStatus(copy_, heard_ - seconds(100), heard_ + silence, status);
+    return status;
+  }
+
+  LinkedPartition copy_{{"t", 0}, {"t", 0}};
+  std::chrono::system_clock::time_point heard_;
+};
+
+TEST_F(LinkStatusTest, ShowsTheLagWhileTheSourceResponds) {
+  EXPECT_EQ(After(seconds(5)).lag, 7);
+  EXPECT_NE(After(seconds(5)).severity, NoticeSeverity::kError);
+}
+
+// What happened: the source was gone, and the status said "0 failed".
+TEST_F(LinkStatusTest, ASourceThatIsSilentForLongIsAnError) {
+  const PartitionStatus status = After(seconds(31));
+  EXPECT_EQ(status.severity, NoticeSeverity::kError);
+  EXPECT_EQ(status.awaits_leader, 1);
+  EXPECT_EQ(status.lag, std::nullopt);
+  EXPECT_EQ(status.since, heard_);
+  EXPECT_THAT(status.reason, HasSubstr("the source has not responded since"));
+  EXPECT_THAT(status.reason, HasSubstr("the target lacked 7 records"));
+}
+
+TEST_F(LinkStatusTest, ACopyThatStoppedSaysWhy) {
+  copy_.BecomeTroubled(MirrorState::kDiverged, absl::FailedPreconditionError("other records"));
+  const PartitionStatus status = After(seconds(31));
+  EXPECT_EQ(status.state, "diverged");
+  EXPECT_EQ(status.severity, NoticeSeverity::kError);
+  EXPECT_EQ(status.reason, "other records");
+}
+
+TEST_F(LinkStatusTest, AllOutputsHaveTheLag) {
+  RunStatus run{.command = "lead"};
+  run.partitions.push_back(After(seconds(5)));
+  const std::string json = StatusJson(run, heard_);
+  EXPECT_THAT(json, HasSubstr("\"lag\":7"));
+  EXPECT_THAT(StatusTable(nlohmann::json::parse(json), 10), HasSubstr("lag 7"));
+  EXPECT_THAT(MetricsText(run), HasSubstr("slipstream_partition_lag_records{topic=\"t\",partition=\"0\"} 7"));
+}
+
+}  // namespace
+}  // namespace slipstream

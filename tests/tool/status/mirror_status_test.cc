@@ -1,0 +1,47 @@
+#include "tool/status/mirror_status.h"
+
+#include <gtest/gtest.h>
+
+#include "mirror/mirrored_partition.h"
+
+namespace slipstream {
+namespace {
+
+class MirrorStatusTest : public testing::Test {
+ protected:
+  std::optional<int32_t> AwaitsLeader() const {
+    return StatusOf(partition_, std::chrono::system_clock::now()).awaits_leader;
+  }
+
+  MirroredPartition partition_{{"t", 0}, {"t", 0}};
+};
+
+// Such a partition stays in the state "running", which alerts cannot tell from one that is copied.
+TEST_F(MirrorStatusTest, ARunningPartitionWithoutALeaderAwaitsIt) {
+  partition_.BecomeRunning();
+  EXPECT_EQ(AwaitsLeader(), 1);
+}
+
+// What happened: a source's leader that could not read its disk looked like one without new records.
+TEST_F(MirrorStatusTest, ALeaderThatGivesNoRecordsIsAwaited) {
+  partition_.BecomeRunning();
+  partition_.fetch_refusal = absl::UnavailableError("the source's leader responds KAFKA_STORAGE_ERROR");
+  EXPECT_EQ(AwaitsLeader(), 1);
+  EXPECT_EQ(StatusOf(partition_, std::chrono::system_clock::now()).reason, partition_.fetch_refusal.message());
+}
+
+TEST_F(MirrorStatusTest, ASearchForThePositionAwaitsALeaderOnceItHasFailed) {
+  EXPECT_EQ(AwaitsLeader(), 0);
+  partition_.BecomeFindingPosition(absl::UnavailableError("no response"));
+  EXPECT_EQ(AwaitsLeader(), 1);
+}
+
+TEST_F(MirrorStatusTest, APartitionThatIsNotToBeCopiedNowAwaitsNoLeader) {
+  partition_.BecomePaused();
+  EXPECT_EQ(AwaitsLeader(), 0);
+  partition_.BecomeLeftOut(absl::NotFoundError("the topic was deleted"));
+  EXPECT_EQ(AwaitsLeader(), 0);
+}
+
+}  // namespace
+}  // namespace slipstream

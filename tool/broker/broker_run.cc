@@ -1,0 +1,126 @@
+#include "tool/broker/broker_run.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <boost/asio/co_spawn.hpp>
+
+#include <exception>
+#include <utility>
+
+#include "kraft/disks/replaced_disk.h"
+#include "log/io/io_ring.h"
+#include "log/status.h"
+#include "tool/exit_code.h"
+#include "tool/loading_watch.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/systemd.h"
+
+namespace slipstream {
+BrokerRun::BrokerRun(JoinSettings settings, std::string http, std::string role, BrokerTask* task)
+    : settings_(std::move(settings)),
+      http_address_(std::move(http)),
+      role_(std::move(role)),
+      task_(task),
+      task_ended_(io_.get_executor()),
+      signals_(io_, [this] {
+        stopped_ = true;
+        if (broker_ != nullptr) broker_->EndRun();
+        if (member_ != nullptr && !joined_) member_->Close();
+      }) {}
+
+absl::Status BrokerRun::Run() {
+  if (const std::string warning = WarnOfPrivateTmp(settings_.logs.log_dirs); !warning.empty()) PrintTrouble(warning);
+  SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, http_address_));
+  queue_ = MakeIoQueue(io_);
+  if (const absl::Status opened = OpenBroker(); absl::IsCancelled(opened)) {
+    return absl::OkStatus();
+  } else if (!opened.ok()) {
+    // Closes the logs cleanly. Otherwise the next start would scan everything, only because a port was in use.
+    if (broker_ != nullptr) broker_->Close().IgnoreError();
+    return WithExitCode(opened, ExitCode::kCannotStart);
+  }
+  const absl::Status served = RunMain(io_, Main());
+  member_.reset();  // and the fetcher threads, which use the logs
+  absl::Status closed = broker_->Close();
+  return served.ok() ? closed : served;
+}
+
+absl::Status BrokerRun::OpenBroker() {
+  const auto notice = [](const std::string& line) { PrintTrouble(line); };
+  LoadingWatch loading([this] { return signals_.stopped(); }, notice, std::chrono::steady_clock::now());
+  settings_.logs.on_loaded = loading.watch();
+  if (HasReplacedDisk(SystemFileIo(), settings_.logs.log_dirs)) settings_.member.lost_log_dirs.all = true;
+  const BrokerConfig config{.id = settings_.member.broker,
+                            .is_member = true,
+                            .logs = settings_.logs,
+                            .compaction = settings_.compaction,
+                            .outlives_a_log_dir = task_ == nullptr};  // a task keeps its own files in a log dir
+  SLIP_ASSIGN_OR_RETURN(broker_, Broker::Open(io_, SystemFileIo(), *queue_, config, notice));
+  member_ = std::make_unique<KraftMember>(io_, settings_.member, broker_->logs(), broker_->catalog(), notice);
+  member_->OnFailed([this] { broker_->EndRun(); });
+  Cluster* cluster = member_.get();
+  if (task_ != nullptr) {
+    SLIP_ASSIGN_OR_RETURN(cluster, task_->Prepare({io_, *queue_, broker_->logs(), broker_->catalog(), *member_}));
+  }
+  broker_->Join(*cluster);
+  for (ServedListener& listener : settings_.listeners) {
+    listener.server.listener = listener.name;
+    listener.server.on_error = [](const absl::Status& status) { PrintTrouble(status.message()); };
+    listener.server.sasl.find_credential = [this](SaslMechanism mechanism, const std::string& user) {
+      return FindCredential(mechanism, user);
+    };
+    SLIP_RETURN_IF_ERROR(broker_->Listen(listener.listen, std::move(listener.server)));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ScramCredential> BrokerRun::FindCredential(SaslMechanism mechanism, const std::string& user) const {
+  if (std::optional<ScramCredential> found = member_->image().FindCredential(mechanism, user)) return *std::move(found);
+  if (member_->SeesOwnRegistration()) return absl::NotFoundError("");
+  return absl::UnavailableError("the cluster's users are not read yet: the client has to try again");
+}
+
+asio::awaitable<absl::Status> BrokerRun::Main() {
+  SLIP_CO_RETURN_IF_ERROR(WithExitCode(broker_->Start(), ExitCode::kCannotStart));
+  if (http_ != nullptr) {
+    status_ = std::make_unique<JoinStatus>(*broker_, *member_);
+    StatusSource* const of_task = task_ == nullptr ? nullptr : task_->status();
+    SLIP_CO_RETURN_IF_ERROR(http_->Start(of_task == nullptr ? *status_ : *of_task));
+  }
+  const absl::Status status = co_await TakePart();
+  stopped_ = true;
+  if (task_runs_) task_->Stop();
+  while (task_runs_) co_await task_ended_.Wait();
+  co_await member_->Leave(task_ != nullptr && task_->leaves_for_good());
+  co_await broker_->Stop();
+  co_return status.ok() ? task_result_ : status;
+}
+
+asio::awaitable<absl::Status> BrokerRun::TakePart() {
+  const absl::Status joined = co_await member_->Join();
+  if (stopped_) co_return absl::OkStatus();
+  if (!joined.ok()) co_return CannotStart(joined);
+  joined_ = true;
+  PrintTo(stdout, "joined cluster {} as broker {} ({})\n", broker_->catalog().cluster_id(),
+          settings_.member.broker.value, role_);
+  std::fflush(stdout);
+  TellSystemd("READY=1");
+  if (task_ != nullptr) RunTask();
+  const absl::Status status = co_await broker_->Run();
+  co_return status.ok() ? member_->failure() : status;
+}
+
+void BrokerRun::RunTask() {
+  task_runs_ = true;
+  asio::co_spawn(io_, task_->Run(), [this](const std::exception_ptr& thrown, absl::Status result) {
+    if (thrown) std::rethrow_exception(thrown);
+    task_runs_ = false;
+    task_result_ = std::move(result);
+    stopped_ = true;
+    broker_->EndRun();
+    task_ended_.NotifyAll();
+  });
+}
+
+}  // namespace slipstream

@@ -1,0 +1,48 @@
+#include "tool/broker/join.h"
+
+#include <string>
+#include <utility>
+
+#include "settings/broker/join_settings.h"
+#include "tool/broker/broker_run.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/output/print.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+const char* ModeName(MemberMode mode) {
+  return mode == MemberMode::kPassive ? "passive" : mode == MemberMode::kStandby ? "standby" : "member";
+}
+
+}  // namespace
+
+void AddJoinFlags(CLI::App& command, JoinFlags& flags) {
+  command.add_option("--config", flags.config, "the server.properties of a Kafka broker")
+      ->required()
+      ->transform(Path());
+  command.add_option("--property", flags.properties, "KEY=VALUE; wins over the file")->allow_extra_args(false);
+  command
+      .add_option(
+          "--mode", flags.mode,
+          "passive: copy the assigned partitions, outside the ISR; standby: in the ISR, but leave leadership to "
+          "other brokers; member: in the ISR, and lead when elected")
+      ->capture_default_str();
+  AddHttpFlag(command, flags.http);
+}
+
+absl::Status RunJoin(const JoinFlags& flags) {
+  absl::StatusOr<JoinSettings> settings = absl::InternalError("");
+  {
+    const WipeFreedMemory wipe;
+    settings = ReadJoinSettings(flags);
+    if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
+  }
+  for (const std::string& notice : settings->notices) PrintTrouble(notice);
+  const std::string role = ModeName(settings->member.mode);
+  return BrokerRun(*std::move(settings), flags.http, role).Run();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,17 @@
+// `slipstream join`: a broker in a KRaft cluster of Apache Kafka.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <CLI/App.hpp>
+
+#include "settings/broker/join_settings.h"
+
+namespace slipstream {
+
+void AddJoinFlags(CLI::App& command, JoinFlags& flags);
+// Runs until SIGINT or SIGTERM, then hands over and closes the logs cleanly. Prints "joined cluster ..." on stdout once
+// this broker takes part.
+absl::Status RunJoin(const JoinFlags& flags);
+
+}  // namespace slipstream

@@ -1,0 +1,317 @@
+#include "tool/broker/lead_command.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <boost/asio/ip/address.hpp>
+
+#include <algorithm>
+#include <limits>
+
+#include "broker/requests/create_topics_handler.h"
+#include "log/asio.h"
+#include "log/in_range.h"
+#include "log/status.h"
+#include "settings/broker/server_security.h"
+#include "settings/log_properties.h"
+#include "settings/throttled_topics.h"
+#include "tool/broker/generate_flags.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/http/status_server.h"
+#include "tool/output/print.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
+  PropertyTable table;
+  AddLogProperties(table, options.log);
+  AddLeaderProperties(table, options.log);
+  table.AddBool("delete.topic.enable", "false: clients may not delete topics", options.delete_topic_enable);
+  table.AddInt32("num.partitions",
+                 "partitions of a new topic, if the client does not say how many; in a cluster the process with "
+                 "--controller decides",
+                 options.num_partitions);
+  AddCleanerProperties(table, options.compaction);
+  AddServerSecurity(table, written, options.security.sasl.session_lifetime);
+  AddConnectionProperties(table, options.connections);
+  LeadClusterOptions& cluster = options.cluster;
+  table.AddInt32("min.insync.replicas", "in a cluster: minimum size of the ISR for writes with acks=all",
+                 cluster.min_insync_replicas);
+  table.AddDuration("replica.lag.time.max.ms",
+                    "in a cluster: a follower that is behind for longer is no longer in sync",
+                    cluster.replica_lag_time_max);
+  table.AddDuration("broker.session.timeout.ms", "in a cluster: a broker that is silent for longer counts as dead",
+                    cluster.broker_session_timeout);
+  table.AddInt32("offsets.retention.minutes",
+                 "how long a consumer group without members keeps its committed offsets; a commit may say otherwise",
+                 cluster.offsets_retention_minutes);
+  table.AddDuration("group.min.session.timeout.ms", "consumers with a shorter session.timeout.ms cannot join a group",
+                    options.groups.session_timeout_min);
+  table.AddDuration("group.max.session.timeout.ms", "consumers with a longer session.timeout.ms cannot join a group",
+                    options.groups.session_timeout_max);
+  table.AddDuration("group.initial.rebalance.delay.ms", "how long the first member of a group waits for others",
+                    options.groups.initial_rebalance_delay);
+  table.AddByteRate("leader.replication.throttled.rate",
+                    "rate limit, such as 50MB/s, for the replicas in leader.replication.throttled.replicas; those in "
+                    "sync are never held back",
+                    options.quota_bytes_per_second);
+  table.AddText(
+      "leader.replication.throttled.replicas",
+      "partitions whose followers are slowed down to leader.replication.throttled.rate: TOPIC=LIST;..., where LIST is "
+      "* or PARTITION:BROKER,...; BROKER is the id of the leader, so of this broker, not of the follower",
+      options.throttled_topics);
+  return table;
+}
+
+// Returns true for 0.0.0.0 and ::, which mean every address of the machine: valid to listen on, but no client can
+// connect to it.
+bool IsWildcard(const Endpoint& endpoint) {
+  boost::system::error_code error;
+  const asio::ip::address address = asio::ip::make_address(endpoint.host, error);
+  return !error && address.is_unspecified();
+}
+
+// `advertised`: "" if --advertise is not given.
+absl::StatusOr<LeadListener> ReadListener(const std::string& address, const std::string& advertised) {
+  LeadListener listener;
+  absl::StatusOr<Endpoint> listen = ParseEndpoint(address, true);
+  if (!listen.ok()) return Annotate(listen.status(), "--listen");
+  listener.listen = *std::move(listen);
+  if (const size_t name_end = address.find("://"); name_end != std::string::npos)
+    listener.name = address.substr(0, name_end);
+  const SecurityConfig security = ProtocolOfAddress(address);
+  listener.uses_tls = security.uses_tls();
+  listener.uses_sasl = security.uses_sasl();
+  boost::system::error_code no_address;
+  asio::ip::make_address(listener.listen.host, no_address);
+  if (no_address)  // a name may stand for several addresses
+    return absl::InvalidArgumentError(absl::StrCat("--listen: '", address,
+                                                   "': the host must be an IP address of this machine, not a name; "
+                                                   "--advertise takes a name"));
+  if (advertised.empty()) {
+    if (!IsWildcard(listener.listen)) return listener;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--listen: '", address, "' is every address: --advertise HOST:PORT must say where clients connect"));
+  }
+  absl::StatusOr<Endpoint> advertise = ParseEndpoint(advertised);
+  if (!advertise.ok()) return Annotate(advertise.status(), "--advertise");
+  if (IsWildcard(*advertise))
+    return absl::InvalidArgumentError(
+        absl::StrCat("--advertise: '", advertised, "' is every address, clients cannot connect to it"));
+  listener.advertise = *std::move(advertise);
+  return listener;
+}
+
+absl::Status ReadAddresses(const LeadFlags& flags, LeadOptions& options) {
+  const std::vector<std::string> addresses = SplitListeners(flags.listen);
+  const std::vector<std::string> advertised =
+      flags.advertise.empty() ? std::vector<std::string>(addresses.size()) : SplitListeners(flags.advertise);
+  if (advertised.size() != addresses.size())
+    return absl::InvalidArgumentError(absl::StrCat("--advertise needs one address for each of the ", addresses.size(),
+                                                   " in --listen, in the same order"));
+  options.listeners.clear();
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    SLIP_ASSIGN_OR_RETURN(LeadListener listener, ReadListener(addresses[i], advertised[i]));
+    if (addresses.size() > 1 && absl::StrContains(advertised[i], "://") &&
+        !absl::StartsWith(advertised[i], listener.name + "://"))
+      return absl::InvalidArgumentError(absl::StrCat("--advertise has '", advertised[i], "' where --listen has ",
+                                                     listener.name, ": write both in the same order"));
+    if (std::ranges::count(options.listeners, listener.name, &LeadListener::name) > 0)
+      return absl::InvalidArgumentError(absl::StrCat("--listen has two listeners with the name ", listener.name,
+                                                     ": begin each address with a NAME:// of its own"));
+    options.listeners.push_back(std::move(listener));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
+  LeadClusterOptions& cluster = options.cluster;
+  if (!flags.join.empty()) {
+    absl::StatusOr<Endpoint> controller = ParseEndpoint(flags.join);
+    if (!controller.ok()) return Annotate(controller.status(), "--join");
+    cluster.join = *std::move(controller);
+  }
+  const auto refuse = [](const char* text) { return absl::InvalidArgumentError(text); };
+  if (cluster.is_controller && cluster.join)
+    return refuse("--controller and --join exclude each other: a cluster has one controller, and the others join it");
+  if (cluster.join.has_value() != (cluster.broker_id != -1))
+    return refuse("--join and --broker-id go together: --join HOST:PORT --broker-id 2");
+  if (cluster.broker_id == 1) return refuse("--broker-id: 1 is the id of the process with --controller");
+  if (cluster.is_controller) cluster.broker_id = 1;
+  if (!cluster.has_several()) return absl::OkStatus();
+  if (options.listeners.size() > 1) return refuse("--listen: a process of a cluster has one listener");
+  if (!flags.generate.empty() || !flags.cut.empty())
+    return refuse("--generate and --cut are for a single process, not for a cluster");
+  if (options.auto_create && cluster.join) return refuse("--auto-create belongs to the process with --controller");
+  return absl::OkStatus();
+}
+
+absl::Status ValidateGroupTimeouts(const GroupTimeouts& groups) {
+  constexpr int64_t kLongestMs = std::numeric_limits<int32_t>::max();  // as in Kafka
+  const int64_t min = groups.session_timeout_min.count(), max = groups.session_timeout_max.count();
+  SLIP_RETURN_IF_ERROR(CheckInRange("group.min.session.timeout.ms", min, 0, kLongestMs));
+  SLIP_RETURN_IF_ERROR(CheckInRange("group.max.session.timeout.ms", max, min, kLongestMs));
+  return CheckInRange("group.initial.rebalance.delay.ms", groups.initial_rebalance_delay.count(), 0, kLongestMs);
+}
+
+// Checks the settings that depend on no flag.
+absl::Status Validate(const LeadOptions& options) {
+  SLIP_RETURN_IF_ERROR(CheckInRange("num.partitions", options.num_partitions, 1, kNewPartitionsMax));
+  SLIP_RETURN_IF_ERROR(options.cluster.Validate());
+  SLIP_RETURN_IF_ERROR(ValidateGroupTimeouts(options.groups));
+  SLIP_RETURN_IF_ERROR(options.connections.Validate());
+  SLIP_RETURN_IF_ERROR(options.compaction.Validate());
+  return options.log.Validate();
+}
+
+absl::Status ApplyProperties(const LeadFlags& flags, PropertyTable& table) {
+  SLIP_RETURN_IF_ERROR(RefuseSecretFlags(flags.properties));
+  if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(flags.config));
+  if (flags.segment_bytes)
+    SLIP_RETURN_IF_ERROR(table.Apply({{"segment.bytes", absl::StrCat(*flags.segment_bytes), "--segment-bytes"}}));
+  return table.ApplyFlags(flags.properties);
+}
+
+absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
+  const std::vector<std::string> log_dirs = SplitPaths(SystemFileIo(), options.log_dir.native());
+  if (log_dirs.size() != 1)
+    return absl::InvalidArgumentError(
+        absl::StrCat("--log-dir: '", options.log_dir.native(), "' is not one directory, which is what lead serves"));
+  SLIP_RETURN_IF_ERROR(Annotate(CheckLogDirs(SystemFileIo(), log_dirs), "--log-dir"));
+  options.log_dir = log_dirs.front();
+  SLIP_RETURN_IF_ERROR(ReadAddresses(flags, options));
+  SLIP_RETURN_IF_ERROR(ReadClusterFlags(flags, options));
+  for (const std::string& text : flags.generate) {
+    absl::StatusOr<GenerateSpec> spec = ParseGenerateSpec(text);
+    if (!spec.ok()) return Annotate(spec.status(), "--generate");
+    options.generate.push_back(*std::move(spec));
+  }
+  for (const std::string& text : flags.cut) {
+    absl::StatusOr<CutSpec> spec = ParseCutSpec(text);
+    if (!spec.ok()) return Annotate(spec.status(), "--cut");
+    options.cut.push_back(*std::move(spec));
+  }
+  WrittenSecurity written;
+  PropertyTable table = LeadProperties(options, written);
+  SLIP_RETURN_IF_ERROR(ApplyProperties(flags, table));
+  SLIP_RETURN_IF_ERROR(table.Locate(ReadServerSecurity(flags.listen, written, options.security)));
+  for (const std::string& listener : SplitListeners(flags.listen)) {
+    SLIP_RETURN_IF_ERROR(RefuseIgnoredLogin(listener, table.Ignored()));
+    if (options.listeners.size() > 1) SLIP_RETURN_IF_ERROR(RefuseOpenListener(listener, table.Ignored()));
+  }
+  WipeSecurity(written);
+  SLIP_RETURN_IF_ERROR(table.Locate(Annotate(ParseThrottledTopics(options.throttled_topics, options.broker()).status(),
+                                             "leader.replication.throttled.replicas")));
+  if (const std::string warnings = table.Warnings(); !warnings.empty()) PrintTrouble(warnings);
+  if (const std::string closed = WarnIfNoClientCanConnect(options.connections); !closed.empty()) PrintTrouble(closed);
+  for (const std::string& warning : WarnOfRetention(table, "topics without a setting of their own lose records"))
+    PrintTrouble(warning);
+  if (options.cluster.has_several() && (options.security.tls || flags.listen.starts_with("SASL")))
+    return absl::InvalidArgumentError(
+        "--listen: the processes of a cluster reach each other without TLS and SASL only; for a cluster with them, use "
+        "join in a cluster of Kafka's brokers");
+  SLIP_RETURN_IF_ERROR(options.generate_options.Validate());
+  return table.Locate(Validate(options));
+}
+
+}  // namespace
+
+absl::Status LeadClusterOptions::Validate() const {
+  constexpr int64_t kHourMs = 3'600'000;
+  SLIP_RETURN_IF_ERROR(CheckInRange("min.insync.replicas", min_insync_replicas, 1, 32'767));
+  SLIP_RETURN_IF_ERROR(CheckInRange("replica.lag.time.max.ms", replica_lag_time_max.count(), 1, kHourMs));
+  SLIP_RETURN_IF_ERROR(CheckInRange("offsets.retention.minutes", offsets_retention_minutes, 1, INT32_MAX));
+  // Brokers send a heartbeat every 500 ms.
+  return CheckInRange("broker.session.timeout.ms", broker_session_timeout.count(), 1'000, kHourMs);
+}
+
+void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
+  LeadOptions& options = flags.options;
+  command.add_option("--log-dir", options.log_dir, "directory to serve, created if missing")
+      ->required()
+      ->transform(Path());
+  command
+      .add_option("--listen", flags.listen,
+                  "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port; "
+                  "several listeners are separated by commas")
+      ->capture_default_str()
+      ->check(NotEmpty());
+  command
+      .add_option("--advertise", flags.advertise,
+                  "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if "
+                  "--listen is 0.0.0.0)")
+      ->check(NotEmpty());
+  command
+      .add_option("--generate", flags.generate,
+                  "TOPIC:PARTITIONS:BYTES: write generated records to a topic before serving it, such as demo:4:1GB; "
+                  "may be repeated")
+      ->allow_extra_args(false);
+  command.add_option("--generate-batch-bytes", options.generate_options.batch_bytes, "size of a generated batch")
+      ->transform(Size())
+      ->capture_default_str();
+  command
+      .add_option("--generate-epochs", options.generate_options.epochs,
+                  "number of leader epochs among the generated records")
+      ->capture_default_str();
+  command
+      .add_option(
+          "--cut", flags.cut,
+          "TOPIC:BYTES: remove the last BYTES of each partition before serving it, so that followers have to truncate")
+      ->allow_extra_args(false);
+  command.add_option("--segment-bytes", flags.segment_bytes, "maximum size of a log segment")
+      ->transform(Size())
+      ->default_str(absl::StrCat(options.log.segment_bytes));
+  command.add_option("--property", flags.properties, "KEY=VALUE; see below")->allow_extra_args(false);
+  command.add_option("--config", flags.config, "file of KEY=VALUE lines; --property wins")->transform(Path());
+  command.add_flag("--controller", options.cluster.is_controller,
+                   "begin a cluster of several lead processes; this one chooses the leader of each partition");
+  command
+      .add_option("--join", flags.join,
+                  "join the cluster of the process with --controller, which listens at this HOST:PORT")
+      ->check(NotEmpty());
+  command
+      .add_option("--broker-id", options.cluster.broker_id, "with --join: the id of this broker, unique in the cluster")
+      ->check(CLI::Range(0, 1'000'000));
+  AddHttpFlag(command, options.http);
+  command.add_flag("--auto-create", options.auto_create, "create topics that clients ask for");
+}
+
+std::string LeadPropertiesHelp() {
+  LeadOptions options;
+  WrittenSecurity written;
+  return absl::StrCat(
+      "There are no transactions.\n"
+      "A topic's own settings, made with kafka-topics or kafka-configs, win over these properties.\n\n",
+      LeadProperties(options, written).Help(), "\n", kUnitsHelp);
+}
+
+std::vector<SettingDescription> DescribeLeadSettings() {
+  LeadOptions options;
+  WrittenSecurity written;
+  return LeadProperties(options, written).Describe([&options] { return Validate(options); });
+}
+
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags) {
+  LeadOptions options;
+  WrittenSecurity written;
+  PropertyTable table = LeadProperties(options, written);
+  SLIP_RETURN_IF_ERROR(ApplyProperties(flags, table));
+  SLIP_RETURN_IF_ERROR(table.Locate(Validate(options)));
+  std::vector<SettingInUse> list = table.SettingsInUse();
+  WipeSecurity(written);
+  return list;
+}
+
+absl::Status RunLead(LeadFlags flags) {
+  {
+    const WipeFreedMemory wipe;
+    const absl::Status read = ReadFlags(flags, flags.options);
+    if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+  }
+  return RunLead(flags.options);
+}
+
+}  // namespace slipstream

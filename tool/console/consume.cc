@@ -1,0 +1,126 @@
+#include "tool/console/consume.h"
+
+#include <absl/strings/str_cat.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <boost/asio/co_spawn.hpp>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <system_error>
+#include <utility>
+
+#include "tool/exit_code.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/stop_signals.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kTextBytesKept = 256 << 10;              // before they are written
+constexpr size_t kPipeWriteBytes = 4096;                  // a pipe that has room at all takes them without a wait
+constexpr std::chrono::milliseconds kWatchInterval{100};  // of the clock, the reader of our output, and signals
+
+class ConsumeRun {
+ public:
+  ConsumeRun(const ConsumeFlags& flags, ConsumeSettings settings)
+      : flags_(flags),
+        lines_(std::move(settings.lines)),
+        signals_(io_, [this] { reader_.Close(); }),
+        reader_(io_, std::move(settings.reader),
+                {.visit = [this](int32_t partition, const RecordBatchView& batch,
+                                 const Record& record) { return Add(partition, batch, record); },
+                 .on_response_end = [this] { Write(); },
+                 .trouble = [](const std::string& line) { PrintTrouble(line); }}) {
+    struct stat file {};
+    output_is_file_ = ::fstat(STDOUT_FILENO, &file) == 0 && S_ISREG(file.st_mode);
+  }
+
+  absl::Status Run() {
+    if (HasAll()) return absl::OkStatus();
+    asio::co_spawn(io_, Watch(), RethrowException{});
+    absl::Status result = RunMain(io_, reader_.Run());
+    result.Update(output_error_);
+    if (result.ok()) PrintTo(stderr, "Processed a total of {} messages\n", count_);  // as kafka-console-consumer does
+    return result;
+  }
+
+ private:
+  bool HasAll() const { return flags_.max_messages >= 0 && count_ >= flags_.max_messages; }
+
+  bool Add(int32_t partition, const RecordBatchView& batch, const Record& record) {
+    AppendRecord(record, partition, batch.has_log_append_time(), lines_, text_);
+    ++count_;
+    if (text_.size() >= kTextBytesKept) Write();
+    return !HasAll() && !ends_;
+  }
+
+  // Waits for a slow reader, but not after a signal.
+  void Write() {
+    if (text_.empty()) return;
+    absl::string_view rest = text_;
+    while (!rest.empty() && !ends_ && !signals_.stopped()) {
+      pollfd ready{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
+      if (::poll(&ready, 1, static_cast<int>(kWatchInterval.count())) <= 0) continue;
+      const ssize_t written =
+          ::write(STDOUT_FILENO, rest.data(), output_is_file_ ? rest.size() : std::min(rest.size(), kPipeWriteBytes));
+      if (written >= 0) {
+        rest.remove_prefix(static_cast<size_t>(written));
+      } else if (errno != EINTR && errno != EAGAIN) {
+        ends_ = true;
+        if (errno != EPIPE)  // else the reader has all it wanted
+          output_error_ = absl::UnavailableError(
+              absl::StrCat("cannot write to standard output: ", std::system_category().message(errno)));
+      }
+    }
+    text_.clear();
+    last_written_ = std::chrono::steady_clock::now();
+  }
+
+  asio::awaitable<void> Watch() {
+    InterruptibleSleep pause(io_.get_executor());
+    while (!ends_) {
+      co_await pause.For(kWatchInterval);
+      // Without new records no write would notice that `head` has ended.
+      pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
+      const bool reader_is_gone = ::poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
+      const auto idle = std::chrono::steady_clock::now() - last_written_;
+      const bool is_late = flags_.timeout_ms >= 0 && idle >= std::chrono::milliseconds(flags_.timeout_ms);
+      ends_ = ends_ || reader_is_gone || is_late;
+    }
+    reader_.Close();
+  }
+
+  const ConsumeFlags& flags_;
+  const RecordFormat lines_;
+  std::string text_;  // lines that are not written yet
+  int64_t count_ = 0;
+  bool output_is_file_ = false, ends_ = false;
+  absl::Status output_error_;
+  std::chrono::steady_clock::time_point last_written_ = std::chrono::steady_clock::now();
+  asio::io_context io_{1};
+  StopSignals signals_;
+  ConsumeReader reader_;
+};
+
+}  // namespace
+
+absl::Status RunConsume(const ConsumeFlags& flags) {
+  ConsumeSettings settings;
+  {
+    const WipeFreedMemory wipe;
+    const absl::Status read = ReadSettings(flags, settings);
+    if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+  }
+  if (!settings.notice.empty()) PrintTrouble(settings.notice);
+  std::signal(SIGPIPE, SIG_IGN);  // a write says when nobody reads our output any more
+  return ConsumeRun(flags, std::move(settings)).Run();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,198 @@
+#include "tool/console/consume_settings.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <limits>
+#include <utility>
+
+#include "log/status.h"
+#include "log/topic_partition.h"
+#include "settings/follow_settings.h"
+#include "settings/kafka_settings.h"
+#include "settings/paths.h"
+#include "settings/security_properties.h"
+#include "settings/units.h"
+#include "tool/console/line_flags.h"
+#include "tool/flag_checks.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kConsumerFlag[] = "--consumer-property";
+constexpr char kEarliest[] = "earliest", kLatest[] = "latest";
+
+PropertyTable ConsumerProperties(ConsumeReaderConfig& config, std::string& bootstrap_servers) {
+  PropertyTable table;
+  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", bootstrap_servers);
+  table.AddChoice("auto.offset.reset", "where to begin; --from-beginning means earliest",
+                  {{kLatest, kLatestTimestamp}, {kEarliest, kEarliestTimestamp}}, config.start);
+  table.AddChoice("isolation.level", "read_committed: leave out what open and aborted transactions have written",
+                  {{"read_uncommitted", false}, {"read_committed", true}}, config.read_committed);
+  table.AddBytes("fetch.min.bytes", "bytes that a broker waits for before it responds", config.fetch_bytes_min);
+  table.AddDuration("fetch.max.wait.ms", "how long it waits for them", config.fetch_wait_max);
+  table.AddBytes("fetch.max.bytes", "maximum size of a response", config.fetch_bytes_max);
+  table.AddBytes("max.partition.fetch.bytes", "maximum size of a partition's part of a response",
+                 config.partition_bytes_max);
+  table.AddText("client.rack", "fetch from replicas in this rack, if the brokers have a replica.selector.class",
+                config.client.client_rack);
+  AddConnectionProperties(table, config.client);
+  table.AddDuration("metadata.max.age.ms",
+                    "longest time between two requests for metadata, which show new partitions and leaders",
+                    config.client.metadata_max_age);
+  table.AddAlias("fetch.wait.max.ms", "fetch.max.wait.ms");  // librdkafka's name
+  return table;
+}
+
+PropertyTable FormatterProperties(RecordFormat& lines) {
+  PropertyTable table;
+  table.AddBool("print.timestamp", "print when the record was written", lines.print_timestamp);
+  table.AddBool("print.partition", "print its partition", lines.print_partition);
+  table.AddBool("print.offset", "print its offset", lines.print_offset);
+  table.AddBool("print.headers", "print its headers, such as a:1,b:2", lines.print_headers);
+  table.AddBool("print.key", "print its key", lines.print_key);
+  table.AddBool("print.value", "print its value", lines.print_value);
+  AddSeparator(table, "key.separator", "text between these; by default a tab", lines.key_separator);
+  AddSeparator(table, "line.separator", "text behind a record; by default a line end", lines.line_separator);
+  table.AddText("headers.separator", "text between two headers", lines.headers_separator);
+  table.AddText("null.literal", "text for a null key or value", lines.null_literal);
+  return table;
+}
+
+bool SaysHowRecordsAreRead(absl::string_view name) {
+  ConsumeReaderConfig config;
+  std::string servers;
+  WrittenSecurity secured;
+  PropertyTable consumer = ConsumerProperties(config, servers);
+  AddSecurityProperties(consumer, secured);
+  // Kafka's formatter has these too; all text is printed as it is.
+  const bool is_deserializer = name == "key.deserializer" || name == "value.deserializer";
+  return consumer.Has(name) || (IsKafkaSetting(name) && !is_deserializer);
+}
+
+absl::Status ApplyConsumerFlags(const ConsumeFlags& flags, PropertyTable& table) {
+  if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(flags.config)));
+  SLIP_RETURN_IF_ERROR(ApplyClientFlags(flags.consumer_properties, table, kConsumerFlag));
+  if (!flags.isolation_level.empty())
+    SLIP_RETURN_IF_ERROR(table.Apply({{"isolation.level", flags.isolation_level, "--isolation-level"}}));
+  if (flags.from_beginning) SLIP_RETURN_IF_ERROR(table.Apply({{"auto.offset.reset", kEarliest, "--from-beginning"}}));
+  return absl::OkStatus();
+}
+
+absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) {
+  if (flags.offset.empty()) return absl::OkStatus();
+  if (flags.from_beginning)
+    return absl::InvalidArgumentError("--from-beginning and --offset exclude each other: leave out one of them");
+  if (!flags.partition)
+    return absl::InvalidArgumentError("--offset counts within one partition: name it with --partition");
+  int64_t offset = 0;
+  if (flags.offset == kEarliest) {
+    config.start = kEarliestTimestamp;
+  } else if (flags.offset == kLatest) {
+    config.start = kLatestTimestamp;
+  } else if (absl::SimpleAtoi(flags.offset, &offset) && offset >= 0) {
+    config.offset = Offset{offset};
+  } else {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--offset '", flags.offset, "' is neither a number from 0 on nor earliest or latest"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) {
+  std::string servers;
+  WrittenSecurity secured;
+  ConsumeReaderConfig& config = settings.reader;
+  PropertyTable table = ConsumerProperties(config, servers);
+  AddSecurityProperties(table, secured);
+  SLIP_RETURN_IF_ERROR(ApplyConsumerFlags(flags, table));
+  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(secured);
+  WipeSecurity(secured);
+  if (!security.ok()) return table.Locate(security.status());
+  config.client.security = *std::move(security);
+  SLIP_ASSIGN_OR_RETURN(config.bootstrap,
+                        ReadBootstrapServers(flags.bootstrap_server, servers, table, config.client.security));
+  settings.notice = table.Warnings();
+  return table.Locate(config.Validate());
+}
+
+}  // namespace
+
+void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
+  command
+      .add_option("--bootstrap-server", flags.bootstrap_server, "HOST:PORT of one or more brokers, separated by commas")
+      ->check(NotEmpty());
+  command.add_option("--topic", flags.topic, "topic to read")->required()->check(NotEmpty());
+  command.add_flag("--from-beginning", flags.from_beginning,
+                   "begin with the oldest record; by default only records are read that are written from now on");
+  command.add_option("--partition", flags.partition, "read only this partition")->check(NotNegative());
+  command.add_option("--offset", flags.offset, "begin here in --partition: a number, earliest or latest")
+      ->check(NotEmpty());
+  command.add_option("--max-messages", flags.max_messages, "end after this number of records; -1: no limit")
+      ->default_str("-1");
+  command.add_option("--timeout-ms", flags.timeout_ms, "end when no record has come for this time; -1: no limit")
+      ->default_str("-1");
+  command.add_option("--isolation-level", flags.isolation_level, "same as isolation.level")->check(NotEmpty());
+  command
+      .add_option("--property,--formatter-property", flags.formatter_properties,
+                  "KEY=VALUE: how records are printed; see below")
+      ->allow_extra_args(false);
+  command
+      .add_option("--consumer-property,--command-property", flags.consumer_properties,
+                  "KEY=VALUE: how records are read; see below")
+      ->allow_extra_args(false);
+  command.add_option(
+      "--config,--consumer.config,--command-config", flags.config,
+      "file of KEY=VALUE lines, as for --consumer-property, which wins; TLS and SASL settings as for follow");
+}
+
+std::string ConsumePropertiesHelp() {
+  ConsumeSettings settings;
+  std::string servers;
+  return absl::StrCat(
+      FormatterProperties(settings.lines).Help("--property KEY=VALUE"), "\n",
+      ConsumerProperties(settings.reader, servers).Help("--consumer-property KEY=VALUE, or lines of a --config file"),
+      "\n", kUnitsHelp);
+}
+
+std::vector<SettingDescription> DescribeConsumerSettings() {
+  ConsumeReaderConfig config;
+  std::string servers;
+  return ConsumerProperties(config, servers).Describe([&config] { return config.Validate(); });
+}
+
+std::vector<SettingDescription> DescribeRecordSettings() {
+  RecordFormat lines;
+  return FormatterProperties(lines).Describe([] { return absl::OkStatus(); });
+}
+
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ConsumeFlags& flags) {
+  ConsumeSettings settings;
+  std::string servers;
+  WrittenSecurity secured;
+  PropertyTable formatter = FormatterProperties(settings.lines);
+  SLIP_RETURN_IF_ERROR(ApplyLineFlags(flags.formatter_properties, formatter, kConsumerFlag, SaysHowRecordsAreRead));
+  PropertyTable consumer = ConsumerProperties(settings.reader, servers);
+  AddSecurityProperties(consumer, secured);
+  SLIP_RETURN_IF_ERROR(ApplyConsumerFlags(flags, consumer));
+  if (!flags.bootstrap_server.empty())
+    SLIP_RETURN_IF_ERROR(consumer.Apply({{"bootstrap.servers", flags.bootstrap_server, "--bootstrap-server"}}));
+  SLIP_RETURN_IF_ERROR(consumer.Locate(settings.reader.Validate()));
+  std::vector<SettingInUse> list = formatter.SettingsInUse();
+  const std::vector<SettingInUse> more = consumer.SettingsInUse();
+  list.insert(list.end(), more.begin(), more.end());
+  WipeSecurity(secured);
+  return list;
+}
+
+absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings) {
+  SLIP_RETURN_IF_ERROR(Annotate(ValidateTopicName(flags.topic), "--topic"));
+  settings.reader.topic = flags.topic;
+  settings.reader.partition = flags.partition;
+  PropertyTable formatter = FormatterProperties(settings.lines);
+  SLIP_RETURN_IF_ERROR(ApplyLineFlags(flags.formatter_properties, formatter, kConsumerFlag, SaysHowRecordsAreRead));
+  SLIP_RETURN_IF_ERROR(ReadConsumer(flags, settings));
+  return ReadOffset(flags, settings.reader);
+}
+
+}  // namespace slipstream

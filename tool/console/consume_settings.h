@@ -1,0 +1,44 @@
+// The settings of `slipstream consume`, from its flags, a properties file and the defaults.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <CLI/App.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "settings/properties.h"
+#include "tool/console/consume_format.h"
+#include "tool/console/consume_reader.h"
+
+namespace slipstream {
+
+struct ConsumeFlags {
+  std::string bootstrap_server, topic, config, offset, isolation_level;
+  std::vector<std::string> formatter_properties, consumer_properties;
+  std::optional<int32_t> partition;
+  int64_t max_messages = -1, timeout_ms = -1;  // -1: no limit
+  bool from_beginning = false;
+};
+
+struct ConsumeSettings {
+  ConsumeReaderConfig reader;
+  RecordFormat lines;
+  std::string notice;  // a remark about the settings, to print once; "": none
+};
+
+void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags);
+std::string ConsumePropertiesHelp();
+// For docs/reference/settings.md.
+std::vector<SettingDescription> DescribeConsumerSettings();
+std::vector<SettingDescription> DescribeRecordSettings();
+// Returns the properties for lines, then those of the consumer, and where they are from.
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ConsumeFlags& flags);
+// Reads the config file, then the consumer properties, then the other flags; later ones win. kInvalidArgument names
+// what is wrong, and where.
+absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings);
+
+}  // namespace slipstream

@@ -1,0 +1,44 @@
+// The settings of `slipstream produce`, from its flags, a properties file and the defaults.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <CLI/App.hpp>
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "session/producer/producer_config.h"
+#include "settings/properties.h"
+#include "tool/console/line_records.h"
+
+namespace slipstream {
+
+struct ProduceFlags {
+  std::string bootstrap_server, topic, config;
+  std::string from_log_dir;              // "": lines from standard input
+  bool skips_open_transactions = false;  // of that log dir
+  std::vector<std::string> reader_properties, producer_properties;
+  std::map<std::string, std::string> shortcuts;  // by flag: the values of those that stand for one producer property
+  bool sync = false;
+};
+
+struct ProduceSettings {
+  ProducerConfig producer;
+  LineFormat lines;
+  std::string notice;  // a remark about the settings, to print once; "": none
+};
+
+void AddProduceFlags(CLI::App& command, ProduceFlags& flags);
+std::string ProducePropertiesHelp();
+// For docs/reference/settings.md.
+std::vector<SettingDescription> DescribeProducerSettings();
+std::vector<SettingDescription> DescribeLineSettings();
+// Returns the properties for lines, then those of the producer, and where they are from.
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ProduceFlags& flags);
+// Reads the config file, then the producer properties, then the other flags; later ones win. kInvalidArgument names
+// what is wrong, and where.
+absl::Status ReadSettings(const ProduceFlags& flags, ProduceSettings& settings);
+
+}  // namespace slipstream

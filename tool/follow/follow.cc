@@ -1,0 +1,356 @@
+#include "tool/follow/follow.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/signal_set.hpp>
+
+#include <algorithm>
+#include <csignal>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "fetcher/tier/local_remote_storage.h"
+#include "fetcher/topic_follower.h"
+#include "log/status.h"
+#include "log/task_group.h"
+#include "session/cluster_id.h"
+#include "settings/follow_limits.h"
+#include "settings/follow_settings.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/follow/description_keeper.h"
+#include "tool/follow/follow_progress.h"
+#include "tool/http/status_server.h"
+#include "tool/loading_watch.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/status/follow_status.h"
+#include "tool/stop_signals.h"
+#include "tool/systemd.h"
+#include "tool/time_limit.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+// One run of the command, on the control thread.
+class FollowRun {
+ public:
+  FollowRun(const FollowOptions& options, const FollowSettings& settings, FollowLimits& limits)
+      : options_(options),
+        settings_(settings),
+        until_caught_up_(options.until == "caught-up"),
+        interval_(settings.progress_interval),
+        time_limit_(TimeLimit(options.timeout)),
+        fetchers_(settings.follow.fetcher.num_replica_fetchers),
+        bytes_per_second_(settings.bytes_per_second),
+        quota_(DescribeQuota(settings)),
+        values_(settings.values),
+        limits_(limits),
+        progress_(options.format == "json", settings.progress_partitions_max),
+        signals_(io_, SIGINT, SIGTERM),
+        reload_signal_(io_),
+        tick_(io_) {
+    // SIGHUP reloads the config file. Without one it ends the run.
+    if (options.config.empty())
+      AddHangup(signals_);
+    else
+      reload_signal_.add(SIGHUP);
+  }
+
+  // Reserves the address of --http, so that a port in use is noticed at once.
+  absl::Status BindHttp() {
+    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.http));
+    return absl::OkStatus();
+  }
+
+  // Returns the cluster's id, which is needed before any file is changed; nullopt: interrupted. Call it before Run.
+  absl::StatusOr<std::optional<std::string>> FindCluster(const FollowConfig& config) {
+    ClusterClient cluster(io_, config.bootstrap, config.client);
+    bool interrupted = false;
+    OnSignal([&] {
+      interrupted = true;
+      cluster.Close();
+    });
+    const auto trouble = [this](const absl::Status& why) {
+      progress_.Notice({.kind = NoticeKind::kLeader,
+                        .severity = NoticeSeverity::kWarning,
+                        .text = absl::StrCat(why.message(), "; trying again")});
+    };
+    absl::StatusOr<std::string> id = FindClusterId(io_, cluster, trouble, [this] { signals_.cancel(); });
+    if (interrupted) return std::nullopt;
+    if (!id.ok()) return CannotStart(id.status());
+    return *std::move(id);
+  }
+
+  // kCancelled: interrupted. REQUIRES: before Run.
+  absl::StatusOr<std::unique_ptr<LogManager>> OpenLogs(LogManagerConfig config) {
+    bool interrupted = false;
+    OnSignal([&] { interrupted = true; });
+    LoadingWatch loading(
+        [&] {
+          io_.poll();
+          return interrupted;
+        },
+        [this](const std::string& line) { progress_.Notice({.text = line}); }, std::chrono::steady_clock::now());
+    config.on_loaded = loading.watch();
+    auto opened = LogManager::Open(SystemFileIo(), config);
+    signals_.cancel();
+    io_.poll();
+    io_.restart();
+    if (!interrupted) return opened;
+    if (opened.ok()) (*opened)->Close().IgnoreError();
+    return absl::CancelledError("interrupted");
+  }
+
+  absl::Status Run(LogManager& logs, const FollowConfig& config) {
+    auto follower = TopicFollower::Create(io_, logs, config, [this](NoticeKind, const FollowNotice& notice) {
+      progress_.Notice(notice);
+      if (status_ != nullptr) status_->Note(notice);
+    });
+    if (!follower.ok()) return WithExitCode(follower.status(), ExitCode::kUsage);
+    follower_ = *std::move(follower);
+    if (http_ != nullptr) {
+      status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_);
+      SLIP_RETURN_IF_ERROR(http_->Start(*status_));
+    }
+    OnSignal([this] {
+      TellSystemd("STOPPING=1");
+      keeper_->Close();
+      follower_->Stop();
+    });
+    ReloadOnSignal();
+    if (bytes_per_second_ != kUnlimitedRate) TellOfRate();
+    asio::co_spawn(io_, Watch(), RethrowException{});
+    keeper_ = std::make_unique<DescriptionKeeper>(io_, config, logs);
+    absl::Status result = RunMain(io_, Follow());
+    if (!follower_->started() && !result.ok()) return CannotStart(result);
+    const bool caught_up = until_caught_up_ && follower_->CaughtUp();
+    progress_.Finish(follower_->Snapshot(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");
+    if (result.ok() && !follower_->CaughtUp()) return timed_out_.ok() ? Interrupted() : timed_out_;
+    if (!timed_out_.ok() && !result.ok())
+      progress_.Notice({.severity = NoticeSeverity::kError, .text = std::string(timed_out_.message())});
+    if (absl::IsOutOfRange(result)) result = WithExitCode(result, ExitCode::kGap);
+    return follower_->result_was_reported() ? MarkReported(result) : result;
+  }
+
+  // Returns the outcome of a run that was stopped by a signal.
+  absl::Status Interrupted() const {
+    if (!until_caught_up_) return absl::OkStatus();
+    return absl::CancelledError("interrupted before the copy was caught up");
+  }
+
+ private:
+  asio::awaitable<absl::Status> Follow() {
+    TaskGroup beside(io_);
+    if (!until_caught_up_) beside.Spawn(keeper_->UpdateRegularly());
+    const absl::Status result = co_await follower_->Run(until_caught_up_);
+    if (until_caught_up_ && follower_->CaughtUp()) {
+      const absl::Status described = co_await keeper_->UpdateOnce();
+      if (!described.ok() && !absl::IsCancelled(described))
+        progress_.Notice({.severity = NoticeSeverity::kWarning,
+                          .text = absl::StrCat("the copy may lack topic settings or groups: ", described.message())});
+    }
+    keeper_->Close();
+    co_await beside.WaitForAll();
+    co_return result;
+  }
+
+  // Calls `stop` at the next signal. A signal that arrives while nobody waits is kept for the next call.
+  void OnSignal(std::function<void()> stop) {
+    signals_.async_wait([stop = std::move(stop)](const boost::system::error_code& error, int) {
+      if (!error) stop();
+    });
+  }
+
+  void ReloadOnSignal() {
+    reload_signal_.async_wait([this](const boost::system::error_code& error, int) {
+      if (error) return;
+      Reload();
+      ReloadOnSignal();
+    });
+  }
+
+  // Applies the settings that can change during a run. The others apply from the next start on.
+  void Reload() {
+    const WipeFreedMemory wipe;
+    FollowSettings settings;
+    if (const absl::Status read = ReadSettings(options_, settings); !read.ok()) {
+      TellOfSettings(absl::StrCat("settings stay as they are: ", read.message()), NoticeSeverity::kWarning);
+      settings_trouble_ = true;
+      return;
+    }
+    const bool changed = settings.values != values_;
+    values_ = settings.values;
+    progress_.Notice({.kind = NoticeKind::kSettings,
+                      .text = changed ? "settings are read again" : "settings are read again, as they were",
+                      .ends_trouble = std::exchange(settings_trouble_, false)});
+    const int32_t fetchers = settings.follow.fetcher.num_replica_fetchers;
+    if (settings.follow.scales_fetchers)
+      follower_->ScaleFetchers();
+    else
+      follower_->Resize(fetchers);
+    if (std::exchange(fetchers_, fetchers) != fetchers)
+      TellOfSettings(absl::StrCat("num.replica.fetchers is ", fetchers, " now"));
+    limits_.Apply(settings);
+    if (std::string quota = DescribeQuota(settings); quota != quota_) TellOfSettings(quota_ = std::move(quota));
+    if (std::exchange(bytes_per_second_, settings.bytes_per_second) != settings.bytes_per_second) TellOfRate();
+    follower_->SetLogDirWishes(std::move(settings.follow.log_dir_wishes));
+    if (const std::vector<std::string> held = HeldUntilRestart(settings_, settings); !held.empty())
+      TellOfSettings(absl::StrCat("these changes take effect at the next start: ", absl::StrJoin(held, ", ")),
+                     NoticeSeverity::kWarning);
+  }
+
+  void TellOfSettings(std::string text, NoticeSeverity severity = NoticeSeverity::kInfo) {
+    progress_.Notice({.kind = NoticeKind::kSettings, .severity = severity, .text = std::move(text)});
+  }
+
+  static std::string DescribeQuota(const FollowSettings& settings) {
+    if (settings.throttled_topics.empty()) return "no replica has a quota any more";
+    const std::string rate = settings.quota_bytes_per_second == kUnlimitedRate
+                                 ? std::string("none")
+                                 : HumanBytes(static_cast<double>(settings.quota_bytes_per_second)) + "/s";
+    return absl::StrCat("follower.replication.throttled.rate is ", rate, " now, for ", settings.throttled_topics);
+  }
+
+  void TellOfRate() {
+    const std::string rate = HumanBytes(static_cast<double>(bytes_per_second_));
+    TellOfSettings(bytes_per_second_ == kUnlimitedRate ? std::string("not throttled any more")
+                                                       : absl::StrCat("throttled to ", rate, "/s"));
+  }
+
+  std::vector<LaggingPartition> Lagging() const {
+    std::vector<LaggingPartition> lagging;
+    for (const PartitionSnapshot& each : follower_->PartitionSnapshots())
+      if (each.lag != 0)
+        lagging.push_back(
+            {.name = each.partition.ToString(), .lag = each.lag, .state = std::string(NameOf(each.state))});
+    if (lagging.empty() && follower_->moving())
+      lagging.push_back({.name = "moving partitions between log dirs", .lag = std::nullopt, .state = "not done"});
+    return lagging;
+  }
+
+  // Checks every 20 ms whether the copy has caught up, so that a short run ends at once, and prints at the interval.
+  asio::awaitable<void> Watch() {
+    constexpr std::chrono::milliseconds kLook{20};
+    auto print_at = std::chrono::steady_clock::now() + interval_;
+    auto note_at = std::chrono::steady_clock::now();
+    for (;;) {
+      tick_.expires_after(std::min(kLook, interval_));
+      co_await tick_.async_wait(kAwait);
+      if (until_caught_up_ && follower_->CaughtUp() && !follower_->moving()) follower_->Stop();
+      if (!ready_ && follower_->started()) {
+        ready_ = true;
+        TellSystemd("READY=1");
+      }
+      const auto now = std::chrono::steady_clock::now();
+      if (time_limit_ != std::chrono::milliseconds(0) && timed_out_.ok() && now - began_ >= time_limit_) {
+        timed_out_ = NotCaughtUp(options_.timeout, Lagging());
+        follower_->Stop();
+      }
+      if (status_ != nullptr && now >= note_at) {
+        status_->NoteChanges();
+        note_at = now + std::chrono::seconds(1);
+      }
+      if (now < print_at) continue;
+      // Skips lines that were due while the thread was busy.
+      while (print_at <= now) print_at += interval_;
+      progress_.Print(*follower_);
+    }
+  }
+
+  const FollowOptions& options_;
+  const FollowSettings& settings_;  // the ones at the start
+  const bool until_caught_up_;
+  const std::chrono::milliseconds interval_;
+  const std::chrono::milliseconds time_limit_;  // zero: none
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  absl::Status timed_out_;  // OK: the time is not over
+  int32_t fetchers_;
+  int64_t bytes_per_second_;
+  std::string quota_;                          // as printed last
+  std::map<std::string, std::string> values_;  // as read last
+  bool settings_trouble_ = false;              // the last reload failed
+  bool ready_ = false;                         // systemd knows that partitions are copied
+  FollowLimits& limits_;
+  FollowProgress progress_;
+  asio::io_context io_{1};
+  asio::signal_set signals_, reload_signal_;
+  asio::steady_timer tick_;
+  std::unique_ptr<TopicFollower> follower_;
+  std::unique_ptr<DescriptionKeeper> keeper_;
+  std::unique_ptr<FollowStatus> status_;  // nullptr: no --http
+  std::unique_ptr<StatusServer> http_;
+};
+
+}  // namespace
+
+void AddFollowFlags(CLI::App& command, FollowOptions& options) {
+  command
+      .add_option("--bootstrap-server", options.bootstrap_server,
+                  "HOST:PORT of one or more brokers, separated by commas")
+      ->check(NotEmpty());
+  // allow_extra_args(false): a further word after one of these flags is a mistake, not another value.
+  command
+      .add_option("--topic", options.topics,
+                  "regular expression for whole topic names, or several separated by commas; may be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  command
+      .add_option(
+          "--log-dir", options.log_dirs,
+          "directory of the copy, created if missing; may be repeated: partitions are then spread over all of them")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  CLI::Option* const until =
+      command
+          .add_option("--until", options.until,
+                      "caught-up: stop when the copy has everything that the leaders had at the start")
+          ->transform(OneOf({"caught-up"}));
+  AddTimeoutFlag(command, until, options.timeout);
+  command.add_option("--throttle", options.throttle, "average rate limit, such as 50MB/s")->check(NotEmpty());
+  command.add_option("--property", options.properties, "KEY=VALUE; see below")->allow_extra_args(false);
+  command
+      .add_option("--config", options.config,
+                  "file of KEY=VALUE lines; --property wins; read again at SIGHUP, which applies num.replica.fetchers, "
+                  "throttle, follower.replication.throttled.*, replica.log.dirs and "
+                  "replica.alter.log.dirs.io.max.bytes.per.second")
+      ->check(NotEmpty());
+  AddHttpFlag(command, options.http);
+  command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
+}
+
+absl::Status RunFollow(const FollowOptions& options) {
+  FollowSettings settings;
+  absl::Status read = RefuseSecretFlags(options.properties);
+  if (const WipeFreedMemory wipe; read.ok()) read = ReadSettings(options, settings);
+  if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+  for (const std::string& notice : settings.notices) PrintTrouble(notice);
+  if (const std::string warning = WarnOfPrivateTmp(settings.logs.log_dirs); !warning.empty()) PrintTrouble(warning);
+  std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
+  LocalRemoteStorage remote_storage(SystemFileIo(), settings.remote_log_storage_dir);
+  if (!settings.remote_log_storage_dir.empty()) settings.follow.fetcher.remote_storage = &remote_storage;
+  std::unique_ptr<LogManager> logs;  // outlives the run, after an exception too: fetcher threads use the logs
+  FollowLimits limits(settings, std::chrono::steady_clock::now());
+  limits.GiveTo(settings.follow);
+  FollowRun run(options, settings, limits);
+  SLIP_RETURN_IF_ERROR(run.BindHttp());
+  SLIP_ASSIGN_OR_RETURN(std::optional<std::string> cluster_id, run.FindCluster(settings.follow));
+  if (!cluster_id) return run.Interrupted();
+  settings.logs.cluster_id = *std::move(cluster_id);
+  settings.logs.identity_is_final = false;  // the follower writes it with the first partition
+  auto opened = run.OpenLogs(settings.logs);
+  if (absl::IsCancelled(opened.status())) return run.Interrupted();
+  if (!opened.ok()) return WithExitCode(opened.status(), ExitCode::kCannotStart);
+  logs = *std::move(opened);
+  for (const std::string& notice : logs->LoadNotices()) PrintTrouble(notice);
+  const absl::Status followed = run.Run(*logs, settings.follow);
+  const absl::Status closed = logs->Close();
+  return followed.ok() ? closed : followed;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,201 @@
+#include "tool/mirror/link_command.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
+
+#include <chrono>
+#include <cstdio>
+#include <memory>
+#include <utility>
+
+#include "link/cut_over.h"
+#include "link/link.h"
+#include "link/link_cluster.h"
+#include "link/lost_link.h"
+#include "log/status.h"
+#include "tool/broker/broker_run.h"
+#include "tool/exit_code.h"
+#include "tool/mirror/link_control.h"
+#include "tool/mirror/mirror_progress.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/status/link_status.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kPromote[] = "promote", kDryRun[] = " --dry-run", kWithoutSource[] = " --without-source";
+// After the cut-over, so that consumers which still ask this broker learn of the new leaders.
+constexpr std::chrono::seconds kSendConsumersOn{5};
+
+absl::Status CheckFlags(const MirrorFlags& flags) {
+  for (const auto& [flag, is_missing] :
+       {std::pair("--source", flags.source.empty()), std::pair("--target-config", flags.target_config.empty()),
+        std::pair("--topic", flags.topics.empty())})
+    if (is_missing) return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
+  for (const auto& [flag, is_there] :
+       {std::pair("--config", !flags.config.empty()), std::pair("--target", !flags.target.empty()),
+        std::pair("--acls", flags.acls), std::pair("--group-id", !flags.group_id.empty()),
+        std::pair("--until", !flags.until.empty()), std::pair("--start-at", !flags.start_at.empty()),
+        std::pair("--uncopied-dir", !flags.uncopied_dir.empty()),
+        std::pair("--topic-config", !flags.topic_configs.empty()), std::pair("--dry-run", flags.dry_run)})
+    if (is_there) return absl::InvalidArgumentError(absl::StrCat(flag, " cannot be used with --mode link"));
+  return absl::OkStatus();
+}
+
+class LinkTask final : public BrokerTask {
+ public:
+  LinkTask(LinkConfig config, BrokerId self, bool json) : config_(std::move(config)), self_(self), progress_(json) {}
+
+  absl::StatusOr<Cluster*> Prepare(const BrokerParts& parts) override {
+    SLIP_RETURN_IF_ERROR(linked_.Open(SystemFileIo(), parts.logs.online_directories()));
+    cluster_.emplace(parts.member, self_, linked_);
+    parts_.emplace(parts.io, self_, parts.member, parts.catalog, parts.logs, parts.queue, linked_);
+    link_.emplace(*parts_, config_, [this](const FollowNotice& notice) { progress_.Notice(notice); });
+    status_.emplace(DescribeClusters("", config_.source.bootstrap, config_.target.bootstrap), parts.catalog, self_,
+                    *link_);
+    tick_.emplace(parts.io);
+    end_.emplace(parts.io);
+    return &*cluster_;
+  }
+
+  asio::awaitable<absl::Status> Run() override {
+    const absl::StatusOr<std::shared_ptr<LinkControl>> control = LinkControl::Start(
+        parts_->io, parts_->catalog.log_dir(),
+        [this](std::string command, LinkControl::Tell tell) { return Promote(std::move(command), std::move(tell)); });
+    if (!control.ok()) co_return WithExitCode(control.status(), ExitCode::kCannotStart);
+    PrintEverySecond();
+    const absl::Status result = co_await link_->Run();
+    (*control)->Close();
+    tick_->cancel();
+    end_->cancel();
+    stopped_ = true;
+    // The command uses partitions, which are closed after this.
+    InterruptibleSleep pause(parts_->io.get_executor());
+    while (is_promoting_) co_await pause.For(std::chrono::milliseconds(10));
+    progress_.Finish(link_->Totals(), result.ok() ? "stopped" : "failed");
+    co_return result.ok() || absl::IsCancelled(result) ? absl::OkStatus() : CannotStart(result);
+  }
+
+  void Stop() override { link_->Stop(); }
+
+  StatusSource* status() override { return &*status_; }
+
+  bool leaves_for_good() const override { return promoted_; }
+
+  bool LeadsAlone(const std::string& topic) const { return link_->LeadsAlone(topic); }
+
+ private:
+  asio::awaitable<absl::Status> Promote(std::string command, LinkControl::Tell tell) {
+    absl::string_view flags = command;
+    const bool is_known = absl::ConsumePrefix(&flags, kPromote);
+    const bool without_source = absl::ConsumePrefix(&flags, kWithoutSource);
+    const bool dry_run = absl::ConsumePrefix(&flags, kDryRun);
+    if (!is_known || !flags.empty())
+      co_return absl::InvalidArgumentError("unknown command: use the link's own release");
+    if (promoted_) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to end");
+    CutOver cut_over(*parts_, *link_, without_source, [this, tell = std::move(tell)](const std::string& line) {
+      progress_.Notice({.text = line});
+      tell(line);
+    });
+    is_promoting_ = true;
+    absl::Status result;  // GCC 12 destroys the result of a conditional expression with co_await twice
+    if (dry_run)
+      result = co_await cut_over.Plan();
+    else
+      result = co_await cut_over.Run();
+    is_promoting_ = false;
+    promoted_ = result.ok() && !dry_run;
+    if (!promoted_) co_return result;
+    end_->expires_after(kSendConsumersOn);
+    end_->async_wait([this](const boost::system::error_code& error) {
+      if (!error) link_->Stop();
+    });
+    co_return absl::OkStatus();
+  }
+
+  void PrintEverySecond() {
+    tick_->expires_after(std::chrono::seconds(1));
+    tick_->async_wait([this](const boost::system::error_code& error) {
+      if (error || stopped_) return;
+      progress_.Print(link_->Totals());
+      PrintEverySecond();
+    });
+  }
+
+  const LinkConfig config_;
+  const BrokerId self_;
+  MirrorProgress progress_;
+  LinkedTopics linked_;
+  std::optional<LinkParts> parts_;
+  std::optional<LinkCluster> cluster_;
+  std::optional<Link> link_;
+  std::optional<LinkStatus> status_;
+  std::optional<asio::steady_timer> tick_, end_;
+  bool stopped_ = false, is_promoting_ = false, promoted_ = false;
+};
+
+// Reads the file of the link's broker.
+absl::StatusOr<JoinSettings> ReadTargetConfig(const std::string& path) {
+  const WipeFreedMemory wipe;
+  return ReadJoinSettings({.config = path, .properties = {}, .mode = "member", .http = {}});
+}
+
+}  // namespace
+
+absl::Status RunLink(const MirrorFlags& flags) {
+  absl::Status checked = CheckFlags(flags);
+  LinkConfig config;
+  if (const WipeFreedMemory wipe; checked.ok()) checked = ReadSourceFlags(flags, config);
+  if (!checked.ok()) return WithExitCode(checked, ExitCode::kUsage);
+  absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
+  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
+  for (const std::string& notice : settings->notices) PrintTrouble(notice);
+  config.gap_policy = flags.gap_policy();
+  config.failback = flags.failback;
+  config.target.client = settings->member.replicas.client;
+  config.target.bootstrap = settings->member.controllers;
+  settings->member.auto_create_topics = false;  // a client may ask for a copy before the link has created it
+  const absl::StatusOr<bool> has_copies = LinkedTopics::AnyIn(SystemFileIo(), settings->logs.log_dirs);
+  if (has_copies.ok() && !*has_copies) {  // else the start says what is wrong
+    asio::io_context io;
+    LostLink lost(io, settings->member, [](const std::string& line) { PrintTrouble(line); });
+    checked = RunMain(io, lost.CheckNothingIsLost());
+    if (!checked.ok()) return CannotStart(checked);
+  }
+  LinkTask task(std::move(config), settings->member.broker, flags.format == "json");
+  settings->member.transfers_leaders = false;  // the link gives away whatever it does not copy
+  settings->member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
+  settings->member.replicas.leads_alone = [&task](const std::string& topic) { return task.LeadsAlone(topic); };
+  return BrokerRun(*std::move(settings), flags.http, "link", &task).Run();
+}
+
+absl::Status RunPromote(const PromoteFlags& flags) {
+  const absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
+  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
+  const std::string command =
+      absl::StrCat(kPromote, flags.without_source ? kWithoutSource : "", flags.dry_run ? kDryRun : "");
+  absl::Status called;
+  for (const std::filesystem::path& log_dir : settings->logs.log_dirs) {  // the first one may be offline
+    called = CallLink(log_dir, command);
+    if (!absl::IsNotFound(called)) break;
+  }
+  if (!absl::IsNotFound(called)) return called;
+  // A link with records only has to be started again: it may have more of them than the others.
+  const absl::StatusOr<bool> has_link = LinkedTopics::AnyIn(SystemFileIo(), settings->logs.log_dirs);
+  if (!has_link.ok()) return WithExitCode(has_link.status(), ExitCode::kCannotStart);
+  if (!*has_link && flags.without_source) {
+    asio::io_context io;
+    LostLink lost(io, settings->member, [](const std::string& line) {
+      PrintTo(stdout, "{}\n", line);
+      std::fflush(stdout);
+    });
+    const absl::Status promoted = RunMain(io, lost.Run(flags.dry_run));
+    if (!absl::IsNotFound(promoted)) return promoted;
+    called = absl::NotFoundError(absl::StrCat(called.message(), "; ", promoted.message()));
+  }
+  return WithExitCode(called, ExitCode::kCannotStart);
+}
+
+}  // namespace slipstream

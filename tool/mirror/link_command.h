@@ -1,0 +1,15 @@
+// `slipstream mirror --mode link`: joins the target cluster as a broker and leads exact copies of the source's topics.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include "tool/mirror/mirror_flags.h"
+
+namespace slipstream {
+
+// Runs until SIGINT or SIGTERM, or until RunPromote has ended the link.
+absl::Status RunLink(const MirrorFlags& flags);
+// Lets the running link hand its topics over to the target's own brokers.
+absl::Status RunPromote(const PromoteFlags& flags);
+
+}  // namespace slipstream

@@ -1,0 +1,329 @@
+#include "tool/mirror/mirror_command.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/signal_set.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/mirror.h"
+#include "settings/follow_settings.h"
+#include "settings/mirror/mirror_properties.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/http/status_server.h"
+#include "tool/mirror/link_command.h"
+#include "tool/mirror/mirror_progress.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/status/mirror_status.h"
+#include "tool/stop_signals.h"
+#include "tool/systemd.h"
+#include "tool/time_limit.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+absl::Status WithMirrorExitCode(const absl::Status& status, bool started) {
+  if (absl::IsUnauthenticated(status)) return WithExitCode(status, ExitCode::kAuthentication);
+  if (absl::IsInvalidArgument(status)) return WithExitCode(status, ExitCode::kUsage);
+  if (!started) return WithExitCode(status, ExitCode::kCannotStart);
+  if (absl::IsOutOfRange(status))
+    return WithExitCode(absl::OutOfRangeError(absl::StrCat(
+                            status.message(), "; start again with --on-gap continue to copy the records after them")),
+                        ExitCode::kGap);
+  return status;
+}
+
+absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
+  const WipeFreedMemory wipe;
+  MirrorFlows flows;
+  if (!flags.config.empty()) {
+    SLIP_ASSIGN_OR_RETURN(flows, ReadMirrorProperties(flags.config));
+  } else {
+    for (const auto& [flag, is_there] :
+         {std::pair("--source", !flags.source.empty()), std::pair("--target", !flags.target.empty()),
+          std::pair("--topic", !flags.topics.empty())})
+      if (!is_there)
+        return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
+    SLIP_RETURN_IF_ERROR(ReadMirrorFlags(flags, flows.flows.emplace_back().config));
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::vector<StartAt> start_at, ReadStartFlags(flags));
+  for (MirrorFlow& flow : flows.flows) {
+    SLIP_RETURN_IF_ERROR(ReadThrottle(flags, flow.config));
+    flow.config.gap_policy = flags.gap_policy();
+    flow.config.uncopied_dir = UncopiedDir(flags);
+    if (!start_at.empty()) flow.config.start_at = start_at;  // else that of the file
+    if (!flags.group_id.empty())
+      flow.config.group_id = flow.name.empty() ? flags.group_id : absl::StrCat(flags.group_id, ".", flow.name);
+  }
+  return flows;
+}
+
+// One run of the command: a mirror for each flow, all on one thread.
+class MirrorRun {
+ public:
+  MirrorRun(const MirrorFlags& flags, MirrorFlows flows)
+      : flags_(flags),
+        until_caught_up_(flags.until == "caught-up"),
+        json_(flags.format == "json"),
+        http_setting_(flows.http),
+        http_address_(flags.http.empty() ? flows.http : flags.http),
+        progress_(json_),
+        signals_(io_, SIGINT, SIGTERM),
+        reload_signal_(io_),
+        tick_(io_),
+        time_limit_(io_) {
+    // SIGHUP reads the file again. Without a file it ends the run.
+    if (flags.config.empty())
+      AddHangup(signals_);
+    else
+      reload_signal_.add(SIGHUP);
+    const bool several = flows.flows.size() > 1;
+    for (MirrorFlow& flow : flows.flows) {
+      const auto notice = [this, name = several ? flow.name + ": " : ""](FollowNotice event) {
+        event.text = name + event.text;
+        progress_.Notice(event);
+      };
+      // Nobody starts a flow again while the others go on.
+      flow.config.waits_for_clusters = several && !until_caught_up_;
+      CopiedClusters clusters = DescribeClusters(flow.name, flow.config.source.bootstrap, flow.config.target.bootstrap);
+      const int64_t rate = flow.config.bytes_per_second;
+      auto mirror = std::make_unique<Mirror>(io_, std::move(flow.config), notice);
+      status_.Add(std::move(clusters), *mirror);
+      mirrors_.push_back({flow.name, std::move(mirror), std::move(flow), kUnlimitedRate});
+      TellOfRate(mirrors_.back(), rate);
+    }
+  }
+
+  absl::Status Run() {
+    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, http_address_));
+    if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
+    signals_.async_wait([this](const boost::system::error_code& error, int) {
+      if (error) return;
+      TellSystemd("STOPPING=1");
+      interrupted_ = true;
+      for (const NamedMirror& each : mirrors_) each.mirror->Stop();
+    });
+    ReloadAtSignal();
+    EndInTime();
+    PrintEverySecond();
+    absl::Status result;
+    size_t running = mirrors_.size();
+    for (const NamedMirror& each : mirrors_) {
+      asio::co_spawn(io_, each.mirror->Run(until_caught_up_),
+                     [&](const std::exception_ptr& thrown, const absl::Status& status) {
+                       if (thrown) std::rethrow_exception(thrown);
+                       --running;
+                       const bool is_first = result.ok();  // it is printed at the end
+                       if (is_first) result = mirrors_.size() > 1 ? Annotate(status, each.name) : status;
+                       if (!status.ok() && (running > 0 || !is_first))
+                         progress_.Notice({.severity = NoticeSeverity::kError,
+                                           .text = absl::StrCat(each.name, " has failed: ", status.message(),
+                                                                running > 0 ? "; the other flows go on" : "")});
+                       if (running == 0) io_.stop();
+                     });
+    }
+    io_.run();
+    const MirrorTotals totals = Totals();
+    const bool started = totals.partitions > 0;
+    if (interrupted_ && !started) return until_caught_up_ ? absl::CancelledError("interrupted") : absl::OkStatus();
+    ReportFailedGroups();
+    if (started)
+      progress_.Finish(totals, !result.ok() ? "failed" : interrupted_ || !timed_out_.ok() ? "stopped" : "caught up");
+    if (!timed_out_.ok() && result.ok()) return timed_out_;
+    if (!timed_out_.ok())
+      progress_.Notice({.severity = NoticeSeverity::kError, .text = std::string(timed_out_.message())});
+    if (!result.ok()) return WithMirrorExitCode(result, started);
+    if (interrupted_ && until_caught_up_) return absl::CancelledError("interrupted before the target was caught up");
+    return absl::OkStatus();
+  }
+
+  absl::Status PrintPlan() {
+    for (const NamedMirror& each : mirrors_) {
+      const absl::StatusOr<std::vector<PlannedTopic>> plan = RunMain(io_, each.mirror->Plan());
+      io_.restart();
+      if (!plan.ok()) return WithMirrorExitCode(plan.status(), false);
+      for (const PlannedTopic& topic : *plan) Print(each.name, topic);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  struct NamedMirror {
+    std::string name;
+    std::unique_ptr<Mirror> mirror;
+    MirrorFlow flow;  // as read at the start; its config is moved into the mirror
+    int64_t bytes_per_second;
+  };
+
+  void Print(const std::string& flow, const PlannedTopic& topic) const {
+    if (json_) {
+      PrintJsonLine({{"type", "topic"},
+                     {"flow", flow},
+                     {"source", topic.source},
+                     {"target", topic.target},
+                     {"partitions", topic.partitions},
+                     {"target_partitions", topic.target_partitions}});
+      return;
+    }
+    const std::string change = topic.target_partitions == 0 ? "would be created"
+                               : topic.target_partitions < topic.partitions
+                                   ? absl::StrCat("has ", topic.target_partitions, ", would get more")
+                                   : "is there";
+    PrintTo(stdout, "{}{} ({} partitions) -> {} ({})\n", flow.empty() ? "" : flow + ": ", topic.source,
+            topic.partitions, topic.target, change);
+  }
+
+  MirrorTotals Totals() const {
+    MirrorTotals all;
+    for (const NamedMirror& each : mirrors_) all += each.mirror->Totals();
+    return all;
+  }
+
+  // At the end of a run that somebody may take for a complete one.
+  void ReportFailedGroups() {
+    if (!until_caught_up_) return;
+    std::vector<std::string> failed;
+    for (const NamedMirror& each : mirrors_)
+      for (const auto& [name, group] : each.mirror->groups())
+        if (group.state == GroupState::kFailed)
+          failed.push_back(each.name.empty() ? name : absl::StrCat(name, " (", each.name, ")"));
+    if (failed.empty()) return;
+    progress_.Notice(
+        {.severity = NoticeSeverity::kError,
+         .text = absl::StrCat("these consumer groups cannot move to the target yet, because not all of their "
+                              "offsets are copied: ",
+                              absl::StrJoin(failed, ", "))});
+  }
+
+  // Returns true once every mirror has found its clusters. One that still has no topic to copy shows this by running
+  // on: it ends if a cluster does not respond in time.
+  bool ClustersAreFound() const {
+    const ClientConfig defaults;
+    const bool time_is_over = std::chrono::steady_clock::now() - began_ > 3 * defaults.bootstrap_timeout;
+    return time_is_over ||
+           std::ranges::none_of(mirrors_, [](const NamedMirror& each) { return each.mirror->partitions().empty(); });
+  }
+
+  void ReloadAtSignal() {
+    reload_signal_.async_wait([this](const boost::system::error_code& error, int) {
+      if (error) return;
+      Reload();
+      ReloadAtSignal();
+    });
+  }
+
+  void Reload() {
+    const WipeFreedMemory wipe;
+    const absl::StatusOr<MirrorFlows> read = ReadFlows(flags_);
+    if (!read.ok()) {
+      progress_.Notice({.severity = NoticeSeverity::kWarning,
+                        .text = absl::StrCat("the settings stay as they are: ", read.status().message())});
+      return;
+    }
+    std::vector<std::string> later;
+    if (read->http != http_setting_) later.emplace_back("http");
+    for (const MirrorFlow& flow : read->flows) {
+      const auto running = std::ranges::find(mirrors_, flow.name, &NamedMirror::name);
+      if (running == mirrors_.end()) {
+        later.push_back(absl::StrCat(flow.name, ".enabled"));
+        continue;
+      }
+      running->mirror->Apply(flow.config);
+      TellOfRate(*running, flow.config.bytes_per_second);
+      for (const std::string& key : SettingsForNextStart(running->flow, flow)) later.push_back(key);
+    }
+    for (const NamedMirror& running : mirrors_)
+      if (std::ranges::find(read->flows, running.name, &MirrorFlow::name) == read->flows.end())
+        later.push_back(absl::StrCat(running.name, ".enabled"));
+    progress_.Notice({.text = absl::StrCat("read ", flags_.config, " again",
+                                           later.empty() ? "" : "; at the next start: ", absl::StrJoin(later, ", "))});
+  }
+
+  // With --timeout.
+  void EndInTime() {
+    if (flags_.timeout.empty()) return;
+    time_limit_.expires_after(TimeLimit(flags_.timeout));
+    time_limit_.async_wait([this](const boost::system::error_code& error) {
+      if (error || std::ranges::all_of(mirrors_, [](const auto& each) { return each.mirror->is_ending(); })) return;
+      std::vector<LaggingPartition> lagging;
+      for (const NamedMirror& each : mirrors_) {
+        for (const auto& [name, partition] : each.mirror->partitions()) {
+          if (!partition->is_copied_here() || partition->caught_up()) continue;
+          const std::optional<int64_t> lag = partition->knows_lag() ? std::optional(partition->lag()) : std::nullopt;
+          lagging.push_back({.name = name.ToString(), .lag = lag, .state = std::string(NameOf(partition->state()))});
+        }
+      }
+      if (lagging.empty() && Totals().partitions > 0)
+        lagging.push_back({.name = "copying the offsets of groups", .lag = std::nullopt, .state = "not done"});
+      timed_out_ = NotCaughtUp(flags_.timeout, std::move(lagging));
+      for (const NamedMirror& each : mirrors_) each.mirror->Stop();
+    });
+  }
+
+  void TellOfRate(NamedMirror& mirror, int64_t bytes_per_second) {
+    if (std::exchange(mirror.bytes_per_second, bytes_per_second) == bytes_per_second) return;
+    const std::string rate =
+        bytes_per_second == kUnlimitedRate
+            ? "not throttled any more"
+            : absl::StrCat("throttled to ", HumanBytes(static_cast<double>(bytes_per_second)), "/s");
+    progress_.Notice(
+        {.kind = NoticeKind::kSettings, .text = mirrors_.size() > 1 ? absl::StrCat(mirror.name, ": ", rate) : rate});
+  }
+
+  void PrintEverySecond() {
+    tick_.expires_after(std::chrono::seconds(1));
+    tick_.async_wait([this](const boost::system::error_code& error) {
+      if (error) return;
+      if (!ready_ && ClustersAreFound()) {
+        ready_ = true;
+        TellSystemd("READY=1");
+      }
+      progress_.Print(Totals());
+      PrintEverySecond();
+    });
+  }
+
+  const MirrorFlags& flags_;
+  const bool until_caught_up_, json_;
+  const std::string http_setting_;  // the file's; --http wins over it
+  const std::string http_address_;  // "": none
+  MirrorProgress progress_;
+  asio::io_context io_{1};
+  asio::signal_set signals_, reload_signal_;
+  asio::steady_timer tick_, time_limit_;
+  absl::Status timed_out_;  // OK: the time is not over
+  std::vector<NamedMirror> mirrors_;
+  MirrorStatus status_;
+  std::unique_ptr<StatusServer> http_;
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  bool ready_ = false;  // systemd knows that the clusters are found
+  bool interrupted_ = false;
+};
+
+}  // namespace
+
+absl::Status RunMirror(const MirrorFlags& flags) {
+  if (flags.mode == "link") return RunLink(flags);
+  if (flags.failback) return WithExitCode(absl::InvalidArgumentError("--failback needs --mode link"), ExitCode::kUsage);
+  absl::StatusOr<MirrorFlows> flows = ReadFlows(flags);
+  if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
+  for (const std::string& notice : flows->notices) PrintTrouble(notice);
+  std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
+  MirrorRun run(flags, *std::move(flows));
+  return flags.dry_run ? run.PrintPlan() : run.Run();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,12 @@
+// `slipstream mirror`: copies topics from one cluster to another.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include "tool/mirror/mirror_flags.h"
+
+namespace slipstream {
+
+absl::Status RunMirror(const MirrorFlags& flags);
+
+}  // namespace slipstream

@@ -1,0 +1,47 @@
+#include "tool/output/copy_figures.h"
+
+#include <absl/strings/str_cat.h>
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "tool/output/human_bytes.h"
+
+namespace slipstream {
+namespace {
+
+double SecondsBetween(std::chrono::steady_clock::time_point from, std::chrono::steady_clock::time_point to) {
+  return std::max(1e-9, std::chrono::duration<double>(to - from).count());
+}
+
+}  // namespace
+
+CopyRates::PerSecond CopyRates::Next(uint64_t bytes, uint64_t records) {
+  const Clock::time_point at = Clock::now();
+  const double seconds = SecondsBetween(last_at_, at);
+  const PerSecond rates{static_cast<double>(bytes - last_bytes_) / seconds,
+                        static_cast<double>(records - last_records_) / seconds};
+  last_at_ = at;
+  last_bytes_ = bytes;
+  last_records_ = records;
+  return rates;
+}
+
+double CopyRates::seconds() const { return SecondsBetween(started_, Clock::now()); }
+
+std::string HumanLag(int64_t lag, size_t unknown) {
+  if (unknown == 0) return absl::StrCat(lag);
+  return lag == 0 ? "unknown" : absl::StrCat("at least ", lag);
+}
+
+std::string DescribeTotals(absl::string_view outcome, const CopyTotals& totals) {
+  const auto bytes = static_cast<double>(totals.bytes);
+  const double gigabytes = bytes / 1e9;
+  const std::string per_gigabyte =
+      gigabytes < 0.01 ? "" : fmt::format(" ({:.2f} per GB)", totals.cpu_seconds / gigabytes);
+  return fmt::format("{}: {}, {} records of {} partitions in {:.2f} s, {}/s, {:.2f} CPU-seconds{}",
+                     std::string(outcome), HumanBytes(bytes), totals.records, totals.partitions, totals.seconds,
+                     HumanBytes(bytes / totals.seconds), totals.cpu_seconds, per_gigabyte);
+}
+
+}  // namespace slipstream

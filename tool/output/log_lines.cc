@@ -1,0 +1,96 @@
+#include "tool/output/log_lines.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <nlohmann/json.hpp>
+
+#include "settings/printable.h"
+#include "tool/flag_checks.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kPartitionsNamedMax = 100;
+
+LogFormat chosen_format = LogFormat::kPlain;
+
+struct LevelNames {
+  const char* text;
+  const char* json;
+  int syslog;
+};
+
+LevelNames NamesOf(LogLevel level) {
+  switch (level) {
+    case LogLevel::kInfo: return {"INFO", "info", 6};
+    case LogLevel::kWarning: return {"WARNING", "warning", 4};
+    case LogLevel::kError: return {"ERROR", "error", 3};
+  }
+  return {"", "", 6};
+}
+
+std::string FormatJson(const LogLine& line, std::chrono::system_clock::time_point now) {
+  nlohmann::json object = {
+      {"time", JsonTime(now)}, {"level", NamesOf(line.level).json}, {"text", std::string(line.text)}};
+  if (!line.partitions.empty()) {
+    object["partitions"] = line.partitions.size();
+    nlohmann::json& names = object["partition_names"];
+    for (size_t i = 0; i < std::min(line.partitions.size(), kPartitionsNamedMax); ++i)
+      names.push_back(line.partitions[i].ToString());
+  }
+  return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+}
+
+// Most texts begin with the partitions that they are about. Once is enough.
+std::string PartitionsFirst(const std::vector<TopicPartition>& partitions, absl::string_view text) {
+  if (partitions.empty()) return std::string(text);
+  const std::string named = partitions.size() == 1 ? Printable(partitions.front().ToString())
+                                                   : absl::StrCat(partitions.size(), " partitions");
+  return absl::StrCat("[", named, "] ", absl::StripPrefix(text, named + ": "));
+}
+
+}  // namespace
+
+std::string FormatLogLine(const LogLine& line, LogFormat format, std::chrono::system_clock::time_point now) {
+  const std::string text = Printable(line.text);
+  switch (format) {
+    case LogFormat::kPlain: return absl::StrCat("slipstream: ", text, "\n");
+    case LogFormat::kText:
+      return absl::StrCat(JsonTime(now), " ", NamesOf(line.level).text, " ", PartitionsFirst(line.partitions, text),
+                          "\n");
+    case LogFormat::kJson: return FormatJson(line, now);
+    case LogFormat::kJournald: return absl::StrCat("<", NamesOf(line.level).syslog, ">", text, "\n");
+  }
+  return "";
+}
+
+void PrintLogLine(const LogLine& line, Importance importance) {
+  PrintText(stderr, FormatLogLine(line, chosen_format, std::chrono::system_clock::now()), importance);
+}
+
+void PrintTrouble(absl::string_view line) { PrintLogLine({.text = line}); }
+
+void AddLogFlags(CLI::App& command, LogFlags& flags) {
+  command
+      .add_option("--log-format", flags.format,
+                  "format of the lines on stderr; text: with time, level and partition; json: an object for each; "
+                  "journald: with the level as journald reads it")
+      ->transform(OneOf({"text", "json", "journald"}));
+  command.add_flag("--quiet", flags.quiet, "print no progress on stdout");
+}
+
+void ApplyLogFlags(const LogFlags& flags) {
+  chosen_format = flags.format == "text"       ? LogFormat::kText
+                  : flags.format == "json"     ? LogFormat::kJson
+                  : flags.format == "journald" ? LogFormat::kJournald
+                                               : LogFormat::kPlain;
+  if (flags.quiet) (void)!std::freopen("/dev/null", "w", stdout);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,29 @@
+// The status of a running backup.
+#pragma once
+
+#include <utility>
+
+#include "backup/backup.h"
+#include "tool/status/run_status.h"
+
+namespace slipstream {
+
+class BackupStatus final : public StatusSource {
+ public:
+  // `backup` and `store` outlive this.
+  BackupStatus(CopiedClusters clusters, const Backup& backup, const ObjectStore& store)
+      : clusters_(std::move(clusters)), backup_(backup), store_(store) {
+    clusters_.target = store.location();
+  }
+
+  RunStatus Status() override;
+  std::optional<CopyState> Copied() const override;
+
+ private:
+  CopiedClusters clusters_;
+  const Backup& backup_;
+  const ObjectStore& store_;
+  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
+};
+
+}  // namespace slipstream

@@ -1,0 +1,97 @@
+#include "tool/status/link_status.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "tool/output/json_line.h"
+#include "tool/status/mirror_status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kSilenceMax{30};
+
+using TimePoint = std::chrono::system_clock::time_point;
+
+// `last`: when the source responded for the last time, or when the link began to ask it. `known`: what is known since.
+void AddSilence(TimePoint last, TimePoint now, const std::string& known, PartitionStatus& status) {
+  if (now - last <= kSilenceMax) return;
+  status.severity = NoticeSeverity::kError;
+  status.reason = absl::StrCat("the source has not responded since ", JsonTime(last), known,
+                               status.reason.empty() ? "" : "; ", status.reason);
+  status.since = last;
+  status.awaits_leader = 1;
+  status.lag = status.lag_bytes = std::nullopt;
+  status.lag_seconds = std::nullopt;
+}
+
+}  // namespace
+
+void AddSourceStatus(const LinkedPartition& copy, TimePoint listening_since, TimePoint now, PartitionStatus& status) {
+  const PartitionStatus of_copy = StatusOf(copy, now);
+  status.awaits_leader = of_copy.awaits_leader;
+  status.source_offset = of_copy.source_offset;
+  status.lag = of_copy.lag;
+  status.lag_bytes = of_copy.lag_bytes;
+  status.lag_seconds = of_copy.lag_seconds;
+  status.bytes = of_copy.bytes;
+  status.records = of_copy.records;
+  status.latency_seconds = of_copy.latency_seconds;
+  if (status.severity == NoticeSeverity::kError) return;  // its own log has failed
+  status.severity = of_copy.severity;
+  status.reason = of_copy.reason;
+  status.since = of_copy.since;
+  if (copy.needs_help()) {
+    status.state = of_copy.state;
+    return;
+  }
+  const std::string known =
+      copy.heard_end ? absl::StrCat(", when the target lacked ", copy.lag_when_heard(), " records") : "";
+  AddSilence(copy.heard_at.value_or(listening_since), now, known, status);
+}
+
+std::optional<CopyState> LinkStatus::Copied() const {
+  const MirrorTotals totals = link_.Totals();
+  return CopyStateOf(totals.bytes, totals.lag, totals.lag_unknown);
+}
+
+RunStatus LinkStatus::Status() {
+  const TimePoint now = std::chrono::system_clock::now();
+  RunStatus status = leader_.Status();
+  status.has_source = true;
+  status.clusters = {clusters_};
+  std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
+  for (const auto& [name, partition] : link_.partitions()) {
+    copies.emplace(partition->target, partition.get());
+    status.bytes += partition->bytes;
+    status.records += partition->records;
+  }
+  for (PartitionStatus& shown : status.partitions) {
+    if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
+      // During a cut-over nothing is copied, and the source is not asked.
+      if (link_.is_copying()) AddSourceStatus(*copy->second, status.started, now, shown);
+      copies.erase(copy);
+    } else if (!link_.IsLinked(shown.partition.topic)) {
+      shown.lag = 0;  // no copy: another broker is about to get it
+    } else if (!link_.has_source()) {
+      AddSilence(status.started, now, "", shown);
+    } else {
+      shown.severity = NoticeSeverity::kWarning;
+      shown.reason = "not copied: the source does not have this partition, or the link leaves it out";
+    }
+  }
+  // Another broker leads them: they were given back, or this broker is about to take the lead.
+  for (const auto& [name, copy] : copies) {
+    PartitionStatus shown = StatusOf(*copy, now);
+    shown.partition = name;
+    shown.target = std::nullopt;
+    status.partitions.push_back(std::move(shown));
+  }
+  std::ranges::sort(status.partitions, {}, &PartitionStatus::partition);
+  return status;
+}
+
+}  // namespace slipstream

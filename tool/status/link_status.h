@@ -1,0 +1,32 @@
+// The status of a running `mirror --mode link`.
+#pragma once
+
+#include <utility>
+
+#include "link/link.h"
+#include "tool/status/lead_status.h"
+#include "tool/status/run_status.h"
+
+namespace slipstream {
+
+// Adds to a partition that the link leads how it stands with the source. `listening_since`: when the link was started.
+// A source that has been silent for 30 s is an error.
+void AddSourceStatus(const LinkedPartition& copy, std::chrono::system_clock::time_point listening_since,
+                     std::chrono::system_clock::time_point now, PartitionStatus& status);
+
+class LinkStatus final : public StatusSource {
+ public:
+  // `topics`, which `broker` leads, and `link` outlive this.
+  LinkStatus(CopiedClusters clusters, const TopicCatalog& topics, BrokerId broker, const Link& link)
+      : clusters_(std::move(clusters)), leader_(topics, broker), link_(link) {}
+
+  RunStatus Status() override;
+  std::optional<CopyState> Copied() const override;
+
+ private:
+  const CopiedClusters clusters_;
+  LeadStatus leader_;
+  const Link& link_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,14 @@
+// The text of GET /metrics, in the format of Prometheus.
+#pragma once
+
+#include <string>
+
+#include "tool/status/run_status.h"
+
+namespace slipstream {
+
+// Metrics that Kafka or MirrorMaker 2 have too are named as Prometheus gets them from their JMX beans; the others begin
+// with slipstream_.
+std::string MetricsText(const RunStatus& status);
+
+}  // namespace slipstream

@@ -1,0 +1,115 @@
+#include "tool/status/mirror_status.h"
+
+#include "log/status.h"
+#include "mirror/source_reader.h"
+#include "tool/status/lag_estimate.h"
+
+namespace slipstream {
+namespace {
+
+// Returns why the partition stands still, or needs help; OK: all is well. A running one may wait for a leader.
+absl::Status ReasonOf(const MirroredPartition& partition) {
+  if (partition.state() != MirrorState::kRunning) return partition.reason();
+  if (!partition.unconfirmed.empty() && !BatchSender::LastFailure(*partition.sender).ok())
+    return Annotate(BatchSender::LastFailure(*partition.sender), "target");
+  if (partition.reader != nullptr && !partition.reader->last_failure().ok())
+    return Annotate(partition.reader->last_failure(), "source");
+  if (const absl::Status waits = partition.ReasonToWait(); !waits.ok()) return waits;
+  return partition.reader == nullptr ? absl::UnavailableError("source: the partition has no leader") : absl::OkStatus();
+}
+
+NoticeSeverity SeverityOf(const MirroredPartition& partition, const absl::Status& reason) {
+  if (partition.needs_help()) return NoticeSeverity::kError;
+  const bool stands_still = partition.state() == MirrorState::kPaused || !reason.ok();
+  return stands_still ? NoticeSeverity::kWarning : NoticeSeverity::kInfo;
+}
+
+// Returns true if the source or the target keeps a partition waiting that is to be copied.
+bool AwaitsLeader(const MirroredPartition& partition, const absl::Status& reason) {
+  const MirrorState state = partition.state();
+  return !reason.ok() && (state == MirrorState::kRunning || state == MirrorState::kFindingPosition);
+}
+
+NoticeSeverity SeverityOf(GroupState state) {
+  return state == GroupState::kFailed ? NoticeSeverity::kError : NoticeSeverity::kInfo;
+}
+
+}  // namespace
+
+PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system_clock::time_point now) {
+  const absl::Status reason = ReasonOf(partition);
+  PartitionStatus status{.partition = partition.source,
+                         .target = partition.target,
+                         .state = NameOf(partition.state()),
+                         .severity = SeverityOf(partition, reason),
+                         .reason = std::string(reason.message()),
+                         .since = partition.since(),
+                         .awaits_leader = AwaitsLeader(partition, reason) ? 1 : 0,
+                         .bytes = partition.bytes,
+                         .records = partition.records};
+  if (partition.copied_to.value >= 0) status.source_offset = partition.copied_to.value;
+  if (partition.target_end.value >= 0) status.log_end_offset = partition.target_end.value;
+  if (partition.latency.count() >= 0) status.latency_seconds = std::chrono::duration<double>(partition.latency).count();
+  if (!partition.knows_lag()) return status;
+  status.high_watermark = partition.source_end->value;
+  status.lag = partition.lag();
+  const CopiedPart copied{partition.bytes, partition.records, partition.last_timestamp};
+  status.lag_bytes = EstimateLagBytes(partition.lag(), copied);
+  if (partition.reached_goal())  // the records of a first copy may be years old
+    status.lag_seconds = EstimateLagSeconds(partition.lag(), copied, partition.behind_since, now);
+  return status;
+}
+
+RunStatus MirrorStatus::Status() {
+  const auto now = std::chrono::system_clock::now();
+  RunStatus status{.command = "mirror", .started = started_};
+  for (const auto& [clusters, mirror] : mirrors_) {
+    status.clusters.push_back(clusters);
+    const MirrorTotals totals = mirror->Totals();
+    status.bytes += totals.bytes;
+    status.records += totals.records;
+    status.partitions.reserve(status.partitions.size() + totals.partitions);
+    for (const auto& [name, partition] : mirror->partitions()) {
+      const bool is_elsewhere = partition->state() == MirrorState::kElsewhere;
+      if (is_elsewhere && mirror->has_share()) continue;  // the status of that mirror has it
+      PartitionStatus& shown = status.partitions.emplace_back(StatusOf(*partition, now));
+      shown.flow = clusters.flow;
+      if (is_elsewhere) {
+        shown.state = NameOf(MirrorState::kFindingPosition);
+        shown.reason = "the target's group coordinator has not said yet which mirror copies this partition";
+        shown.severity = NoticeSeverity::kWarning;
+        shown.awaits_leader = 1;
+      }
+      if (mirror->cluster_trouble().empty() || !shown.reason.empty()) continue;
+      shown.reason = mirror->cluster_trouble();
+      shown.severity = NoticeSeverity::kWarning;
+      shown.awaits_leader = 1;
+    }
+    for (const auto& [name, group] : mirror->groups())
+      status.groups.push_back({.flow = clusters.flow,
+                               .group = name,
+                               .state = NameOf(group.state),
+                               .severity = SeverityOf(group.state),
+                               .reason = group.reason,
+                               .since = group.since});
+  }
+  return status;
+}
+
+std::optional<CopyState> MirrorStatus::Copied() const {
+  MirrorTotals all;
+  for (const auto& [clusters, mirror] : mirrors_) all += mirror->Totals();
+  return CopyStateOf(all.bytes, all.lag, all.lag_unknown);
+}
+
+absl::StatusOr<size_t> MirrorStatus::SetPaused(const TopicPatterns& topics, bool paused) {
+  size_t partitions = 0;
+  for (const auto& [clusters, mirror] : mirrors_) {
+    const absl::StatusOr<size_t> changed = mirror->SetPaused(topics, paused);
+    if (!changed.ok()) return changed.status();
+    partitions += *changed;
+  }
+  return partitions;
+}
+
+}  // namespace slipstream

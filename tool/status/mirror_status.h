@@ -1,0 +1,30 @@
+// The status of running mirrors.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "mirror/mirror.h"
+#include "tool/status/run_status.h"
+
+namespace slipstream {
+
+PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system_clock::time_point now);
+
+// One process may run a mirror for each of several flows.
+class MirrorStatus final : public StatusSource {
+ public:
+  // The mirror outlives this.
+  void Add(CopiedClusters clusters, Mirror& mirror) { mirrors_.emplace_back(std::move(clusters), &mirror); }
+
+  RunStatus Status() override;
+  std::optional<CopyState> Copied() const override;
+  absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) override;
+
+ private:
+  std::vector<std::pair<CopiedClusters, Mirror*>> mirrors_;
+  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
+};
+
+}  // namespace slipstream

@@ -1,0 +1,99 @@
+// How a run of a command stands: the one source of /status, /metrics and `slipstream status`.
+#pragma once
+
+#include <absl/status/statusor.h>
+#include <absl/strings/string_view.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fetcher/follow_notice.h"
+#include "fetcher/topic_patterns.h"
+#include "log/topic_partition.h"
+#include "tool/status/copied_clusters.h"
+#include "tool/status/run_history.h"
+
+namespace slipstream {
+
+// What a command does not know of a partition is nullopt.
+struct PartitionStatus {
+  std::string flow;                                 // of a mirror with a configuration file: "east->west"
+  TopicPartition partition;                         // of a mirror: at the source
+  std::optional<TopicPartition> target;             // of a mirror: where its records go
+  absl::string_view state;                          // a word of docs/reference/json.md; lives as long as the program
+  NoticeSeverity severity = NoticeSeverity::kInfo;  // kWarning: stands still; kError: somebody has to act
+  std::string reason;                               // why it is in this state; "": all is well
+  std::optional<std::chrono::system_clock::time_point> since;
+  std::optional<int32_t> awaits_leader;  // of a copy: 1 while a leader does not respond, or refuses the records; else 0
+  std::optional<int32_t> leader;
+  std::optional<int64_t> log_start_offset, log_end_offset, high_watermark;
+  std::optional<int64_t> source_offset;    // of a mirror: the target has all records below it
+  std::optional<int64_t> lag, lag_bytes;   // in offsets; estimated
+  std::optional<double> lag_seconds;       // estimated
+  std::optional<uint64_t> bytes, records;  // copied by this run
+  std::optional<double> latency_seconds;   // from a record's timestamp to its copy, of the last batch
+  std::optional<uint64_t> size;            // of the log, in bytes
+  // Of a broker's replica: how many the partition has, and how many of them are in the ISR.
+  std::optional<int32_t> replicas, in_sync_replicas;
+  std::optional<int32_t> under_replicated, under_min_isr, at_min_isr;  // of a leader: 1 or 0
+  std::optional<int32_t> in_isr;                                       // of a replica that should be: 1 or 0
+};
+
+struct GroupStatus {
+  std::string flow;
+  std::string group;
+  absl::string_view state;
+  NoticeSeverity severity = NoticeSeverity::kInfo;
+  std::string reason;
+  std::optional<std::chrono::system_clock::time_point> since;
+};
+
+struct BackupFigures {
+  std::optional<std::chrono::system_clock::time_point> newest_moment;  // that can be restored
+  double age_seconds = 0;          // of that moment; without one the time since the start
+  int64_t partitions_lacking = 0;  // in that moment
+  uint64_t spool_bytes = 0;
+  uint64_t moments_held = 0;  // marked for deletion, if they are more than half; else 0
+};
+
+// The replicas of a broker in a cluster.
+struct ReplicaFigures {
+  int64_t leading = 0, under_replicated = 0, under_min_isr = 0, at_min_isr = 0;  // of those that it leads
+  int64_t out_of_sync = 0, offline = 0, failed_followers = 0, max_lag = 0;
+  uint64_t isr_shrinks = 0, isr_expands = 0;  // since the start
+  int64_t offline_log_dirs = 0;
+};
+
+struct RunStatus {
+  absl::string_view command;  // "mirror", "follow", "lead" or "backup"
+  std::chrono::system_clock::time_point started;
+  uint64_t bytes = 0, records = 0;          // copied since the start
+  std::vector<PartitionStatus> partitions;  // by name
+  std::vector<GroupStatus> groups;
+  std::vector<CopiedClusters> clusters;                      // a line for each flow; empty: it copies from none
+  std::vector<std::pair<absl::string_view, double>> gauges;  // further metrics, by their names in Prometheus
+  bool has_source = true;                                    // it copies, so its partitions can be behind
+  std::vector<RunHistory::Sample> history;                   // the server of the status has it
+  std::optional<BackupFigures> backup;
+  std::optional<ReplicaFigures> replicas;
+  std::vector<std::string> not_enforced;  // the cluster's rules that do not hold where this broker leads
+};
+
+// Used on one thread.
+class StatusSource {
+ public:
+  virtual ~StatusSource() = default;
+  virtual RunStatus Status() = 0;
+  // Far cheaper than Status. nullopt: it copies nothing.
+  virtual std::optional<CopyState> Copied() const { return std::nullopt; }
+  // Pauses the partitions of these topics, or resumes them. Returns how many there are, whatever their state was.
+  virtual absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) {
+    (void)topics;
+    return absl::UnimplementedError(paused ? "only a mirror can pause" : "only a mirror can resume");
+  }
+};
+
+}  // namespace slipstream

@@ -1,0 +1,196 @@
+#include "tool/status/status_command.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "log/status.h"
+#include "session/endpoint.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/http/http_client.h"
+#include "tool/output/copy_figures.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kCallMax{30};
+constexpr size_t kRowsMax = 40;
+
+absl::StatusOr<HttpResponse> Call(const ControlFlags& flags, const std::string& path, const std::string& json) {
+  absl::string_view address = flags.http;  // as `--http` prints it, or without the scheme
+  absl::ConsumePrefix(&address, "http://");
+  absl::ConsumeSuffix(&address, "/");
+  const absl::StatusOr<Endpoint> server = ParseEndpoint(address);
+  if (!server.ok()) return WithExitCode(Annotate(server.status(), "--http"), ExitCode::kUsage);
+  absl::StatusOr<HttpResponse> response = CallHttp(*server, path, json, kCallMax);
+  if (!response.ok())
+    return WithExitCode(absl::UnavailableError(
+                            absl::StrCat(response.status().message(), "; is a slipstream running there with --http?")),
+                        ExitCode::kCannotStart);
+  if (response->status == 200) return response;
+  const nlohmann::json body = nlohmann::json::parse(response->body, nullptr, false);
+  const std::string why = body.is_object() && body.contains("error") && body["error"].is_string()
+                              ? body["error"].get<std::string>()
+                              : absl::StrCat("HTTP status ", response->status, ": this is no slipstream");
+  const ExitCode code = response->status == 400 ? ExitCode::kUsage : ExitCode::kRuntime;
+  return WithExitCode(absl::FailedPreconditionError(absl::StrCat(flags.http, ": ", why)), code);
+}
+
+absl::Status RunStatusCommand(const ControlFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(const HttpResponse response, Call(flags, "/status", ""));
+  const nlohmann::json status = nlohmann::json::parse(response.body, nullptr, false);
+  if (!status.is_object() || !status.contains("partition_states"))
+    return absl::FailedPreconditionError(absl::StrCat(flags.http, ": the response is not that of a slipstream"));
+  if (flags.format == "json")
+    PrintTo(stdout, "{}", response.body);
+  else
+    PrintTo(stdout, "{}", StatusTable(status, flags.all ? std::numeric_limits<size_t>::max() : kRowsMax));
+  if (status.value("failed", 0) == 0) return absl::OkStatus();
+  return MarkReported(absl::FailedPreconditionError("partitions have failed"));
+}
+
+absl::Status RunPauseCommand(const ControlFlags& flags, const std::string& action) {
+  const nlohmann::json topics = {{"topics", flags.topics}};
+  const std::string body = topics.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  SLIP_ASSIGN_OR_RETURN(const HttpResponse response, Call(flags, "/" + action, body));
+  const nlohmann::json changed = nlohmann::json::parse(response.body, nullptr, false);
+  PrintTo(stdout, "{}d {} partitions\n", action, changed.is_object() ? changed.value("partitions", 0) : 0);
+  return absl::OkStatus();
+}
+
+using Row = std::vector<std::string>;
+
+std::string Cell(const nlohmann::json& partition, const char* field) {
+  if (!partition.contains(field)) return "";
+  const nlohmann::json& value = partition[field];
+  return value.is_string() ? Printable(value.get<std::string>()) : value.dump();
+}
+
+Row RowOf(const nlohmann::json& partition) {
+  const std::string size = partition.contains("lag_bytes") ? HumanBytes(partition["lag_bytes"].get<double>()) : "";
+  const std::string time =
+      partition.contains("lag_seconds") ? fmt::format("{:.1f} s", partition["lag_seconds"].get<double>()) : "";
+  const std::string isr =
+      partition.contains("replicas") ? Cell(partition, "in_sync_replicas") + "/" + Cell(partition, "replicas") : "";
+  return {Cell(partition, "flow"),
+          Cell(partition, "partition"),
+          Cell(partition, "state"),
+          Cell(partition, "since"),
+          Cell(partition, "lag"),
+          size,
+          time,
+          Cell(partition, "log_end_offset"),
+          isr,
+          Cell(partition, "reason")};
+}
+
+std::string DescribeNewestMoment(const nlohmann::json& status) {
+  if (!status.contains("newest_moment")) return "no moment to restore yet\n";
+  const int lacking = status.value("partitions_lacking", 0);
+  return fmt::format("newest moment to restore: {}, {:.0f} s old{}\n", Cell(status, "newest_moment"),
+                     status.value("newest_moment_age_seconds", 0.0),
+                     lacking > 0 ? fmt::format(", lacks records of {} partitions", lacking) : "");
+}
+
+std::string DescribeReplicas(const nlohmann::json& replicas) {
+  const auto count = [&replicas](const char* field) { return replicas.value(field, int64_t{0}); };
+  return fmt::format(
+      "leads {}: {} under-replicated, {} below the minimum ISR; {} ISR shrinks and {} expansions since the start\n"
+      "own replicas: {} outside the ISR, {} offline, largest lag {}\n",
+      count("leading"), count("under_replicated"), count("under_min_isr"), count("isr_shrinks"), count("isr_expands"),
+      count("out_of_sync"), count("offline"), count("max_lag"));
+}
+
+// Aligns the columns; leaves out those without a value.
+std::string Align(const std::vector<Row>& rows) {
+  std::vector<size_t> widths(rows.front().size());
+  for (size_t column = 0; column < widths.size(); ++column) {
+    const bool used = std::any_of(rows.begin() + 1, rows.end(), [&](const Row& row) { return !row[column].empty(); });
+    for (const Row& row : rows) widths[column] = used ? std::max(widths[column], row[column].size()) : 0;
+  }
+  std::string text;
+  for (const Row& row : rows) {
+    std::string line;
+    for (size_t column = 0; column < widths.size(); ++column)
+      if (widths[column] > 0) line += fmt::format("{:<{}}  ", row[column], widths[column]);
+    text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
+  std::vector<const nlohmann::json*> partitions;
+  for (const nlohmann::json& partition : status["partition_states"]) partitions.push_back(&partition);
+  std::ranges::stable_sort(partitions, {}, [](const nlohmann::json* partition) {
+    const std::string severity = partition->value("severity", "info");
+    return std::pair(severity == "error" ? 0 : severity == "warning" ? 1 : 2, -partition->value("lag", int64_t{0}));
+  });
+  std::string text = fmt::format("{}: {} partitions", status.value("command", ""), partitions.size());
+  if (status.contains("caught_up"))
+    text += fmt::format(", {} caught up, lag {}", status.value("caught_up", 0),
+                        HumanLag(status.value("lag", int64_t{0}), status.value("lag_unknown", size_t{0})));
+  text += fmt::format(", {} failed\n", status.value("failed", 0));
+  for (const nlohmann::json& clusters : status.value("clusters", nlohmann::json::array()))
+    text += fmt::format("{}{} -> {}\n", clusters.contains("flow") ? clusters.value("flow", "") + ": " : "",
+                        clusters.value("source", ""), clusters.value("target", "files"));
+  if (status.contains("newest_moment_age_seconds")) text += DescribeNewestMoment(status);
+  if (status.contains("replicas")) text += DescribeReplicas(status["replicas"]);
+  for (const nlohmann::json& rule : status.value("not_enforced", nlohmann::json::array()))
+    text += fmt::format("not enforced: {}\n", Printable(rule.get<std::string>()));
+  if (partitions.empty()) return text;
+  std::vector<Row> rows = {
+      {"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "ISR", "REASON"}};
+  for (size_t i = 0; i < std::min(rows_max, partitions.size()); ++i) rows.push_back(RowOf(*partitions[i]));
+  text += Align(rows);
+  if (partitions.size() > rows_max)
+    text += fmt::format("and {} more; --all lists them\n", partitions.size() - rows_max);
+  const nlohmann::json groups = status.value("groups", nlohmann::json::array());
+  if (groups.empty()) return text;
+  rows = {{"FLOW", "GROUP", "STATE", "SINCE", "REASON"}};
+  for (const nlohmann::json& group : groups)
+    rows.push_back(
+        {Cell(group, "flow"), Cell(group, "group"), Cell(group, "state"), Cell(group, "since"), Cell(group, "reason")});
+  return text + "\n" + Align(rows);
+}
+
+void AddControlCommands(CLI::App& app, ControlFlags& flags,
+                        const std::function<void(std::function<absl::Status()>)>& choose) {
+  const auto add_http = [&flags](CLI::App& command) {
+    command.add_option("--http", flags.http, "the --http address of the running program")
+        ->required()
+        ->check(NotEmpty());
+  };
+  CLI::App* const status =
+      app.add_subcommand("status", "show the state of a running mirror, follow, backup, lead or join");
+  add_http(*status);
+  status->add_flag("--all", flags.all, "list every partition");
+  status->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+  status->footer("The exit code is 1 if a partition has failed.");
+  status->callback([&flags, choose] { choose([&flags] { return RunStatusCommand(flags); }); });
+  for (const std::string action : {"pause", "resume"}) {
+    CLI::App* const command = app.add_subcommand(
+        action, action == "pause" ? "pause topics of a running mirror"
+                                  : "resume paused topics of a running mirror, and retry failed ones");
+    add_http(*command);
+    command
+        ->add_option("--topic", flags.topics,
+                     "regular expression for whole topic names at the source, or several separated by commas; may be "
+                     "repeated")
+        ->required()
+        ->allow_extra_args(false)
+        ->check(NotEmpty());
+    command->callback(
+        [&flags, choose, action] { choose([&flags, action] { return RunPauseCommand(flags, action); }); });
+  }
+}
+
+}  // namespace slipstream

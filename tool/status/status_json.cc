@@ -1,0 +1,191 @@
+#include "tool/status/status_json.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "tool/output/json_line.h"
+
+namespace slipstream {
+namespace {
+
+// Writes the fields of one JSON object. Ten thousand partitions take milliseconds, a tree of JSON values ten times
+// that.
+class ObjectWriter {
+ public:
+  explicit ObjectWriter(std::string& json) : json_(json) { json_ += '{'; }
+  ~ObjectWriter() { json_ += '}'; }
+  ObjectWriter(const ObjectWriter&) = delete;
+  ObjectWriter& operator=(const ObjectWriter&) = delete;
+
+  void Name(absl::string_view name) {
+    absl::StrAppend(&json_, first_ ? "\"" : ",\"", name, "\":");
+    first_ = false;
+  }
+  void Text(absl::string_view name, absl::string_view text) {
+    Name(name);
+    AppendJsonString(json_, text);
+  }
+  void Time(absl::string_view name, std::chrono::system_clock::time_point time) { Text(name, JsonTime(time)); }
+  template <typename Number>
+  void Value(absl::string_view name, Number number) {
+    Name(name);
+    absl::StrAppend(&json_, number);
+  }
+  template <typename Number>
+  void ValueIfKnown(absl::string_view name, const std::optional<Number>& number) {
+    if (number) Value(name, *number);
+  }
+
+ private:
+  std::string& json_;
+  bool first_ = true;
+};
+
+void WriteState(ObjectWriter& object, absl::string_view state, NoticeSeverity severity, const std::string& reason,
+                const std::optional<std::chrono::system_clock::time_point>& since) {
+  object.Text("state", state);
+  object.Text("severity", NameOf(severity));
+  if (!reason.empty()) object.Text("reason", reason);
+  if (since) object.Time("since", *since);
+}
+
+void WritePartition(std::string& json, const PartitionStatus& partition) {
+  ObjectWriter object(json);
+  if (!partition.flow.empty()) object.Text("flow", partition.flow);
+  object.Text("partition", partition.partition.ToString());
+  if (partition.target) object.Text("target", partition.target->ToString());
+  WriteState(object, partition.state, partition.severity, partition.reason, partition.since);
+  object.ValueIfKnown("leader", partition.leader);
+  object.ValueIfKnown("source_offset", partition.source_offset);
+  object.ValueIfKnown("log_start_offset", partition.log_start_offset);
+  object.ValueIfKnown("log_end_offset", partition.log_end_offset);
+  object.ValueIfKnown("high_watermark", partition.high_watermark);
+  object.ValueIfKnown("lag", partition.lag);
+  object.ValueIfKnown("lag_bytes", partition.lag_bytes);
+  object.ValueIfKnown("lag_seconds", partition.lag_seconds);
+  object.ValueIfKnown("latency_seconds", partition.latency_seconds);
+  object.ValueIfKnown("bytes", partition.bytes);
+  object.ValueIfKnown("records", partition.records);
+  object.ValueIfKnown("size", partition.size);
+  object.ValueIfKnown("replicas", partition.replicas);
+  object.ValueIfKnown("in_sync_replicas", partition.in_sync_replicas);
+  if (partition.in_isr) object.Value("in_isr", *partition.in_isr == 1 ? "true" : "false");
+}
+
+void WriteReplicaFigures(std::string& json, const ReplicaFigures& replicas) {
+  ObjectWriter object(json);
+  object.Value("leading", replicas.leading);
+  object.Value("under_replicated", replicas.under_replicated);
+  object.Value("under_min_isr", replicas.under_min_isr);
+  object.Value("out_of_sync", replicas.out_of_sync);
+  object.Value("offline", replicas.offline);
+  object.Value("max_lag", replicas.max_lag);
+  object.Value("isr_shrinks", replicas.isr_shrinks);
+  object.Value("isr_expands", replicas.isr_expands);
+  object.Value("offline_log_dirs", replicas.offline_log_dirs);
+}
+
+void WriteName(std::string& json, const std::string& name) { AppendJsonString(json, name); }
+
+void WriteGroup(std::string& json, const GroupStatus& group) {
+  ObjectWriter object(json);
+  if (!group.flow.empty()) object.Text("flow", group.flow);
+  object.Text("group", group.group);
+  WriteState(object, group.state, group.severity, group.reason, group.since);
+}
+
+void WriteClusters(std::string& json, const CopiedClusters& clusters) {
+  ObjectWriter object(json);
+  if (!clusters.flow.empty()) object.Text("flow", clusters.flow);
+  object.Text("source", clusters.source);
+  if (!clusters.target.empty()) object.Text("target", clusters.target);
+}
+
+void WriteRate(std::string& json, const RunHistory::Sample& sample) { absl::StrAppend(&json, sample.bytes_per_second); }
+
+void WriteLag(std::string& json, const RunHistory::Sample& sample) {
+  if (sample.lag)
+    absl::StrAppend(&json, *sample.lag);
+  else
+    json += "null";
+}
+
+template <typename Item>
+void WriteList(std::string& json, const std::vector<Item>& items, void (*write)(std::string&, const Item&),
+               absl::string_view separator = ",\n") {
+  json += '[';
+  for (const Item& item : items) {
+    if (&item != &items.front()) absl::StrAppend(&json, separator);
+    write(json, item);
+  }
+  json += ']';
+}
+
+}  // namespace
+
+std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_point now) {
+  constexpr size_t kBytesOfPartition = 320;
+  std::string json;
+  json.reserve(1000 + status.partitions.size() * kBytesOfPartition);
+  int64_t lag = 0, caught_up = 0, failed = 0, lag_unknown = 0;
+  for (const PartitionStatus& partition : status.partitions) {
+    lag += partition.lag.value_or(0);
+    lag_unknown += partition.lag ? 0 : 1;
+    caught_up += partition.severity == NoticeSeverity::kInfo && partition.lag == 0 ? 1 : 0;
+    failed += partition.severity == NoticeSeverity::kError ? 1 : 0;
+  }
+  {
+    ObjectWriter object(json);
+    object.Text("type", "status");
+    object.Time("time", now);
+    object.Text("command", status.command);
+    object.Text("version", SLIPSTREAM_VERSION);
+    object.Time("started", status.started);
+    object.Value("bytes", status.bytes);
+    object.Value("records", status.records);
+    object.Value("partitions", status.partitions.size());
+    if (status.has_source) {
+      object.Value("caught_up", caught_up);
+      object.Value("lag", lag);
+      object.Value("lag_unknown", lag_unknown);
+    }
+    object.Value("failed", failed);
+    if (status.backup) {
+      if (status.backup->newest_moment) object.Time("newest_moment", *status.backup->newest_moment);
+      object.Value("newest_moment_age_seconds", status.backup->age_seconds);
+      object.Value("partitions_lacking", status.backup->partitions_lacking);
+      object.Value("spool_bytes", status.backup->spool_bytes);
+      object.Value("moments_held", status.backup->moments_held);
+    }
+    if (status.replicas) {
+      object.Name("replicas");
+      WriteReplicaFigures(json, *status.replicas);
+    }
+    if (!status.not_enforced.empty()) {
+      object.Name("not_enforced");
+      WriteList(json, status.not_enforced, WriteName, ",");
+    }
+    if (!status.clusters.empty()) {
+      object.Name("clusters");
+      WriteList(json, status.clusters, WriteClusters);
+    }
+    if (!status.history.empty()) {
+      object.Name("history");
+      ObjectWriter history(json);
+      history.Value("interval_seconds", RunHistory::kInterval.count());
+      history.Name("bytes_per_second");
+      WriteList(json, status.history, WriteRate, ",");
+      history.Name("lag");
+      WriteList(json, status.history, WriteLag, ",");
+    }
+    object.Name("partition_states");
+    WriteList(json, status.partitions, WritePartition);
+    object.Name("groups");
+    WriteList(json, status.groups, WriteGroup);
+  }
+  json += '\n';
+  return json;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,119 @@
+#include "tool/verify/partition_choice.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "fetcher/follow/name_pattern.h"
+#include "log/status.h"
+#include "tool/exit_code.h"
+
+namespace slipstream {
+namespace {
+
+// Returns the partitions whose topics are wanted. REQUIRES: `partitions` are sorted, so that each topic is checked
+// once.
+absl::StatusOr<std::vector<TopicPartition>> WantedOf(const std::vector<TopicPartition>& partitions,
+                                                     const TopicFilter& filter) {
+  std::vector<TopicPartition> wanted;
+  const std::string* topic = nullptr;
+  bool topic_wanted = false;
+  for (const TopicPartition& partition : partitions) {
+    if (topic == nullptr || *topic != partition.topic) {
+      topic = &partition.topic;
+      SLIP_ASSIGN_OR_RETURN(topic_wanted, filter.Wants(*topic));
+    }
+    if (topic_wanted) wanted.push_back(partition);
+  }
+  return wanted;
+}
+
+absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const TopicFilter& filter) {
+  std::set<std::string> topics;
+  for (const BatchSource* side : {&a, &b})  // a pattern chooses topics of a cluster
+    if (side->is_cluster())
+      for (const TopicPartition& partition : side->partitions()) topics.insert(partition.topic);
+  return WithExitCode(absl::NotFoundError(absl::StrCat("nothing to compare: no partition in A (", a.name(),
+                                                       ") nor in B (", b.name(), ")", filter.ExplainMisses(topics))),
+                      ExitCode::kCannotStart);
+}
+
+// Moves the internal topics from the differences to `left_out`.
+void LeaveOutInternal(PartitionChoice& choice) {
+  std::erase_if(choice.one_sided, [&](const Difference& difference) {
+    const std::string& topic = difference.partition.topic;
+    if (!IsInternalTopic(topic)) return false;
+    if (std::ranges::find(choice.left_out, topic) == choice.left_out.end()) choice.left_out.push_back(topic);
+    return true;
+  });
+}
+
+}  // namespace
+
+absl::Status TopicFilter::Add(const std::string& pattern) {
+  SLIP_ASSIGN_OR_RETURN(TopicPatterns patterns, TopicPatterns::Parse({pattern}));
+  patterns_.push_back(std::move(patterns));
+  for (const std::string& part : SplitPatterns(pattern))
+    names_internal_ = names_internal_ || absl::StartsWith(part, "__");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> TopicFilter::Wants(const std::string& topic) const {
+  // A copy made with .* has no internal topics, so a comparison with .* must not expect them.
+  if (!patterns_.empty() && IsInternalTopic(topic) && !names_internal_) return false;
+  for (const TopicPatterns& patterns : patterns_) {
+    const absl::StatusOr<bool> matches = patterns.Matches(topic);
+    if (!matches.ok()) return WithExitCode(matches.status(), ExitCode::kUsage);
+    if (!*matches) return false;
+  }
+  return true;
+}
+
+std::string TopicFilter::ExplainMisses(const std::set<std::string>& topics) const {
+  std::string text;
+  for (const TopicPatterns& patterns : patterns_)
+    for (const std::string& miss :
+         patterns.ExplainMisses({{topics.begin(), topics.end()}, {}}).value_or(std::vector<std::string>{}))
+      absl::StrAppend(&text, "; ", miss);
+  return text;
+}
+
+absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
+                                                 const TopicFilter& filter) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> in_a, WantedOf(a.partitions(), filter));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> in_b, WantedOf(b.partitions(), filter));
+  if (in_a.empty() && in_b.empty()) return NothingToCompare(a, b, filter);
+  PartitionChoice choice;
+  std::ranges::set_intersection(in_a, in_b, std::back_inserter(choice.common));
+  choice.one_sided = FindLacking(in_a, in_b, /*side_is_a=*/true);
+  std::ranges::move(FindLacking(in_b, in_a, /*side_is_a=*/false), std::back_inserter(choice.one_sided));
+  if (!filter.names_internal()) LeaveOutInternal(choice);
+  return choice;
+}
+
+std::vector<Difference> FindLacking(const std::vector<TopicPartition>& side, const std::vector<TopicPartition>& other,
+                                    bool side_is_a) {
+  std::vector<TopicPartition> lacking;
+  std::ranges::set_difference(side, other, std::back_inserter(lacking));
+  std::vector<Difference> found;
+  for (const TopicPartition& partition : lacking) {
+    const auto near = std::ranges::lower_bound(other, TopicPartition{partition.topic, 0});
+    const bool lacks_topic = near == other.end() || near->topic != partition.topic;
+    if (lacks_topic && !found.empty() && found.back().partition.topic == partition.topic) {
+      ++found.back().topic_partitions;
+      continue;
+    }
+    found.push_back({.partition = partition,
+                     .offset = std::nullopt,
+                     .field = "partition",
+                     .a = side_is_a ? "has it" : "lacks it",
+                     .b = side_is_a ? "lacks it" : "has it",
+                     .topic_partitions = lacks_topic ? size_t{1} : 0});
+  }
+  return found;
+}
+
+}  // namespace slipstream

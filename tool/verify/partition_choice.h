@@ -1,0 +1,47 @@
+// Which partitions `verify` compares, and which only one side has.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "fetcher/topic_patterns.h"
+#include "log/topic_partition.h"
+#include "tool/verify/batch_difference.h"
+#include "tool/verify/batch_source.h"
+
+namespace slipstream {
+
+// Chooses topics by the TOPIC-REGEX of each side that is a cluster: every pattern must match the whole name.
+class TopicFilter {
+ public:
+  absl::Status Add(const std::string& pattern);
+  // Returns true if topics such as __consumer_offsets are to be compared: a pattern begins with __.
+  bool names_internal() const { return names_internal_; }
+  // An error, with ExitCode::kUsage, says that a pattern cannot be applied to this name.
+  absl::StatusOr<bool> Wants(const std::string& topic) const;
+  // Explains why the patterns match none of these topics.
+  std::string ExplainMisses(const std::set<std::string>& topics) const;
+
+ private:
+  std::vector<TopicPatterns> patterns_;
+  bool names_internal_ = false;
+};
+
+struct PartitionChoice {
+  std::vector<TopicPartition> common;  // to be compared
+  std::vector<Difference> one_sided;   // one for each topic that a side lacks, and for each single partition
+  std::vector<std::string> left_out;   // internal topics that only one side has: no difference
+};
+
+// Chooses among the partitions of both sides. An error says that neither side has a wanted topic.
+absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b, const TopicFilter& filter);
+
+// Returns what `other` lacks: one difference for each topic of which it has no partition, and for each single partition
+// of the other topics. REQUIRES: both lists are sorted.
+std::vector<Difference> FindLacking(const std::vector<TopicPartition>& side, const std::vector<TopicPartition>& other,
+                                    bool side_is_a);
+
+}  // namespace slipstream

@@ -1,0 +1,254 @@
+#include "tool/verify/record_comparison.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <deque>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/records/outgoing_records.h"
+#include "session/cluster_client.h"
+#include "tool/exit_code.h"
+#include "tool/run_main.h"
+#include "tool/verify/partition_choice.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kRowLength = 16;
+
+struct ReadRecord {
+  Offset offset;
+  RecordFingerprint print;
+  int64_t bytes = 0;  // of key and value
+};
+
+int64_t BytesOf(const Record& record) {
+  return static_cast<int64_t>(record.key.value_or(ByteSpan()).size() + record.value.value_or(ByteSpan()).size());
+}
+
+// The committed records of a partition, in order, up to the end that it had when Begin or ReadNewer was called:
+// producers may write faster than a distant cluster is read.
+class RecordStream {
+ public:
+  RecordStream(PartitionReader& reader, TopicPartition partition) : reader_(reader), partition_(std::move(partition)) {}
+
+  asio::awaitable<absl::Status> Begin() {
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader_.StartOf(partition_));
+    start_ = at_ = start;
+    co_return co_await ReadNewer();
+  }
+  // Makes the records available that were committed since.
+  asio::awaitable<absl::Status> ReadNewer() {
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader_.EndOf(partition_));
+    end_ = end;
+    held_back_ = 0;
+    co_return co_await Fill(1);
+  }
+  // Makes at least `count` records available, or as many as there are.
+  asio::awaitable<absl::Status> Fill(size_t count) {
+    while (records_.size() < count && at_ < end_) {
+      SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await reader_.Read(partition_, at_, exchange_));
+      const absl::Status visited = ForEachCopiedRecord(*data, at_, [&](const Record& record) {
+        if (record.offset < end_) records_.push_back({record.offset, RecordFingerprint::Of(record), BytesOf(record)});
+      });
+      if (!visited.ok()) co_return Annotate(visited, partition_.ToString());
+      const Offset before = at_;
+      for (BatchWalker walker(data->records.bytes); walker.Next();) at_ = std::min(walker.batch().next_offset(), end_);
+      if (at_ > before) continue;
+      held_back_ = end_ - at_;
+      end_ = at_;
+    }
+    co_return absl::OkStatus();
+  }
+  std::deque<ReadRecord>& records() { return records_; }
+  Offset start() const { return start_; }
+  Offset end() const { return at_; }
+  int64_t held_back() const { return held_back_; }  // offsets behind an open transaction
+
+ private:
+  PartitionReader& reader_;
+  FetchExchange exchange_;
+  const TopicPartition partition_;
+  Offset start_, at_, end_;
+  int64_t held_back_ = 0;
+  std::deque<ReadRecord> records_;
+};
+
+// Drops the records before the row that `other` begins with, and returns how many these were. nullopt: there is no such
+// row, and none is dropped.
+asio::awaitable<absl::StatusOr<std::optional<int64_t>>> SkipToStartOf(RecordStream& other, RecordStream& stream) {
+  std::vector<RecordFingerprint> row;
+  for (size_t i = 0; i < std::min(kRowLength, other.records().size()); ++i) row.push_back(other.records()[i].print);
+  if (row.empty()) co_return 0;
+  RecordRowFinder finder(row);
+  for (size_t i = 0;; ++i) {
+    const absl::Status filled = co_await stream.Fill(i + 1);
+    if (!filled.ok()) co_return filled;
+    if (i >= stream.records().size()) co_return std::nullopt;
+    if (!finder.Add(stream.records()[i].print)) continue;
+    const auto skipped = static_cast<std::ptrdiff_t>(i + 1 - row.size());
+    stream.records().erase(stream.records().begin(), stream.records().begin() + skipped);
+    co_return skipped;
+  }
+}
+
+Difference Explain(const TopicPartition& partition, const ReadRecord& a, const ReadRecord& b) {
+  const char* field = a.print.key != b.print.key           ? "key"
+                      : a.print.value != b.print.value     ? "value"
+                      : a.print.headers != b.print.headers ? "headers"
+                                                           : "timestamp";
+  const auto where = [&](const ReadRecord& record) {
+    return absl::StrCat("at offset ", record.offset.value, ", timestamp ", record.print.timestamp.value);
+  };
+  return {partition, a.offset, absl::StrCat("record with another ", field), where(a), where(b)};
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run(TopicPartition in_a,
+                                                                                 TopicPartition in_b) {
+  RecordStream a(a_, in_a), b(b_, in_b);
+  for (RecordStream* stream : {&a, &b}) {
+    absl::Status begun = co_await stream->Begin();
+    if (begun.ok()) begun = co_await stream->Fill(kRowLength);
+    if (!begun.ok()) co_return begun;
+  }
+  if (!a.records().empty() && !b.records().empty() && a.records().front().print != b.records().front().print) {
+    absl::StatusOr<std::optional<int64_t>> skipped = co_await SkipToStartOf(a, b);
+    if (skipped.ok() && !*skipped) {
+      skipped = co_await SkipToStartOf(b, a);
+      // Nothing has expired in B, so it never had them.
+      if (skipped.ok() && *skipped && b.start() == Offset{0})
+        co_return Difference{in_a, a.start(), "beginning", absl::StrCat("has ", **skipped, " more records"),
+                             "begins later"};
+    }
+    if (!skipped.ok()) co_return skipped.status();
+    if (!*skipped) co_return Explain(in_a, a.records().front(), b.records().front());
+  }
+  // Without any record in A there is nothing that says where B's records belong.
+  const bool a_has_expired = a.records().empty() && a.start() > Offset{0};
+  bool a_was_behind = false;
+  for (;;) {
+    for (RecordStream* stream : {&a, &b}) {
+      const absl::Status filled = co_await stream->Fill(1);
+      if (!filled.ok()) co_return filled;
+    }
+    // B's end was read later than A's, so B may have copies of newer records. A has these records now.
+    if (a.records().empty() && !b.records().empty() && !a_has_expired) {
+      a_was_behind = true;
+      const absl::Status read = co_await a.ReadNewer();
+      if (!read.ok()) co_return read;
+    }
+    const size_t both = std::min(a.records().size(), b.records().size());
+    if (both == 0) break;
+    int64_t bytes = 0;
+    for (size_t i = 0; i < both; ++i) {
+      if (a.records()[i].print != b.records()[i].print) co_return Explain(in_a, a.records()[i], b.records()[i]);
+      bytes += a.records()[i].bytes;
+    }
+    const auto done = static_cast<std::ptrdiff_t>(both);
+    a.records().erase(a.records().begin(), a.records().begin() + done);
+    b.records().erase(b.records().begin(), b.records().begin() + done);
+    report_.CountRecords(in_a, static_cast<int64_t>(both), bytes);
+  }
+  const bool a_is_behind = a.records().empty();
+  RecordStream& ahead = a_is_behind ? b : a;
+  if (!ahead.records().empty() && (a_is_behind || !a_was_behind)) {
+    const absl::Status filled = co_await ahead.Fill(std::numeric_limits<size_t>::max());
+    if (!filled.ok()) co_return filled;
+    const auto lag = static_cast<int64_t>(ahead.records().size());
+    const Offset end = (a_is_behind ? a : b).end();
+    if ((a_is_behind && !a_has_expired) || lag > lag_max_.value_or(lag)) {
+      const std::string ends = absl::StrCat("ends at ", end.value),
+                        has_more = absl::StrCat("has ", lag, " more records");
+      co_return Difference{in_a, end, "end", a_is_behind ? ends : has_more, a_is_behind ? has_more : ends};
+    }
+    report_.AddBehind(in_a, a_is_behind, end, lag);
+  }
+  if (const int64_t waiting = a.held_back(); waiting > 0) {
+    if (waiting > lag_max_.value_or(waiting))
+      co_return Difference{in_a, a.end(), "open transaction", absl::StrCat("has ", waiting, " offsets behind it"),
+                           absl::StrCat("ends at ", b.end().value)};
+    report_.AddBehind(in_a, /*in_a=*/false, b.end(), waiting);
+  }
+  report_.CountPartition();
+  co_return std::nullopt;
+}
+
+namespace {
+
+// The partitions of A that are wanted, and those of them that B has, both with A's topic names.
+struct WantedPartitions {
+  std::vector<TopicPartition> in_a, in_b;
+};
+
+absl::StatusOr<WantedPartitions> FindWanted(const ComparedClusters& clusters, const ClusterMetadata& a,
+                                            const ClusterMetadata& b) {
+  WantedPartitions found;
+  for (const auto& [name, topic] : a.topics) {
+    SLIP_ASSIGN_OR_RETURN(const bool wanted, clusters.wanted(name));
+    if (!wanted) continue;
+    for (const auto& [index, leader] : topic.partitions) found.in_a.push_back({name, index});
+    const auto copy = b.topics.find(absl::StrCat(clusters.prefix_in_b, name));
+    if (copy == b.topics.end()) continue;
+    for (const auto& [index, leader] : copy->second.partitions) found.in_b.push_back({name, index});
+  }
+  if (found.in_a.empty())
+    return WithExitCode(absl::NotFoundError("nothing to compare: no topic of A matches the patterns of both sides"),
+                        ExitCode::kCannotStart);
+  return found;
+}
+
+// Returns the error with the partition's name in front, unless it begins with it.
+absl::Status NamePartition(const absl::Status& error, const TopicPartition& partition) {
+  const std::string name = partition.ToString();
+  return absl::StartsWith(error.message(), name) ? error : Annotate(error, name);
+}
+
+// Compares all partitions that both have. Fails if a cluster cannot be reached any more.
+asio::awaitable<absl::Status> Compare(const ComparedClusters& clusters, ClusterClient& a, ClusterClient& b,
+                                      RecordComparison& comparison, VerifyReport& report) {
+  for (ClusterClient* cluster : {&a, &b}) {
+    const absl::Status found = co_await cluster->Bootstrap();
+    if (!found.ok()) co_return CannotStart(found);
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(clusters, a.metadata(), b.metadata()));
+  std::vector<TopicPartition> common;
+  std::ranges::set_intersection(wanted.in_a, wanted.in_b, std::back_inserter(common));
+  report.Begin(common.size(), {});
+  for (const Difference& difference : FindLacking(wanted.in_a, wanted.in_b, /*side_is_a=*/true))
+    report.AddDifference(difference);
+  for (const TopicPartition& partition : common) {
+    // Named, because GCC 12 destroys temporaries with braces in a co_await expression twice.
+    const TopicPartition in_b{absl::StrCat(clusters.prefix_in_b, partition.topic), partition.partition};
+    const absl::StatusOr<std::optional<Difference>> compared = co_await comparison.Run(partition, in_b);
+    if (compared.ok()) {
+      if (*compared) report.AddDifference(**compared);
+      continue;
+    }
+    for (ClusterClient* cluster : {&a, &b}) {
+      const absl::Status reached = co_await cluster->Refresh();
+      if (!reached.ok()) co_return compared.status();
+    }
+    report.AddNotCompared(partition, NamePartition(compared.status(), partition));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int64_t> lag_max, VerifyReport& report) {
+  asio::io_context io(1);
+  ClusterClient a(io, clusters.a, clusters.client_a), b(io, clusters.b, clusters.client_b);
+  PartitionReader read_a(io, clusters.client_a, a.metadata(), "first cluster"),
+      read_b(io, clusters.client_b, b.metadata(), "second cluster");
+  RecordComparison comparison(read_a, read_b, lag_max, report);
+  return RunMain(io, Compare(clusters, a, b, comparison, report));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,49 @@
+// Compares the records of two clusters, wherever they lie: what a mirror keeps, and no more.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "mirror/partition_reader.h"
+#include "mirror/position/record_fingerprint.h"
+#include "session/endpoint.h"
+#include "tool/verify/batch_difference.h"
+#include "tool/verify/verify_report.h"
+
+namespace slipstream {
+
+// Compares keys, values, headers, timestamps and order of committed records. A is the source, B its copy. One side may
+// begin earlier than the other. B may lack up to `lag_max` of the newest records, but must not have more than A.
+class RecordComparison {
+ public:
+  // All outlive this.
+  RecordComparison(PartitionReader& a, PartitionReader& b, std::optional<int64_t> lag_max, VerifyReport& report)
+      : a_(a), b_(b), lag_max_(lag_max), report_(report) {}
+
+  // Returns the first difference; nullopt: there is none.
+  asio::awaitable<absl::StatusOr<std::optional<Difference>>> Run(TopicPartition in_a, TopicPartition in_b);
+
+ private:
+  PartitionReader& a_;
+  PartitionReader& b_;
+  std::optional<int64_t> lag_max_;
+  VerifyReport& report_;
+};
+
+// Where the records of a comparison come from.
+struct ComparedClusters {
+  std::vector<Endpoint> a, b;
+  std::string prefix_in_b;  // of B's topics
+  std::function<absl::StatusOr<bool>(const std::string& topic)> wanted;
+  ClientConfig client_a, client_b;
+};
+
+// Compares all wanted topics of A with B's. The report gets the first difference of each partition, and what B lacks.
+// What A lacks is no difference, because the target of a mirror may have topics of its own.
+absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int64_t> lag_max, VerifyReport& report);
+
+}  // namespace slipstream

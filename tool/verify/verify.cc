@@ -1,0 +1,202 @@
+#include "tool/verify/verify.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "log/status.h"
+#include "settings/follow_settings.h"
+#include "tool/backup/backup_source.h"
+#include "tool/backup/prefixed_source.h"
+#include "tool/end_on_signal.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/output/print.h"
+#include "tool/verify/cluster_source.h"
+#include "tool/verify/comparison.h"
+#include "tool/verify/log_dir_source.h"
+#include "tool/verify/partition_choice.h"
+#include "tool/verify/record_comparison.h"
+#include "tool/verify/verify_report.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+constexpr absl::string_view kClusterScheme = "kafka://";
+
+// A or B as given on the command line.
+struct Side {
+  std::string text;
+  std::vector<Endpoint> brokers;  // empty: log dirs
+  ClientConfig client;            // for the brokers
+  std::optional<BackupSettings> backup;
+};
+
+// Reads `config` as a file of `backup`. nullopt: it is none, such as one of `follow`.
+std::optional<BackupSettings> ReadAsBackupFile(const std::string& config, BackupFlags flags) {
+  const WipeFreedMemory wipe;
+  flags.config = config;
+  BackupSettings settings;
+  if (!ReadSettings(flags, settings).ok() || settings.location.empty()) return std::nullopt;
+  return settings;
+}
+
+absl::StatusOr<Side> ParseSide(const std::string& text, const std::string& config, const BackupFlags& store,
+                               TopicFilter& filter) {
+  Side side{.text = text, .brokers = {}, .client = {}, .backup = ReadAsBackupFile(config, store)};
+  if (NamesBackup(text)) {
+    if (!side.backup) SLIP_RETURN_IF_ERROR(ReadSettings(store, side.backup.emplace()));
+    side.backup->location = text;
+    return side;
+  }
+  const std::optional<BackupSettings> of_backup = std::exchange(side.backup, std::nullopt);
+  absl::string_view rest = text;
+  if (!absl::ConsumePrefix(&rest, kClusterScheme)) {
+    const bool is_there = SystemFileIo().Exists(text);
+    const size_t host_end = std::min(text.find('/'), text.size());
+    if (!is_there && ParseEndpoints(text.substr(0, host_end)).ok())
+      return absl::InvalidArgumentError(absl::StrCat("'", text, "' does not exist; a cluster is written kafka://",
+                                                     text.substr(0, host_end), "/TOPIC-REGEX"));
+    if (absl::StrContains(text, "://"))
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", text, "' is neither a log dir nor kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX nor s3://BUCKET/PREFIX"));
+    return side;
+  }
+  const size_t slash = rest.find('/');
+  if (slash == absl::string_view::npos || slash + 1 == rest.size())
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", text, "' names no topics: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX is expected"));
+  SLIP_ASSIGN_OR_RETURN(side.brokers, ParseEndpoints(rest.substr(0, slash)));
+  SLIP_RETURN_IF_ERROR(filter.Add(std::string(rest.substr(slash + 1))));
+  if (of_backup) {
+    side.client = of_backup->backup.client;
+    return side;
+  }
+  const WipeFreedMemory wipe;
+  std::string notice;
+  SLIP_ASSIGN_OR_RETURN(side.client, ReadClientConfig(config, notice));
+  if (!notice.empty()) PrintTrouble(notice);
+  return side;
+}
+
+absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const Side& side, const VerifyOptions& options,
+                                                      std::vector<const BackupSource*>& backups) {
+  if (side.backup) {
+    SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BackupSource> backup,
+                          BackupSource::Open(*side.backup, options.at, options.records));
+    backups.push_back(backup.get());
+    return backup;
+  }
+  if (side.brokers.empty()) return LogDirSource::Open(SystemFileIo(), side.text);
+  return ClusterSource::Open(side.brokers, side.client, side.text);
+}
+
+// Ends the report of a comparison that has ended with `run`. The exit code is that of a difference if there is any,
+// even if the run failed afterwards.
+absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
+  const absl::Status failure = run.ok() ? report.not_compared() : run;
+  const absl::Status difference = report.difference();
+  report.Finish(!difference.ok()      ? "different"
+                : !failure.ok()       ? "failed"
+                : report.any_behind() ? "behind"
+                                      : "identical");
+  if (difference.ok()) return failure;
+  return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
+}
+
+absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Side& b, const TopicFilter& filter) {
+  if (a.brokers.empty() || b.brokers.empty())
+    return WithExitCode(
+        absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX"),
+        ExitCode::kUsage);
+  VerifyReport report(options.format == "json");
+  const EndOnSignal signals([&] { report.Finish("interrupted"); });
+  const ComparedClusters clusters{
+      a.brokers, b.brokers, options.topic_prefix, [&](const std::string& topic) { return filter.Wants(topic); },
+      a.client,  b.client};
+  return Conclude(CompareRecords(clusters, options.lag_max, report), report);
+}
+
+}  // namespace
+
+void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
+  command
+      .add_option("A", options.a,
+                  "a log dir, kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX, or a backup: s3://BUCKET/PREFIX or its "
+                  "directory; several log dirs of one broker are "
+                  "separated by commas; a log dir may be in use, and is not changed")
+      ->required()
+      ->transform(Path());
+  command
+      .add_option("B", options.b,
+                  "as A; a TOPIC-REGEX on one side applies to both; it matches Kafka's internal topics only if it "
+                  "begins with __")
+      ->required()
+      ->transform(Path());
+  command
+      .add_option("--max-lag", options.lag_max,
+                  "exit with code 4 if one side is behind the other by more than this many offsets (default: no limit)")
+      ->check(NotNegative());
+  CLI::Option* records = command.add_flag("--records", options.records,
+                                          "for mirrors: compare keys, values, headers, timestamps and order of the "
+                                          "records of two clusters, but not their offsets; A is the source, B the "
+                                          "target. For a backup: download its batches and compare them; otherwise "
+                                          "only names, sizes and offsets are checked");
+  command.add_option("--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A")
+      ->needs(records)
+      ->check(NotEmpty());
+  command
+      .add_option("--config", options.configs,
+                  "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
+      ->allow_extra_args(false)
+      ->expected(1, 2)
+      ->check(NotEmpty());
+  AddAtFlag(command, options.at);
+  AddStoreFlags(command, options.store);
+  command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
+}
+
+absl::Status RunVerify(const VerifyOptions& options) {
+  TopicFilter filter;
+  const std::vector<std::string> configs = options.configs.empty() ? std::vector<std::string>{""} : options.configs;
+  const absl::StatusOr<Side> side_a = ParseSide(options.a, configs.front(), options.store, filter);
+  if (!side_a.ok()) return WithExitCode(side_a.status(), ExitCode::kUsage);
+  const absl::StatusOr<Side> side_b = ParseSide(options.b, configs.back(), options.store, filter);
+  if (!side_b.ok()) return WithExitCode(side_b.status(), ExitCode::kUsage);
+  const bool has_backup = side_a->backup || side_b->backup;
+  if (!options.at.empty() && !has_backup)
+    return WithExitCode(absl::InvalidArgumentError("--at chooses the moment of a backup, but neither side is one"),
+                        ExitCode::kUsage);
+  if (options.records && !has_backup) return VerifyRecords(options, *side_a, *side_b, filter);
+  VerifyReport report(options.format == "json");
+  const EndOnSignal signals([&] { report.Finish("interrupted"); });
+  std::vector<const BackupSource*> backups;
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(*side_a, options, backups));
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(*side_b, options, backups));
+  if (!options.topic_prefix.empty()) b = std::make_unique<PrefixedSource>(std::move(b), options.topic_prefix);
+  SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
+  for (const BackupSource* const backup : backups) {
+    PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
+    std::fflush(stdout);
+    SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
+  }
+  report.Begin(choice.common.size(), std::move(choice.left_out));
+  for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
+  const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
+  if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a->brokers.empty() && !side_b->brokers.empty())
+    PrintTrouble("if a mirror made one side from the other, add --records: it compares records instead of batches");
+  if (result.ok() && has_backup && !options.records && options.format != "json")
+    PrintTo(stdout, "the records themselves were not read; --records does that\n");
+  if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())
+    PrintTrouble("this compared the backup's newest moment; if the other side was restored from another one, add --at");
+  return result;
+}
+
+}  // namespace slipstream
