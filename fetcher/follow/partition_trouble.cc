@@ -9,7 +9,10 @@ namespace {
 
 constexpr std::chrono::seconds kPatienceWithRetries{30};
 
-std::string WithoutNumbers(absl::string_view words) {
+// "rename /copy/t-0/7.tmp: No such file" -> ": No such file"; "bad CRC at 17" -> "bad CRC at "
+std::string CauseWithoutPlace(absl::string_view words) {
+  const size_t path_end = words.find(": ", words.find('/'));
+  if (path_end != absl::string_view::npos) words.remove_prefix(path_end);
   std::string rest(words);
   std::erase_if(rest, [](char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); });
   return rest;
@@ -21,7 +24,7 @@ bool PartitionTrouble::Add(const absl::Status& why, bool lasting, Clock::TimePoi
   if (!any()) since_ = now;
   why_ = why;
   lasting_ = lasting || now - since_ >= kPatienceWithRetries;
-  return reported_.insert(WithoutNumbers(why.message())).second;
+  return reported_.insert(CauseWithoutPlace(why.message())).second;
 }
 
 bool PartitionTrouble::End() { return std::exchange(*this, PartitionTrouble()).any(); }

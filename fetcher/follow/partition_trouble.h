@@ -14,7 +14,7 @@ namespace slipstream {
 class PartitionTrouble {
  public:
   // Another try failed. `lasting`: no retry can succeed until the source, the settings or the disk change. Returns true
-  // if the cause is new. Texts that differ only in their numbers are the same cause.
+  // if the cause is new. Texts that differ only in a file operation or in numbers are the same cause.
   bool Add(const absl::Status& why, bool lasting, Clock::TimePoint now);
   // The partition is copied again. Returns true if there was an error.
   bool End();
@@ -28,7 +28,7 @@ class PartitionTrouble {
   absl::Status why_;
   bool lasting_ = false;
   Clock::TimePoint since_;
-  std::set<std::string> reported_;  // texts without their numbers
+  std::set<std::string> reported_;  // the causes
 };
 
 }  // namespace slipstream

@@ -15,6 +15,13 @@ TEST(PartitionTrouble, EachCauseIsNewOnce) {
   EXPECT_FALSE(trouble.Add(absl::ResourceExhaustedError("7.log: No space left"), true, kStart)) << "in turns";
 }
 
+TEST(PartitionTrouble, OneErrorOfSeveralFileOperationsIsOneCause) {
+  PartitionTrouble trouble;
+  EXPECT_TRUE(trouble.Add(absl::NotFoundError("rename copy/t-1/epochs.tmp: No such file"), false, kStart));
+  EXPECT_FALSE(trouble.Add(absl::NotFoundError("open copy/t-1/7.log: No such file"), false, kStart));
+  EXPECT_TRUE(trouble.Add(absl::NotFoundError("open copy/t-1/7.log: Permission denied"), false, kStart));
+}
+
 TEST(PartitionTrouble, ItsEndIsToldOnceAndMakesCausesNewAgain) {
   PartitionTrouble trouble;
   EXPECT_FALSE(trouble.End());
