@@ -231,9 +231,11 @@ TEST_F(ParkedFetchTest, Ld10_ItsTimeRunsOut) {
   HostedTopic& topic = Create("t");
   FetchRequest request = Waiting(topic, 1);
   request.max_wait_ms = 5;
+  const auto began = std::chrono::steady_clock::now();
   Begin(request);
-  EXPECT_FALSE(answered_);
   RunUntil(io_, [this] { return answered_; });
+  // A busy machine only makes the wait longer. The timer counts whole milliseconds.
+  EXPECT_GT(std::chrono::steady_clock::now() - began, std::chrono::milliseconds(request.max_wait_ms - 1));
   EXPECT_EQ(parked_response_.responses[0].partitions[0].error_code, KafkaError::kNone);
   EXPECT_TRUE(parked_regions_.empty());
 }
