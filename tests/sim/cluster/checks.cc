@@ -48,6 +48,8 @@ void Checks::Look(int32_t node, int32_t partition, PartitionLog& log, std::optio
            ", and nothing was deleted");
   if (log.log_end_offset() < copy.end) Truncate(partition, node, log.log_end_offset());
   if (leads_in && *leads_in > copy.led) BeginToLead(partition, node, *leads_in);
+  if (leads_in && log.epochs().latest_epoch() < leads_in)
+    Report("LF-02", partition, "node ", node, " leads in epoch ", leads_in->value, " without noting where it starts");
   if (log.log_end_offset() > copy.end) ReadNew(partition, node, log, leads_in.has_value());
   if (copy.outdated) {
     const Truth& truth = truths_[static_cast<size_t>(partition)];
