@@ -9,8 +9,7 @@
 
 #include "backup/source_description.h"
 #include "fetcher/topic_patterns.h"
-#include "session/admin/broker_connections.h"
-#include "session/admin/group_coordinators.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -21,7 +20,7 @@ class SourceDescriber {
 
   // `metadata` outlives this, and its owner keeps it fresh.
   SourceDescriber(asio::io_context& io, const ClientConfig& config, const ClusterMetadata& metadata)
-      : metadata_(metadata), brokers_(io, config, metadata), coordinators_(io, config, metadata, "source") {}
+      : admin_(io, config, metadata, "source") {}
 
   // Returns DescribedTopic::settings of each topic, or why the source refuses them. An error: no broker responds.
   asio::awaitable<absl::StatusOr<SettingsByTopic>> SettingsOf(std::vector<std::string> topics);
@@ -30,17 +29,10 @@ class SourceDescriber {
   // those in `known` are asked for by name too.
   asio::awaitable<absl::StatusOr<OffsetsByGroup>> Groups(TopicPatterns wanted, std::vector<std::string> known);
 
-  void Close();
+  void Close() { admin_.Close(); }
 
  private:
-  std::vector<BrokerId> LiveBrokers() const;
-  asio::awaitable<absl::Status> AddGroupsOf(BrokerId broker, const TopicPatterns& wanted, OffsetsByGroup& groups);
-  asio::awaitable<absl::Status> AddOffsets(Connection& coordinator, std::vector<std::string> ids,
-                                           OffsetsByGroup& groups);
-
-  const ClusterMetadata& metadata_;
-  BrokerConnections brokers_;
-  GroupCoordinators coordinators_;
+  Admin admin_;
 };
 
 }  // namespace slipstream

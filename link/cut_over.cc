@@ -197,7 +197,7 @@ asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransaction
   if (without_source_) co_return TransactionsByProducer();
   std::vector<int64_t> producers;
   for (const OpenTransaction& open : OpenTransactions()) producers.push_back(open.producer_id);
-  co_return co_await ListTransactionsOf(std::move(producers), link_.source().metadata(), source_brokers_);
+  co_return co_await ListTransactionsOf(std::move(producers), source_);
 }
 
 void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {
@@ -378,12 +378,8 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
 
 asio::awaitable<absl::Status> CutOver::RestoreSettings() {
   if (without_source_ || !link_.has_source()) co_return absl::UnavailableError("the source does not respond");
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> source, co_await link_.source().AnyBroker());
-  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
-  if (others.empty()) co_return absl::UnavailableError("no other broker is alive");
-  const std::shared_ptr<Connection> target =
-      Connection::Create(parts_.io.get_executor(), others.begin()->second, parts_.member.config().replicas.client);
-  SLIP_CO_RETURN_IF_ERROR(co_await target->Open());
+  const ClusterMetadata others{.brokers = parts_.member.OtherBrokers()};
+  Admin target(parts_.io, parts_.member.config().replicas.client, others, "target");
   std::map<std::string, std::string> topics;
   std::string deleted;  // at the source
   for (const auto& [name, link] : parts_.linked.topics()) {
@@ -392,8 +388,8 @@ asio::awaitable<absl::Status> CutOver::RestoreSettings() {
     else
       deleted = name;
   }
-  const absl::Status given = co_await GiveSourceSettings(*source, *target, std::move(topics));
-  target->Close();
+  const absl::Status given = co_await GiveSourceSettings(source_, target, std::move(topics));
+  target.Close();
   if (given.ok() && !deleted.empty())
     co_return absl::NotFoundError(absl::StrCat("the source has no topic for ", deleted, " any more"));
   co_return given;

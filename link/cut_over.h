@@ -26,7 +26,7 @@ class CutOver {
         link_(link),
         without_source_(without_source),
         tell_(std::move(tell)),
-        source_brokers_(link.ConnectToSource()),
+        source_(link.ConnectToSource()),
         producer_ids_(parts.io, parts.member.config(), [this] { return link_.stopping(); }) {}
 
   // Checks what can be checked, tells what Run would do, and changes nothing but the target's next producer id.
@@ -91,7 +91,7 @@ class CutOver {
   Link& link_;
   const bool without_source_;
   const Tell tell_;
-  BrokerConnections source_brokers_;
+  Admin source_;
   TargetProducerIds producer_ids_;
   int64_t used_up_to_ = -1;  // the last producer id that the target will not give out
 };

@@ -98,7 +98,7 @@ class Link final : private SourceReader::Events {
   // The link uses it too until has_stopped_copying(). Before that, read only its metadata.
   ClusterClient& source() { return source_; }
   bool has_source() const { return has_source_; }  // false: it has not responded yet
-  BrokerConnections ConnectToSource() const { return {parts_.io, config_.source.client, source_.metadata()}; }
+  Admin ConnectToSource() { return {parts_.io, config_.source.client, source_, "source"}; }
   // Returns an error with advice if a topic is not copied, or not all of it, and was not left out on purpose.
   // REQUIRES: has_source().
   absl::Status CheckTopics() const;

@@ -12,12 +12,7 @@
 #include "link/topic_placement.h"
 #include "log/status.h"
 #include "session/wire/entry_of.h"
-#include "session/wire/messages/alter_partition_reassignments.h"
-#include "session/wire/messages/describe_producers.h"
-#include "session/wire/messages/elect_leaders.h"
 #include "session/wire/messages/list_offsets.h"
-#include "session/wire/messages/unregister_broker.h"
-#include "session/wire/messages/write_txn_markers.h"
 
 namespace slipstream {
 namespace {
@@ -34,6 +29,11 @@ absl::Status Refusal(absl::string_view what, const TopicPartition& partition, Ka
                                                     KafkaErrorName(error), why ? " " + *why : ""));
 }
 
+absl::Status FirstRefusal(absl::string_view what, const std::vector<RefusedPartition>& refused) {
+  if (refused.empty()) return absl::OkStatus();
+  return Refusal(what, refused.front().partition, refused.front().error, refused.front().why);
+}
+
 }  // namespace
 
 LostLink::LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell tell)
@@ -43,7 +43,8 @@ LostLink::LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell t
       metadata_connection_(io, config.controllers, config.controller_client),
       metadata_(io, metadata_connection_, config.broker, Uuid::Random(), tell_),
       image_(config.broker),
-      brokers_(io, config.replicas.client, live_) {}
+      controller_(io, config.controllers, config.controller_client),
+      target_(io, config.replicas.client, live_, "target", [this] { return controller_.Open(); }) {}
 
 asio::awaitable<absl::Status> LostLink::Run(bool dry_run) {
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
@@ -144,7 +145,7 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
   std::map<TopicPartition, std::map<BrokerId, Offset>> ends;
   for (const auto& [broker, request] : requests) {
     ListOffsetsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
+    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.ConnectTo(broker), request, response));
     for (const ListOffsetsTopicResponse& topic : response.topics)
       for (const ListOffsetsPartitionResponse& partition : topic.partitions)
         if (partition.error_code == KafkaError::kNone)
@@ -163,17 +164,15 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
 }
 
 asio::awaitable<absl::Status> LostLink::FindProducers() {
-  std::map<BrokerId, DescribeProducersRequest> requests;
+  std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   std::map<TopicPartition, const Orphan*> by_name;
   for (const Orphan& orphan : orphans_) {
     by_name[orphan.partition] = &orphan;
-    EntryOf(orphan.partition.topic, requests[orphan.replicas.front()].topics)
-        .partition_indexes.push_back(orphan.partition.partition);
+    by_leader[orphan.replicas.front()].push_back(orphan.partition);
   }
-  for (const auto& [broker, request] : requests) {
-    DescribeProducersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
-    for (const DescribeProducersTopicResponse& topic : response.topics) {
+  for (const auto& [broker, partitions] : by_leader) {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.DescribeProducers(broker, partitions));
+    for (const DescribeProducersTopicResponse& topic : topics) {
       for (const DescribeProducersPartition& partition : topic.partitions) {
         const TopicPartition name{topic.name, partition.partition_index};
         if (partition.error_code != KafkaError::kNone)
@@ -222,24 +221,12 @@ asio::awaitable<absl::Status> LostLink::SkipProducerIds() {
 
 // The controller elects the first live replica, so the one with the most records becomes the first.
 asio::awaitable<absl::Status> LostLink::Elect() {
-  ControllerConnection controller(io_, config_.controllers, config_.controller_client);
-  SLIP_CO_RETURN_IF_ERROR(co_await Reassign(controller));
-  ElectLeadersRequest request;
-  request.election_type = ElectionType::kUnclean;
-  request.topic_partitions.emplace();
-  for (const Orphan& orphan : orphans_)
-    EntryOf(orphan.partition.topic, *request.topic_partitions, &ElectLeadersTopic::topic)
-        .partitions.push_back(orphan.partition.partition);
-  ElectLeadersResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await controller.Call(request, response));
-  if (response.error_code != KafkaError::kNone)
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("the target refuses the election: ", KafkaErrorName(response.error_code)));
-  for (const ElectedTopic& topic : response.replica_election_results)
-    for (const ElectedPartition& partition : topic.partition_result)
-      if (partition.error_code != KafkaError::kNone && partition.error_code != KafkaError::kElectionNotNeeded)
-        co_return Refusal("elect a leader of", {topic.topic, partition.partition_id}, partition.error_code,
-                          partition.error_message);
+  SLIP_CO_RETURN_IF_ERROR(co_await Reassign());
+  std::vector<TopicPartition> partitions;
+  for (const Orphan& orphan : orphans_) partitions.push_back(orphan.partition);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
+                           co_await target_.ElectLeaders(ElectionType::kUnclean, std::move(partitions)));
+  SLIP_CO_RETURN_IF_ERROR(FirstRefusal("elect a leader of", refused));
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   InterruptibleSleep pause(io_.get_executor());
   while (!HaveLeaders()) {
@@ -249,27 +236,16 @@ asio::awaitable<absl::Status> LostLink::Elect() {
     co_await pause.For(kTryAgain);
     SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
     // Until there was a leader, the lost replica could not be removed.
-    if (!HaveLeaders()) SLIP_CO_RETURN_IF_ERROR(co_await Reassign(controller));
+    if (!HaveLeaders()) SLIP_CO_RETURN_IF_ERROR(co_await Reassign());
   }
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> LostLink::Reassign(ControllerConnection& controller) {
-  AlterPartitionReassignmentsRequest request;
-  for (const Orphan& orphan : orphans_)
-    EntryOf(orphan.partition.topic, request.topics).partitions.push_back({orphan.partition.partition, orphan.replicas});
-  AlterPartitionReassignmentsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await controller.Call(request, response));
-  if (response.error_code != KafkaError::kNone)
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("the target refuses to reassign partitions: ", KafkaErrorName(response.error_code), " ",
-                     response.error_message.value_or("")));
-  for (const ReassignableTopicResponse& topic : response.responses)
-    for (const ReassignablePartitionResponse& partition : topic.partitions)
-      if (partition.error_code != KafkaError::kNone)
-        co_return Refusal("reassign", {topic.name, partition.partition_index}, partition.error_code,
-                          partition.error_message);
-  co_return absl::OkStatus();
+asio::awaitable<absl::Status> LostLink::Reassign() {
+  std::map<TopicPartition, std::vector<BrokerId>> replicas;
+  for (const Orphan& orphan : orphans_) replicas[orphan.partition] = orphan.replicas;
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await target_.Reassign(std::move(replicas)));
+  co_return FirstRefusal("reassign", refused);
 }
 
 bool LostLink::HaveLeaders() const {
@@ -288,21 +264,13 @@ asio::awaitable<absl::Status> LostLink::AbortTransactions() {
 
 asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
   const TopicPartition& partition = producer.in->partition;
-  WriteTxnMarkersRequest request;
-  WritableTxnMarker& marker = request.markers.emplace_back();
-  marker.producer_id = producer.id;
-  marker.producer_epoch = producer.epoch;
-  marker.coordinator_epoch = producer.coordinator_epoch;
-  marker.topics.push_back({partition.topic, {partition.partition}});
+  const ProducerStamp stamp{producer.id, producer.epoch};
+  const BrokerId leader = producer.in->replicas.front();
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   InterruptibleSleep pause(io_.get_executor());
   while (true) {
-    WriteTxnMarkersResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(producer.in->replicas.front()), request, response));
-    KafkaError error = KafkaError::kNone;
-    for (const WrittenTxnMarker& written : response.markers)
-      for (const WrittenTxnMarkerTopic& topic : written.topics)
-        for (const WrittenTxnMarkerPartition& answered : topic.partitions) error = answered.error_code;
+    SLIP_CO_ASSIGN_OR_RETURN(const KafkaError error,
+                             co_await target_.AbortTransaction(leader, partition, stamp, producer.coordinator_epoch));
     if (error == KafkaError::kNone) co_return absl::OkStatus();
     // The broker may not know yet that it leads.
     const bool may_pass = IsRetriable(error) || NeedsMetadataRefresh(error);
@@ -316,11 +284,8 @@ asio::awaitable<void> LostLink::Unregister() {
   for (const auto& [id, topic] : image_.topics())
     for (const auto& [number, partition] : topic.partitions)
       if (partition.HasReplica(config_.broker)) co_return;
-  ControllerConnection controller(io_, config_.controllers, config_.controller_client);
-  UnregisterBrokerResponse response;
-  const absl::Status called = co_await controller.Call(UnregisterBrokerRequest{.broker_id = config_.broker}, response);
-  if (called.ok() && response.error_code == KafkaError::kNone)
-    tell_(absl::StrCat("broker ", config_.broker.value, " has left the cluster"));
+  const absl::Status unregistered = co_await target_.UnregisterBroker(config_.broker);
+  if (unregistered.ok()) tell_(absl::StrCat("broker ", config_.broker.value, " has left the cluster"));
 }
 
 }  // namespace slipstream

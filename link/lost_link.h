@@ -16,7 +16,7 @@
 #include "kraft/member_config.h"
 #include "kraft/metadata_log.h"
 #include "link/producer_ids.h"
-#include "session/admin/broker_connections.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -64,7 +64,7 @@ class LostLink {
   void TellPlan() const;
   asio::awaitable<absl::Status> SkipProducerIds();
   asio::awaitable<absl::Status> Elect();
-  asio::awaitable<absl::Status> Reassign(ControllerConnection& controller);
+  asio::awaitable<absl::Status> Reassign();
   bool HaveLeaders() const;
   asio::awaitable<absl::Status> AbortTransactions();
   asio::awaitable<absl::Status> Abort(const KnownProducer& producer);
@@ -77,7 +77,8 @@ class LostLink {
   MetadataLog metadata_;
   ClusterImage image_;
   ClusterMetadata live_;  // the other brokers
-  BrokerConnections brokers_;
+  ControllerConnection controller_;
+  Admin target_;
   std::vector<Orphan> orphans_;
   std::vector<KnownProducer> producers_;
 };

@@ -10,16 +10,15 @@
 #include "log/status.h"
 #include "mirror/topics/topic_sync.h"
 #include "session/wire/messages/describe_configs.h"
-#include "session/wire/messages/incremental_alter_configs.h"
 
 namespace slipstream {
 namespace {
 
-asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(Connection& cluster,
+asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(Admin& cluster,
                                                                                      std::vector<std::string> topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse response, co_await DescribeTopics(cluster, std::move(topics)));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await cluster.DescribeSettings(std::move(topics)));
   std::map<std::string, DescribedSettings> described;
-  for (const DescribeConfigsResult& result : response.results) {
+  for (const DescribeConfigsResult& result : results) {
     if (result.error_code != KafkaError::kNone)
       co_return absl::FailedPreconditionError(
           absl::StrCat("topic ", result.resource_name, ": ", KafkaErrorName(result.error_code)));
@@ -49,7 +48,7 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
   return changes;
 }
 
-asio::awaitable<absl::Status> GiveSourceSettings(Connection& source, Connection& target,
+asio::awaitable<absl::Status> GiveSourceSettings(Admin& source, Admin& target,
                                                  std::map<std::string, std::string> topics) {
   std::vector<std::string> here, there;
   for (const auto& [at_target, at_source] : topics) {
@@ -60,18 +59,11 @@ asio::awaitable<absl::Status> GiveSourceSettings(Connection& source, Connection&
   if (!wanted.ok()) co_return Annotate(wanted.status(), "source");
   absl::StatusOr<std::map<std::string, DescribedSettings>> present = co_await SettingsOf(target, std::move(there));
   if (!present.ok()) co_return Annotate(present.status(), "target");
-  IncrementalAlterConfigsRequest request;
-  for (const auto& [at_target, at_source] : topics) {
-    IncrementalAlterConfigsResource change{
-        .resource_type = ConfigResourceType::kTopic,
-        .resource_name = at_target,
-        .configs = SettingsAfterCutOver((*wanted)[at_source], (*present)[at_target])};
-    if (!change.configs.empty()) request.resources.push_back(std::move(change));
-  }
-  if (request.resources.empty()) co_return absl::OkStatus();
-  IncrementalAlterConfigsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await target.Call(request, response));
-  for (const auto& result : response.responses)
+  Admin::SettingChanges changes;
+  for (const auto& [at_target, at_source] : topics)
+    changes[at_target] = SettingsAfterCutOver((*wanted)[at_source], (*present)[at_target]);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target.ChangeSettings(std::move(changes)));
+  for (const AlterConfigsResourceResponse& result : results)
     if (result.error_code != KafkaError::kNone)
       co_return absl::FailedPreconditionError(absl::StrCat("topic ", result.resource_name, ": ",
                                                            KafkaErrorName(result.error_code), " ",

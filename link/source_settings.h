@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "mirror/topics/copied_settings.h"
-#include "session/connection.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -18,7 +18,7 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
                                                              const DescribedSettings& copy);
 
 // `topics`: the source's names, by those at the target. An error names the first topic that keeps other settings.
-asio::awaitable<absl::Status> GiveSourceSettings(Connection& source, Connection& target,
+asio::awaitable<absl::Status> GiveSourceSettings(Admin& source, Admin& target,
                                                  std::map<std::string, std::string> topics);
 
 }  // namespace slipstream

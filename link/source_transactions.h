@@ -7,19 +7,16 @@
 #include <map>
 #include <vector>
 
-#include "session/admin/broker_connections.h"
-#include "session/wire/messages/list_transactions.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
 using TransactionsByProducer = std::map<int64_t, ListedTransaction>;
 
 // Returns one transaction for each of `producers`. Its state is empty if no broker tells it: this client may not
-// DESCRIBE it, the source has forgotten it, or its coordinator is older than Kafka 3.0. `source` is what `brokers`
-// connects to.
+// DESCRIBE it, the source has forgotten it, or its coordinator is older than Kafka 3.0.
 asio::awaitable<absl::StatusOr<TransactionsByProducer>> ListTransactionsOf(std::vector<int64_t> producers,
-                                                                           const ClusterMetadata& source,
-                                                                           BrokerConnections& brokers);
+                                                                           Admin& source);
 
 // Returns true if the end is decided, and may be missing in some partitions yet.
 bool IsEnding(const ListedTransaction& transaction);

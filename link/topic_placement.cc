@@ -12,10 +12,6 @@
 #include "log/status.h"
 #include "mirror/advice.h"
 #include "session/admin/broker_connections.h"
-#include "session/wire/messages/create_partitions.h"
-#include "session/wire/messages/create_topics.h"
-#include "session/wire/messages/elect_leaders.h"
-#include "session/wire/messages/incremental_alter_configs.h"
 
 namespace slipstream {
 namespace {
@@ -38,13 +34,14 @@ TopicPlacement::TopicPlacement(asio::io_context& io, const LinkConfig& config, B
       self_(self),
       image_(image),
       source_(source),
-      target_(target),
+      target_(io, config.target.client, target, "target"),
       linked_(linked),
       notice_(notice),
       source_partitions_(io, config.source.client, source.metadata(), "source"),
       target_partitions_(io, config.target.client, target.metadata(), "target") {}
 
 void TopicPlacement::Close() {
+  target_.Close();
   source_partitions_.Close();
   target_partitions_.Close();
 }
@@ -149,18 +146,16 @@ asio::awaitable<absl::Status> TopicPlacement::TakeOver(MirroredTopics topics) {
   };
   std::erase_if(topics, stays_there);
   if (topics.empty()) co_return absl::OkStatus();
-  AlterPartitionReassignmentsRequest request;
+  std::map<TopicPartition, std::vector<BrokerId>> wanted;
   for (const auto& [from, to] : topics) {
-    ReassignableTopic& topic = request.topics.emplace_back();
-    topic.name = to;
     for (const auto& [number, partition] : image_.FindTopic(to)->partitions) {
       std::vector<BrokerId> replicas{self_};
       std::ranges::copy_if(partition.replicas, std::back_inserter(replicas),
                            [this](BrokerId replica) { return replica != self_; });
-      topic.partitions.push_back({number, std::move(replicas)});
+      wanted[partition.partition] = std::move(replicas);
     }
   }
-  refused = co_await Reassign(std::move(request));
+  refused = co_await Reassign(std::move(wanted));
   if (!refused.ok()) co_return refused.status();
   std::erase_if(topics, stays_there);
   for (const auto& [from, to] : topics) notice_({.text = absl::StrCat("took over topic ", to, " at the target")});
@@ -175,11 +170,10 @@ absl::Status TopicPlacement::GiveBack(const std::string& topic) {
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ReplaceSettings(const MirroredTopics& topics) {
   std::vector<std::string> names;
   for (const auto& [from, to] : topics) names.push_back(to);
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
-  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await DescribeTopics(*target, std::move(names)));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await target_.DescribeSettings(std::move(names)));
   std::set<std::string> refused;
   std::map<std::string, TopicSettings> own, of_copies;
-  for (const DescribeConfigsResult& result : described.results) {
+  for (const DescribeConfigsResult& result : described) {
     if (result.error_code != KafkaError::kNone) {
       refused.insert(result.resource_name);
       TellRefusal("describe topic", result.resource_name, result.error_code, result.error_message);
@@ -215,23 +209,18 @@ asio::awaitable<absl::Status> TopicPlacement::RestoreSettings() {
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ChangeSettings(
     std::map<std::string, TopicSettings> topics) {
   std::set<std::string> refused;
-  if (topics.empty()) co_return refused;
-  IncrementalAlterConfigsRequest request;
+  Admin::SettingChanges changes;
   for (const auto& [topic, settings] : topics) {
-    IncrementalAlterConfigsResource& changed = request.resources.emplace_back();
-    changed.resource_type = ConfigResourceType::kTopic;
-    changed.resource_name = topic;
     for (const absl::string_view name : kReplaced) {
       const auto wanted = settings.find(name);
       if (wanted == settings.end())
-        changed.configs.push_back({std::string(name), ConfigOperation::kDelete, std::nullopt});
+        changes[topic].push_back({std::string(name), ConfigOperation::kDelete, std::nullopt});
       else
-        changed.configs.push_back({std::string(name), ConfigOperation::kSet, wanted->second});
+        changes[topic].push_back({std::string(name), ConfigOperation::kSet, wanted->second});
     }
   }
-  IncrementalAlterConfigsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
-  for (const auto& result : response.responses) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(std::move(changes)));
+  for (const AlterConfigsResourceResponse& result : results) {
     if (result.error_code == KafkaError::kNone) continue;
     refused.insert(result.resource_name);
     TellRefusal("change settings of topic", result.resource_name, result.error_code, result.error_message);
@@ -240,70 +229,56 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ChangeSet
 }
 
 asio::awaitable<absl::Status> TopicPlacement::ClaimLeadership() {
-  ElectLeadersRequest request;
-  request.election_type = ElectionType::kPreferred;
-  request.topic_partitions.emplace();
+  std::vector<TopicPartition> claimed;
   for (const auto& [name, link] : linked_.topics()) {
     const ClusterTopic* const topic = image_.FindTopic(name);
     if (topic == nullptr) continue;
-    ElectLeadersTopic claimed{.topic = name, .partitions = {}};
     for (const auto& [number, partition] : topic->partitions)
       if (partition.leader != self_ && absl::c_linear_search(partition.isr, self_))
-        claimed.partitions.push_back(number);
-    if (!claimed.partitions.empty()) request.topic_partitions->push_back(std::move(claimed));
+        claimed.push_back(partition.partition);
   }
-  if (request.topic_partitions->empty()) co_return absl::OkStatus();
-  ElectLeadersResponse response;
-  co_return co_await CallVia(target_.AnyBroker(), request, response);
+  const auto refused = co_await target_.ElectLeaders(ElectionType::kPreferred, std::move(claimed));
+  co_return refused.status();
 }
 
 asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics& missing) {
   if (missing.empty()) co_return absl::OkStatus();
   // First: from its creation on, nobody else may write to it.
   SLIP_CO_RETURN_IF_ERROR(linked_.Add(LinksTo(missing)));
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
-  std::vector<std::string> names;
-  for (const auto& [from, to] : missing) names.push_back(from);
-  for (const std::vector<std::string>& some : DivideAmongRequests(names, source_.metadata())) {
-    CreateTopicsRequest request;
-    for (const std::string& from : some) {
-      CreatableTopic& topic = request.topics.emplace_back();
-      topic.name = missing.at(from);
-      topic.num_partitions = -1;
-      topic.replication_factor = -1;
-      for (const auto& [name, value] : kSettingsOfCopies) topic.configs.push_back({name, value});
-      for (const auto& [number, leader] : source_.metadata().topics.at(from).partitions)
-        topic.assignments.push_back({number, NextReplicas()});
-    }
-    CreateTopicsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await target->Call(request, response));
-    for (const CreatableTopicResult& result : response.topics) {
-      if (result.error_code == KafkaError::kNone)
-        notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
-      else if (result.error_code != KafkaError::kTopicAlreadyExists)  // by an earlier request, without its response
-        TellRefusal("create topic", result.name, result.error_code, result.error_message);
-    }
+  std::vector<CreatableTopic> wanted;
+  for (const auto& [from, to] : missing) {
+    CreatableTopic& topic = wanted.emplace_back();
+    topic.name = to;
+    topic.num_partitions = -1;
+    topic.replication_factor = -1;
+    for (const auto& [name, value] : kSettingsOfCopies) topic.configs.push_back({name, value});
+    for (const auto& [number, leader] : source_.metadata().topics.at(from).partitions)
+      topic.assignments.push_back({number, NextReplicas()});
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(std::move(wanted)));
+  for (const CreatableTopicResult& result : results) {
+    if (result.error_code == KafkaError::kNone)
+      notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
+    else if (result.error_code != KafkaError::kTopicAlreadyExists)  // by an earlier request, without its response
+      TellRefusal("create topic", result.name, result.error_code, result.error_message);
   }
   co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTopics& grown) {
-  CreatePartitionsRequest request;
-  request.timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
+  std::vector<CreatePartitionsTopic> wanted;
   for (const auto& [from, to] : grown) {
     const ClusterTopic* const there = image_.FindTopic(to);
     if (there == nullptr) continue;  // deleted a moment ago
-    CreatePartitionsTopic& topic = request.topics.emplace_back();
+    CreatePartitionsTopic& topic = wanted.emplace_back();
     topic.name = to;
     topic.count = static_cast<int32_t>(source_.metadata().topics.at(from).partitions.size());
     topic.assignments.emplace();
     for (size_t i = there->partitions.size(); i < static_cast<size_t>(topic.count); ++i)
       topic.assignments->push_back({NextReplicas()});
   }
-  if (request.topics.empty()) co_return absl::OkStatus();
-  CreatePartitionsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
-  for (const CreatePartitionsTopicResult& result : response.results)
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreatePartitions(std::move(wanted)));
+  for (const CreatePartitionsTopicResult& result : results)
     if (result.error_code != KafkaError::kNone)
       TellRefusal("add partitions to topic", result.name, result.error_code, result.error_message);
   co_return absl::OkStatus();
@@ -311,13 +286,11 @@ asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTop
 
 asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
   SLIP_CO_RETURN_IF_ERROR(co_await RestoreSettings());
-  AlterPartitionReassignmentsRequest request;
   std::map<TopicPartition, std::vector<BrokerId>> targets;
   bool has_place = true;
   for (const auto& [id, topic] : image_.topics()) {
     const bool is_copy = linked_.Find(topic.name) != nullptr;
     if (is_copy && !copies_too) continue;
-    ReassignableTopic moved{.name = topic.name, .partitions = {}};
     for (const auto& [number, partition] : topic.partitions) {
       if (!partition.HasReplica(self_)) continue;
       // While a partition is on its way, its replicas are those of both places.
@@ -333,32 +306,21 @@ asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
       std::erase_if(replicas, [this](BrokerId replica) { return !image_.brokers().contains(replica); });
       has_place = has_place && !replicas.empty();
       if (replicas.empty()) continue;
-      targets[partition.partition] = replicas;
-      moved.partitions.push_back({number, std::move(replicas)});
+      targets[partition.partition] = std::move(replicas);
     }
-    if (!moved.partitions.empty()) request.topics.push_back(std::move(moved));
   }
-  given_away_to_ = std::move(targets);
-  if (!request.topics.empty())
-    if (const auto refused = co_await Reassign(std::move(request)); !refused.ok()) co_return refused.status();
+  given_away_to_ = targets;
+  if (const auto refused = co_await Reassign(std::move(targets)); !refused.ok()) co_return refused.status();
   co_return has_place ? absl::OkStatus() : absl::UnavailableError("no other broker is alive");
 }
 
 asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::Reassign(
-    AlterPartitionReassignmentsRequest request) {
-  AlterPartitionReassignmentsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
-  if (response.error_code != KafkaError::kNone)
-    co_return absl::UnavailableError(
-        absl::StrCat("no partition can be reassigned: ", KafkaErrorName(response.error_code), " ",
-                     response.error_message.value_or("")));
+    std::map<TopicPartition, std::vector<BrokerId>> replicas) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refusals, co_await target_.Reassign(std::move(replicas)));
   std::set<std::string> refused;
-  for (const ReassignableTopicResponse& topic : response.responses) {
-    for (const ReassignablePartitionResponse& partition : topic.partitions) {
-      if (partition.error_code == KafkaError::kNone) continue;
-      refused.insert(topic.name);
-      TellRefusal("reassign partitions of", topic.name, partition.error_code, partition.error_message);
-    }
+  for (const auto& [partition, error, why] : refusals) {
+    refused.insert(partition.topic);
+    TellRefusal("reassign partitions of", partition.topic, error, why);
   }
   co_return refused;
 }

@@ -17,8 +17,7 @@
 #include "mirror/failure_notice.h"
 #include "mirror/partition_reader.h"
 #include "mirror/topics/topic_sync.h"
-#include "session/cluster_client.h"
-#include "session/wire/messages/alter_partition_reassignments.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -64,7 +63,8 @@ class TopicPlacement {
   asio::awaitable<absl::StatusOr<std::set<std::string>>> ChangeSettings(std::map<std::string, TopicSettings> topics);
   std::map<std::string, LinkedTopic> LinksTo(const MirroredTopics& topics) const;
   // Returns the topics that the target refuses to reassign.
-  asio::awaitable<absl::StatusOr<std::set<std::string>>> Reassign(AlterPartitionReassignmentsRequest request);
+  asio::awaitable<absl::StatusOr<std::set<std::string>>> Reassign(
+      std::map<TopicPartition, std::vector<BrokerId>> replicas);
   void TellOnce(const std::string& topic, const std::string& trouble);
   // `what`: "create topic", for example. `why`: in the target's words.
   void TellRefusal(absl::string_view what, const std::string& topic, KafkaError error,
@@ -78,7 +78,7 @@ class TopicPlacement {
   const BrokerId self_;
   const ClusterImage& image_;
   const ClusterClient& source_;
-  ClusterClient& target_;
+  Admin target_;
   LinkedTopics& linked_;
   const std::function<void(const FollowNotice&)>& notice_;
   std::map<std::string, std::string> told_;        // the last trouble, by topic

@@ -52,10 +52,7 @@ std::vector<std::vector<TopicPartition>> ShareOut(const std::vector<std::vector<
 
 Membership::Membership(asio::io_context& io, ClientConfig client, const ClusterMetadata& target,
                        const std::function<void(const FollowNotice&)>& notice, Events& events)
-    : coordinators_(io, std::move(client), target, "target"),
-      notice_(notice),
-      events_(events),
-      pause_(io.get_executor()) {}
+    : admin_(io, std::move(client), target, "target"), notice_(notice), events_(events), pause_(io.get_executor()) {}
 
 asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
   group_id_ = std::move(group_id);
@@ -84,7 +81,7 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
     events_.OnAssigned({});  // others may copy them once this mirror joins again
   }
   co_await Leave();
-  coordinators_.Close();
+  admin_.Close();
 }
 
 asio::awaitable<void> Membership::CopyAlone(const absl::Status& why) {
@@ -102,12 +99,12 @@ asio::awaitable<void> Membership::CopyAlone(const absl::Status& why) {
     events_.OnAssigned(events_.PartitionsOf(""));
     while (!closed_ && !share_again_) co_await pause_.For(kSessionTimeout);
   }
-  coordinators_.Close();
+  admin_.Close();
 }
 
 void Membership::Close() {
   closed_ = true;
-  if (joining_) coordinators_.Close();  // or it would wait for the others to join
+  if (joining_) admin_.Close();  // or it would wait for the others to join
   pause_.Interrupt();
 }
 
@@ -127,7 +124,7 @@ bool Membership::is_heard() const {
 }
 
 asio::awaitable<absl::Status> Membership::FindCoordinator() {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await coordinators_.Of(group_id_));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await admin_.CoordinatorOf(group_id_));
   coordinator_ = coordinator;
   coordinator_->NotAfter(std::chrono::steady_clock::time_point::max());  // a heartbeat has set its own end
   co_return absl::OkStatus();
@@ -159,7 +156,7 @@ asio::awaitable<absl::Status> Membership::Join() {
     } else if (response.error_code == KafkaError::kMemberIdRequired) {
       member_id_ = response.member_id;
     } else {
-      co_return coordinators_.Refused(group_id_, "JoinGroup", response.error_code);
+      co_return admin_.GroupRefusal(group_id_, "JoinGroup", response.error_code);
     }
   }
 }
@@ -190,7 +187,7 @@ asio::awaitable<absl::Status> Membership::GetAssignment(const JoinGroupResponse&
   if (!called.ok()) co_return called;
   if (response.error_code != KafkaError::kNone) {
     // Mostly the group rebalances again, which is no trouble.
-    co_return absl::UnavailableError(coordinators_.Refused(group_id_, "SyncGroup", response.error_code).message());
+    co_return absl::UnavailableError(admin_.GroupRefusal(group_id_, "SyncGroup", response.error_code).message());
   }
   absl::StatusOr<std::vector<TopicPartition>> partitions = DecodeShare(response.assignment);
   if (!partitions.ok()) co_return partitions.status();
@@ -224,7 +221,7 @@ asio::awaitable<void> Membership::StayAlive() {
     }
     if (closed_) co_return;
     if (called.ok() && response.error_code != KafkaError::kNotCoordinator) co_return;  // it rebalances
-    coordinators_.Forget(group_id_);
+    admin_.ForgetCoordinator(group_id_);
     called = co_await FindCoordinator();
     if (!is_heard()) co_return;  // the others have taken over
   }

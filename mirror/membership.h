@@ -14,7 +14,7 @@
 #include "log/async_event.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
-#include "session/admin/group_coordinators.h"
+#include "session/admin/admin.h"
 #include "session/wire/messages/join_group.h"
 
 namespace slipstream {
@@ -72,7 +72,7 @@ class Membership {
   asio::awaitable<void> StayAlive();
   asio::awaitable<void> Leave();
 
-  GroupCoordinators coordinators_;
+  Admin admin_;
   std::string group_id_;
   const std::function<void(const FollowNotice&)>& notice_;
   Events& events_;

@@ -46,8 +46,10 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       target_login_(io, config_.target.client.security, notice_),
       source_(io, config_.source.bootstrap, config_.source.client),
       target_(io, config_.target.bootstrap, config_.target.client),
-      topics_(config_, source_, target_, notice_),
-      acls_(source_, target_, notice_),
+      source_admin_(io, config_.source.client, source_, "source"),
+      target_admin_(io, config_.target.client, target_, "target"),
+      topics_(config_, source_admin_, target_admin_, notice_),
+      acls_(source_admin_, target_admin_, notice_),
       origins_(io, config_, source_.metadata(), target_.metadata(), notice_),
       source_partitions_(io, config_.source.client, source_.metadata(), "source"),
       target_partitions_(io, config_.target.client, target_.metadata(), "target"),
@@ -62,7 +64,6 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
           },
           mirror_maker_topics_, notice_),
       sender_(io, config_.target.client, SenderConfig(config_), *this),
-      id_givers_(io, config_.target.client, target_.metadata()),
       readers_(io, config_, source_.metadata(), kReadCommitted, *this,
                [this](asio::awaitable<void> reader) { tasks_.Spawn(std::move(reader)); }),
       searches_(io),
@@ -86,10 +87,8 @@ Mirror::~Mirror() = default;
 asio::awaitable<absl::Status> Mirror::Begin() {
   const absl::Status found = co_await FindClusters();
   if (!found.ok()) co_return found;
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await target_.AnyBroker();
-  if (!broker.ok()) co_return broker.status();
   for (;;) {
-    const absl::Status given = co_await GetProducerId(*broker);
+    const absl::Status given = co_await GetProducerId(BrokerId());
     if (!absl::IsAborted(given) || stopping_) co_return given;
     co_await pause_.For(kRefreshPause);
   }
@@ -178,7 +177,7 @@ void Mirror::Close() {
   origins_.Close();
   if (membership_) membership_->Close();
   sender_.Close();
-  id_givers_.Close();
+  target_admin_.Close();
   readers_.Close();
   searches_.Close();
   in_memory_->released.NotifyAll();
@@ -247,25 +246,14 @@ asio::awaitable<absl::Status> Mirror::RenewProducerId(TopicPartition partition) 
   const std::optional<PartitionLeader> leader = target_.metadata().LeaderOf(partition);
   if (!leader || is_renewing_id_) co_return absl::UnavailableError("waiting for a new producer id");
   is_renewing_id_ = true;
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await id_givers_.To(leader->leader);
-  absl::Status given = broker.status();
-  if (given.ok()) given = co_await GetProducerId(*broker);
+  const absl::Status given = co_await GetProducerId(leader->leader);
   is_renewing_id_ = false;
   co_return given;
 }
 
-asio::awaitable<absl::Status> Mirror::GetProducerId(std::shared_ptr<Connection> broker) {
-  InitProducerIdResponse response;
-  const absl::Status called = co_await broker->Call(InitProducerIdRequest{}, response);
-  if (!called.ok()) co_return Annotate(called, "target");
-  if (response.error_code == KafkaError::kNone) {
-    new_producer_ = {response.producer_id, response.producer_epoch, 0};
-    co_return absl::OkStatus();
-  }
-  const bool has_no_right = response.error_code == KafkaError::kClusterAuthorizationFailed;
-  const std::string why = absl::StrCat("the target gives no producer id: ", KafkaErrorName(response.error_code),
-                                       has_no_right ? "; allow the mirror's user to WRITE to the topics there" : "");
-  co_return IsRetriable(response.error_code) ? absl::AbortedError(why) : absl::FailedPreconditionError(why);
+asio::awaitable<absl::Status> Mirror::GetProducerId(BrokerId broker) {
+  SLIP_CO_ASSIGN_OR_RETURN(new_producer_, co_await target_admin_.NewProducerId(broker));
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> Mirror::Refresh() {

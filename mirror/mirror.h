@@ -81,7 +81,7 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
   asio::awaitable<void> CloseLater();
   asio::awaitable<absl::Status> Begin();
   asio::awaitable<absl::Status> FindClusters();
-  asio::awaitable<absl::Status> GetProducerId(std::shared_ptr<Connection> broker);
+  asio::awaitable<absl::Status> GetProducerId(BrokerId broker);
   // For one partition at a time: the others get an error, and try again.
   asio::awaitable<absl::Status> RenewProducerId(TopicPartition partition);
   asio::awaitable<absl::Status> Refresh();
@@ -202,6 +202,7 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
   const NoticeSink notice_;
   LoginWatch source_login_, target_login_;
   ClusterClient source_, target_;
+  Admin source_admin_, target_admin_;
   TopicSync topics_;
   AclSync acls_;
   TopicOrigins origins_;
@@ -211,7 +212,6 @@ class Mirror : private SourceReader::Events, private BatchSender::Events, privat
   std::optional<Membership> membership_;  // nullopt: this mirror copies all
   BatchSender sender_;
   ProducerStamp new_producer_;  // for partitions that the target has no batch of
-  BrokerConnections id_givers_;
   bool is_renewing_id_ = false;
   std::map<TopicPartition, std::unique_ptr<MirroredPartition>> partitions_;  // by the source's names
   // Of mirrors that share the partitions, by their texts. Parsed once, because they are used at each refresh.

@@ -1,5 +1,6 @@
 #include "mirror/groups/group_sync.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -9,8 +10,8 @@
 #include "mirror/groups/counted_place.h"
 #include "mirror/groups/next_record.h"
 #include "mirror/position/position_finder.h"
-#include "session/admin/committed_offsets.h"
-#include "session/wire/messages/offset_commit.h"
+#include "mirror/position/position_store.h"
+#include "session/wire/entry_of.h"
 
 namespace slipstream {
 namespace {
@@ -34,12 +35,11 @@ GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const Clu
                      const ClusterMetadata& target, PartitionLookup partitions, MirrorMakerTopics& checkpoints,
                      const std::function<void(const FollowNotice&)>& notice)
     : config_(config),
-      source_(source),
       partitions_(std::move(partitions)),
       checkpoints_(checkpoints),
       notice_(notice),
-      listing_(io, config, source, target),
-      coordinators_(io, config.target.client, target, "target"),
+      source_(io, config.source.client, source, "source"),
+      target_(io, config.target.client, target, "target"),
       source_records_(io, config.source.client, source, "source"),
       target_records_(io, config.target.client, target, "target"),
       pause_(io.get_executor()),
@@ -49,26 +49,14 @@ asio::awaitable<void> GroupSync::Run() {
   while (!closed_) {
     ++passes_begun_;
     begin_soon_ = false;
-    absl::Status result;
-    bool is_done = true;
-    wanted_groups_ = 0;
-    listing_.BeginPass();
-    std::vector<BrokerId> brokers;
-    for (const auto& [id, endpoint] : source_.brokers) brokers.push_back(id);
-    for (const BrokerId broker : brokers) {
-      const absl::Status synced = co_await SyncGroupsOf(broker);
-      if (closed_) co_return;
-      if (!synced.ok()) result = synced;
-      is_done = is_done && !MayPass(synced);
-    }
-    if (is_done) {
-      const absl::Status synced = co_await SyncUnlistedGroups();
-      if (closed_) co_return;
-      result.Update(synced);
-      is_done = !MayPass(synced);
-    }
+    GroupsWithOffsets found = co_await ReadGroups();
+    const bool are_none = found.groups.empty();
+    absl::Status result = co_await SyncGroups(std::move(found.groups));
+    if (closed_) co_return;
+    const bool is_done = !MayPass(result) && !MayPass(found.incomplete);
+    if (!found.incomplete.ok()) result = found.incomplete;
     if (is_done) passes_done_ = passes_begun_;
-    ReportNoGroups(is_done && result.ok() && wanted_groups_ == 0);
+    ReportNoGroups(is_done && result.ok() && are_none);
     failure_.Note(result);
     if (begin_soon_) continue;
     co_await pause_.For(is_done ? config_.group_interval : std::min(config_.group_interval, kPassPause));
@@ -88,29 +76,37 @@ void GroupSync::BeginPassSoon() {
 
 void GroupSync::Close() {
   closed_ = true;
-  listing_.Close();
-  coordinators_.Close();
+  source_.Close();
+  target_.Close();
   source_records_.Close();
   target_records_.Close();
   pause_.Interrupt();
 }
 
-asio::awaitable<absl::Status> GroupSync::SyncGroupsOf(BrokerId coordinator) {
-  absl::StatusOr<std::vector<std::string>> ids = co_await listing_.AtSource(coordinator);
-  if (!ids.ok() || ids->empty()) co_return ids.status();
-  wanted_groups_ += ids->size();
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await listing_.SourceBroker(coordinator);
-  if (!broker.ok()) co_return Annotate(broker.status(), "source");
-  absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups = co_await FetchCommittedOffsets(**broker, *std::move(ids));
-  if (!groups.ok()) co_return Annotate(groups.status(), "source");
-  co_return co_await SyncGroups(*std::move(groups));
+absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const {
+  if (group.protocol_type != "consumer" && !group.protocol_type.empty()) return false;
+  if (absl::StartsWith(group.group_id, kMirrorGroups)) return false;  // each cluster has its own
+  SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.groups.Matches(group.group_id));
+  SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.groups_exclude.Matches(group.group_id));
+  return is_included && !is_excluded;
 }
 
-asio::awaitable<absl::Status> GroupSync::SyncUnlistedGroups() {
-  absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups = co_await listing_.FetchUnlisted();
-  if (!groups.ok()) co_return groups.status();
-  wanted_groups_ += groups->size();
-  co_return co_await SyncGroups(*std::move(groups));
+asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
+  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsWanted(group); };
+  // Asking for a coordinator would make a source without groups create this topic.
+  if (!has_asked_target_ && config_.commit_group_offsets && source_.metadata().topics.contains("__consumer_offsets")) {
+    has_asked_target_ = true;
+    const std::vector<BrokerId> brokers = target_.LiveBrokers();
+    for (const BrokerId broker : brokers) {
+      const absl::StatusOr<std::vector<std::string>> ids = co_await target_.ListGroups(broker, is_wanted);
+      if (ids.ok()) expected_.insert(ids->begin(), ids->end());
+      if (MayPass(ids.status())) has_asked_target_ = false;  // the next pass asks again
+    }
+  }
+  GroupsWithOffsets found = co_await source_.ReadGroups(is_wanted, expected_);
+  if (found.incomplete.ok()) expected_.clear();
+  for (const FetchedOffsetsOfGroup& group : found.groups) expected_.insert(group.group_id);
+  co_return found;
 }
 
 asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOfGroup> groups) {
@@ -133,11 +129,7 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
 }
 
 asio::awaitable<absl::StatusOr<GroupState>> GroupSync::SyncGroup(FetchedOffsetsOfGroup group) {
-  if (group.error_code != KafkaError::kNone) {
-    const std::string why =
-        absl::StrCat("the source responds ", KafkaErrorName(group.error_code), " (reading the group's offsets)");
-    co_return IsRetriable(group.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why);
-  }
+  SLIP_CO_RETURN_IF_ERROR(source_.GroupRefusal(group.group_id, "reading the group's offsets", group.error_code));
   std::vector<Commit> commits;
   absl::Status untranslated;
   for (const FetchedOffsetsOfTopic& topic : group.topics) {
@@ -162,11 +154,9 @@ asio::awaitable<absl::StatusOr<GroupState>> GroupSync::SyncGroup(FetchedOffsetsO
 
 asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Carry(std::string group, std::vector<Commit> commits) {
   if (!commits.empty() && config_.commit_group_offsets) {
-    const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await coordinators_.Of(group);
-    if (!coordinator.ok()) co_return coordinator.status();
-    const absl::Status checked = co_await LeaveOutOlder(**coordinator, group, commits);
+    const absl::Status checked = co_await LeaveOutOlder(group, commits);
     if (!checked.ok()) co_return checked;
-    if (!commits.empty()) co_return co_await Store(**coordinator, group, std::move(commits));
+    if (!commits.empty()) co_return co_await Store(group, std::move(commits));
   }
   NoteCarried(group, commits);
   // Nothing is new, so a group that has moved to the target is still there.
@@ -218,16 +208,9 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
   co_return to(*found);
 }
 
-asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(Connection& coordinator, std::string group,
-                                                       std::vector<Commit>& commits) {
-  std::vector<std::string> one = {group};
-  const absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups =
-      co_await FetchCommittedOffsets(coordinator, std::move(one));
-  if (!groups.ok()) co_return Annotate(groups.status(), "target");
-  if (groups->empty()) co_return absl::UnavailableError("the target does not tell the group's offsets");
-  if (const KafkaError error = groups->front().error_code; error != KafkaError::kNone)
-    co_return coordinators_.Refused(group, "reading the group's offsets", error);
-  for (const FetchedOffsetsOfTopic& topic : groups->front().topics) {
+asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(std::string group, std::vector<Commit>& commits) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.ReadOffsets(group));
+  for (const FetchedOffsetsOfTopic& topic : topics) {
     for (const FetchedOffset& there : topic.partitions) {
       std::erase_if(commits, [&](const Commit& commit) {
         // Carried before: somebody may have reset the group at the target since.
@@ -244,47 +227,38 @@ asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(Connection& coordinator, 
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Store(Connection& coordinator, std::string group,
-                                                             std::vector<Commit> commits) {
+asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Store(std::string group, std::vector<Commit> commits) {
   // The coordinator writes a request as one batch, which has a maximum size.
   for (size_t begin = 0; begin < commits.size(); begin += kCommitsMax) {
     const auto first = commits.begin() + static_cast<ptrdiff_t>(begin);
     const auto last = commits.begin() + static_cast<ptrdiff_t>(std::min(commits.size(), begin + kCommitsMax));
     std::vector<Commit> some(first, last);
-    absl::StatusOr<KafkaError> error = co_await StoreSome(coordinator, group, some);
+    absl::StatusOr<KafkaError> error = co_await StoreSome(group, some);
     if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge) {
       for (Commit& commit : some) commit.offsets.metadata.clear();
-      error = co_await StoreSome(coordinator, group, some);
+      error = co_await StoreSome(group, some);
     }
     if (!error.ok()) co_return error.status();
     // While a group has members, only they may commit.
     if (*error == KafkaError::kUnknownMemberId || *error == KafkaError::kIllegalGeneration ||
         *error == KafkaError::kRebalanceInProgress)
       co_return GroupState::kActiveAtTarget;
-    if (*error != KafkaError::kNone) co_return coordinators_.Refused(group, "storing the group's offsets", *error);
+    if (*error != KafkaError::kNone) co_return target_.GroupRefusal(group, "storing the group's offsets", *error);
     NoteCarried(group, some);
   }
   co_return GroupState::kSynced;
 }
 
-asio::awaitable<absl::StatusOr<KafkaError>> GroupSync::StoreSome(Connection& coordinator, const std::string& group,
+asio::awaitable<absl::StatusOr<KafkaError>> GroupSync::StoreSome(const std::string& group,
                                                                  const std::vector<Commit>& commits) {
-  OffsetCommitRequest request;
-  request.group_id = group;
-  for (const Commit& commit : commits) {
-    if (request.topics.empty() || request.topics.back().name != commit.target.topic)
-      request.topics.push_back({.name = commit.target.topic});
-    request.topics.back().partitions.push_back({.partition_index = commit.target.partition,
-                                                .committed_offset = commit.offsets.target,
-                                                .committed_metadata = commit.offsets.metadata});
-  }
-  OffsetCommitResponse response;
-  const absl::Status called = co_await coordinator.Call(request, response);
-  if (!called.ok()) co_return Annotate(called, "target");
-  for (const CommittedOffsetsOfTopic& topic : response.topics)
-    for (const CommittedOffset& partition : topic.partitions)
-      if (partition.error_code != KafkaError::kNone) co_return partition.error_code;
-  co_return KafkaError::kNone;
+  std::vector<OffsetCommitTopic> offsets;
+  for (const Commit& commit : commits)
+    EntryOf(commit.target.topic, offsets)
+        .partitions.push_back({.partition_index = commit.target.partition,
+                               .committed_offset = commit.offsets.target,
+                               .committed_metadata = commit.offsets.metadata});
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await target_.CommitOffsets(group, std::move(offsets)));
+  co_return refused.empty() ? KafkaError::kNone : refused.front().error;
 }
 
 void GroupSync::NoteCarried(const std::string& group, const std::vector<Commit>& commits) {

@@ -6,19 +6,18 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "fetcher/follow_notice.h"
 #include "log/async_event.h"
 #include "mirror/failure_notice.h"
-#include "mirror/groups/group_listing.h"
 #include "mirror/mirror_config.h"
 #include "mirror/mirrored_partition.h"
 #include "mirror/partition_reader.h"
 #include "mirror/topics/mirror_maker_topics.h"
-#include "session/admin/broker_connections.h"
-#include "session/admin/group_coordinators.h"
+#include "session/admin/admin.h"
 #include "session/wire/messages/offset_fetch.h"
 
 namespace slipstream {
@@ -81,8 +80,8 @@ class GroupSync {
     MirroredGroup::Carried offsets;
   };
 
-  asio::awaitable<absl::Status> SyncGroupsOf(BrokerId coordinator);
-  asio::awaitable<absl::Status> SyncUnlistedGroups();
+  absl::StatusOr<bool> IsWanted(const ListedGroup& group) const;
+  asio::awaitable<GroupsWithOffsets> ReadGroups();  // at the source
   asio::awaitable<absl::Status> SyncGroups(std::vector<FetchedOffsetsOfGroup> groups);
   // Carries the offsets that can be translated, even if others cannot, and returns the error of the others.
   asio::awaitable<absl::StatusOr<GroupState>> SyncGroup(FetchedOffsetsOfGroup group);
@@ -93,29 +92,26 @@ class GroupSync {
                                                                                    const FetchedOffset& committed,
                                                                                    const MirroredGroup& group);
   // Drops the commits that would move a group backwards.
-  asio::awaitable<absl::Status> LeaveOutOlder(Connection& coordinator, std::string group, std::vector<Commit>& commits);
-  asio::awaitable<absl::StatusOr<GroupState>> Store(Connection& coordinator, std::string group,
-                                                    std::vector<Commit> commits);
+  asio::awaitable<absl::Status> LeaveOutOlder(std::string group, std::vector<Commit>& commits);
+  asio::awaitable<absl::StatusOr<GroupState>> Store(std::string group, std::vector<Commit> commits);
   // Returns the first error of the response. Both outlive the call.
-  asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(Connection& coordinator, const std::string& group,
-                                                        const std::vector<Commit>& commits);
+  asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(const std::string& group, const std::vector<Commit>& commits);
   void NoteCarried(const std::string& group, const std::vector<Commit>& commits);
   void ReportNoGroups(bool are_none);
   void SetState(const std::string& group, GroupState state, std::string reason = "");
 
   const MirrorConfig& config_;
-  const ClusterMetadata& source_;
   PartitionLookup partitions_;
   MirrorMakerTopics& checkpoints_;
   const std::function<void(const FollowNotice&)>& notice_;
-  GroupListing listing_;
-  GroupCoordinators coordinators_;  // at the target
+  Admin source_, target_;
   PartitionReader source_records_, target_records_;
   InterruptibleSleep pause_;
   std::map<std::string, MirroredGroup> groups_;
   FailureNotice failure_;
   uint64_t passes_begun_ = 0, passes_done_ = 0;
-  size_t wanted_groups_ = 0;   // that the running pass has found at the source
+  std::set<std::string> expected_;  // at the source: it had them before, or the target has them
+  bool has_asked_target_ = false;
   bool lacks_groups_ = false;  // the last pass has found none
   bool begin_soon_ = false;
   bool closed_ = false;

@@ -10,7 +10,7 @@
 #include "fetcher/follow_notice.h"
 #include "mirror/mirror_config.h"
 #include "mirror/position/position_note.h"
-#include "session/admin/group_coordinators.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -26,7 +26,7 @@ class PositionStore {
       : source_(source_metadata),
         target_(target_metadata),
         notice_(notice),
-        coordinators_(io, target.client, target_metadata, "target") {}
+        admin_(io, target.client, target_metadata, "target") {}
 
   // Reads all notes. OK also if the target keeps none, or does not show them: a notice says so. Other errors may pass.
   asio::awaitable<absl::Status> Read();
@@ -42,7 +42,7 @@ class PositionStore {
   // Returns the partitions whose notes are stored, or never will be because the target refuses them. The others may be
   // tried again.
   asio::awaitable<std::set<TopicPartition>> Store(std::vector<Entry> entries);
-  void Close() { coordinators_.Close(); }
+  void Close() { admin_.Close(); }
 
  private:
   std::string GroupId() const;
@@ -53,7 +53,7 @@ class PositionStore {
   const ClusterMetadata& source_;
   const ClusterMetadata& target_;
   const std::function<void(const FollowNotice&)>& notice_;
-  GroupCoordinators coordinators_;
+  Admin admin_;
   std::map<TopicPartition, PositionNote> notes_;
   size_t older_max_ = 30;                 // fewer, if the target takes less metadata
   size_t request_bytes_max_ = 500 << 10;  // fewer, if its batches must be smaller

@@ -16,11 +16,6 @@ bool Names(const DescribeAclsResource& resource, const std::string& topic) {
   return resource.resource_name == "*" || resource.resource_name == topic;
 }
 
-absl::Status Refused(absl::string_view cluster, KafkaError error, const std::optional<std::string>& why) {
-  return absl::FailedPreconditionError(absl::StrCat("the ", cluster, " responds ", KafkaErrorName(error),
-                                                    why.value_or("").empty() ? "" : absl::StrCat(": ", *why)));
-}
-
 }  // namespace
 
 std::vector<AclCreation> AclsForTarget(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics) {
@@ -50,28 +45,14 @@ asio::awaitable<void> AclSync::Sync(const MirroredTopics& topics) {
 }
 
 asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
-  DescribeAclsResponse described;
-  const DescribeAclsRequest of_topics{.resource_type_filter = AclResourceType::kTopic};
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(source_.AnyBroker(), of_topics, described));
-  if (described.error_code == KafkaError::kSecurityDisabled)
-    co_return absl::UnimplementedError("the source has no authorizer");
-  if (described.error_code != KafkaError::kNone)
-    co_return Refused("source", described.error_code, described.error_message);
-  CreateAclsRequest request;
-  for (AclCreation& acl : AclsForTarget(described.resources, topics))
-    if (!created_.contains(acl)) request.creations.push_back(std::move(acl));
-  if (request.creations.empty()) co_return absl::OkStatus();
-  CreateAclsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), request, response));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await source_.DescribeTopicAcls());
+  std::vector<AclCreation> missing = AclsForTarget(described, topics);
+  std::erase_if(missing, [this](const AclCreation& acl) { return created_.contains(acl); });
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateAcls(missing));
   absl::Status result;
-  for (size_t i = 0; i < std::min(response.results.size(), request.creations.size()); ++i) {
-    const AclCreationResult& created = response.results[i];
-    if (created.error_code == KafkaError::kNone)
-      created_.insert(request.creations[i]);
-    else if (created.error_code == KafkaError::kSecurityDisabled)
-      result = absl::UnimplementedError("the target has no authorizer");
-    else
-      result = Refused("target", created.error_code, created.error_message);
+  for (size_t i = 0; i < missing.size(); ++i) {
+    if (results[i].ok()) created_.insert(missing[i]);
+    result.Update(results[i]);
   }
   co_return result;
 }

@@ -10,8 +10,7 @@
 
 #include "mirror/failure_notice.h"
 #include "mirror/topics/topic_sync.h"
-#include "session/cluster_client.h"
-#include "session/wire/messages/create_acls.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -24,7 +23,7 @@ std::vector<AclCreation> AclsForTarget(const std::vector<DescribeAclsResource>& 
 class AclSync {
  public:
   // All outlive this.
-  AclSync(ClusterClient& source, ClusterClient& target, const std::function<void(const FollowNotice&)>& notice)
+  AclSync(Admin& source, Admin& target, const std::function<void(const FollowNotice&)>& notice)
       : source_(source), target_(target), failure_(notice, "ACLs are not copied") {}
 
   // Creates what is missing. It removes nothing: an ACL at the target may be there for another reason. A refusal is
@@ -34,8 +33,8 @@ class AclSync {
  private:
   asio::awaitable<absl::Status> Create(const MirroredTopics& topics);
 
-  ClusterClient& source_;
-  ClusterClient& target_;
+  Admin& source_;
+  Admin& target_;
   FailureNotice failure_;
   std::set<AclCreation> created_;
 };

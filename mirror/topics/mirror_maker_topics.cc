@@ -8,7 +8,6 @@
 #include "log/bytes.h"
 #include "log/record_batch_writer.h"
 #include "log/status.h"
-#include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/produce.h"
 
 namespace slipstream {
@@ -56,13 +55,13 @@ MirrorMakerTopics::MirrorMakerTopics(asio::io_context& io, const MirrorConfig& c
     : config_(config),
       target_(target),
       refresh_(std::move(refresh)),
-      brokers_(io, config.target.client, target),
+      admin_(io, config.target.client, target, "target"),
       pause_(io.get_executor()),
       failure_(notice, "MirrorMaker's topics are not up to date") {}
 
 void MirrorMakerTopics::Close() {
   closed_ = true;
-  brokers_.Close();
+  admin_.Close();
   pause_.Interrupt();
 }
 
@@ -108,7 +107,7 @@ asio::awaitable<absl::Status> MirrorMakerTopics::Write(std::string topic, Record
   const std::optional<PartitionLeader> leader = target_.LeaderOf({topic, 0});
   if (!leader) co_return absl::UnavailableError(absl::StrCat(topic, "-0 has no leader"));
   const Uuid topic_id = target_.topics.at(topic).topic_id;  // now: the topic may be deleted during the next wait
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await brokers_.To(leader->leader);
+  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await admin_.ConnectTo(leader->leader);
   if (!broker.ok()) co_return broker.status();
   RecordBatchWriter batch({.partition_leader_epoch = LeaderEpoch{-1}});
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -133,19 +132,14 @@ asio::awaitable<absl::Status> MirrorMakerTopics::Write(std::string topic, Record
 }
 
 asio::awaitable<absl::Status> MirrorMakerTopics::Create(std::string topic) {
-  if (target_.brokers.empty()) co_return absl::UnavailableError("the target has no brokers");
-  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await brokers_.To(target_.brokers.begin()->first);
-  if (!broker.ok()) co_return broker.status();
-  CreateTopicsRequest request;
-  request.timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
-  CreatableTopic& wanted = request.topics.emplace_back();
+  std::vector<CreatableTopic> one(1);
+  CreatableTopic& wanted = one.front();
   wanted.name = topic;
   wanted.num_partitions = 1;
   wanted.replication_factor = config_.replication_factor;
   wanted.configs.push_back({"cleanup.policy", "compact"});
-  CreateTopicsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await (*broker)->Call(request, response));
-  for (const CreatableTopicResult& created : response.topics)
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await admin_.CreateTopics(std::move(one)));
+  for (const CreatableTopicResult& created : results)
     if (created.error_code != KafkaError::kNone && created.error_code != KafkaError::kTopicAlreadyExists)
       co_return absl::UnavailableError(absl::StrCat("cannot create ", topic, ": ", KafkaErrorName(created.error_code)));
   while (!closed_ && !target_.LeaderOf({topic, 0})) {

@@ -17,7 +17,7 @@
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
 #include "mirror/mirror_config.h"
-#include "session/admin/broker_connections.h"
+#include "session/admin/admin.h"
 #include "session/cluster_metadata.h"
 
 namespace slipstream {
@@ -60,7 +60,7 @@ class MirrorMakerTopics {
   const MirrorConfig& config_;
   const ClusterMetadata& target_;
   const std::function<void()> refresh_;
-  BrokerConnections brokers_;
+  Admin admin_;
   InterruptibleSleep pause_;
   std::map<std::pair<std::string, TopicPartition>, Checkpoint> newest_;  // by group and partition
   std::vector<Checkpoint> unwritten_;

@@ -11,8 +11,6 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
-#include "session/admin/committed_offsets.h"
-#include "session/wire/messages/offset_commit.h"
 
 namespace slipstream {
 namespace {
@@ -186,24 +184,17 @@ void TopicOrigins::Report(const absl::Status& result) {
   notice_({.text = absl::StrCat("circles of mirrors over a third cluster are not recognised: ", result.message())});
 }
 
-asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(GroupCoordinators& cluster) {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await cluster.Of(kOriginsGroup));
-  std::vector<std::string> one = {kOriginsGroup};
-  const absl::StatusOr<std::vector<FetchedOffsetsOfGroup>> groups =
-      co_await FetchCommittedOffsets(*coordinator, std::move(one));
-  if (!groups.ok()) co_return groups.status();
+asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(Admin& cluster) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await cluster.ReadOffsets(kOriginsGroup));
   NotesByTopic all;
-  for (const FetchedOffsetsOfGroup& group : *groups) {
-    if (group.error_code != KafkaError::kNone)
-      co_return cluster.Refused(kOriginsGroup, absl::StrCat("reading group ", kOriginsGroup), group.error_code);
-    for (const FetchedOffsetsOfTopic& topic : group.topics)
-      for (const FetchedOffset& partition : topic.partitions) {
-        TopicNote note = ParseNote(partition.metadata.value_or(""));
-        Merge(note.origins, all[topic.name].origins);
-        all[topic.name].given.merge(note.given);
-        all[topic.name].ended.merge(note.ended);
-        all[topic.name].stopped = std::max(all[topic.name].stopped, note.stopped);
-      }
+  for (const FetchedOffsetsOfTopic& topic : topics) {
+    for (const FetchedOffset& partition : topic.partitions) {
+      TopicNote note = ParseNote(partition.metadata.value_or(""));
+      Merge(note.origins, all[topic.name].origins);
+      all[topic.name].given.merge(note.given);
+      all[topic.name].ended.merge(note.ended);
+      all[topic.name].stopped = std::max(all[topic.name].stopped, note.stopped);
+    }
   }
   co_return all;
 }
@@ -229,9 +220,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   if (changed.empty()) co_return absl::OkStatus();
   // Other mirrors may write to the same topics.
   SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic at_target, co_await Read(target_groups_));
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await target_groups_.Of(kOriginsGroup));
-  OffsetCommitRequest request;
-  request.group_id = kOriginsGroup;
+  std::vector<OffsetCommitTopic> offsets;
   for (const std::string& topic : changed) {
     TopicNote& merged = at_target[topic];
     Merge(wanted[topic].origins, merged.origins);
@@ -243,18 +232,16 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     if (at_target_.contains(topic)) merged.given = wanted[topic].given;  // else an earlier run may know more
     while (merged.origins.size() > kOriginsMax)
       merged.origins.erase(std::ranges::min_element(merged.origins, {}, &Origins::value_type::second));
-    request.topics.push_back(
+    offsets.push_back(
         {.name = topic,
          .partitions = {
              {.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = PrintNote(merged)}}});
   }
-  OffsetCommitResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await coordinator->Call(request, response));
-  for (const CommittedOffsetsOfTopic& topic : response.topics)
-    for (const CommittedOffset& partition : topic.partitions)
-      if (partition.error_code != KafkaError::kNone)
-        co_return target_groups_.Refused(kOriginsGroup, absl::StrCat("writing group ", kOriginsGroup),
-                                         partition.error_code);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
+                           co_await target_groups_.CommitOffsets(kOriginsGroup, std::move(offsets)));
+  if (!refused.empty())
+    co_return target_groups_.GroupRefusal(kOriginsGroup, absl::StrCat("writing group ", kOriginsGroup),
+                                          refused.front().error);
   at_target_ = std::move(at_target);
   knows_target_ = true;
   stored_ = std::move(wanted);

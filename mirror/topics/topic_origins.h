@@ -21,7 +21,7 @@
 #include "mirror/mirror_config.h"
 #include "mirror/topics/copied_settings.h"
 #include "mirror/topics/topic_sync.h"
-#include "session/admin/group_coordinators.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -86,7 +86,7 @@ class TopicOrigins {
 
  private:
   using NotesByTopic = std::map<std::string, TopicNote>;
-  static asio::awaitable<absl::StatusOr<NotesByTopic>> Read(GroupCoordinators& cluster);
+  static asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster);
   // `has_ended`: this mirror has.
   asio::awaitable<absl::Status> Commit(const MirroredTopics& topics, bool has_ended);
   Circle Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
@@ -100,7 +100,7 @@ class TopicOrigins {
   const ClusterMetadata& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   InterruptibleSleep pause_;
-  GroupCoordinators source_groups_, target_groups_;
+  Admin source_groups_, target_groups_;
   NotesByTopic at_source_, at_target_;
   std::map<std::string, Circle> circles_;  // by the source's topics
   struct Sign {

@@ -11,14 +11,9 @@
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "session/reopening_connection.h"
-#include "session/wire/messages/create_partitions.h"
-#include "session/wire/messages/create_topics.h"
-#include "session/wire/messages/incremental_alter_configs.h"
 
 namespace slipstream {
 namespace {
-
-constexpr size_t kCreatedAtOnce = 1'000;  // topics and partitions; few topics have more than five settings
 
 constexpr size_t kTopicsNamed = 3;
 
@@ -65,22 +60,6 @@ absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const
   return selected;
 }
 
-std::vector<std::vector<std::string>> DivideAmongRequests(const std::vector<std::string>& topics,
-                                                          const ClusterMetadata& source) {
-  std::vector<std::vector<std::string>> requests;
-  size_t size = kCreatedAtOnce;
-  for (const std::string& name : topics) {
-    const size_t more = 1 + source.topics.at(name).partitions.size();
-    if (size + more > kCreatedAtOnce) {
-      requests.emplace_back();
-      size = 0;
-    }
-    requests.back().push_back(name);
-    size += more;
-  }
-  return requests;
-}
-
 absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config) {
   if (config.topics.size() == 0) return "source: the pattern for topics is empty, so it matches none";
   TopicNames names;
@@ -95,36 +74,9 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
   std::vector<std::string> missing;
   for (const auto& [from, to] : topics)
     if (!target_.metadata().topics.contains(to)) missing.push_back(from);
-  bool changed = false;
-  for (std::vector<std::string>& some : DivideAmongRequests(missing, source_.metadata())) {
-    SLIP_CO_ASSIGN_OR_RETURN(const bool created, co_await CreateSome(std::move(some), topics));
-    changed = changed || created;
-  }
-  co_return changed;
-}
-
-asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTopics& topics) {
-  std::vector<std::string> grown;
-  for (const auto& [from, to] : topics) {
-    const auto there = target_.metadata().topics.find(to);
-    if (there != target_.metadata().topics.end() &&
-        there->second.partitions.size() < source_.metadata().topics.at(from).partitions.size())
-      grown.push_back(from);
-  }
-  bool changed = false;
-  for (std::vector<std::string>& some : DivideAmongRequests(grown, source_.metadata())) {
-    SLIP_CO_ASSIGN_OR_RETURN(const bool added, co_await AddToSome(std::move(some), topics));
-    changed = changed || added;
-  }
-  co_return changed;
-}
-
-asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::string> missing,
-                                                            const MirroredTopics& topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await Describe(source_, std::move(missing)));
-  CreateTopicsRequest create;
-  create.timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
-  for (const DescribeConfigsResult& result : described.results) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await source_.DescribeSettings(std::move(missing)));
+  std::vector<CreatableTopic> wanted;
+  for (const DescribeConfigsResult& result : described) {
     const auto found = source_.metadata().topics.find(result.resource_name);
     if (found == source_.metadata().topics.end()) continue;
     if (result.error_code != KafkaError::kNone) {
@@ -136,7 +88,7 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::str
                                   KafkaErrorName(result.error_code))));
       continue;
     }
-    CreatableTopic& topic = create.topics.emplace_back();
+    CreatableTopic& topic = wanted.emplace_back();
     topic.name = topics.at(result.resource_name);
     topic.num_partitions = static_cast<int32_t>(found->second.partitions.size());
     topic.replication_factor = config_.replication_factor;
@@ -146,11 +98,9 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::str
     for (const IncrementalAlterableConfig& config : plan->changes)
       if (!unknown_settings_.contains(config.name)) topic.configs.push_back({config.name, config.value});
   }
-  if (create.topics.empty()) co_return false;
-  CreateTopicsResponse created;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), create, created));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto created, co_await target_.CreateTopics(wanted));
   bool changed = false;
-  for (const CreatableTopicResult& result : created.topics) {
+  for (const CreatableTopicResult& result : created) {
     if (result.error_code == KafkaError::kNone || result.error_code == KafkaError::kTopicAlreadyExists) {
       changed = true;
       refused_.erase(result.name);
@@ -159,8 +109,8 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::str
         notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
       }
     } else {
-      const auto asked = std::ranges::find(create.topics, result.name, &CreatableTopic::name);
-      if (asked != create.topics.end() && NoteUnknown(asked->configs, result.error_code, result.error_message))
+      const auto asked = std::ranges::find(wanted, result.name, &CreatableTopic::name);
+      if (asked != wanted.end() && NoteUnknown(asked->configs, result.error_code, result.error_message))
         changed = true;
       else
         Refused(result.name, "to create topic", result.error_code, result.error_message);
@@ -169,21 +119,17 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateSome(std::vector<std::str
   co_return changed;
 }
 
-asio::awaitable<absl::StatusOr<bool>> TopicSync::AddToSome(std::vector<std::string> grown,
-                                                           const MirroredTopics& topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> target, co_await target_.AnyBroker());
-  CreatePartitionsRequest request;
-  request.timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
-  for (const std::string& name : grown) {
-    CreatePartitionsTopic& topic = request.topics.emplace_back();
-    topic.name = topics.at(name);
-    topic.count = static_cast<int32_t>(source_.metadata().topics.at(name).partitions.size());
+asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTopics& topics) {
+  std::vector<CreatePartitionsTopic> grown;
+  for (const auto& [from, to] : topics) {
+    const size_t count = source_.metadata().topics.at(from).partitions.size();
+    const auto there = target_.metadata().topics.find(to);
+    if (there != target_.metadata().topics.end() && there->second.partitions.size() < count)
+      grown.push_back({.name = to, .count = static_cast<int32_t>(count)});
   }
-  CreatePartitionsResponse response;
-  const absl::Status called = co_await target->Call(request, response);
-  if (!called.ok()) co_return called;
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreatePartitions(std::move(grown)));
   bool changed = false;
-  for (const CreatePartitionsTopicResult& result : response.results) {
+  for (const CreatePartitionsTopicResult& result : results) {
     if (result.error_code == KafkaError::kNone) {
       changed = true;
       refused_.erase(result.name);
@@ -195,28 +141,11 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddToSome(std::vector<std::stri
   co_return changed;
 }
 
-asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> TopicSync::Describe(ClusterClient& cluster,
-                                                                             std::vector<std::string> topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
-  co_return co_await DescribeTopics(*broker, std::move(topics));
-}
-
-asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> DescribeTopics(Connection& broker,
-                                                                        std::vector<std::string> topics) {
-  DescribeConfigsRequest request{.include_synonyms = true};
-  for (const std::string& name : topics)
-    request.resources.push_back({.resource_type = ConfigResourceType::kTopic, .resource_name = name});
-  DescribeConfigsResponse response;
-  const absl::Status called = co_await broker.Call(request, response);
-  if (!called.ok()) co_return called;
-  co_return response;
-}
-
 asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> TopicSync::SettingsOf(
-    ClusterClient& cluster, std::vector<std::string> topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse described, co_await Describe(cluster, std::move(topics)));
+    Admin& cluster, std::vector<std::string> topics) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await cluster.DescribeSettings(std::move(topics)));
   std::map<std::string, DescribedSettings> settings;
-  for (const DescribeConfigsResult& result : described.results)
+  for (const DescribeConfigsResult& result : described)
     if (result.error_code == KafkaError::kNone) settings[result.resource_name] = ReadSettings(result);
   co_return settings;
 }
@@ -234,7 +163,7 @@ asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> TopicSync
   if (!source.ok()) co_return source.status();
   const absl::StatusOr<std::map<std::string, DescribedSettings>> target = co_await SettingsOf(target_, there);
   if (!target.ok()) co_return target.status();
-  IncrementalAlterConfigsRequest alter;
+  Admin::SettingChanges changes;
   Differences differences;
   for (const auto& [from, wanted] : *source) {
     const std::string& to = topics.at(from);
@@ -245,27 +174,22 @@ asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> TopicSync
     given[to] = std::move(plan->given);
     NoteDifferences(to, *plan, wanted, differences);
     std::erase_if(plan->changes, [this](const auto& change) { return unknown_settings_.contains(change.name); });
-    if (plan->changes.empty()) continue;
-    alter.resources.push_back(
-        {.resource_type = ConfigResourceType::kTopic, .resource_name = to, .configs = std::move(plan->changes)});
+    changes[to] = std::move(plan->changes);
   }
   for (const auto& [text, named] : differences.longer) notice_({.text = absl::StrCat(NameSome(named), text)});
   for (const auto& [text, named] : differences.shorter)
     notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(NameSome(named), text)});
-  if (alter.resources.empty()) co_return given;
-  IncrementalAlterConfigsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.AnyBroker(), alter, response));
-  for (const auto& result : response.responses) {
-    const auto changed =
-        std::ranges::find(alter.resources, result.resource_name, &IncrementalAlterConfigsResource::resource_name);
-    if (result.error_code == KafkaError::kNone && changed != alter.resources.end()) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(changes));
+  for (const AlterConfigsResourceResponse& result : results) {
+    const auto changed = changes.find(result.resource_name);
+    if (changed == changes.end()) continue;
+    if (result.error_code == KafkaError::kNone) {
       refused_.erase(result.resource_name);
       notice_({.text = absl::StrCat("changed settings of topic ", result.resource_name, " at the target",
-                                    DescribeChanges(changed->configs, target->at(result.resource_name)))});
+                                    DescribeChanges(changed->second, target->at(result.resource_name)))});
     } else {
       given.erase(result.resource_name);
-      if (changed != alter.resources.end() && NoteUnknown(changed->configs, result.error_code, result.error_message))
-        continue;
+      if (NoteUnknown(changed->second, result.error_code, result.error_message)) continue;
       Refused(result.resource_name, "the settings of topic", result.error_code, result.error_message);
     }
   }

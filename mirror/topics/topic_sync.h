@@ -9,8 +9,7 @@
 #include "fetcher/follow_notice.h"
 #include "mirror/mirror_config.h"
 #include "mirror/topics/copied_settings.h"
-#include "session/cluster_client.h"
-#include "session/wire/messages/describe_configs.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -25,19 +24,10 @@ absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const
 // Returns why SelectTopics selects none, in one line for the user.
 absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config);
 
-// Divides topics that are to be created among several requests: Kafka refuses a request for more than 10,000 topics,
-// partitions and settings.
-std::vector<std::vector<std::string>> DivideAmongRequests(const std::vector<std::string>& topics,
-                                                          const ClusterMetadata& source);
-
-// Synonyms tell which value a setting would have without the topic's own.
-asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> DescribeTopics(Connection& broker,
-                                                                        std::vector<std::string> topics);
-
 class TopicSync {
  public:
   // All outlive this.
-  TopicSync(const MirrorConfig& config, ClusterClient& source, ClusterClient& target,
+  TopicSync(const MirrorConfig& config, Admin& source, Admin& target,
             const std::function<void(const FollowNotice&)>& notice)
       : config_(config), source_(source), target_(target), notice_(notice) {}
 
@@ -58,13 +48,9 @@ class TopicSync {
                                                                                       const TargetTopics& known);
 
  private:
-  static asio::awaitable<absl::StatusOr<DescribeConfigsResponse>> Describe(ClusterClient& cluster,
-                                                                           std::vector<std::string> topics);
   // Returns the settings of each topic whose settings we may read.
   static asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(
-      ClusterClient& cluster, std::vector<std::string> topics);
-  asio::awaitable<absl::StatusOr<bool>> CreateSome(std::vector<std::string> missing, const MirroredTopics& topics);
-  asio::awaitable<absl::StatusOr<bool>> AddToSome(std::vector<std::string> grown, const MirroredTopics& topics);
+      Admin& cluster, std::vector<std::string> topics);
   // Topics by what is to be said about them.
   struct Differences {
     std::map<std::string, std::vector<std::string>> longer, shorter;
@@ -81,8 +67,8 @@ class TopicSync {
   void ReportOnce(const std::string& topic, const absl::Status& refusal);
 
   const MirrorConfig& config_;
-  ClusterClient& source_;
-  ClusterClient& target_;
+  Admin& source_;
+  Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   std::set<std::string> created_;           // topics of the target
   std::set<std::string> unknown_settings_;  // to the target

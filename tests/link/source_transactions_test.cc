@@ -25,10 +25,10 @@ class SourceTransactionsTest : public ConnectionTest {
   absl::StatusOr<TransactionsByProducer> List(std::vector<int64_t> producers) {
     ClusterMetadata source;
     source.brokers[BrokerId{1}] = endpoint_;
-    BrokerConnections brokers(io_, config_, source);
+    Admin admin(io_, config_, source, "source");
     std::optional<absl::StatusOr<TransactionsByProducer>> listed;
     asio::co_spawn(
-        io_, ListTransactionsOf(std::move(producers), source, brokers),
+        io_, ListTransactionsOf(std::move(producers), admin),
         [&](std::exception_ptr, absl::StatusOr<TransactionsByProducer> result) { listed = std::move(result); });
     RunUntil([&] { return listed.has_value(); });
     return listed.value_or(absl::InternalError("it hangs"));

@@ -6,9 +6,6 @@
 namespace slipstream {
 namespace {
 
-using ::testing::ElementsAre;
-using ::testing::IsEmpty;
-
 class TopicSelectionOfMirrorTest : public ::testing::Test {
  protected:
   TopicSelectionOfMirrorTest() {
@@ -33,16 +30,6 @@ TEST_F(TopicSelectionOfMirrorTest, AMisspeltTopicIsNamedWithWhatWasMeant) {
 
 TEST_F(TopicSelectionOfMirrorTest, ExcludedTopicsAreNoMisspeltOnes) {
   EXPECT_EQ(Explain("orders", "ord.*"), "source: every topic that matches is excluded");
-}
-
-TEST(DivideAmongRequests, NoRequestCreatesMoreThanAThousand) {
-  ClusterMetadata source;
-  for (const auto& [name, partitions] :
-       {std::pair("a", 600), std::pair("b", 300), std::pair("c", 200), std::pair("d", 5000)})
-    for (int32_t i = 0; i < partitions; ++i) source.topics[name].partitions[i] = {};
-  EXPECT_THAT(DivideAmongRequests({"a", "b", "c", "d"}, source),
-              ElementsAre(ElementsAre("a", "b"), ElementsAre("c"), ElementsAre("d")));
-  EXPECT_THAT(DivideAmongRequests({}, source), IsEmpty());
 }
 
 }  // namespace

@@ -1,0 +1,111 @@
+#include "session/admin/admin.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "log/status.h"
+#include "session/wire/entry_of.h"
+#include "session/wire/messages/init_producer_id.h"
+#include "session/wire/messages/unregister_broker.h"
+#include "session/wire/messages/write_txn_markers.h"
+
+namespace slipstream {
+
+Admin::Admin(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster,
+             Connect any_broker)
+    : metadata_(metadata),
+      cluster_(std::move(cluster)),
+      timeout_ms_(static_cast<int32_t>(config.request_timeout.count())),
+      any_broker_(std::move(any_broker)),
+      brokers_(io, std::move(config), metadata) {}
+
+Admin::Admin(asio::io_context& io, ClientConfig config, ClusterClient& client, std::string cluster)
+    : Admin(io, std::move(config), client.metadata(), std::move(cluster), [&client] { return client.AnyBroker(); }) {}
+
+std::vector<BrokerId> Admin::LiveBrokers() const {
+  std::vector<BrokerId> brokers;
+  for (const auto& [id, endpoint] : metadata_.brokers) brokers.push_back(id);
+  return brokers;
+}
+
+Admin::Result<std::shared_ptr<Connection>> Admin::AnyBroker() {
+  if (any_broker_) co_return co_await any_broker_();
+  absl::StatusOr<std::shared_ptr<Connection>> any =
+      absl::UnavailableError(absl::StrCat("the ", cluster_, " has no brokers"));
+  const std::vector<BrokerId> brokers = LiveBrokers();
+  for (size_t i = 0; i < brokers.size() && !any.ok(); ++i) any = co_await brokers_.To(brokers[i]);
+  co_return any;
+}
+
+absl::Status Admin::Refusal(absl::string_view what, KafkaError error, const std::optional<std::string>& why) const {
+  if (error == KafkaError::kNone) return absl::OkStatus();
+  if (error == KafkaError::kSecurityDisabled)
+    return absl::UnimplementedError(absl::StrCat("the ", cluster_, " has no authorizer"));
+  std::string text = absl::StrCat("the ", cluster_, " responds ", KafkaErrorName(error), " (", what, ")");
+  if (why && !why->empty()) absl::StrAppend(&text, ": ", *why);
+  if (error == KafkaError::kGroupAuthorizationFailed) return absl::PermissionDeniedError(text);
+  return IsRetriable(error) ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+}
+
+Admin::Result<ProducerStamp> Admin::NewProducerId(BrokerId broker) {
+  const InitProducerIdRequest request;
+  InitProducerIdResponse response;
+  Result<std::shared_ptr<Connection>> connect = broker < BrokerId{0} ? AnyBroker() : brokers_.To(broker);
+  const absl::Status called = co_await CallVia(std::move(connect), request, response);
+  if (!called.ok()) co_return Annotate(called, cluster_);
+  if (response.error_code == KafkaError::kNone)
+    co_return ProducerStamp{response.producer_id, response.producer_epoch, 0};
+  const bool is_forbidden = response.error_code == KafkaError::kClusterAuthorizationFailed;
+  const std::string why = absl::StrCat("the ", cluster_, " gives no producer id: ", KafkaErrorName(response.error_code),
+                                       is_forbidden ? "; allow this client to WRITE to the topics there" : "");
+  co_return IsRetriable(response.error_code) ? absl::AbortedError(why) : absl::FailedPreconditionError(why);
+}
+
+Admin::Result<std::vector<ListedTransaction>> Admin::ListTransactions(BrokerId coordinator,
+                                                                      std::vector<int64_t> producers) {
+  const ListTransactionsRequest request{.state_filters = {}, .producer_id_filters = std::move(producers)};
+  ListTransactionsResponse response;
+  const absl::Status called = co_await CallVia(brokers_.To(coordinator), request, response);
+  if (!called.ok()) co_return Annotate(called, cluster_);
+  if (response.error_code != KafkaError::kNone)
+    co_return absl::UnavailableError(absl::StrCat("broker ", coordinator.value, " of the ", cluster_,
+                                                  " lists no transactions: ", KafkaErrorName(response.error_code)));
+  co_return std::move(response.transactions);
+}
+
+Admin::Result<std::vector<DescribeProducersTopicResponse>> Admin::DescribeProducers(
+    BrokerId replica, std::vector<TopicPartition> partitions) {
+  DescribeProducersRequest request;
+  for (const TopicPartition& partition : partitions)
+    EntryOf(partition.topic, request.topics).partition_indexes.push_back(partition.partition);
+  DescribeProducersResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(replica), request, response));
+  co_return std::move(response.topics);
+}
+
+Admin::Result<KafkaError> Admin::AbortTransaction(BrokerId leader, TopicPartition partition, ProducerStamp producer,
+                                                  int32_t coordinator_epoch) {
+  WriteTxnMarkersRequest request;
+  WritableTxnMarker& marker = request.markers.emplace_back();
+  marker.producer_id = producer.producer_id;
+  marker.producer_epoch = producer.producer_epoch;
+  marker.coordinator_epoch = coordinator_epoch;
+  marker.topics.push_back({partition.topic, {partition.partition}});
+  WriteTxnMarkersResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(leader), request, response));
+  KafkaError error = KafkaError::kNone;
+  for (const WrittenTxnMarker& written : response.markers)
+    for (const WrittenTxnMarkerTopic& topic : written.topics)
+      for (const WrittenTxnMarkerPartition& result : topic.partitions) error = result.error_code;
+  co_return error;
+}
+
+asio::awaitable<absl::Status> Admin::UnregisterBroker(BrokerId broker) {
+  const UnregisterBrokerRequest request{.broker_id = broker};
+  UnregisterBrokerResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
+  co_return Refusal("unregistering a broker", response.error_code);
+}
+
+}  // namespace slipstream

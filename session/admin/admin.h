@@ -1,0 +1,128 @@
+// Asks a cluster about its topics, settings, ACLs, groups and producers, and changes them. Finds the broker that a
+// request has to go to, and replaces requests that an old cluster lacks.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "log/record_batch.h"
+#include "session/admin/broker_connections.h"
+#include "session/cluster_client.h"
+#include "session/wire/messages/create_acls.h"
+#include "session/wire/messages/create_partitions.h"
+#include "session/wire/messages/create_topics.h"
+#include "session/wire/messages/describe_acls.h"
+#include "session/wire/messages/describe_configs.h"
+#include "session/wire/messages/describe_producers.h"
+#include "session/wire/messages/elect_leaders.h"
+#include "session/wire/messages/incremental_alter_configs.h"
+#include "session/wire/messages/list_groups.h"
+#include "session/wire/messages/list_transactions.h"
+#include "session/wire/messages/offset_commit.h"
+#include "session/wire/messages/offset_fetch.h"
+
+namespace slipstream {
+
+struct RefusedPartition {
+  TopicPartition partition;
+  KafkaError error = KafkaError::kNone;
+  std::optional<std::string> why;  // in the cluster's words
+};
+
+struct GroupsWithOffsets {
+  std::vector<FetchedOffsetsOfGroup> groups;
+  absl::Status incomplete;  // why groups may be missing; OK: none is
+};
+
+// Used on one thread; calls may overlap. An error that MayPass is worth another try, and kUnimplemented means that the
+// cluster lacks the request. The error code of a single topic or partition is part of the result.
+class Admin {
+ public:
+  template <class T>
+  using Result = asio::awaitable<absl::StatusOr<T>>;
+  using Connect = std::function<Result<std::shared_ptr<Connection>>()>;
+  using SettingChanges = std::map<std::string, std::vector<IncrementalAlterableConfig>>;  // by topic
+  using GroupFilter = std::function<absl::StatusOr<bool>(const ListedGroup&)>;
+
+  // `metadata` outlives this, and its owner keeps it fresh. `cluster`: "source" or "target", for messages. `any_broker`
+  // connects for requests that need no particular broker; nullptr: the first broker that responds gets them.
+  Admin(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster,
+        Connect any_broker = nullptr);
+  // Prefers the broker that the client's metadata came from, because others may not know its newest topics yet. Such
+  // calls must not overlap with those of `client`.
+  Admin(asio::io_context& io, ClientConfig config, ClusterClient& client, std::string cluster);
+
+  const ClusterMetadata& metadata() const { return metadata_; }
+  std::vector<BrokerId> LiveBrokers() const;
+  Result<std::shared_ptr<Connection>> ConnectTo(BrokerId broker) { return brokers_.To(broker); }
+  void Close() { brokers_.Close(); }
+
+  // --- topics, settings and ACLs (admin_topics.cc)
+  // Asks one broker for topics by name, and creates none. A list of all topics would hide the forbidden ones.
+  Result<ClusterMetadata> LookUpTopics(BrokerId broker, std::set<std::string> topics);
+  // A replication factor of -1 is the brokers' default, also before Kafka 2.4.
+  Result<std::vector<CreatableTopicResult>> CreateTopics(std::vector<CreatableTopic> topics, bool only_check = false);
+  Result<std::vector<CreatePartitionsTopicResult>> CreatePartitions(std::vector<CreatePartitionsTopic> topics);
+  // Includes synonyms, which tell the value that a setting would have without the topic's own.
+  Result<std::vector<DescribeConfigsResult>> DescribeSettings(std::vector<std::string> topics);
+  // Sets or deletes these settings. All others stay, also before Kafka 2.3.
+  Result<std::vector<AlterConfigsResourceResponse>> ChangeSettings(SettingChanges changes);
+  Result<std::vector<RefusedPartition>> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);
+  Result<std::vector<RefusedPartition>> ElectLeaders(ElectionType type, std::vector<TopicPartition> partitions);
+  // For both, kUnimplemented: the cluster has no authorizer.
+  Result<std::vector<DescribeAclsResource>> DescribeTopicAcls();
+  Result<std::vector<absl::Status>> CreateAcls(std::vector<AclCreation> acls);
+
+  // --- groups (admin_groups.cc)
+  Result<std::shared_ptr<Connection>> CoordinatorOf(std::string group);
+  void ForgetCoordinator(const std::string& group) { coordinators_.erase(group); }
+  // Returns what a coordinator's error code means, and forgets a coordinator that has moved. `what` was refused.
+  absl::Status GroupRefusal(const std::string& group, absl::string_view what, KafkaError error);
+  Result<std::vector<std::string>> ListGroups(BrokerId coordinator, const GroupFilter& is_wanted);
+  // Reads the offsets of all wanted groups. No broker lists a group whose coordinator is changing, so the `known` ones
+  // are also asked for by name.
+  asio::awaitable<GroupsWithOffsets> ReadGroups(const GroupFilter& is_wanted, std::set<std::string> known);
+  Result<std::vector<FetchedOffsetsOfTopic>> ReadOffsets(std::string group);
+  // `keep`: asks for ten years instead of offsets.retention.minutes.
+  Result<std::vector<RefusedPartition>> CommitOffsets(std::string group, std::vector<OffsetCommitTopic> offsets,
+                                                      bool keep = false);
+
+  // --- producers and brokers (admin.cc)
+  // `broker`: -1 is any. kAborted: the broker has no ids yet.
+  Result<ProducerStamp> NewProducerId(BrokerId broker);
+  Result<std::vector<ListedTransaction>> ListTransactions(BrokerId coordinator, std::vector<int64_t> producers);
+  Result<std::vector<DescribeProducersTopicResponse>> DescribeProducers(BrokerId replica,
+                                                                        std::vector<TopicPartition> partitions);
+  Result<KafkaError> AbortTransaction(BrokerId leader, TopicPartition partition, ProducerStamp producer,
+                                      int32_t coordinator_epoch);
+  asio::awaitable<absl::Status> UnregisterBroker(BrokerId broker);
+
+ private:
+  Result<std::shared_ptr<Connection>> AnyBroker();
+  template <class Request>
+  asio::awaitable<absl::Status> CallController(const Request& request, typename Request::Response& response);
+  // Returns kUnavailable if the error may pass, kPermissionDenied for a group, else kFailedPrecondition.
+  absl::Status Refusal(absl::string_view what, KafkaError error, const std::optional<std::string>& why = {}) const;
+  Result<int16_t> DefaultReplicationFactor();
+  Result<std::vector<AlterConfigsResourceResponse>> ReplaceSettings(SettingChanges changes);
+  asio::awaitable<absl::Status> ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
+                                             std::vector<FetchedOffsetsOfGroup>& groups);
+  absl::Status CheckCoordinators() const;
+
+  const ClusterMetadata& metadata_;
+  const std::string cluster_;
+  const int32_t timeout_ms_;
+  const Connect any_broker_;
+  BrokerConnections brokers_;
+  std::map<std::string, BrokerId> coordinators_;  // by group
+};
+
+}  // namespace slipstream
