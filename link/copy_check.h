@@ -4,7 +4,7 @@
 
 #include <absl/status/status.h>
 
-#include "mirror/partition_reader.h"
+#include "fetcher/client/partition_reader.h"
 
 namespace slipstream {
 

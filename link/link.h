@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "fetcher/client/partition_reader.h"
 #include "fetcher/follow_notice.h"
 #include "kraft/kraft_member.h"
 #include "link/link_config.h"
@@ -20,7 +21,6 @@
 #include "mirror/failure_notice.h"
 #include "mirror/groups/group_sync.h"
 #include "mirror/mirror_totals.h"
-#include "mirror/partition_reader.h"
 #include "mirror/records/held_response.h"
 #include "mirror/source_readers.h"
 #include "mirror/topics/mirror_maker_topics.h"

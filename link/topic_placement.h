@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/partition_reader.h"
 #include "fetcher/follow_notice.h"
 #include "kraft/cluster_image.h"
 #include "link/link_config.h"
 #include "link/linked_topics.h"
 #include "mirror/failure_notice.h"
-#include "mirror/partition_reader.h"
 #include "mirror/topics/topic_sync.h"
 #include "session/admin/admin.h"
 

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/partition_reader.h"
+#include "fetcher/client/same_topic.h"
 #include "fetcher/follow/login_watch.h"
 #include "fetcher/follow_notice.h"
 #include "log/task_group.h"
@@ -17,7 +19,6 @@
 #include "mirror/mirror_config.h"
 #include "mirror/mirror_totals.h"
 #include "mirror/mirrored_partition.h"
-#include "mirror/partition_reader.h"
 #include "mirror/position/position_searches.h"
 #include "mirror/position/position_store.h"
 #include "mirror/position/uncopied_records.h"

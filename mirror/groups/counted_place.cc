@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "fetcher/client/committed_batches.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
 
 namespace slipstream {
 namespace {

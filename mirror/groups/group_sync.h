@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/partition_reader.h"
 #include "fetcher/follow_notice.h"
 #include "log/async_event.h"
 #include "mirror/failure_notice.h"
 #include "mirror/mirror_config.h"
 #include "mirror/mirrored_partition.h"
-#include "mirror/partition_reader.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "session/admin/admin.h"
 #include "session/wire/messages/offset_fetch.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/committed_batches.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
-#include "mirror/position/record_fingerprint.h"
 
 namespace slipstream {
 namespace {

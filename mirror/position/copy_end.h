@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "mirror/partition_reader.h"
+#include "fetcher/client/partition_reader.h"
 #include "mirror/position/mirror_position.h"
 #include "mirror/position/position_note.h"
 

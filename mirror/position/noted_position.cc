@@ -6,8 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "fetcher/client/committed_batches.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
 #include "mirror/position/record_stretch.h"
 
 namespace slipstream {

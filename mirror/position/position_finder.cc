@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "fetcher/client/committed_batches.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
 #include "mirror/position/noted_position.h"
-#include "mirror/position/record_fingerprint.h"
 #include "mirror/position/record_stretch.h"
 
 namespace slipstream {

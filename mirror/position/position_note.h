@@ -42,9 +42,6 @@ struct PositionNote {
   void DropUnusable();
 };
 
-// Returns true if both ids are known, and differ.
-inline bool AreDifferentTopics(const Uuid& a, const Uuid& b) { return !a.IsZero() && !b.IsZero() && a != b; }
-
 // Returns the same producer in its next epoch, so that the leader refuses what an earlier mirror still has on its way;
 // `unused` if there is no next one.
 ProducerStamp ProducerForJump(const ProducerStamp& producer, const ProducerStamp& unused);

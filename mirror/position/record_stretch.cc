@@ -1,7 +1,7 @@
 #include "mirror/position/record_stretch.h"
 
+#include "fetcher/client/committed_batches.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
 
 namespace slipstream {
 

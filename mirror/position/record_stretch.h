@@ -5,9 +5,9 @@
 
 #include <vector>
 
+#include "fetcher/client/partition_reader.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "log/record_batch.h"
-#include "mirror/partition_reader.h"
-#include "mirror/position/record_fingerprint.h"
 
 namespace slipstream {
 

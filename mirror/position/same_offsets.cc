@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "fetcher/client/committed_batches.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
 #include "mirror/position/way_back.h"
 
 namespace slipstream {

@@ -6,7 +6,7 @@
 
 #include <optional>
 
-#include "mirror/partition_reader.h"
+#include "fetcher/client/partition_reader.h"
 #include "mirror/position/mirror_position.h"
 
 namespace slipstream {

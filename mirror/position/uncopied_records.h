@@ -11,10 +11,10 @@
 #include <memory>
 #include <string>
 
+#include "fetcher/client/partition_reader.h"
 #include "log/append_turn.h"
 #include "log/io/threaded_queue.h"
 #include "log/log_manager.h"
-#include "mirror/partition_reader.h"
 
 namespace slipstream {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/committed_batches.h"
 #include "log/status.h"
-#include "mirror/position/committed_batches.h"
 #include "mirror/position/noted_position.h"
 
 namespace slipstream {

@@ -18,9 +18,8 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kSmallBatchBytes = 16 << 10;       // batches below this size are joined,
-constexpr size_t kSmallWaitingBytes = 64 << 10;     // and these if they wait, which costs less than a round trip
-constexpr size_t kPlainBytesMax = size_t{1} << 30;  // of one batch
+constexpr size_t kSmallBatchBytes = 16 << 10;    // batches below this size are joined,
+constexpr size_t kSmallWaitingBytes = 64 << 10;  // and these if they wait, which costs less than a round trip
 
 // A Kafka broker needs a fifth less CPU time for batches of 500 KB than for the same records in batches of 100 KB. But
 // joining costs time for each record, and lengthens it by about 3 bytes. For a few records the header makes that room.
@@ -49,7 +48,7 @@ absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, 
     if (batch.is_control() || is_aborted || batch.record_count() == 0) continue;
     SLIP_RETURN_IF_ERROR(visit(batch));
   }
-  return walker.status();
+  return CheckFetched(data.records.bytes, walker);
 }
 
 // Writes the records from offset `from` on again, as one batch. Its record count is 0 if there are none.
@@ -184,21 +183,6 @@ absl::StatusOr<OutgoingRecords> JoinCopies(std::span<const OutgoingRecords> batc
 }
 
 }  // namespace
-
-absl::Status CheckCrc(const RecordBatchView& batch) {
-  if (batch.CrcValid()) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat("batch at offset ", batch.base_offset().value, " has a wrong CRC"));
-}
-
-absl::Status ForEachRecord(const RecordBatchView& batch, Offset from, std::vector<std::byte>& storage,
-                           const std::function<void(const Record&)>& visit) {
-  SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, PlainRecords(batch, kPlainBytesMax, storage));
-  RecordCursor cursor(batch, plain);
-  while (cursor.Next())
-    if (cursor.record().offset >= from) visit(cursor.record());
-  if (cursor.status().ok()) return absl::OkStatus();
-  return Annotate(cursor.status(), absl::StrCat("batch at offset ", batch.base_offset().value));
-}
 
 absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offset fetch_offset,
                                                 LeaderEpoch previous_epoch, const std::shared_ptr<void>& frame,

@@ -9,6 +9,7 @@
 #include <span>
 #include <vector>
 
+#include "fetcher/client/fetched_batches.h"
 #include "log/offset.h"
 #include "log/record.h"
 #include "log/record_batch.h"
@@ -70,11 +71,6 @@ absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offse
 // that wait for a distant target are then sent together.
 std::vector<OutgoingRecords> JoinWaiting(std::vector<OutgoingRecords> batches, size_t joined_bytes_max);
 
-absl::Status CheckCrc(const RecordBatchView& batch);  // kDataLoss: it is wrong
-// Calls `visit` for each record of the batch from offset `from` on, in order. `storage` gets what has to be
-// decompressed. Errors are those of PrepareRecords.
-absl::Status ForEachRecord(const RecordBatchView& batch, Offset from, std::vector<std::byte>& storage,
-                           const std::function<void(const Record&)>& visit);
 // Calls `visit` for each record that PrepareRecords would copy, in order. Errors are the same.
 absl::Status ForEachCopiedRecord(const PartitionData& data, Offset fetch_offset,
                                  const std::function<void(const Record&)>& visit);

@@ -17,7 +17,7 @@ namespace {
 // Returns the partitions whose topics are wanted. REQUIRES: `partitions` are sorted, so that each topic is checked
 // once.
 absl::StatusOr<std::vector<TopicPartition>> WantedOf(const std::vector<TopicPartition>& partitions,
-                                                     const TopicFilter& filter) {
+                                                     const SidePatterns& filter) {
   std::vector<TopicPartition> wanted;
   const std::string* topic = nullptr;
   bool topic_wanted = false;
@@ -31,7 +31,7 @@ absl::StatusOr<std::vector<TopicPartition>> WantedOf(const std::vector<TopicPart
   return wanted;
 }
 
-absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const TopicFilter& filter) {
+absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const SidePatterns& filter) {
   std::set<std::string> topics;
   for (const BatchSource* side : {&a, &b})  // a pattern chooses topics of a cluster
     if (side->is_cluster())
@@ -53,7 +53,7 @@ void LeaveOutInternal(PartitionChoice& choice) {
 
 }  // namespace
 
-absl::Status TopicFilter::Add(const std::string& pattern) {
+absl::Status SidePatterns::Add(const std::string& pattern) {
   SLIP_ASSIGN_OR_RETURN(TopicPatterns patterns, TopicPatterns::Parse({pattern}));
   patterns_.push_back(std::move(patterns));
   for (const std::string& part : SplitPatterns(pattern))
@@ -61,7 +61,7 @@ absl::Status TopicFilter::Add(const std::string& pattern) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> TopicFilter::Wants(const std::string& topic) const {
+absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
   // A copy made with .* has no internal topics, so a comparison with .* must not expect them.
   if (!patterns_.empty() && IsInternalTopic(topic) && !names_internal_) return false;
   for (const TopicPatterns& patterns : patterns_) {
@@ -72,7 +72,7 @@ absl::StatusOr<bool> TopicFilter::Wants(const std::string& topic) const {
   return true;
 }
 
-std::string TopicFilter::ExplainMisses(const std::set<std::string>& topics) const {
+std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) const {
   std::string text;
   for (const TopicPatterns& patterns : patterns_)
     for (const std::string& miss :
@@ -82,7 +82,7 @@ std::string TopicFilter::ExplainMisses(const std::set<std::string>& topics) cons
 }
 
 absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
-                                                 const TopicFilter& filter) {
+                                                 const SidePatterns& filter) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> in_a, WantedOf(a.partitions(), filter));
   SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> in_b, WantedOf(b.partitions(), filter));
   if (in_a.empty() && in_b.empty()) return NothingToCompare(a, b, filter);

@@ -15,7 +15,7 @@
 namespace slipstream {
 
 // Chooses topics by the TOPIC-REGEX of each side that is a cluster: every pattern must match the whole name.
-class TopicFilter {
+class SidePatterns {
  public:
   absl::Status Add(const std::string& pattern);
   // Returns true if topics such as __consumer_offsets are to be compared: a pattern begins with __.
@@ -37,7 +37,8 @@ struct PartitionChoice {
 };
 
 // Chooses among the partitions of both sides. An error says that neither side has a wanted topic.
-absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b, const TopicFilter& filter);
+absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
+                                                 const SidePatterns& filter);
 
 // Returns what `other` lacks: one difference for each topic of which it has no partition, and for each single partition
 // of the other topics. REQUIRES: both lists are sorted.

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "mirror/partition_reader.h"
-#include "mirror/position/record_fingerprint.h"
+#include "fetcher/client/partition_reader.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "session/endpoint.h"
 #include "tool/verify/batch_difference.h"
 #include "tool/verify/verify_report.h"

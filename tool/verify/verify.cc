@@ -49,7 +49,7 @@ std::optional<BackupSettings> ReadAsBackupFile(const std::string& config, Backup
 }
 
 absl::StatusOr<Side> ParseSide(const std::string& text, const std::string& config, const BackupFlags& store,
-                               TopicFilter& filter) {
+                               SidePatterns& filter) {
   Side side{.text = text, .brokers = {}, .client = {}, .backup = ReadAsBackupFile(config, store)};
   if (NamesBackup(text)) {
     if (!side.backup) SLIP_RETURN_IF_ERROR(ReadSettings(store, side.backup.emplace()));
@@ -111,7 +111,7 @@ absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
   return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
 }
 
-absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Side& b, const TopicFilter& filter) {
+absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Side& b, const SidePatterns& filter) {
   if (a.brokers.empty() || b.brokers.empty())
     return WithExitCode(
         absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX"),
@@ -164,7 +164,7 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
 }
 
 absl::Status RunVerify(const VerifyOptions& options) {
-  TopicFilter filter;
+  SidePatterns filter;
   const std::vector<std::string> configs = options.configs.empty() ? std::vector<std::string>{""} : options.configs;
   const absl::StatusOr<Side> side_a = ParseSide(options.a, configs.front(), options.store, filter);
   if (!side_a.ok()) return WithExitCode(side_a.status(), ExitCode::kUsage);

@@ -1,4 +1,4 @@
-#include "mirror/partition_reader.h"
+#include "fetcher/client/partition_reader.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -8,7 +8,6 @@
 
 #include "log/status.h"
 #include "log/task_group.h"
-#include "mirror/mirror_config.h"
 
 namespace slipstream {
 
@@ -25,44 +24,44 @@ PartitionReader::Offsets OffsetsIn(const std::map<TopicPartition, absl::StatusOr
 }  // namespace
 
 absl::Status PartitionReader::Refused(const TopicPartition& partition, KafkaError error) const {
-  const bool has_no_right = error == KafkaError::kTopicAuthorizationFailed;
-  const std::string text = absl::StrCat(
-      partition.ToString(), ": the ", cluster_, "'s leader responds ", KafkaErrorName(error),
-      has_no_right ? absl::StrCat("; allow this client to READ topic ", partition.topic, " at the ", cluster_) : "");
-  // Records may be deleted between two calls, and then the offset is out of range.
-  const bool may_pass = IsRetriable(error) || NeedsMetadataRefresh(error) || error == KafkaError::kOffsetOutOfRange;
-  return may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+  return Annotate(StatusOfRefusal(error, partition.topic, cluster_), partition.ToString());
 }
 
-absl::StatusOr<std::shared_ptr<LeaderEndpoint>> PartitionReader::LeaderOf(const TopicPartition& partition) {
+absl::StatusOr<std::shared_ptr<ReadConnection>> PartitionReader::LeaderOf(const TopicPartition& partition) {
   if (closed_) return absl::CancelledError("closed");
   const std::optional<PartitionLeader> leader = metadata_.LeaderOf(partition);
   const auto broker = leader ? metadata_.brokers.find(leader->leader) : metadata_.brokers.end();
   if (broker == metadata_.brokers.end())
     return absl::UnavailableError(absl::StrCat(partition.ToString(), leader ? " has no leader" : " does not exist"));
-  std::shared_ptr<LeaderEndpoint>& endpoint = leaders_[broker->first];
-  if (endpoint != nullptr && endpoint->endpoint() == broker->second) return endpoint;
-  if (endpoint != nullptr) endpoint->Close();
-  endpoint = std::make_shared<RemoteLeaderEndpoint>(io_, broker->first, broker->second, BrokerId{-1}, config_,
-                                                    FetchRequest::kVersionMax, metadata_.cluster_id);
-  return endpoint;
+  std::shared_ptr<ReadConnection>& connection = leaders_[broker->first];
+  if (connection != nullptr && connection->broker().endpoint() == broker->second) return connection;
+  if (connection != nullptr) connection->broker().Close();
+  connection = std::make_shared<ReadConnection>(ConnectForReading(io_, config_, metadata_, broker->first), mode_);
+  return connection;
 }
 
 asio::awaitable<PartitionReader::Answers> PartitionReader::AskAll(std::vector<TopicPartition> partitions,
                                                                   Timestamp timestamp) {
+  std::vector<OffsetQuery> queries;
+  for (TopicPartition& partition : partitions) queries.push_back({std::move(partition), LeaderEpoch{-1}});
+  return ListOffsets(std::move(queries), timestamp);
+}
+
+asio::awaitable<PartitionReader::Answers> PartitionReader::ListOffsets(std::vector<OffsetQuery> partitions,
+                                                                       Timestamp timestamp) {
   Answers answers;
-  std::map<std::shared_ptr<LeaderEndpoint>, std::vector<OffsetQuery>> queries;
-  for (const TopicPartition& partition : partitions) {
-    const absl::StatusOr<std::shared_ptr<LeaderEndpoint>> leader = LeaderOf(partition);
+  std::map<std::shared_ptr<ReadConnection>, std::vector<OffsetQuery>> queries;
+  for (const auto& [partition, epoch] : partitions) {
+    const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
     if (leader.ok())
-      queries[*leader].push_back({partition, LeaderEpoch{-1}});
+      queries[*leader].push_back({partition, epoch});
     else
       answers.emplace(partition, leader.status());
   }
-  const auto ask = [&](std::shared_ptr<LeaderEndpoint> leader,
+  const auto ask = [&](std::shared_ptr<ReadConnection> leader,
                        const std::vector<OffsetQuery>& of_leader) -> asio::awaitable<void> {
     const absl::StatusOr<std::vector<std::optional<OffsetAnswer>>> found =
-        co_await leader->ListOffsets(of_leader, timestamp);
+        co_await leader->broker().ListOffsets(of_leader, timestamp);
     for (size_t i = 0; i < of_leader.size(); ++i) {
       const TopicPartition& partition = of_leader[i].partition;
       if (!found.ok())
@@ -95,6 +94,11 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> PartitionReader::OffsetAt
   co_return found.offset;
 }
 
+asio::awaitable<absl::StatusOr<LeaderEpoch>> PartitionReader::LeaderEpochOf(TopicPartition partition) {
+  SLIP_CO_ASSIGN_OR_RETURN(const OffsetAnswer end, co_await Ask(std::move(partition), kLatestTimestamp));
+  co_return end.leader_epoch;
+}
+
 asio::awaitable<PartitionReader::Offsets> PartitionReader::StartsOf(std::vector<TopicPartition> partitions) {
   co_return OffsetsIn(co_await AskAll(std::move(partitions), kEarliestTimestamp));
 }
@@ -107,19 +111,19 @@ asio::awaitable<PartitionReader::Offsets> PartitionReader::ReplicatedEndsOf(std:
   const Answers answers = co_await AskAll(std::move(partitions), kLatestTimestamp);
   Offsets ends = OffsetsIn(answers);
   // The leader's own epoch ends where its log does. An old broker does not say which one that is.
-  std::map<std::shared_ptr<LeaderEndpoint>, std::vector<EpochQuery>> queries;
+  std::map<std::shared_ptr<ReadConnection>, std::vector<EpochQuery>> queries;
   for (const auto& [partition, answer] : answers) {
     if (!answer.ok() || answer->leader_epoch < LeaderEpoch{0}) continue;
-    const absl::StatusOr<std::shared_ptr<LeaderEndpoint>> leader = LeaderOf(partition);
+    const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
     if (leader.ok())
       queries[*leader].push_back({partition, LeaderEpoch{-1}, answer->leader_epoch});
     else
       ends.at(partition) = leader.status();
   }
   std::map<TopicPartition, Offset> longer;  // logs with more than all in-sync replicas had
-  const auto ask = [&](std::shared_ptr<LeaderEndpoint> leader,
+  const auto ask = [&](std::shared_ptr<ReadConnection> leader,
                        const std::vector<EpochQuery>& of_leader) -> asio::awaitable<void> {
-    const absl::StatusOr<std::vector<EpochAnswer>> epochs = co_await leader->OffsetsForLeaderEpoch(of_leader);
+    const absl::StatusOr<std::vector<EpochAnswer>> epochs = co_await leader->broker().OffsetsForLeaderEpoch(of_leader);
     if (!epochs.ok() && !absl::IsUnimplemented(epochs.status()))
       for (const EpochQuery& query : of_leader) ends.at(query.partition) = epochs.status();
     if (!epochs.ok()) co_return;
@@ -152,15 +156,17 @@ asio::awaitable<PartitionReader::Offsets> PartitionReader::ReplicatedEndsOf(std:
 
 asio::awaitable<absl::StatusOr<std::optional<EpochEndOffset>>> PartitionReader::EndOfEpoch(TopicPartition partition,
                                                                                            LeaderEpoch epoch) {
-  const absl::StatusOr<std::shared_ptr<LeaderEndpoint>> leader = LeaderOf(partition);
+  const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
   if (!leader.ok()) co_return leader.status();
   std::vector<EpochQuery> queries;
   queries.push_back({partition, LeaderEpoch{-1}, epoch});
-  const absl::StatusOr<std::vector<EpochAnswer>> epochs = co_await (*leader)->OffsetsForLeaderEpoch(std::move(queries));
+  const absl::StatusOr<std::vector<EpochAnswer>> epochs =
+      co_await (*leader)->broker().OffsetsForLeaderEpoch(std::move(queries));
   if (absl::IsUnimplemented(epochs.status())) co_return std::nullopt;
   if (!epochs.ok()) co_return epochs.status();
   if (epochs->empty()) co_return std::nullopt;
   const EpochAnswer& answer = epochs->front();
+  if (answer.error == KafkaError::kClusterAuthorizationFailed) co_return std::nullopt;  // only brokers may ask old ones
   if (answer.error != KafkaError::kNone) co_return Refused(partition, answer.error);
   if (answer.end.end_offset < Offset{0}) co_return std::nullopt;
   co_return answer.end;
@@ -187,7 +193,7 @@ asio::awaitable<absl::StatusOr<Offset>> PartitionReader::ReplicatedEndOf(TopicPa
 asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(TopicPartition partition, Offset offset,
                                                                             FetchExchange& exchange,
                                                                             int32_t bytes_max) {
-  const absl::StatusOr<std::shared_ptr<LeaderEndpoint>> leader = LeaderOf(partition);
+  const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
   if (!leader.ok()) co_return leader.status();
   const auto topic = metadata_.topics.find(partition.topic);
   const Uuid topic_id = topic == metadata_.topics.end() ? Uuid{} : topic->second.topic_id;
@@ -195,16 +201,13 @@ asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(Topi
   exchange.request.max_wait_ms = 0;
   exchange.request.min_bytes = 0;
   exchange.request.max_bytes = bytes_max;
-  exchange.request.isolation_level = kReadCommitted;
   exchange.request.topics = {
       {.topic = partition.topic,
        .topic_id = topic_id,
        .partitions = {{.partition = partition.partition, .fetch_offset = offset, .partition_max_bytes = bytes_max}}}};
   // While a quota is used up, responses are empty, and the broker reads the next request only after a pause.
   do {
-    const absl::Status fetched = co_await (*leader)->Fetch(
-        exchange, topic_id == Uuid{} ? FetchRequest::kVersionWithNames : FetchRequest::kVersionMax);
-    if (!fetched.ok()) co_return fetched;
+    SLIP_CO_RETURN_IF_ERROR(co_await (*leader)->Fetch(exchange, !topic_id.IsZero()));
   } while (exchange.response.responses.empty() && exchange.response.throttle_time_ms > 0);
   if (exchange.response.error_code != KafkaError::kNone) co_return Refused(partition, exchange.response.error_code);
   for (const FetchableTopicResponse& answered : exchange.response.responses) {
@@ -218,7 +221,7 @@ asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(Topi
 
 void PartitionReader::Close() {
   closed_ = true;
-  for (const auto& [id, leader] : leaders_) leader->Close();
+  for (const auto& [id, leader] : leaders_) leader->broker().Close();
 }
 
 }  // namespace slipstream

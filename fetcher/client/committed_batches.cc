@@ -1,11 +1,10 @@
-#include "mirror/position/committed_batches.h"
+#include "fetcher/client/committed_batches.h"
 
 #include <absl/strings/str_cat.h>
 
 #include <utility>
 
 #include "log/status.h"
-#include "mirror/records/outgoing_records.h"
 
 namespace slipstream {
 
@@ -20,14 +19,15 @@ asio::awaitable<absl::StatusOr<const CommittedBatch*>> CommittedBatches::Next() 
       batch_.emplace(batch, !is_aborted && !batch.is_control());
       co_return &*batch_;
     }
-    if (walker_ && !walker_->status().ok()) co_return Annotate(walker_->status(), partition_.ToString());
+    if (walker_) SLIP_CO_RETURN_IF_ERROR(Annotate(CheckFetched(records_, *walker_), partition_.ToString()));
     if (walker_ && !has_found_any_) co_return nullptr;
     const absl::StatusOr<const PartitionData*> data =
         co_await reader_.Read(partition_, at_, exchange_, std::exchange(bytes_, kReadBytes));
     if (!data.ok()) co_return data.status();
     stable_end_ = (*data)->last_stable_offset;
     aborted_.emplace(**data);
-    walker_.emplace((*data)->records.bytes);
+    records_ = (*data)->records.bytes;
+    walker_.emplace(records_);
     has_found_any_ = false;
   }
 }

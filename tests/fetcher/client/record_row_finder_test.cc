@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "mirror/position/record_fingerprint.h"
+#include "fetcher/client/record_fingerprint.h"
 
 namespace slipstream {
 namespace {

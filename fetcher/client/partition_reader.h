@@ -1,5 +1,4 @@
-// Reads offsets and single stretches of partitions, to find out where a mirror has stopped. For few requests: the
-// records to copy come through SourceReader.
+// Looks up offsets, and reads one stretch of a partition at the caller's request. A Consumer reads many continuously.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -9,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/read_connection.h"
 #include "log/topic_partition.h"
 #include "session/cluster_metadata.h"
-#include "session/remote_leader_endpoint.h"
 
 namespace slipstream {
 
@@ -22,8 +21,9 @@ inline constexpr int32_t kFirstReadBytes = 256 << 10, kReadBytes = 4 << 20;
 class PartitionReader {
  public:
   // `metadata` outlives this, and its owner keeps it fresh. `cluster`: such as "target", for messages.
-  PartitionReader(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster)
-      : io_(io), config_(std::move(config)), metadata_(metadata), cluster_(std::move(cluster)) {}
+  PartitionReader(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster,
+                  ReadMode mode = ReadMode::kCommittedRecords)
+      : io_(io), config_(std::move(config)), metadata_(metadata), cluster_(std::move(cluster)), mode_(mode) {}
 
   const std::string& cluster() const { return cluster_; }
 
@@ -38,6 +38,8 @@ class PartitionReader {
   // mirror may have written it.
   asio::awaitable<absl::StatusOr<Offset>> ReplicatedEndOf(TopicPartition partition);
 
+  // Returns the leader's own epoch; -1: it does not say.
+  asio::awaitable<absl::StatusOr<LeaderEpoch>> LeaderEpochOf(TopicPartition partition);
   // Returns where a leader epoch ends in the leader's log, or the last one before it; nullopt: the leader cannot tell.
   asio::awaitable<absl::StatusOr<std::optional<EpochEndOffset>>> EndOfEpoch(TopicPartition partition,
                                                                             LeaderEpoch epoch);
@@ -47,9 +49,11 @@ class PartitionReader {
   asio::awaitable<Offsets> StartsOf(std::vector<TopicPartition> partitions);
   asio::awaitable<Offsets> EndsOf(std::vector<TopicPartition> partitions);
   asio::awaitable<Offsets> ReplicatedEndsOf(std::vector<TopicPartition> partitions);
+  // Fails for a partition whose leader has another leader epoch than the query.
+  using Answers = std::map<TopicPartition, absl::StatusOr<OffsetAnswer>>;
+  asio::awaitable<Answers> ListOffsets(std::vector<OffsetQuery> partitions, Timestamp timestamp);
 
   // Returns the records from an offset on, about `bytes_max`, as the leader sends them. The result lies in `exchange`.
-  // Like a consumer with isolation level read_committed.
   asio::awaitable<absl::StatusOr<const PartitionData*>> Read(TopicPartition partition, Offset offset,
                                                              FetchExchange& exchange, int32_t bytes_max = kReadBytes);
 
@@ -58,16 +62,16 @@ class PartitionReader {
  private:
   absl::Status Refused(const TopicPartition& partition, KafkaError error) const;
   asio::awaitable<absl::StatusOr<OffsetAnswer>> Ask(TopicPartition partition, Timestamp timestamp);
-  using Answers = std::map<TopicPartition, absl::StatusOr<OffsetAnswer>>;
   asio::awaitable<Answers> AskAll(std::vector<TopicPartition> partitions, Timestamp timestamp);
   // Shared, because a broker may move while calls run.
-  absl::StatusOr<std::shared_ptr<LeaderEndpoint>> LeaderOf(const TopicPartition& partition);
+  absl::StatusOr<std::shared_ptr<ReadConnection>> LeaderOf(const TopicPartition& partition);
 
   asio::io_context& io_;
   ClientConfig config_;
   const ClusterMetadata& metadata_;
   const std::string cluster_;
-  std::map<BrokerId, std::shared_ptr<LeaderEndpoint>> leaders_;
+  const ReadMode mode_;
+  std::map<BrokerId, std::shared_ptr<ReadConnection>> leaders_;
   bool closed_ = false;
 };
 

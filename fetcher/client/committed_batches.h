@@ -8,9 +8,10 @@
 #include <vector>
 
 #include "fetcher/client/aborted_batches.h"
+#include "fetcher/client/fetched_batches.h"
+#include "fetcher/client/partition_reader.h"
 #include "log/record.h"
 #include "log/record_batch.h"
-#include "mirror/partition_reader.h"
 
 namespace slipstream {
 
@@ -45,7 +46,8 @@ class CommittedBatches {
   Offset at_;      // after the present batch
   int32_t bytes_;  // of the next response
   FetchExchange exchange_;
-  std::optional<BatchWalker> walker_;  // over the last response; nullopt: there was none yet
+  ByteSpan records_;                   // of the last response
+  std::optional<BatchWalker> walker_;  // over them; nullopt: there was none yet
   std::optional<AbortedBatches> aborted_;
   std::optional<CommittedBatch> batch_;
   bool has_found_any_ = false;  // in the last response

@@ -1,0 +1,92 @@
+// Reads many partitions of a cluster, and delivers their batches unopened. It knows what a response means; the command
+// decides what to do about it.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "fetcher/client/cursor.h"
+#include "fetcher/client/read_connection.h"
+#include "log/task_group.h"
+#include "session/cluster_metadata.h"
+#include "throttle/byte_rate_limit.h"
+#include "throttle/replication_quota.h"
+
+namespace slipstream {
+
+struct ConsumerConfig {
+  ClientConfig client;
+  std::string cluster = "source";  // for messages
+  ReadMode mode = ReadMode::kCommittedRecords;
+  bool follows_rack = false;  // false: client.rack is not sent, so that leaders send the records
+  int32_t connections_per_broker = 1;
+  int64_t bytes_per_second = kUnlimitedRate;
+  // One response of each connection fits into `responses_bytes`, within the two bounds.
+  int64_t responses_bytes = 48 << 20;
+  int32_t response_bytes_min = 1 << 20, response_bytes_max = 8 << 20;
+  int32_t partition_bytes_max = 0;  // 0: a whole response
+  int64_t kept_bytes = 0;           // of responses that the command keeps; that much memory is reused
+  int32_t fetch_bytes_min = 1;
+  std::chrono::milliseconds fetch_wait_max{500};
+};
+
+// The memory that a response's records point into. A command may keep it, and write to it.
+struct ResponseMemory {
+  std::shared_ptr<void> frame;
+  size_t record_bytes = 0;  // of all its partitions
+  size_t asked_bytes = 0;
+};
+
+// Used on one thread. A partition is in one fetch at a time.
+class Consumer {
+ public:
+  // A callback may seek, withdraw and assign any cursor, but must destroy none.
+  class Events {
+   public:
+    virtual ~Events() = default;
+    // Gets the partition's ends, and its batches if there are any. They come again unless the cursor moves.
+    virtual void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) = 0;
+    virtual void OnEvent(Cursor& cursor, const ReadEvent& event) = 0;
+    virtual void OnMetadataNeeded() = 0;
+    // A broker has held this client back for 10 seconds. `line` says so to the user.
+    virtual void OnHeldBack(const std::string& line) = 0;
+    // Waits until there is memory for a response. OnResponseEnd follows each call, also after a failure.
+    virtual asio::awaitable<void> WaitForRoom(size_t /*bytes*/) { co_return; }
+    virtual void OnResponseEnd(size_t /*bytes*/) {}
+    // Returns where in its file the partition's next records will go: see FetchExchange::landing.
+    virtual std::optional<FilePosition> PlaceOfRecords(const Cursor& /*cursor*/) { return std::nullopt; }
+  };
+
+  // `metadata` and `events` outlive this. The owner keeps the metadata fresh.
+  Consumer(asio::io_context& io, ConsumerConfig config, const ClusterMetadata& metadata, Events& events);
+
+  // Fetches the partition from its present leader. Call it again after each refresh of the metadata. Returns false,
+  // and changes nothing, if there is no leader.
+  bool Assign(Cursor& cursor);
+  void SetRate(int64_t bytes_per_second) { rate_limit_.SetRate(bytes_per_second); }
+
+  // Withdraws all cursors, and ends all connections. The command must then let WaitForRoom return.
+  void Close();
+  asio::awaitable<void> WaitForEnd() { return tasks_.WaitForAll(); }
+
+ private:
+  friend class FetchChannel;
+
+  FetchChannel& ChannelTo(BrokerId broker, int32_t number);
+
+  asio::io_context& io_;
+  const ConsumerConfig config_;
+  const ClusterMetadata& metadata_;
+  Events& events_;
+  ByteRateLimit rate_limit_;
+  std::atomic<bool> names_rack_;  // false once a replica has failed
+  std::map<std::pair<BrokerId, int32_t>, std::shared_ptr<FetchChannel>> channels_;
+  TaskGroup tasks_;
+  bool closed_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,80 @@
+// Where a Consumer reads in one partition, and what can happen there instead of records.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "log/offset.h"
+#include "log/topic_partition.h"
+#include "log/uuid.h"
+#include "session/leader_endpoint.h"
+
+namespace slipstream {
+
+class FetchChannel;
+
+// A command owns it, and must withdraw it, or close the Consumer, before it ends.
+class Cursor {
+ public:
+  explicit Cursor(TopicPartition partition) : partition_(std::move(partition)) {}
+  Cursor(const Cursor&) = delete;
+  Cursor& operator=(const Cursor&) = delete;
+
+  // Moves to a place that the command has checked. A response about the old place is dropped, and the next one tells
+  // where the partition ends even if it has no records. `last_epoch`: of the batch before `offset`; -1: unknown.
+  void Seek(const Uuid& topic_id, Offset offset, LeaderEpoch last_epoch);
+  // Moves past batches that were delivered. REQUIRES: called in OnRecords, or while it is withdrawn.
+  void Advance(Offset offset, LeaderEpoch last_epoch) {
+    offset_ = offset;
+    last_epoch_ = last_epoch;
+  }
+  // Ends fetching until the next Consumer::Assign.
+  void Withdraw();
+
+  const TopicPartition& partition() const { return partition_; }
+  const Uuid& topic_id() const { return topic_id_; }  // zero: the cluster has none
+  Offset offset() const { return offset_; }           // the next one to fetch
+  LeaderEpoch last_epoch() const { return last_epoch_; }
+  bool is_fetched() const { return channel_ != nullptr; }
+
+  void* owner = nullptr;  // for the command, to find its own state in a callback
+
+ private:
+  friend class Consumer;
+  friend class FetchChannel;
+
+  const TopicPartition partition_;
+  Uuid topic_id_;
+  Offset offset_;
+  LeaderEpoch last_epoch_, leader_epoch_;
+  FetchChannel* channel_ = nullptr;
+  BrokerId broker_;   // it was last fetched from; -1: none since Seek
+  BrokerId replica_;  // that the leader has named for client.rack; -1: none
+  std::optional<std::chrono::steady_clock::time_point> withdrawn_at_;
+  bool is_checked_ = false;   // by its channel, before the next fetch
+  bool is_in_doubt_ = false;  // the topic may have been replaced unnoticed
+};
+
+struct ReadEvent {
+  enum class Kind {
+    // The leader does not respond, has moved, or holds the client back. If the cursor was withdrawn, assign it again
+    // after the next refresh of the metadata.
+    kInterrupted,
+    kRefused,  // until somebody acts. The cursor was withdrawn
+    // After these two the command must seek or withdraw.
+    kOutOfRange,  // the leader's log does not have the offset
+    kDiverged,    // the leader has lost records that were delivered
+    // Fetches name no topic id, and after an error or a pause the topic may be another one. A command with a copy
+    // compares last records (same_topic.h).
+    kUnverified,
+  };
+  Kind kind;
+  absl::Status why = {};
+  Offset log_start_offset = {};   // with kOutOfRange
+  EpochEndOffset diverging = {};  // with kDiverged: the last common leader epoch, and where the leader's ends
+};
+
+}  // namespace slipstream

@@ -1,0 +1,300 @@
+#include "fetcher/client/fetch_channel.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+#include "fetcher/lane/fetch_error.h"
+#include "log/check.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kPauseAfterError{100};
+constexpr std::chrono::seconds kHeldBackIsLong{10}, kHeldBackIsOver{5};
+// On a link so slow that each fetch is a long pause, most fetches must still bring new records.
+constexpr int kRequestsBetweenDoubts = 4;
+
+}  // namespace
+
+FetchChannel::FetchChannel(Consumer& consumer, ReadConnection connection, int32_t response_bytes)
+    : consumer_(consumer),
+      events_(consumer.events_),
+      connection_(std::move(connection)),
+      response_bytes_(response_bytes),
+      work_(consumer.io_.get_executor()),
+      pause_(consumer.io_.get_executor()),
+      requests_since_doubt_(kRequestsBetweenDoubts) {
+  exchange_.landing = [this](const FetchableTopicResponse& topic, int32_t index) {
+    const FetchSession::Asked* const asked = session_.Resolve(topic, index);
+    const Cursor* const cursor = asked == nullptr ? nullptr : Find(asked->partition);
+    return cursor == nullptr ? std::nullopt : events_.PlaceOfRecords(*cursor);
+  };
+}
+
+void FetchChannel::Add(Cursor& cursor) {
+  SLIP_CHECK(cursor.channel_ == nullptr);
+  const TimePoint now = std::chrono::steady_clock::now();
+  if (cursors_.empty()) requested_at_ = now;
+  const BrokerId before = std::exchange(cursor.broker_, connection_.broker().broker_id());
+  const bool has_moved = before >= BrokerId{0} && before != cursor.broker_;
+  if (has_moved || now - cursor.withdrawn_at_.value_or(now) > kTimeToReplaceTopic) cursor.is_in_doubt_ = true;
+  cursor.channel_ = this;
+  cursors_.emplace(cursor.partition(), &cursor);
+  Restart(cursor);
+  work_.NotifyAll();
+}
+
+void FetchChannel::Withdraw(Cursor& cursor) {
+  SLIP_CHECK(cursor.channel_ == this);
+  cursor.channel_ = nullptr;
+  cursor.withdrawn_at_ = requested_at_;
+  cursors_.erase(cursor.partition());
+  session_.Remove(cursor.partition());
+}
+
+void FetchChannel::Restart(Cursor& cursor) {
+  cursor.is_checked_ = false;
+  has_unchecked_ = true;
+  Request(cursor);
+}
+
+void FetchChannel::Request(const Cursor& cursor) {
+  const int32_t bytes_max = consumer_.config_.partition_bytes_max;
+  session_.Set(cursor.partition(), {.topic_id = cursor.topic_id(),
+                                    .fetch_offset = cursor.offset(),
+                                    .partition_max_bytes = bytes_max > 0 ? bytes_max : response_bytes_,
+                                    .current_leader_epoch = cursor.leader_epoch_,
+                                    .last_fetched_epoch = cursor.last_epoch()});
+}
+
+Cursor* FetchChannel::Find(const TopicPartition& partition) const {
+  const auto found = cursors_.find(partition);
+  return found == cursors_.end() ? nullptr : found->second;
+}
+
+Cursor* FetchChannel::FindUnmoved(const TopicPartition& partition) const {
+  Cursor* const cursor = Find(partition);
+  return cursor != nullptr && cursor->is_checked_ ? cursor : nullptr;
+}
+
+// Sorted, so that every run has the same order.
+std::vector<TopicPartition> FetchChannel::SortedPartitions() const {
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, cursor] : cursors_) partitions.push_back(partition);
+  std::ranges::sort(partitions);
+  return partitions;
+}
+
+void FetchChannel::DoubtAll() {
+  for (const auto& [partition, cursor] : cursors_) {
+    cursor->is_in_doubt_ = true;
+    cursor->is_checked_ = false;
+  }
+  has_unchecked_ = true;
+}
+
+asio::awaitable<void> FetchChannel::Run() {
+  while (!closed_) {
+    if (cursors_.empty()) {
+      co_await work_.Wait();
+      continue;
+    }
+    co_await WaitForRate();
+    co_await events_.WaitForRoom(static_cast<size_t>(response_bytes_));
+    absl::Status fetched;
+    if (!closed_) fetched = co_await FetchOnce();
+    events_.OnResponseEnd(static_cast<size_t>(response_bytes_));
+    if (!fetched.ok() && !closed_) ReportFailure(fetched);
+    if (std::exchange(wants_pause_, false) && !closed_) co_await pause_.For(kPauseAfterError);
+  }
+}
+
+// The rate may change meanwhile, so it looks again every second.
+asio::awaitable<void> FetchChannel::WaitForRate() {
+  while (!closed_) {
+    const ByteRateLimit::Duration wait = consumer_.rate_limit_.Wait(std::chrono::steady_clock::now());
+    if (wait == ByteRateLimit::Duration::zero()) co_return;
+    co_await pause_.For(std::min<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(wait),
+                                                            std::chrono::seconds(1)));
+  }
+}
+
+void FetchChannel::NoteRequestTime() {
+  const TimePoint now = std::chrono::steady_clock::now();
+  const bool has_paused = now - std::exchange(requested_at_, now) > kTimeToReplaceTopic;
+  requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);
+  if (!has_paused || session_.built_with_topic_ids() || requests_since_doubt_ < kRequestsBetweenDoubts) return;
+  requests_since_doubt_ = 0;
+  DoubtAll();
+}
+
+asio::awaitable<absl::Status> FetchChannel::FetchOnce() {
+  SLIP_CO_ASSIGN_OR_RETURN(const bool has_topic_ids, co_await connection_.broker().SupportsTopicIds());
+  NoteRequestTime();
+  const bool wants_ends = has_unchecked_;
+  while (has_unchecked_ && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors(has_topic_ids));
+  if (cursors_.empty()) co_return absl::OkStatus();
+  if (wants_ends) session_.StartOver();
+  FetchRequest& request = exchange_.request;
+  session_.Build(request, has_topic_ids);
+  request.max_wait_ms = wants_ends ? 0 : static_cast<int32_t>(consumer_.config_.fetch_wait_max.count());
+  request.min_bytes = consumer_.config_.fetch_bytes_min;
+  request.max_bytes =
+      static_cast<int32_t>(std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, response_bytes_));
+  SLIP_CO_RETURN_IF_ERROR(co_await connection_.Fetch(exchange_, session_.built_with_topic_ids()));
+  const FetchResponse& response = exchange_.response;
+  if (response.throttle_time_ms > 0) NoteHeldBack("a quota");
+  if (response.error_code == KafkaError::kPolicyViolation) NoteHeldBack(KafkaErrorName(response.error_code));
+  if (session_.OnResponse(response) == FetchSession::Verdict::kDrop) {
+    wants_pause_ = true;
+    co_return absl::OkStatus();
+  }
+  std::vector<OffsetQuery> out_of_range = TakeResponse();
+  if (out_of_range.empty() || closed_) co_return absl::OkStatus();
+  co_return co_await ReportOutOfRange(std::move(out_of_range));
+}
+
+asio::awaitable<absl::Status> FetchChannel::CheckCursors(bool has_topic_ids) {
+  SLIP_CO_ASSIGN_OR_RETURN(const bool reports_divergence, co_await connection_.broker().SupportsTruncationOnFetch());
+  has_unchecked_ = false;
+  std::vector<EpochQuery> queries;
+  for (const TopicPartition& partition : SortedPartitions()) {
+    Cursor* const cursor = Find(partition);
+    if (cursor == nullptr || cursor->is_checked_) continue;
+    if (cursor->is_in_doubt_ && (!has_topic_ids || cursor->topic_id().IsZero()))
+      events_.OnEvent(*cursor, {ReadEvent::Kind::kUnverified});
+    if (cursor->channel_ != this) continue;
+    cursor->is_in_doubt_ = false;
+    cursor->is_checked_ = true;
+    if (!reports_divergence && cursor->last_epoch() >= LeaderEpoch{0} && cursor->replica_ < BrokerId{0})
+      queries.push_back({partition, cursor->leader_epoch_, cursor->last_epoch()});
+  }
+  if (queries.empty() || closed_) co_return absl::OkStatus();
+  const auto answers = co_await connection_.broker().OffsetsForLeaderEpoch(std::move(queries));
+  if (absl::IsUnimplemented(answers.status())) co_return absl::OkStatus();  // only comparing is left
+  if (!answers.ok()) co_return answers.status();
+  for (const EpochAnswer& answer : *answers)
+    if (Cursor* const cursor = FindUnmoved(answer.partition)) TakeEpochEnd(*cursor, answer);
+  co_return absl::OkStatus();
+}
+
+void FetchChannel::TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer) {
+  if (IsRetriable(answer.error)) {
+    Withdraw(cursor);  // it must not be fetched unchecked
+    ReportError(cursor, answer.error);
+  } else if (answer.error == KafkaError::kNone && HasLostRecords(answer.end, cursor.last_epoch(), cursor.offset())) {
+    events_.OnEvent(cursor, {.kind = ReadEvent::Kind::kDiverged, .diverging = answer.end});
+  }
+}
+
+std::vector<OffsetQuery> FetchChannel::TakeResponse() {
+  ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes_)};
+  for (const FetchableTopicResponse& topic : exchange_.response.responses)
+    for (const PartitionData& data : topic.partitions) memory.record_bytes += data.records.bytes.size();
+  consumer_.rate_limit_.Take(static_cast<int64_t>(memory.record_bytes), std::chrono::steady_clock::now());
+  std::vector<OffsetQuery> out_of_range;
+  for (const FetchableTopicResponse& topic : exchange_.response.responses) {
+    for (const PartitionData& data : topic.partitions) {
+      const FetchSession::Asked* const asked = session_.Resolve(topic, data.partition_index);
+      Cursor* const cursor = asked == nullptr ? nullptr : FindUnmoved(asked->partition);
+      if (cursor == nullptr) continue;
+      if (data.error_code == KafkaError::kOffsetOutOfRange && cursor->replica_ < BrokerId{0})
+        out_of_range.push_back({cursor->partition(), cursor->leader_epoch_});
+      else
+        TakePartition(*cursor, data, memory);
+    }
+  }
+  return out_of_range;
+}
+
+void FetchChannel::TakePartition(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) {
+  const bool diverges = data.diverging_epoch.end_offset >= Offset{0};
+  if (cursor.replica_ >= BrokerId{0} && (diverges || data.error_code != KafkaError::kNone)) {
+    consumer_.names_rack_ = false;  // only the leader's word counts
+    Withdraw(cursor);
+    events_.OnMetadataNeeded();
+  } else if (data.error_code != KafkaError::kNone) {
+    ReportError(cursor, data.error_code);
+  } else if (diverges) {
+    events_.OnEvent(cursor, {.kind = ReadEvent::Kind::kDiverged,
+                             .diverging = {data.diverging_epoch.epoch, data.diverging_epoch.end_offset}});
+  } else if (data.preferred_read_replica >= BrokerId{0} && data.preferred_read_replica != cursor.broker_) {
+    cursor.replica_ = data.preferred_read_replica;
+    consumer_.Assign(cursor);
+    wants_pause_ = wants_pause_ || cursor.channel_ == this;
+  } else {
+    events_.OnRecords(cursor, data, memory);
+    if (cursor.channel_ == this) Request(cursor);
+  }
+}
+
+asio::awaitable<absl::Status> FetchChannel::ReportOutOfRange(std::vector<OffsetQuery> queries) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto starts, co_await connection_.broker().ListOffsets(queries, kEarliestTimestamp));
+  for (size_t i = 0; i < queries.size(); ++i) {
+    Cursor* const cursor = FindUnmoved(queries[i].partition);
+    if (cursor == nullptr) continue;
+    const OffsetAnswer start = starts[i].value_or(OffsetAnswer{.error = KafkaError::kUnknownTopicOrPartition});
+    if (start.error != KafkaError::kNone) {
+      ReportError(*cursor, start.error);
+      continue;
+    }
+    const absl::Status why = absl::OutOfRangeError(
+        absl::StrCat("the ", consumer_.config_.cluster, " no longer has offset ", cursor->offset().value));
+    events_.OnEvent(*cursor, {.kind = ReadEvent::Kind::kOutOfRange, .why = why, .log_start_offset = start.offset});
+  }
+  co_return absl::OkStatus();
+}
+
+void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
+  const absl::Status why = StatusOfRefusal(error, cursor.partition().topic, consumer_.config_.cluster);
+  const bool may_pass = absl::IsUnavailable(why);
+  // A topic that was created again begins with a lower leader epoch.
+  const bool has_moved = RuleForFetchError(error).leader_in_doubt || error == KafkaError::kUnknownLeaderEpoch;
+  if (has_moved || !may_pass) cursor.Withdraw();
+  if (cursor.is_fetched()) {
+    wants_pause_ = true;
+    if (error == KafkaError::kPolicyViolation) NoteHeldBack(KafkaErrorName(error));
+  } else {
+    cursor.is_in_doubt_ = true;
+    events_.OnMetadataNeeded();
+  }
+  events_.OnEvent(cursor, {may_pass ? ReadEvent::Kind::kInterrupted : ReadEvent::Kind::kRefused, why});
+}
+
+void FetchChannel::ReportFailure(const absl::Status& why) {
+  session_.OnSendError();
+  DoubtAll();
+  wants_pause_ = true;
+  const ReadEvent event{ReadEvent::Kind::kInterrupted, Annotate(why, consumer_.config_.cluster)};
+  for (const TopicPartition& partition : SortedPartitions()) {
+    Cursor* const cursor = Find(partition);
+    if (cursor == nullptr) continue;
+    if (cursor->replica_ >= BrokerId{0}) consumer_.names_rack_ = false;
+    events_.OnEvent(*cursor, event);
+  }
+  events_.OnMetadataNeeded();
+}
+
+void FetchChannel::NoteHeldBack(absl::string_view how) {
+  const TimePoint now = std::chrono::steady_clock::now();
+  if (now - held_back_.until > kHeldBackIsOver) held_back_ = {.since = now};
+  held_back_.until = now + std::chrono::milliseconds(exchange_.response.throttle_time_ms);
+  if (held_back_.until - held_back_.since < kHeldBackIsLong || std::exchange(held_back_.is_reported, true)) return;
+  events_.OnHeldBack(absl::StrCat("broker ", endpoint().ToString(), " throttles this client with ", how,
+                                  "; reading continues as fast as it allows"));
+}
+
+void FetchChannel::Close() {
+  closed_ = true;
+  DoubtAll();
+  for (const auto& [partition, cursor] : std::exchange(cursors_, {})) cursor->channel_ = nullptr;
+  connection_.broker().Close();
+  work_.NotifyAll();
+  pause_.Interrupt();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,35 @@
+// Looks at the batches that a leader has sent. Pure.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <functional>
+#include <vector>
+
+#include "log/record.h"
+#include "log/record_batch.h"
+
+namespace slipstream {
+
+inline constexpr size_t kOpenedBatchBytesMax = size_t{1} << 30;  // after decompression
+
+// Returns why a walk over `records` has ended; OK: the next fetch continues after it. kUnimplemented: they begin with
+// message format 0 or 1, and the error names the offsets and the remedy. kDataLoss: they are damaged.
+absl::Status CheckFetched(ByteSpan records, const BatchWalker& walker);
+absl::Status CheckCrc(const RecordBatchView& batch);  // kDataLoss: it is wrong
+
+// Returns true if compaction has removed offsets from `expected` up to the end of the batch.
+inline bool LacksOffsets(const RecordBatchView& batch, Offset expected) {
+  return batch.base_offset() > expected || batch.record_count() <= batch.last_offset_delta();
+}
+
+// Calls `visit` for each record of the batch from offset `from` on, in order. `storage` gets what has to be
+// decompressed.
+absl::Status ForEachRecord(const RecordBatchView& batch, Offset from, std::vector<std::byte>& storage,
+                           const std::function<void(const Record&)>& visit);
+
+// Returns the batch without its records below `from`, for sources that build new batches for each fetch.
+// REQUIRES: `from` lies within the batch.
+absl::StatusOr<std::vector<std::byte>> CutBatch(const RecordBatchView& batch, Offset from);
+
+}  // namespace slipstream

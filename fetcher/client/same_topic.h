@@ -1,0 +1,60 @@
+// Decides whether a partition of the source is still the one that was copied. Every command notices here that a topic
+// was created again, or that an election has replaced records.
+//
+// 1. Topic ids tell, if both are known. A copy without one is compared, and then gets the source's id.
+// 2. Leader epochs tell where an election has replaced records.
+// 3. Otherwise the copy's last record is compared with the source's. That is due at each start, and at
+//    ReadEvent::Kind::kUnverified.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <chrono>
+#include <optional>
+
+#include "fetcher/client/record_fingerprint.h"
+#include "log/uuid.h"
+#include "session/leader_endpoint.h"
+
+namespace slipstream {
+
+class PartitionReader;
+
+// Within a shorter pause no topic is deleted, created again and filled.
+inline constexpr std::chrono::seconds kTimeToReplaceTopic{5};
+
+// Returns true if both ids are known, and differ.
+inline bool AreDifferentTopics(const Uuid& a, const Uuid& b) { return !a.IsZero() && !b.IsZero() && a != b; }
+
+// Returns true if the leader lacks records below `end`. `leader`: where it says that `last_epoch` ends.
+inline bool HasLostRecords(const EpochEndOffset& leader, LeaderEpoch last_epoch, Offset end) {
+  if (leader.end_offset < Offset{0}) return false;
+  return leader.end_offset < end || (leader.leader_epoch >= LeaderEpoch{0} && leader.leader_epoch < last_epoch);
+}
+
+enum class Sameness : uint8_t {
+  kSame,
+  kDifferent,
+  kUnproved,  // one side has deleted or compacted the record
+};
+
+struct LastRecord {
+  Offset offset;
+  RecordFingerprint print;
+  bool has_log_append_time = false;
+};
+
+// --- for copies that keep offsets
+// Returns nullopt if the batch is empty or damaged.
+std::optional<LastRecord> LastRecordOf(const RecordBatchView& batch);
+// Compares the copy's record with the one at its offset. Another CRC alone is no difference: some sources build new
+// batches for each fetch.
+Sameness CompareAtOffset(const LastRecord& copy, const RecordBatchView& source);
+
+// --- for copies with offsets of their own
+// Returns the last record below `end` that consumers see; nullopt: it may be gone. Errors are those of the reader.
+asio::awaitable<absl::StatusOr<std::optional<LastRecord>>> ReadLastCommitted(PartitionReader& reader,
+                                                                             TopicPartition partition, Offset end);
+Sameness CompareContents(const std::optional<LastRecord>& copy, const std::optional<LastRecord>& source);
+
+}  // namespace slipstream

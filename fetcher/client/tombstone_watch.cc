@@ -1,0 +1,189 @@
+#include "fetcher/client/tombstone_watch.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "log/deletion_settings.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kUpdateMarks{5'000}, kFirstUpdateOfMarks{1'000}, kLastUpdateOfMarksMax{3'000};
+constexpr std::chrono::minutes kDescribeCleaning{5};
+
+}  // namespace
+
+TombstoneWatch::TombstoneWatch(asio::io_context& io, const ClusterMetadata& source, Options options)
+    : options_(std::move(options)),
+      source_(io, options_.client, source, "source"),
+      reporter_(io, options_.notice),
+      pause_(io.get_executor()),
+      end_pause_(io.get_executor()) {}
+
+void TombstoneWatch::OnNewCopy(const TopicPartition& partition) {
+  partitions_[partition] = {.now = {.whole_at = SystemClock().WallTime()}, .is_read = true};
+}
+
+void TombstoneWatch::OnHole(const TopicPartition& partition, int64_t open_producer) {
+  Watched& watched = partitions_[partition];
+  if (watched.now.is_in_doubt) return;
+  const bool is_first = std::exchange(watched.hole_at, SystemClock().WallTime()) < Timestamp{0};
+  watched.open_producer = std::max(watched.open_producer, open_producer);
+  // A first copy meets holes in each response, which can wait for the next update.
+  const Cleaning* const cleaning = CleaningOf(partition, watched);
+  if (is_first && (cleaning == nullptr ||
+                   MayHaveMissedTombstones(watched.now.whole_at, watched.hole_at, cleaning->delete_retention)))
+    pause_.Interrupt();
+}
+
+bool TombstoneWatch::IsInDoubt(const TopicPartition& partition) const {
+  const auto found = partitions_.find(partition);
+  return found != partitions_.end() && found->second.now.is_in_doubt;
+}
+
+asio::awaitable<void> TombstoneWatch::Run() {
+  if (phase_ == Phase::kNew) phase_ = Phase::kRunning;
+  for (auto pause = kFirstUpdateOfMarks; phase_ == Phase::kRunning; pause = kUpdateMarks) {
+    co_await pause_.For(pause);
+    if (phase_ != Phase::kRunning) break;
+    LookAtCopies();
+    const absl::Status updated = co_await Update();
+    updated.IgnoreError();  // the next one makes up for it
+  }
+  if (phase_ == Phase::kFinishing) {
+    const absl::Status updated = co_await Update();
+    updated.IgnoreError();  // a time that is not stored counts as long ago
+  }
+  for (auto& [partition, watched] : partitions_) Judge(partition, watched, topics_[partition.topic]);
+  reporter_.Flush();
+  Close();
+}
+
+asio::awaitable<void> TombstoneWatch::Finish() {
+  if (phase_ == Phase::kRunning) {
+    phase_ = Phase::kFinishing;
+    LookAtCopies();
+    pause_.Interrupt();
+    co_await end_pause_.For(kLastUpdateOfMarksMax);
+  }
+  Close();
+}
+
+void TombstoneWatch::Close() {
+  phase_ = Phase::kClosed;
+  source_.Close();
+  options_.store->Close();
+  pause_.Interrupt();
+  end_pause_.Interrupt();
+}
+
+// Forgets partitions that are not copied here any more: another process may change their marks.
+void TombstoneWatch::LookAtCopies() {
+  const Timestamp now = SystemClock().WallTime();
+  std::map<TopicPartition, Watched> others = std::exchange(partitions_, {});
+  for (const Copy& copy : options_.list_copies()) {
+    partitions_.insert(others.extract(copy.partition));
+    Watched& watched = partitions_[copy.partition];
+    if (copy.is_whole) watched.seen_whole_at = now;
+  }
+  for (const auto& [partition, watched] : others)
+    if (watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt != watched.stored.is_in_doubt)
+      partitions_.emplace(partition, watched);
+}
+
+const TombstoneWatch::Cleaning* TombstoneWatch::CleaningOf(const TopicPartition& partition,
+                                                           const Watched& watched) const {
+  const auto topic = topics_.find(partition.topic);
+  if (topic == topics_.end()) return nullptr;
+  // A topic with a hole was compacted, even if it is not now.
+  const bool needs_mark = topic->second.is_compacted || watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt;
+  return needs_mark ? &topic->second : nullptr;
+}
+
+asio::awaitable<absl::Status> TombstoneWatch::Update() {
+  SLIP_CO_RETURN_IF_ERROR(co_await DescribeTopics());
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadMarks());
+  KeyMarks changed;
+  for (auto& [partition, watched] : partitions_) {
+    const Cleaning* const cleaning = CleaningOf(partition, watched);
+    if (cleaning == nullptr || !watched.is_read) continue;
+    Judge(partition, watched, *cleaning);
+    if (watched.now != watched.stored &&
+        (watched.now.is_in_doubt != watched.stored.is_in_doubt ||
+         IsWorthStoring(watched.stored.whole_at, watched.now.whole_at, cleaning->delete_retention)))
+      changed[partition] = watched.now;
+  }
+  if (changed.empty()) co_return absl::OkStatus();
+  SLIP_CO_RETURN_IF_ERROR(co_await options_.store->Write(changed));
+  for (const auto& [partition, mark] : changed)
+    if (const auto watched = partitions_.find(partition); watched != partitions_.end()) watched->second.stored = mark;
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> TombstoneWatch::DescribeTopics() {
+  const Clock::TimePoint now = SystemClock().Now();
+  std::vector<std::string> due;
+  for (const auto& [partition, watched] : partitions_) {
+    const auto topic = topics_.find(partition.topic);
+    const bool is_due = topic == topics_.end() || now >= topic->second.describe_at || watched.hole_at >= Timestamp{0};
+    if (is_due && (due.empty() || due.back() != partition.topic)) due.push_back(partition.topic);
+  }
+  const absl::StatusOr<std::vector<DescribeConfigsResult>> described = co_await source_.DescribeSettings(due);
+  if (!described.ok() && !absl::IsUnimplemented(described.status())) co_return described.status();
+  for (const std::string& topic : due) topics_[topic].describe_at = now + kDescribeCleaning;
+  if (!described.ok()) co_return absl::OkStatus();
+  for (const DescribeConfigsResult& topic : *described) {
+    Cleaning& cleaning = topics_[topic.resource_name];
+    for (const DescribeConfigsResourceResult& setting : topic.configs) {
+      const std::string value = setting.value.value_or("");
+      if (setting.name == kCleanupPolicy) cleaning.is_compacted = absl::StrContains(value, "compact");
+      if (int64_t ms = 0; setting.name == "delete.retention.ms" && absl::SimpleAtoi(value, &ms))
+        cleaning.delete_retention = std::chrono::milliseconds(ms);
+    }
+    if (IsRetriable(topic.error_code)) topics_.erase(topic.resource_name);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> TombstoneWatch::ReadMarks() {
+  const auto is_unread = [this](const auto& entry) {
+    return !entry.second.is_read && CleaningOf(entry.first, entry.second) != nullptr;
+  };
+  if (std::ranges::none_of(partitions_, is_unread)) co_return absl::OkStatus();
+  const absl::StatusOr<KeyMarks> marks = co_await options_.store->Read();
+  if (MayPass(marks.status())) co_return marks.status();
+  for (auto& [partition, watched] : partitions_) {
+    if (std::exchange(watched.is_read, true) || !marks.ok() || !marks->contains(partition)) continue;
+    watched.now = watched.stored = marks->at(partition);
+    if (options_.accepted.Matches(partition.topic).value_or(false)) watched.now.is_in_doubt = false;
+    if (watched.now.is_in_doubt) Warn(partition, -1);
+  }
+  co_return absl::OkStatus();
+}
+
+void TombstoneWatch::Judge(const TopicPartition& partition, Watched& watched, const Cleaning& cleaning) {
+  const Timestamp hole_at = std::exchange(watched.hole_at, {});
+  const int64_t open_producer = std::exchange(watched.open_producer, -1);
+  if (hole_at >= Timestamp{0} && MayHaveMissedTombstones(watched.now.whole_at, hole_at, cleaning.delete_retention) &&
+      !std::exchange(watched.now.is_in_doubt, true))
+    Warn(partition, open_producer);
+  if (watched.seen_whole_at >= Timestamp{0}) watched.now.whole_at = std::exchange(watched.seen_whole_at, {});
+}
+
+void TombstoneWatch::Warn(const TopicPartition& partition, int64_t open_producer) {
+  reporter_.Report(partition,
+                   {NoticeKind::kGap, NoticeSeverity::kWarning,
+                    "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
+                    "delete.retention.ms",
+                    absl::StrCat("copy the topic again, or accept that with --accept-keys ", partition.topic)},
+                   open_producer < 0
+                       ? ""
+                       : absl::StrCat("the open transaction of producer ", open_producer, " may lack its marker"));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,81 @@
+// Notices that a copy of a compacted partition may have missed tombstones, warns, and keeps a mark until the user
+// accepts the keys or the partition is copied again.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fetcher/client/key_marks.h"
+#include "fetcher/follow/notice_reporter.h"
+#include "fetcher/topic_patterns.h"
+#include "session/admin/admin.h"
+
+namespace slipstream {
+
+// Used on one thread. Copying never waits for it.
+class TombstoneWatch {
+ public:
+  struct Copy {
+    TopicPartition partition;
+    bool is_whole = false;  // it has all that the source has
+  };
+  struct Options {
+    ClientConfig client;     // for the source
+    TopicPatterns accepted;  // --accept-keys: removes the marks that these topics have at the start
+    std::unique_ptr<KeyMarkStore> store;
+    std::function<std::vector<Copy>()> list_copies;  // that this process writes now
+    NoticeReporter::Sink notice;
+  };
+
+  // `source` outlives this.
+  TombstoneWatch(asio::io_context& io, const ClusterMetadata& source, Options options);
+
+  void OnNewCopy(const TopicPartition& partition);
+  // Takes note that the source lacks offsets which the copy has not read. `open_producer`: of a transaction that is
+  // open there in a byte-exact copy; -1: none is.
+  void OnHole(const TopicPartition& partition, int64_t open_producer = -1);
+  bool IsInDoubt(const TopicPartition& partition) const;
+
+  // Updates the marks every 5 seconds, and at once after a hole, until Finish or Close.
+  asio::awaitable<void> Run();
+  // Stores what the copies have at the call, within 3 seconds, and closes.
+  asio::awaitable<void> Finish();
+  void Close();
+
+ private:
+  struct Watched {
+    KeyMark now, stored;
+    Timestamp seen_whole_at;  // counts once the holes before are judged; -1: not since the last update
+    Timestamp hole_at;        // -1: none since the last update
+    int64_t open_producer = -1;
+    bool is_read = false;  // from the store, or the copy is new
+  };
+  struct Cleaning {
+    bool is_compacted = true;  // for a topic whose settings cannot be read
+    std::chrono::milliseconds delete_retention = std::chrono::hours(24);
+    Clock::TimePoint describe_at;
+  };
+
+  void LookAtCopies();
+  asio::awaitable<absl::Status> Update();
+  asio::awaitable<absl::Status> DescribeTopics();
+  asio::awaitable<absl::Status> ReadMarks();
+  // Returns nullptr for a partition that needs no mark, or whose topic is not described yet.
+  const Cleaning* CleaningOf(const TopicPartition& partition, const Watched& watched) const;
+  void Judge(const TopicPartition& partition, Watched& watched, const Cleaning& cleaning);
+  void Warn(const TopicPartition& partition, int64_t open_producer);
+
+  Options options_;
+  Admin source_;
+  NoticeReporter reporter_;
+  std::map<TopicPartition, Watched> partitions_;
+  std::map<std::string, Cleaning> topics_;
+  InterruptibleSleep pause_, end_pause_;
+  enum class Phase : uint8_t { kNew, kRunning, kFinishing, kClosed } phase_ = Phase::kNew;
+};
+
+}  // namespace slipstream

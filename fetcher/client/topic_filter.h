@@ -1,0 +1,53 @@
+// Decides which topics of a cluster the user's patterns select. Pure.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string>
+#include <vector>
+
+#include "fetcher/topic_patterns.h"
+#include "log/status.h"
+#include "session/cluster_metadata.h"
+
+namespace slipstream {
+
+// Returns true for a topic that each cluster writes for itself, such as __consumer_offsets.
+inline bool IsInternal(const std::string& name, const TopicMetadata& topic) {
+  return topic.internal || IsInternalTopic(name);
+}
+
+// Selects no internal topic. Errors are those of TopicPatterns::Matches.
+struct TopicFilter {
+  const TopicPatterns &topics, &exclude;
+
+  absl::StatusOr<bool> Matches(const std::string& name) const {
+    SLIP_ASSIGN_OR_RETURN(const bool is_included, topics.Matches(name));
+    if (!is_included) return false;
+    SLIP_ASSIGN_OR_RETURN(const bool is_excluded, exclude.Matches(name));
+    return !is_excluded;
+  }
+
+  absl::StatusOr<std::vector<std::string>> Select(const ClusterMetadata& cluster) const {
+    std::vector<std::string> selected;
+    for (std::string& name : Offered(cluster)) {
+      SLIP_ASSIGN_OR_RETURN(const bool matches, Matches(name));
+      if (matches) selected.push_back(std::move(name));
+    }
+    return selected;
+  }
+
+  // Returns a sentence for each of `topics` that matches no topic, with what was probably meant.
+  absl::StatusOr<std::vector<std::string>> ExplainMisses(const ClusterMetadata& cluster) const {
+    return topics.ExplainMisses({.offered = Offered(cluster)});
+  }
+
+  static std::vector<std::string> Offered(const ClusterMetadata& cluster) {
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : cluster.topics)
+      if (!IsInternal(name, topic) && !topic.partitions.empty()) names.push_back(name);
+    return names;
+  }
+};
+
+}  // namespace slipstream
