@@ -106,7 +106,7 @@ class ConsumeRun {
   std::chrono::steady_clock::time_point last_written_ = std::chrono::steady_clock::now();
   asio::io_context io_{1};
   StopSignals signals_;
-  ConsumeReader reader_;
+  ConsumedTopic reader_;
 };
 
 }  // namespace

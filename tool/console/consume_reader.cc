@@ -8,6 +8,7 @@
 #include <limits>
 #include <utility>
 
+#include "fetcher/client/same_topic.h"
 #include "log/in_range.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
@@ -17,8 +18,20 @@ namespace {
 
 constexpr std::chrono::milliseconds kLookAgain{100};  // after an error
 constexpr std::chrono::seconds kNewTopicPatience{2};  // until all brokers know a topic that was just created
-constexpr int8_t kIsolationReadCommitted = 1;
+constexpr std::chrono::seconds kQuietFailure{1};      // an election takes less, and is not worth a line
 constexpr int32_t kFetchBytesLimit = std::numeric_limits<int32_t>::max();
+
+ConsumerConfig ConsumerOf(const ConsumeReaderConfig& config) {
+  return {.client = config.client,
+          .cluster = "cluster",
+          .mode = config.read_committed ? ReadMode::kCommittedRecords : ReadMode::kAllRecords,
+          .follows_rack = true,
+          .response_bytes_min = config.fetch_bytes_max,
+          .response_bytes_max = config.fetch_bytes_max,
+          .partition_bytes_max = config.partition_bytes_max,
+          .fetch_bytes_min = config.fetch_bytes_min,
+          .fetch_wait_max = config.fetch_wait_max};
+}
 
 }  // namespace
 
@@ -30,250 +43,175 @@ absl::Status ConsumeReaderConfig::Validate() const {
   return CheckInRange("max.partition.fetch.bytes", partition_bytes_max, 1, client.response_bytes_max / 2);
 }
 
-ConsumeReader::ConsumeReader(asio::io_context& io, ConsumeReaderConfig config, Sink sink)
+ConsumedTopic::ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink)
     : io_(io),
       config_(std::move(config)),
       topics_{config_.topic},
       sink_(std::move(sink)),
       cluster_(io, config_.bootstrap, config_.client),
+      consumer_(io, ConsumerOf(config_), metadata_, *this),
+      offsets_(io, config_.client, metadata_, "cluster"),
+      missing_(io, config_.client, metadata_, "cluster", [this] { OnMetadataNeeded(); }),
       pause_(io.get_executor()) {
   cluster_.LimitTo({});  // only brokers: asking for the topic would create it
 }
 
-void ConsumeReader::Close() { End(absl::OkStatus()); }
+void ConsumedTopic::Close() { End(absl::OkStatus()); }
 
-void ConsumeReader::End(absl::Status result) {
+void ConsumedTopic::End(absl::Status result) {
   if (std::exchange(closed_, true)) return;
   result_ = std::move(result);
-  for (const auto& [broker, reader] : readers_)
-    if (reader != nullptr) reader->Close();
+  consumer_.Close();
+  offsets_.Close();
+  missing_.Close();
   cluster_.Close();
   pause_.Interrupt();
 }
 
-asio::awaitable<absl::Status> ConsumeReader::Run() {
+asio::awaitable<absl::Status> ConsumedTopic::Run() {
   const auto tell = [this](const absl::Status& why) { sink_.trouble(absl::StrCat(why.message(), "; trying again")); };
   absl::Status found = co_await cluster_.Bootstrap(tell);
   if (found.ok()) found = co_await FindTopic();
   if (!found.ok() && !closed_) co_return CannotStart(found);
+  TaskGroup tasks(io_);
+  tasks.Spawn(missing_.Run());
   while (!closed_) {
-    StartReaders();
-    const auto has_leader = [](const auto& entry) { return entry.second.leader >= BrokerId{0}; };
-    const bool all_are_led = !partitions_.empty() && std::ranges::all_of(partitions_, has_leader);
-    const bool soon = std::exchange(needs_metadata_, false) || !all_are_led;
-    if (soon)
-      co_await pause_.For(kLookAgain);
-    else
-      co_await pause_.For(config_.client.metadata_max_age);
-    if (closed_) break;
-    const absl::StatusOr<ClusterMetadata> metadata = co_await cluster_.LookUp(topics_);
-    if (closed_) break;
-    // Without any broker there are no records either, which the readers report.
-    if (!metadata.ok()) needs_metadata_ = true;
-    if (metadata.ok())
-      if (const absl::Status taken = Take(*metadata); !taken.ok()) End(taken);
+    co_await LookUpOffsets(kEarliestTimestamp);
+    co_await LookUpOffsets(kLatestTimestamp);
+    for (auto& [number, partition] : partitions_) {
+      if (partition.seek_to || !consumer_.Assign(partition.cursor)) needs_metadata_ = true;
+      const TopicPartition& name = partition.cursor.partition();
+      if (partition.transaction.TakeIfLong())
+        sink_.trouble(absl::StrCat(name.ToString(), ": ", partition.transaction.Describe(name)));
+    }
+    constexpr std::chrono::milliseconds kLookAtTransactions{5'000};
+    const auto pause = std::min(config_.client.metadata_max_age, kLookAtTransactions);
+    if (!needs_metadata_ && !partitions_.empty() && !closed_) co_await pause_.For(pause);
+    needs_metadata_ = true;  // so that nothing interrupts the next pause
+    if (!closed_) co_await pause_.For(kLookAgain);
+    needs_metadata_ = false;
+    if (!closed_) OnFailure(co_await Refresh());
   }
-  while (!readers_.empty()) co_await pause_.For(std::chrono::milliseconds(1));
+  co_await consumer_.WaitForEnd();
+  co_await tasks.WaitForAll();
   co_return result_;
 }
 
-asio::awaitable<absl::Status> ConsumeReader::FindTopic() {
+asio::awaitable<absl::Status> ConsumedTopic::FindTopic() {
   const auto give_up_at = std::chrono::steady_clock::now() + kNewTopicPatience;
   for (;;) {
-    const absl::StatusOr<ClusterMetadata> metadata = co_await cluster_.LookUp(topics_);
-    absl::Status found = metadata.status();
-    if (found.ok()) found = Take(*metadata);
+    const absl::Status found = co_await Refresh();
     if (found.ok() || closed_ || absl::IsPermissionDenied(found) || std::chrono::steady_clock::now() > give_up_at)
       co_return found;
     co_await pause_.For(kLookAgain);
   }
 }
 
-absl::Status ConsumeReader::Take(const ClusterMetadata& metadata) {
-  const auto topic = metadata.topics.find(config_.topic);
-  const KafkaError error = topic == metadata.topics.end() ? KafkaError::kUnknownTopicOrPartition : topic->second.error;
-  if (error == KafkaError::kTopicAuthorizationFailed)
-    return absl::PermissionDeniedError(absl::StrCat("this client may not see topic ", config_.topic));
-  if (error == KafkaError::kUnknownTopicOrPartition)
+asio::awaitable<absl::Status> ConsumedTopic::Refresh() {
+  SLIP_CO_ASSIGN_OR_RETURN(metadata_, co_await cluster_.LookUp(topics_));
+  co_return TakeTopic();
+}
+
+absl::Status ConsumedTopic::TakeTopic() {
+  const auto found = metadata_.topics.find(config_.topic);
+  const bool is_missing =
+      found == metadata_.topics.end() || found->second.error == KafkaError::kUnknownTopicOrPartition;
+  missing_.Watch(is_missing ? topics_ : std::set<std::string>());
+  if (is_missing && (partitions_.empty() || missing_.FateOf(config_.topic) == TopicFate::kDeleted))
     return absl::NotFoundError(absl::StrCat("there is no topic ", config_.topic));
-  cluster_id_ = metadata.cluster_id;
-  brokers_ = metadata.brokers;
-  for (const auto& [number, leader] : topic->second.partitions) {
-    if (config_.partition.value_or(number) != number) continue;
-    const auto [known, is_new] = partitions_.try_emplace(number);
-    Partition& partition = known->second;
-    if (is_new) partition.next = config_.offset;
-    partition.leader = brokers_.contains(leader.leader) ? leader.leader : BrokerId{-1};
-    partition.leader_epoch = leader.leader_epoch;
-    if (partition.near && !brokers_.contains(*partition.near)) partition.near.reset();
+  if (is_missing)
+    return absl::UnavailableError(absl::StrCat("the cluster does not know topic ", config_.topic, " now"));
+  const TopicMetadata& topic = found->second;
+  if (topic.error == KafkaError::kTopicAuthorizationFailed)
+    return absl::PermissionDeniedError(absl::StrCat("this client may not see topic ", config_.topic));
+  const bool is_another = AreDifferentTopics(topic_id_, topic.topic_id);
+  if (is_another) {
+    sink_.trouble(
+        absl::StrCat("topic ", config_.topic, " was deleted and created again; reading it from its beginning"));
+    for (auto& [number, partition] : partitions_) partition.cursor.Withdraw();
+    partitions_.clear();
+  }
+  if (!topic.topic_id.IsZero()) topic_id_ = topic.topic_id;
+  for (const auto& [number, leader] : topic.partitions) {
+    if (config_.partition.value_or(number) != number || partitions_.contains(number)) continue;
+    Partition& partition = partitions_.try_emplace(number, TopicPartition{config_.topic, number}).first->second;
+    partition.seek_to = is_another ? kEarliestTimestamp : config_.start;
+    if (config_.offset && !is_another) Seek(partition, *config_.offset);
   }
   if (partitions_.empty() && config_.partition)
     return absl::NotFoundError(absl::StrCat("topic ", config_.topic, " has no partition ", *config_.partition,
-                                            "; they are numbered from 0 to ", topic->second.partitions.size() - 1));
+                                            "; they are numbered from 0 to ", topic.partitions.size() - 1));
   return absl::OkStatus();
 }
 
-void ConsumeReader::StartReaders() {
-  for (const auto& [number, partition] : partitions_) {
-    const auto broker = brokers_.find(partition.broker());
-    if (broker == brokers_.end() || !readers_.try_emplace(broker->first, nullptr).second) continue;
-    asio::co_spawn(io_, ReadFrom(broker->first, broker->second), RethrowException{});
-  }
-}
-
-asio::awaitable<void> ConsumeReader::ReadFrom(BrokerId broker, Endpoint address) {
-  RemoteLeaderEndpoint endpoint(io_, broker, address, BrokerId{-1}, config_.client, FetchRequest::kVersionWithNames,
-                                cluster_id_);
-  endpoint.NameRackWhile(&names_rack_);
-  readers_[broker] = &endpoint;
-  InterruptibleSleep pause(io_.get_executor());
-  FetchExchange exchange;
-  bool told_trouble = false;
-  const auto is_of_broker = [broker](const auto& entry) { return entry.second.broker() == broker; };
-  while (!closed_ && std::ranges::any_of(partitions_, is_of_broker) && brokers_[broker] == address) {
-    const absl::Status read = co_await ReadOnce(endpoint, exchange);
-    if (closed_) break;
-    if (read.ok()) {
-      told_trouble = false;
-      continue;
-    }
-    if (absl::IsUnauthenticated(read)) End(read);
-    for (auto& [number, partition] : partitions_) {
-      if (partition.near != broker) continue;
-      partition.near.reset();
-      names_rack_ = false;
-    }
-    needs_metadata_ = true;
-    pause_.Interrupt();
-    if (!absl::IsAborted(read) && !std::exchange(told_trouble, true))
-      sink_.trouble(absl::StrCat(read.message(), "; trying again"));
-    co_await pause.For(kLookAgain);
-  }
-  readers_.erase(broker);
-  needs_metadata_ = true;  // its partitions may have another broker now, or the broker another address
-  pause_.Interrupt();
-}
-
-asio::awaitable<absl::Status> ConsumeReader::ReadOnce(RemoteLeaderEndpoint& endpoint, FetchExchange& exchange) {
-  const absl::Status found = co_await FindOffsets(endpoint);
-  if (!found.ok()) co_return found;
-  FetchRequest& request = exchange.request;
-  request.max_wait_ms = static_cast<int32_t>(config_.fetch_wait_max.count());
-  request.min_bytes = config_.fetch_bytes_min;
-  request.max_bytes = config_.fetch_bytes_max;
-  request.isolation_level = config_.read_committed ? kIsolationReadCommitted : int8_t{0};
-  request.topics.resize(1);
-  request.topics[0].topic = config_.topic;
-  std::vector<FetchPartition>& asked = request.topics[0].partitions;
-  const int32_t first = asked.empty() ? -1 : asked.front().partition;  // of the last request
-  asked.clear();
-  for (const auto& [number, partition] : partitions_)
-    if (partition.broker() == endpoint.broker_id() && partition.next)
-      asked.push_back({.partition = number,
-                       .current_leader_epoch = partition.leader_epoch,
-                       .fetch_offset = *partition.next,
-                       .partition_max_bytes = config_.partition_bytes_max});
-  if (asked.empty()) co_return absl::AbortedError("nothing to read here");
-  // Another partition comes first each time: a response that is full lacks the records of the last ones.
-  std::ranges::rotate(asked, std::ranges::upper_bound(asked, first, {}, &FetchPartition::partition));
-  exchange.frame.reset();
-  const absl::Status fetched = co_await endpoint.Fetch(exchange, FetchRequest::kVersionWithNames);
-  if (!fetched.ok() || closed_) co_return fetched;
-  const absl::Status taken = TakeResponse(endpoint.broker_id(), exchange.response);
-  sink_.on_response_end();
-  if (exchange.response.throttle_time_ms > 0) {  // a quota of the client: the broker reads no request before
-    InterruptibleSleep pause(io_.get_executor());
-    co_await pause.For(std::chrono::milliseconds(exchange.response.throttle_time_ms));
-  }
-  co_return taken;
-}
-
-absl::Status ConsumeReader::TakeResponse(BrokerId broker, const FetchResponse& response) {
-  if (response.error_code != KafkaError::kNone)
-    return absl::UnavailableError(absl::StrCat("broker ", broker.value, ": ", KafkaErrorName(response.error_code)));
-  absl::Status result;
-  for (const FetchableTopicResponse& topic : response.responses) {
-    for (const PartitionData& data : topic.partitions) {
-      const auto found = partitions_.find(data.partition_index);
-      if (found == partitions_.end() || !found->second.next) continue;
-      Partition& partition = found->second;
-      if (data.error_code != KafkaError::kNone) {
-        result.Update(TakeError(partition, found->first, data.error_code));
-        continue;
-      }
-      if (data.preferred_read_replica >= BrokerId{0} && data.preferred_read_replica != broker) {
-        partition.near = data.preferred_read_replica;
-        StartReaders();
-        continue;
-      }
-      const absl::StatusOr<bool> goes_on = VisitRecords(
-          data, *partition.next,
-          [&](const RecordBatchView& batch, const Record& record) { return sink_.visit(found->first, batch, record); });
-      if (!goes_on.ok()) End(Annotate(goes_on.status(), absl::StrCat(config_.topic, "-", found->first)));
-      if (!goes_on.ok() || !*goes_on) {
-        End(absl::OkStatus());
-        return absl::OkStatus();
-      }
-    }
-  }
-  return result;
-}
-
-// Returns kAborted if the consumer has to look for the leader, or for another offset, before it goes on.
-absl::Status ConsumeReader::TakeError(Partition& partition, int32_t number, KafkaError error) {
-  const std::string name = absl::StrCat(config_.topic, "-", number);
-  if (error == KafkaError::kTopicAuthorizationFailed) {
-    End(absl::PermissionDeniedError(absl::StrCat("this client may not READ topic ", config_.topic)));
-  } else if (error == KafkaError::kOffsetOutOfRange && !partition.near) {
-    partition.lost = std::exchange(partition.next, std::nullopt);
-  } else if (!IsRetriable(error) && !NeedsMetadataRefresh(error) && error != KafkaError::kOffsetOutOfRange) {
-    End(absl::FailedPreconditionError(absl::StrCat(name, ": ", KafkaErrorName(error))));
-  }
-  return absl::AbortedError(absl::StrCat(name, ": ", KafkaErrorName(error)));
-}
-
-// Only the leader knows where a partition begins and ends.
-asio::awaitable<absl::Status> ConsumeReader::FindOffsets(RemoteLeaderEndpoint& leader) {
+asio::awaitable<void> ConsumedTopic::LookUpOffsets(Timestamp which) {
   std::vector<OffsetQuery> queries;
-  for (auto& [number, partition] : partitions_) {
-    if (partition.next || partition.leader != leader.broker_id()) continue;
-    if (partition.lost) {
-      const absl::Status found = co_await FindLost(leader, number, partition);
-      if (!found.ok()) co_return found;
-    } else {
-      queries.push_back({{config_.topic, number}, partition.leader_epoch});
-    }
+  for (const auto& [number, partition] : partitions_)
+    if (partition.seek_to == which) queries.push_back({partition.cursor.partition(), LeaderEpoch{-1}});
+  const PartitionReader::Answers answers = co_await offsets_.ListOffsets(std::move(queries), which);
+  for (const auto& [name, answer] : answers) {
+    if (answer.ok()) Seek(partitions_.at(name.partition), answer->offset);
+    OnFailure(answer.status());
   }
-  if (queries.empty()) co_return absl::OkStatus();
-  const absl::StatusOr<std::vector<std::optional<OffsetAnswer>>> answers =
-      co_await leader.ListOffsets(queries, config_.start);
-  if (!answers.ok()) co_return answers.status();
-  absl::Status result;
-  for (size_t i = 0; i < queries.size(); ++i) {
-    const int32_t number = queries[i].partition.partition;
-    const std::optional<OffsetAnswer>& answer = (*answers)[i];
-    if (answer && answer->error == KafkaError::kNone)
-      partitions_[number].next = answer->offset;
-    else if (answer)
-      result.Update(TakeError(partitions_[number], number, answer->error));
-  }
-  co_return result;
 }
 
-asio::awaitable<absl::Status> ConsumeReader::FindLost(RemoteLeaderEndpoint& leader, int32_t number,
-                                                      Partition& partition) {
-  const TopicPartition name{config_.topic, number};
-  absl::StatusOr<std::optional<OffsetAnswer>> end =
-      co_await leader.ListOffset(name, partition.leader_epoch, kEarliestTimestamp);
-  if (end.ok() && *end && (*end)->error == KafkaError::kNone && (*end)->offset <= *partition.lost)
-    end = co_await leader.ListOffset(name, partition.leader_epoch, kLatestTimestamp);
-  if (!end.ok()) co_return end.status();
-  if (!*end || (*end)->error != KafkaError::kNone) co_return absl::AbortedError("the leader knows no offset yet");
-  partition.next = (*end)->offset;
-  sink_.trouble(absl::StrCat(config_.topic, "-", number, " has no offset ", partition.lost->value, "; going on at ",
-                             partition.next->value));
-  partition.lost.reset();
-  co_return absl::OkStatus();
+void ConsumedTopic::Seek(Partition& partition, Offset offset) {
+  Cursor& cursor = partition.cursor;
+  if (cursor.offset() >= Offset{0})
+    sink_.trouble(absl::StrCat(cursor.partition().ToString(), " has no offset ", cursor.offset().value,
+                               "; going on at ", offset.value));
+  cursor.Seek(topic_id_, offset, LeaderEpoch{-1});
+  partition.seek_to = std::nullopt;
+}
+
+void ConsumedTopic::OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& /*memory*/) {
+  failing_since_ = std::nullopt;
+  failure_is_reported_ = false;
+  const int32_t number = cursor.partition().partition;
+  Offset next = cursor.offset();
+  const absl::StatusOr<bool> wants_more = VisitRecords(
+      data, next,
+      [&](const RecordBatchView& batch, const Record& record) { return sink_.visit(number, batch, record); });
+  if (!wants_more.value_or(false)) return End(Annotate(wants_more.status(), cursor.partition().ToString()));
+  LeaderEpoch last_epoch = cursor.last_epoch();
+  for (BatchWalker walker(data.records.bytes); walker.Next();) last_epoch = walker.batch().partition_leader_epoch();
+  cursor.Advance(next, last_epoch);
+  if (config_.read_committed) partitions_.at(number).transaction.Note(data, next);
+}
+
+void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
+  Partition& partition = partitions_.at(cursor.partition().partition);
+  switch (event.kind) {
+    case ReadEvent::Kind::kInterrupted:
+    case ReadEvent::Kind::kRefused: return OnFailure(event.why);
+    case ReadEvent::Kind::kOutOfRange:
+      if (event.log_start_offset > cursor.offset()) return Seek(partition, event.log_start_offset);
+      cursor.Withdraw();
+      partition.seek_to = kLatestTimestamp;
+      return OnMetadataNeeded();
+    case ReadEvent::Kind::kDiverged: {
+      const Offset common_end = std::min(cursor.offset(), event.diverging.end_offset);
+      sink_.trouble(absl::StrCat(cursor.partition().ToString(),
+                                 ": the leader has lost records in an unclean election; ", "resuming at offset ",
+                                 common_end.value));
+      return cursor.Seek(topic_id_, common_end, LeaderEpoch{-1});
+    }
+    case ReadEvent::Kind::kUnverified: return;  // there is no copy to compare
+  }
+}
+
+void ConsumedTopic::OnMetadataNeeded() {
+  if (!std::exchange(needs_metadata_, true)) pause_.Interrupt();
+}
+
+void ConsumedTopic::OnFailure(const absl::Status& why) {
+  if (why.ok() || closed_) return;
+  if (!MayPass(why) && !absl::IsDataLoss(why)) return End(why);
+  OnMetadataNeeded();
+  const auto now = std::chrono::steady_clock::now();
+  if (!failing_since_) failing_since_ = now;
+  if (now - *failing_since_ >= kQuietFailure && !std::exchange(failure_is_reported_, true))
+    sink_.trouble(absl::StrCat(why.message(), "; trying again"));
 }
 
 }  // namespace slipstream

@@ -1,10 +1,9 @@
-// Reads a topic as a consumer does: each partition from its leader, or from a nearer replica that the leader names.
+// Decides for `consume` where each partition begins, and where it resumes after an event of its Consumer.
 #pragma once
 
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -13,10 +12,13 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/consumer.h"
+#include "fetcher/client/missing_topics.h"
+#include "fetcher/client/open_transaction.h"
+#include "fetcher/client/partition_reader.h"
 #include "log/async_event.h"
 #include "log/record.h"
 #include "session/cluster_client.h"
-#include "session/remote_leader_endpoint.h"
 
 namespace slipstream {
 
@@ -37,7 +39,7 @@ struct ConsumeReaderConfig {
 };
 
 // Used on one thread.
-class ConsumeReader {
+class ConsumedTopic : private Consumer::Events {
  public:
   // Gets each record, in the order of its partition. False: no more, now or later.
   using Visit = std::function<bool(int32_t partition, const RecordBatchView& batch, const Record& record)>;
@@ -47,7 +49,7 @@ class ConsumeReader {
     std::function<void(const std::string&)> trouble = [](auto&) {};  // that passes, for the user
   };
 
-  ConsumeReader(asio::io_context& io, ConsumeReaderConfig config, Sink sink);
+  ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink);
 
   // Runs until Close, or until `visit` returns false. An error says why no record can be read: there is no such topic
   // or partition, the client has no right to it, or a batch is damaged.
@@ -56,25 +58,23 @@ class ConsumeReader {
 
  private:
   struct Partition {
-    BrokerId leader;  // -1: it has none at the moment
-    LeaderEpoch leader_epoch;
-    std::optional<BrokerId> near;  // the replica that the leader has named
-    std::optional<Offset> next;    // to fetch; nullopt: to be looked up
-    std::optional<Offset> lost;    // the offset from which the leader could not read
-    BrokerId broker() const { return near.value_or(leader); }
+    explicit Partition(TopicPartition name) : cursor(std::move(name)) {}
+    Cursor cursor;
+    std::optional<Timestamp> seek_to;  // an end of the log, which has to be looked up first
+    OpenTransaction transaction;
   };
 
   asio::awaitable<absl::Status> FindTopic();
-  absl::Status Take(const ClusterMetadata& metadata);
-  // Gives each partition to the coroutine of its broker.
-  void StartReaders();
-  asio::awaitable<void> ReadFrom(BrokerId broker, Endpoint address);
-  // One round: looks up missing offsets, and fetches. An error means that the metadata may be old.
-  asio::awaitable<absl::Status> ReadOnce(RemoteLeaderEndpoint& endpoint, FetchExchange& exchange);
-  asio::awaitable<absl::Status> FindOffsets(RemoteLeaderEndpoint& leader);
-  asio::awaitable<absl::Status> FindLost(RemoteLeaderEndpoint& leader, int32_t number, Partition& partition);
-  absl::Status TakeResponse(BrokerId broker, const FetchResponse& response);
-  absl::Status TakeError(Partition& partition, int32_t number, KafkaError error);
+  asio::awaitable<absl::Status> Refresh();
+  absl::Status TakeTopic();
+  asio::awaitable<void> LookUpOffsets(Timestamp which);
+  void Seek(Partition& partition, Offset offset);
+  void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
+  void OnEvent(Cursor& cursor, const ReadEvent& event) override;
+  void OnMetadataNeeded() override;
+  void OnHeldBack(const std::string& line) override { sink_.trouble(line); }
+  void OnResponseEnd(size_t /*bytes*/) override { sink_.on_response_end(); }
+  void OnFailure(const absl::Status& why);  // ends the run, unless it may pass
   void End(absl::Status result);
 
   asio::io_context& io_;
@@ -82,13 +82,15 @@ class ConsumeReader {
   const std::set<std::string> topics_;  // the one to read
   const Sink sink_;
   ClusterClient cluster_;
-  std::string cluster_id_;
-  std::map<BrokerId, Endpoint> brokers_;
+  ClusterMetadata metadata_;
+  Uuid topic_id_;
   std::map<int32_t, Partition> partitions_;
-  std::map<BrokerId, RemoteLeaderEndpoint*> readers_;  // nullptr: about to begin
-  std::atomic<bool> names_rack_ = true;  // false once a nearer replica has failed: the leaders then send the records
+  Consumer consumer_;
+  PartitionReader offsets_;
+  MissingTopics missing_;
   InterruptibleSleep pause_;
-  bool needs_metadata_ = false, closed_ = false;
+  std::optional<std::chrono::steady_clock::time_point> failing_since_;
+  bool failure_is_reported_ = false, needs_metadata_ = false, closed_ = false;
   absl::Status result_;
 };
 

@@ -2,16 +2,12 @@
 #include <utility>
 
 #include "fetcher/client/aborted_batches.h"
+#include "fetcher/client/fetched_batches.h"
 #include "log/compression.h"
 #include "log/status.h"
 #include "tool/console/consume_reader.h"
 
 namespace slipstream {
-namespace {
-
-constexpr size_t kPlainBytesOfBatchMax = size_t{1} << 30;
-
-}  // namespace
 
 absl::StatusOr<bool> VisitRecords(const PartitionData& data, Offset& next,
                                   absl::FunctionRef<bool(const RecordBatchView& batch, const Record& record)> visit) {
@@ -21,10 +17,9 @@ absl::StatusOr<bool> VisitRecords(const PartitionData& data, Offset& next,
   while (walker.Next()) {
     const RecordBatchView batch = walker.batch();
     const bool is_hidden = aborted.Contains(batch) || batch.is_control();
-    if (!batch.CrcValid())
-      return absl::DataLossError(absl::StrCat("the batch at offset ", batch.base_offset().value, " has a wrong CRC"));
+    SLIP_RETURN_IF_ERROR(CheckCrc(batch));
     if (!is_hidden && batch.last_offset() >= next) {
-      SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, PlainRecords(batch, kPlainBytesOfBatchMax, storage));
+      SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, PlainRecords(batch, kOpenedBatchBytesMax, storage));
       RecordCursor cursor(batch, plain);
       while (cursor.Next()) {
         if (cursor.record().offset < next) continue;
@@ -35,7 +30,7 @@ absl::StatusOr<bool> VisitRecords(const PartitionData& data, Offset& next,
     }
     next = std::max(next, batch.next_offset());
   }
-  SLIP_RETURN_IF_ERROR(walker.status());
+  SLIP_RETURN_IF_ERROR(CheckFetched(data.records.bytes, walker));
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include "fetcher/follow/name_pattern.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {
@@ -31,14 +32,19 @@ absl::StatusOr<std::vector<TopicPartition>> WantedOf(const std::vector<TopicPart
   return wanted;
 }
 
-absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const SidePatterns& filter) {
+std::set<std::string> TopicsOfClusters(const BatchSource& a, const BatchSource& b) {
   std::set<std::string> topics;
   for (const BatchSource* side : {&a, &b})  // a pattern chooses topics of a cluster
     if (side->is_cluster())
       for (const TopicPartition& partition : side->partitions()) topics.insert(partition.topic);
-  return WithExitCode(absl::NotFoundError(absl::StrCat("nothing to compare: no partition in A (", a.name(),
-                                                       ") nor in B (", b.name(), ")", filter.ExplainMisses(topics))),
-                      ExitCode::kCannotStart);
+  return topics;
+}
+
+absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const SidePatterns& filter) {
+  return WithExitCode(
+      absl::NotFoundError(absl::StrCat("nothing to compare: no partition in A (", a.name(), ") nor in B (", b.name(),
+                                       ")", filter.ExplainMisses(TopicsOfClusters(a, b)))),
+      ExitCode::kCannotStart);
 }
 
 // Moves the internal topics from the differences to `left_out`.
@@ -77,8 +83,12 @@ std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) con
   for (const TopicPatterns& patterns : patterns_)
     for (const std::string& miss :
          patterns.ExplainMisses({{topics.begin(), topics.end()}, {}}).value_or(std::vector<std::string>{}))
-      absl::StrAppend(&text, "; ", miss);
+      if (!absl::StrContains(text, miss)) absl::StrAppend(&text, "; ", miss);
   return text;
+}
+
+void SidePatterns::WarnOfMisses(const std::set<std::string>& topics) const {
+  if (const std::string misses = ExplainMisses(topics); !misses.empty()) PrintTrouble("not all is compared" + misses);
 }
 
 absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
@@ -86,6 +96,7 @@ absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const Bat
   SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> in_a, WantedOf(a.partitions(), filter));
   SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> in_b, WantedOf(b.partitions(), filter));
   if (in_a.empty() && in_b.empty()) return NothingToCompare(a, b, filter);
+  filter.WarnOfMisses(TopicsOfClusters(a, b));
   PartitionChoice choice;
   std::ranges::set_intersection(in_a, in_b, std::back_inserter(choice.common));
   choice.one_sided = FindLacking(in_a, in_b, /*side_is_a=*/true);

@@ -24,6 +24,7 @@ class SidePatterns {
   absl::StatusOr<bool> Wants(const std::string& topic) const;
   // Explains why the patterns match none of these topics.
   std::string ExplainMisses(const std::set<std::string>& topics) const;
+  void WarnOfMisses(const std::set<std::string>& topics) const;  // prints the same, if any pattern misses
 
  private:
   std::vector<TopicPatterns> patterns_;

@@ -35,30 +35,30 @@ int64_t BytesOf(const Record& record) {
 // producers may write faster than a distant cluster is read.
 class RecordStream {
  public:
-  RecordStream(PartitionReader& reader, TopicPartition partition) : reader_(reader), partition_(std::move(partition)) {}
+  RecordStream(ComparedCluster& cluster, TopicPartition partition)
+      : cluster_(cluster), partition_(std::move(partition)) {}
 
   asio::awaitable<absl::Status> Begin() {
-    SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader_.StartOf(partition_));
-    start_ = at_ = start;
+    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUp(partition_, kEarliestTimestamp, start_));
+    at_ = start_;
     co_return co_await ReadNewer();
   }
   // Makes the records available that were committed since.
   asio::awaitable<absl::Status> ReadNewer() {
-    SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader_.EndOf(partition_));
-    end_ = end;
+    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUp(partition_, kLatestTimestamp, end_));
     held_back_ = 0;
     co_return co_await Fill(1);
   }
   // Makes at least `count` records available, or as many as there are.
   asio::awaitable<absl::Status> Fill(size_t count) {
     while (records_.size() < count && at_ < end_) {
-      SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await reader_.Read(partition_, at_, exchange_));
-      const absl::Status visited = ForEachCopiedRecord(*data, at_, [&](const Record& record) {
+      SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Read(partition_, at_, fetched_));
+      const absl::Status visited = ForEachCopiedRecord(*fetched_.data, at_, [&](const Record& record) {
         if (record.offset < end_) records_.push_back({record.offset, RecordFingerprint::Of(record), BytesOf(record)});
       });
       if (!visited.ok()) co_return Annotate(visited, partition_.ToString());
       const Offset before = at_;
-      for (BatchWalker walker(data->records.bytes); walker.Next();) at_ = std::min(walker.batch().next_offset(), end_);
+      at_ = std::min(fetched_.next, end_);
       if (at_ > before) continue;
       held_back_ = end_ - at_;
       end_ = at_;
@@ -71,8 +71,8 @@ class RecordStream {
   int64_t held_back() const { return held_back_; }  // offsets behind an open transaction
 
  private:
-  PartitionReader& reader_;
-  FetchExchange exchange_;
+  ComparedCluster& cluster_;
+  ComparedCluster::Fetched fetched_;
   const TopicPartition partition_;
   Offset start_, at_, end_;
   int64_t held_back_ = 0;
@@ -190,8 +190,10 @@ struct WantedPartitions {
 absl::StatusOr<WantedPartitions> FindWanted(const ComparedClusters& clusters, const ClusterMetadata& a,
                                             const ClusterMetadata& b) {
   WantedPartitions found;
+  std::set<std::string> topics;
   for (const auto& [name, topic] : a.topics) {
-    SLIP_ASSIGN_OR_RETURN(const bool wanted, clusters.wanted(name));
+    topics.insert(name);
+    SLIP_ASSIGN_OR_RETURN(const bool wanted, clusters.patterns.Wants(name));
     if (!wanted) continue;
     for (const auto& [index, leader] : topic.partitions) found.in_a.push_back({name, index});
     const auto copy = b.topics.find(absl::StrCat(clusters.prefix_in_b, name));
@@ -199,8 +201,10 @@ absl::StatusOr<WantedPartitions> FindWanted(const ComparedClusters& clusters, co
     for (const auto& [index, leader] : copy->second.partitions) found.in_b.push_back({name, index});
   }
   if (found.in_a.empty())
-    return WithExitCode(absl::NotFoundError("nothing to compare: no topic of A matches the patterns of both sides"),
+    return WithExitCode(absl::NotFoundError("nothing to compare: no topic of A matches the patterns of both sides" +
+                                            clusters.patterns.ExplainMisses(topics)),
                         ExitCode::kCannotStart);
+  clusters.patterns.WarnOfMisses(topics);
   return found;
 }
 
@@ -211,12 +215,9 @@ absl::Status NamePartition(const absl::Status& error, const TopicPartition& part
 }
 
 // Compares all partitions that both have. Fails if a cluster cannot be reached any more.
-asio::awaitable<absl::Status> Compare(const ComparedClusters& clusters, ClusterClient& a, ClusterClient& b,
+asio::awaitable<absl::Status> Compare(const ComparedClusters& clusters, ComparedCluster& a, ComparedCluster& b,
                                       RecordComparison& comparison, VerifyReport& report) {
-  for (ClusterClient* cluster : {&a, &b}) {
-    const absl::Status found = co_await cluster->Bootstrap();
-    if (!found.ok()) co_return CannotStart(found);
-  }
+  for (ComparedCluster* cluster : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await cluster->Open());
   SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(clusters, a.metadata(), b.metadata()));
   std::vector<TopicPartition> common;
   std::ranges::set_intersection(wanted.in_a, wanted.in_b, std::back_inserter(common));
@@ -231,11 +232,11 @@ asio::awaitable<absl::Status> Compare(const ComparedClusters& clusters, ClusterC
       if (*compared) report.AddDifference(**compared);
       continue;
     }
-    for (ClusterClient* cluster : {&a, &b}) {
-      const absl::Status reached = co_await cluster->Refresh();
-      if (!reached.ok()) co_return compared.status();
-    }
-    report.AddNotCompared(partition, NamePartition(compared.status(), partition));
+    absl::Status why = co_await a.CheckTopic(partition);
+    why.Update(co_await b.CheckTopic(in_b));
+    why.Update(compared.status());
+    if (!a.online() || !b.online()) co_return NamePartition(why, partition);
+    report.AddNotCompared(partition, NamePartition(why, partition));
   }
   co_return absl::OkStatus();
 }
@@ -244,10 +245,9 @@ asio::awaitable<absl::Status> Compare(const ComparedClusters& clusters, ClusterC
 
 absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int64_t> lag_max, VerifyReport& report) {
   asio::io_context io(1);
-  ClusterClient a(io, clusters.a, clusters.client_a), b(io, clusters.b, clusters.client_b);
-  PartitionReader read_a(io, clusters.client_a, a.metadata(), "first cluster"),
-      read_b(io, clusters.client_b, b.metadata(), "second cluster");
-  RecordComparison comparison(read_a, read_b, lag_max, report);
+  ComparedCluster a(io, clusters.a, clusters.client_a, "first cluster", ReadMode::kCommittedRecords);
+  ComparedCluster b(io, clusters.b, clusters.client_b, "second cluster", ReadMode::kCommittedRecords);
+  RecordComparison comparison(a, b, lag_max, report);
   return RunMain(io, Compare(clusters, a, b, comparison, report));
 }
 

@@ -3,15 +3,15 @@
 
 #include <absl/status/statusor.h>
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "fetcher/client/partition_reader.h"
 #include "fetcher/client/record_fingerprint.h"
 #include "session/endpoint.h"
 #include "tool/verify/batch_difference.h"
+#include "tool/verify/compared_cluster.h"
+#include "tool/verify/partition_choice.h"
 #include "tool/verify/verify_report.h"
 
 namespace slipstream {
@@ -21,15 +21,15 @@ namespace slipstream {
 class RecordComparison {
  public:
   // All outlive this.
-  RecordComparison(PartitionReader& a, PartitionReader& b, std::optional<int64_t> lag_max, VerifyReport& report)
+  RecordComparison(ComparedCluster& a, ComparedCluster& b, std::optional<int64_t> lag_max, VerifyReport& report)
       : a_(a), b_(b), lag_max_(lag_max), report_(report) {}
 
   // Returns the first difference; nullopt: there is none.
   asio::awaitable<absl::StatusOr<std::optional<Difference>>> Run(TopicPartition in_a, TopicPartition in_b);
 
  private:
-  PartitionReader& a_;
-  PartitionReader& b_;
+  ComparedCluster& a_;
+  ComparedCluster& b_;
   std::optional<int64_t> lag_max_;
   VerifyReport& report_;
 };
@@ -38,7 +38,7 @@ class RecordComparison {
 struct ComparedClusters {
   std::vector<Endpoint> a, b;
   std::string prefix_in_b;  // of B's topics
-  std::function<absl::StatusOr<bool>(const std::string& topic)> wanted;
+  const SidePatterns& patterns;
   ClientConfig client_a, client_b;
 };
 

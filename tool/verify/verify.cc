@@ -118,9 +118,7 @@ absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Si
         ExitCode::kUsage);
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
-  const ComparedClusters clusters{
-      a.brokers, b.brokers, options.topic_prefix, [&](const std::string& topic) { return filter.Wants(topic); },
-      a.client,  b.client};
+  const ComparedClusters clusters{a.brokers, b.brokers, options.topic_prefix, filter, a.client, b.client};
   return Conclude(CompareRecords(clusters, options.lag_max, report), report);
 }
 
