@@ -8,6 +8,7 @@
 #include "backup/write/moment_taker.h"
 #include "backup/write/on_pool.h"
 #include "backup/write/take_over.h"
+#include "fetcher/client/topic_filter.h"
 
 namespace slipstream {
 namespace {
@@ -36,16 +37,14 @@ struct Backup::Parts {
                  /*outlasts_store=*/!backup.until_caught_up_, [&backup] { backup.watch_sleep_.Interrupt(); }),
         spool(uploader, backup.config_.spool_bytes, catalog.head().header.last_branch),
         copier(spool, backup.reporter_, backup.store_),
-        rate_limit(backup.config_.bytes_per_second, Steady::now()),
-        source(backup.io_, backup.config_, backup.cluster_, catalog.head(), {spool, copier, rate_limit, nullptr},
-               backup.reporter_),
+        source(backup.io_, backup.config_, backup.cluster_, catalog.head(),
+               {spool, copier, backup.reporter_, backup.store_, backup.pool_}),
         moments(backup.io_, backup.config_, source, spool, copier, catalog) {}
 
   Catalog catalog;  // the uploader's, once it runs
   Uploader uploader;
   Spool spool;
   PartitionCopier copier;
-  ByteRateLimit rate_limit;
   SourceTopics source;
   MomentTaker moments;
 };
@@ -148,17 +147,10 @@ asio::awaitable<absl::Status> Backup::Begin() {
 }
 
 absl::Status Backup::CheckPatterns() {
-  TopicNames names;
-  bool any_is_wanted = false;
-  for (const auto& [name, topic] : cluster_.metadata().topics) {
-    if (IsInternalTopic(name)) continue;
-    names.offered.push_back(name);
-    SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.topics.Matches(name));
-    SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.exclude.Matches(name));
-    any_is_wanted |= is_included && !is_excluded;
-  }
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config_.topics.ExplainMisses(names));
-  if (!any_is_wanted && until_caught_up_)
+  const TopicFilter filter{config_.topics, config_.exclude};
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> selected, filter.Select(cluster_.metadata()));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, filter.ExplainMisses(cluster_.metadata()));
+  if (selected.empty() && until_caught_up_)
     return absl::NotFoundError(
         absl::StrCat("nothing to back up: ", misses.empty() ? "all matching topics are excluded" : misses.front()));
   for (const std::string& miss : misses) notice_({.severity = NoticeSeverity::kWarning, .text = miss});

@@ -1,5 +1,7 @@
 #include "backup/write/moment_asker.h"
 
+#include <absl/strings/match.h>
+
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -9,9 +11,9 @@
 
 namespace slipstream {
 
-MomentAsker::MomentAsker(asio::io_context& io, const BackupConfig& config, SourceTopics& source,
-                         const ObjectStore& store, const std::optional<Moment>& last)
-    : io_(io), config_(config), source_(source), store_(store) {
+MomentAsker::MomentAsker(const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
+                         const std::optional<Moment>& last)
+    : config_(config), source_(source), store_(store) {
   if (!last) return;
   groups_ = last->source.groups;
   last_time_ = last->summary.time;
@@ -80,39 +82,30 @@ asio::awaitable<absl::Status> MomentAsker::AskAllOffsets(std::vector<AskedPartit
 
 asio::awaitable<void> MomentAsker::AskOffsets(std::vector<AskedPartition*> partitions, Timestamp which,
                                               Offset AskedPartition::*field) {
-  std::map<std::shared_ptr<LeaderReader>, std::vector<AskedPartition*>> by_leader;
+  std::vector<OffsetQuery> queries;
   for (AskedPartition* const asked : partitions) {
     if (failed_.contains(asked)) continue;
     const SourcePartition& partition = *asked->partition;
-    if (const std::shared_ptr<LeaderReader> reader = source_.ReaderOf(partition))
-      by_leader[reader].push_back(asked);
+    if (partition.cursor.is_fetched() || partition.step == CopyStep::kReadingLastRecord)
+      queries.push_back({partition.name, asked->leader_epoch});
     else
       Fail(*asked, partition.trouble.ok() ? absl::UnavailableError("it has no leader") : partition.trouble);
   }
-  TaskGroup leaders(io_);
-  for (auto& [reader, of_leader] : by_leader) leaders.Spawn(AskLeader(reader, std::move(of_leader), which, field));
-  co_await leaders.WaitForAll();
-}
-
-asio::awaitable<void> MomentAsker::AskLeader(std::shared_ptr<LeaderReader> reader,
-                                             std::vector<AskedPartition*> partitions, Timestamp which,
-                                             Offset AskedPartition::*field) {
-  std::vector<OffsetQuery> queries;
-  for (const AskedPartition* const asked : partitions) queries.push_back({asked->partition->name, asked->leader_epoch});
-  const auto offsets = co_await reader->leader().ListOffsets(std::move(queries), which);
-  for (size_t i = 0; i < partitions.size(); ++i) {
-    const OffsetAnswer unknown{.error = KafkaError::kUnknownTopicOrPartition};
-    const OffsetAnswer found = offsets.ok() ? (*offsets)[i].value_or(unknown) : unknown;
-    if (found.error == KafkaError::kNone)
-      partitions[i]->*field = std::max(found.offset, Offset{0});
+  const PartitionReader::Answers answers = co_await source_.offsets().ListOffsets(std::move(queries), which);
+  for (AskedPartition* const asked : partitions) {
+    const auto answer = answers.find(asked->partition->name);
+    if (answer == answers.end()) continue;
+    if (answer->second.ok())
+      asked->*field = std::max(answer->second->offset, Offset{0});
     else
-      Fail(*partitions[i], offsets.ok() ? StatusOfRefusal(found.error) : offsets.status());
+      Fail(*asked, answer->second.status());
   }
 }
 
 void MomentAsker::Fail(AskedPartition& asked, const absl::Status& why) {
   failed_.insert(&asked);
-  first_failure_.Update(Annotate(why, asked.partition->name.ToString()));
+  const std::string name = asked.partition->name.ToString();
+  first_failure_.Update(absl::StartsWith(why.message(), name) ? why : Annotate(why, name));
 }
 
 }  // namespace slipstream

@@ -17,7 +17,7 @@ namespace slipstream {
 class MomentAsker {
  public:
   // `last`: the newest stored moment, if any. `store` tells the time. The others outlive this.
-  MomentAsker(asio::io_context& io, const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
+  MomentAsker(const BackupConfig& config, SourceTopics& source, const ObjectStore& store,
               const std::optional<Moment>& last);
 
   // Fails if the topics change meanwhile, or the source does not tell everything. With `accepts_part` the moment says
@@ -30,11 +30,8 @@ class MomentAsker {
   // Sets `field` of each. Leaves out partitions that have failed before, so that their `end` stays -1.
   asio::awaitable<void> AskOffsets(std::vector<AskedPartition*> partitions, Timestamp which,
                                    Offset AskedPartition::*field);
-  asio::awaitable<void> AskLeader(std::shared_ptr<LeaderReader> reader, std::vector<AskedPartition*> partitions,
-                                  Timestamp which, Offset AskedPartition::*field);
   void Fail(AskedPartition& asked, const absl::Status& why);
 
-  asio::io_context& io_;
   const BackupConfig& config_;
   SourceTopics& source_;
   const ObjectStore& store_;

@@ -29,7 +29,7 @@ MomentTaker::MomentTaker(asio::io_context& io, const BackupConfig& config, Sourc
       spool_(spool),
       copier_(copier),
       store_(catalog.store()),
-      asker_(io, config, source, store_, catalog.head().moment),
+      asker_(config, source, store_, catalog.head().moment),
       sleep_(io.get_executor()) {}
 
 asio::awaitable<void> MomentTaker::Run(std::function<void()> on_asked) {
@@ -60,7 +60,10 @@ asio::awaitable<void> MomentTaker::AskWithRetries() {
   for (int failures = 1; !closed_; ++failures) {
     wants_moment_ = false;
     const uint64_t forks = copier_.totals().forks;
-    absl::StatusOr<AskedMoment> asked = co_await asker_.Ask(/*accepts_part=*/failing_for() >= kPatienceWithPartition);
+    // A topic that turns out to be deleted must not make a moment look incomplete.
+    const std::chrono::seconds patience =
+        source_.awaits_topics() ? 3 * kUnknownUntilDeleted / 2 : kPatienceWithPartition;
+    absl::StatusOr<AskedMoment> asked = co_await asker_.Ask(/*accepts_part=*/failing_for() >= patience);
     if (closed_) break;
     if (asked.ok() && forks != copier_.totals().forks) continue;
     if (asked.ok()) co_return AddPending(*std::move(asked));
@@ -107,9 +110,9 @@ void MomentTaker::SealComplete(int64_t stored) {
 
 void MomentTaker::CopyOutgrownAgain() {
   for (const auto& [name, partition] : source_.partitions()) {
-    if (!partition->is_compacted || partition->reader == nullptr || !HasOutgrownFirstCopy(partition->tail)) continue;
+    if (!partition->is_compacted || !partition->cursor.is_fetched() || !HasOutgrownFirstCopy(partition->tail)) continue;
     copier_.CopyAgain(*partition, NoticeSeverity::kInfo, "the backup of a compacted partition has grown fourfold");
-    partition->reader->Request(*partition);
+    RecordIntake::Seek(*partition);
   }
 }
 

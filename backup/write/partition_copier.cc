@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
-#include "backup/moment_order.h"
 #include "backup/write/tail_changes.h"
+#include "fetcher/client/fetched_batches.h"
+#include "fetcher/client/key_marks.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -21,21 +22,52 @@ std::string DescribeOffsets(Offset from, Offset to) {
 
 absl::Status PartitionCopier::OnFetched(SourcePartition& partition, const PartitionData& data,
                                         const std::shared_ptr<void>& frame, size_t frame_bytes) {
-  if (data.diverging_epoch.end_offset >= Offset{0}) {
-    Fork(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset});
-    return absl::OkStatus();
-  }
   partition.high_watermark = data.high_watermark;
   ByteSpan batches = data.records.bytes;
   if (partition.step == CopyStep::kLastBatchDiffers) {
-    CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+    partition.step = CopyStep::kReadingLastRecord;
     return absl::OkStatus();
   }
+  if (partition.step == CopyStep::kComparingLastRecord && !CompareLastRecord(partition, data)) return absl::OkStatus();
   if (partition.step == CopyStep::kRefetchingLastBatch) {
     SLIP_ASSIGN_OR_RETURN(batches, Compare(partition, data));
   } else {
     partition.step = CopyStep::kCopying;
   }
+  BatchWalker walker(batches);
+  const Offset end = partition.tail.end;
+  if (partition.tail.last_batch < Offset{0} || !walker.Next() || walker.batch().base_offset() >= end)
+    return Append(partition, batches, frame, frame_bytes);
+  if (!partition.has_rebuilt_batches) {
+    partition.step = CopyStep::kReadingLastRecord;
+    return absl::OkStatus();
+  }
+  if (walker.batch().next_offset() > end) {
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::byte> rest, CutBatch(walker.batch(), end));
+    SLIP_RETURN_IF_ERROR(Append(partition, rest, nullptr, 0));
+  }
+  if (partition.step != CopyStep::kCopying) return absl::OkStatus();
+  return Append(partition, batches.subspan(walker.valid_bytes()), frame, frame_bytes);
+}
+
+void PartitionCopier::OnLastRecord(SourcePartition& partition, const std::optional<LastRecord>& record) {
+  if (!record) return CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+  partition.last_record = record;
+  partition.step = CopyStep::kComparingLastRecord;
+}
+
+bool PartitionCopier::CompareLastRecord(SourcePartition& partition, const PartitionData& data) {
+  const LastRecord& last = *partition.last_record;
+  BatchWalker walker(data.records.bytes);
+  const bool has_batch = walker.Next();
+  if (!has_batch && walker.status().ok() && data.high_watermark > last.offset) return false;
+  partition.has_rebuilt_batches = has_batch && CompareAtOffset(last, walker.batch()) == Sameness::kSame;
+  if (!partition.has_rebuilt_batches) CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
+  return partition.has_rebuilt_batches;
+}
+
+absl::Status PartitionCopier::Append(SourcePartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame,
+                                     size_t frame_bytes) {
   if (batches.empty()) return absl::OkStatus();
 
   const Offset from = partition.tail.end;
@@ -54,7 +86,7 @@ absl::Status PartitionCopier::OnFetched(SourcePartition& partition, const Partit
   totals_.records += appended->records;
   if (!appended->shows_compaction) return absl::OkStatus();
   ++partition.compacted_batches;
-  if (MayHaveMissedTombstones(partition))
+  if (HasPausedTooLong(partition))
     CopyAgain(partition, NoticeSeverity::kInfo,
               "the backup has paused for longer than delete.retention.ms, and may have missed tombstones");
   return absl::OkStatus();
@@ -66,7 +98,7 @@ absl::StatusOr<ByteSpan> PartitionCopier::Compare(SourcePartition& partition, co
   if (!walker.Next()) {
     // Otherwise the response had no room for the batch.
     if (data.high_watermark <= tail.last_batch) partition.step = CopyStep::kCheckingEpochs;
-    SLIP_RETURN_IF_ERROR(walker.status());
+    SLIP_RETURN_IF_ERROR(CheckFetched(data.records.bytes, walker));
     return ByteSpan();
   }
   const RecordBatchView batch = walker.batch();
@@ -78,13 +110,11 @@ absl::StatusOr<ByteSpan> PartitionCopier::Compare(SourcePartition& partition, co
   return is_same ? data.records.bytes.subspan(batch.bytes().size()) : ByteSpan();
 }
 
-bool PartitionCopier::MayHaveMissedTombstones(const SourcePartition& partition) const {
+bool PartitionCopier::HasPausedTooLong(const SourcePartition& partition) const {
   // A copy that takes longer than that without a pause would never end if it began again.
   if (partition.tail.first_copy_bytes < 0 && partition.has_begun_copy) return false;
-  const Timestamp now = TimeOf(store_), complete_at = partition.tail.complete_at;
-  // After a jump of the clock nobody knows how long the pause was.
   return partition.is_compacted &&
-         (now.value - complete_at.value > partition.delete_retention.count() || IsInFuture(complete_at, now));
+         MayHaveMissedTombstones(partition.tail.complete_at, TimeOf(store_), partition.delete_retention);
 }
 
 void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging) {

@@ -32,6 +32,10 @@ class PartitionCopier {
                          size_t frame_bytes);
   // The leader has refused the fetch offset, and its log begins at `log_start`. An error: that explains nothing.
   absl::Status OnOutOfRange(SourcePartition& partition, Offset log_start);
+  // Begins a branch where the leader's log diverges from the backup.
+  void Fork(SourcePartition& partition, EpochEndOffset diverging);
+  // Ends kReadingLastRecord. nullopt: the store does not have it.
+  void OnLastRecord(SourcePartition& partition, const std::optional<LastRecord>& record);
   // Begins a branch without ancestors.
   void CopyAgain(SourcePartition& partition, NoticeSeverity severity, const std::string& why);
 
@@ -40,8 +44,11 @@ class PartitionCopier {
  private:
   // Returns the batches that follow the last stored one.
   absl::StatusOr<ByteSpan> Compare(SourcePartition& partition, const PartitionData& data);
-  void Fork(SourcePartition& partition, EpochEndOffset diverging);
-  bool MayHaveMissedTombstones(const SourcePartition& partition) const;
+  // Returns false if the batches do not show yet, or no longer, that they continue the backup.
+  bool CompareLastRecord(SourcePartition& partition, const PartitionData& data);
+  absl::Status Append(SourcePartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame,
+                      size_t frame_bytes);
+  bool HasPausedTooLong(const SourcePartition& partition) const;
 
   Spool& spool_;
   NoticeReporter& reporter_;

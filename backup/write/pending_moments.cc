@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "backup/write/tail_changes.h"
+#include "fetcher/client/key_marks.h"
 
 namespace slipstream {
 namespace {
 
 constexpr size_t kPendingPartitionsMax = 200'000;  // of all moments together: about 30 MB with their topics
-constexpr std::chrono::hours kCompleteAtPrecision{1};
 
 // Returns true if a later leader wrote records below the end that an earlier one named: the two have different logs.
 bool WasOverwritten(const AskedPartition& asked) {
@@ -54,9 +54,7 @@ void NoteMarked(SourcePartition& partition, const PartitionMark& mark, Timestamp
   std::erase_if(partition.gaps, [&](const OffsetRange& gap) { return gap.to <= mark.start; });
   if (!mark.is_whole()) return;
   // Not at each moment, or every entry would have the tails of all idle partitions.
-  const std::chrono::milliseconds precision =
-      std::min<std::chrono::milliseconds>(partition.delete_retention / 16, kCompleteAtPrecision);
-  if (std::abs(time.value - partition.tail.complete_at.value) >= precision.count()) partition.tail.complete_at = time;
+  if (IsWorthStoring(partition.tail.complete_at, time, partition.delete_retention)) partition.tail.complete_at = time;
   if (partition.tail.first_copy_bytes < 0) partition.tail.first_copy_bytes = partition.tail.bytes;
 }
 

@@ -5,13 +5,15 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "backup/catalog_entry.h"
+#include "fetcher/client/cursor.h"
+#include "fetcher/client/same_topic.h"
 
 namespace slipstream {
-
-class LeaderReader;
 
 // A data object can be deleted only when none of its records is needed. So records that are needed for very different
 // times go into different objects.
@@ -21,13 +23,19 @@ enum class CopyStep : uint8_t {
   kRefetchingLastBatch,  // fetches the last stored batch again: the leader may have another log under the same leader
                          // epochs
   kLastBatchDiffers,     // that batch differs; the next response may tell from where on
-  kCheckingEpochs,       // it is the same, or is gone; the next response tells whether the logs diverge
-  kCopying,              // the leader has all that is stored
-  kGone,                 // the topic was deleted, or is not wanted any more
+  kReadingLastRecord,    // from the store: the epochs agree, and the source may only have built another batch
+  kComparingLastRecord,
+  kCheckingEpochs,  // the last batch is the same, or is gone; the next response tells whether the logs diverge
+  kCopying,         // the leader has all that is stored
+  kGone,            // the topic was deleted, or is not wanted any more
 };
 
-struct SourcePartition {
-  TopicPartition name;
+struct SourcePartition : std::enable_shared_from_this<SourcePartition> {
+  explicit SourcePartition(const TopicPartition& partition) : name(partition), cursor(partition) {
+    cursor.owner = this;
+  }
+
+  const TopicPartition name;
   PartitionTail tail;  // with what is still in the spool
   CopyStep step = CopyStep::kRefetchingLastBatch;
 
@@ -35,7 +43,9 @@ struct SourcePartition {
   bool is_compacted = false;
   std::chrono::milliseconds delete_retention{0};
 
-  LeaderReader* reader = nullptr;  // nullptr: nobody fetches it now
+  Cursor cursor;
+  std::optional<LastRecord> last_record;  // with kComparingLastRecord
+  bool has_rebuilt_batches = false;       // the source has sent the last record in another batch
   BrokerId leader;
   LeaderEpoch leader_epoch;
   Offset high_watermark;
@@ -54,6 +64,7 @@ struct SourcePartition {
   }
   // Makes the next fetch compare the last stored batch, if there is one.
   void DoubtLeader() {
+    has_rebuilt_batches = false;
     step = tail.last_batch >= Offset{0} ? CopyStep::kRefetchingLastBatch : CopyStep::kCheckingEpochs;
   }
 };

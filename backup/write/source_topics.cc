@@ -6,19 +6,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/topic_filter.h"
 #include "session/backoff.h"
-#include "session/remote_leader_endpoint.h"
 
 namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kRefreshBackoff{50}, kRefreshBackoffMax{2000};
 constexpr std::chrono::hours kMonth{31 * 24};
-// Larger responses outgrow the processor's caches.
-constexpr int64_t kBackupResponseBytesMin = 256 << 10, kBackupResponseBytesMax = 4 << 20;
-
-// Keeps the reader until it has ended: another one may have taken its place before.
-asio::awaitable<void> RunLeaderReader(std::shared_ptr<LeaderReader> reader) { co_await reader->Run(); }
 
 void ApplySettings(const DescribedTopic& topic, SourcePartition& partition) {
   std::vector<std::string> problems;
@@ -36,22 +31,20 @@ void ApplySettings(const DescribedTopic& topic, SourcePartition& partition) {
 }  // namespace
 
 SourceTopics::SourceTopics(asio::io_context& io, const BackupConfig& config, ClusterClient& cluster,
-                           const CatalogHead& head, LeaderReader::Sinks sinks, NoticeReporter& reporter)
+                           const CatalogHead& head, RecordIntake::Sinks sinks)
     : io_(io),
       config_(config),
       cluster_(cluster),
-      sinks_(std::move(sinks)),
-      reporter_(reporter),
+      spool_(sinks.spool),
+      reporter_(sinks.reporter),
       describer_(io, config.client, cluster.metadata()),
-      running_readers_(io),
+      intake_(io, config, cluster.metadata(), sinks, [this] { RefreshSoon(); }),
+      offsets_(io, config.client, cluster.metadata(), "source"),
+      missing_(io, config.client, cluster.metadata(), "source", [this] { RefreshSoon(); }),
       sleep_(io.get_executor()),
       refreshed_(io.get_executor()) {
-  sinks_.on_trouble = [this] {
-    if (!std::exchange(has_trouble_, true)) sleep_.Interrupt();
-  };
   for (const auto& [name, tail] : head.tails) {
-    const auto partition = partitions_[name] = std::make_shared<SourcePartition>();
-    partition->name = name;
+    const auto partition = partitions_[name] = std::make_shared<SourcePartition>(name);
     partition->tail = tail;
     DescribedTopic& topic = topics_[name.topic];
     topic.id = tail.topic_id;
@@ -65,6 +58,8 @@ SourceTopics::SourceTopics(asio::io_context& io, const BackupConfig& config, Clu
 }
 
 asio::awaitable<void> SourceTopics::Run() {
+  TaskGroup tasks(io_);
+  tasks.Spawn(missing_.Run());
   int failures = 0;  // refreshes in a row that were followed by trouble
   while (!closed_) {
     ++refreshes_begun_;
@@ -83,7 +78,8 @@ asio::awaitable<void> SourceTopics::Run() {
     }
     failures = has_trouble_ ? failures + 1 : 0;
   }
-  co_await running_readers_.WaitForAll();
+  co_await intake_.WaitForEnd();
+  co_await tasks.WaitForAll();
 }
 
 asio::awaitable<absl::Status> SourceTopics::AwaitRefresh(bool with_settings) {
@@ -98,15 +94,17 @@ void SourceTopics::Close() {
   closed_ = true;
   cluster_.Close();
   describer_.Close();
-  for (const auto& [broker, reader] : readers_) reader->Close();
+  intake_.Close();
+  offsets_.Close();
+  missing_.Close();
   sleep_.Interrupt();
   refreshed_.NotifyAll();
 }
 
 asio::awaitable<absl::Status> SourceTopics::Refresh(bool with_settings) {
   absl::Status refreshed = co_await cluster_.Refresh();
-  if (refreshed.ok() && !closed_) refreshed = co_await RemoveVanished();
   if (!refreshed.ok() || closed_) co_return refreshed;
+  RemoveVanished();
   LeaveOutUnreadable();
   refreshed = AddNew();
   if (refreshed.ok()) refreshed = co_await Describe(with_settings);
@@ -118,41 +116,49 @@ asio::awaitable<absl::Status> SourceTopics::Refresh(bool with_settings) {
 absl::StatusOr<bool> SourceTopics::IsWanted(const std::string& topic) const {
   if (topic == kOffsetsTopic || topic == kTransactionsTopic) return !unreadable_.contains(topic);
   if (IsInternalTopic(topic) || !ValidateTopicName(topic).ok()) return false;
-  SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.topics.Matches(topic));
-  SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.exclude.Matches(topic));
-  return is_included && !is_excluded;
+  return TopicFilter{config_.topics, config_.exclude}.Matches(topic);
 }
 
-// The metadata also leaves out topics that this client may not see any more. Those must not look deleted.
-asio::awaitable<absl::Status> SourceTopics::RemoveVanished() {
-  std::set<std::string> vanished, unwanted, recreated;
+void SourceTopics::RemoveVanished() {
+  std::map<std::string, const char*> removed;  // and why
+  std::set<std::string> missing;
   for (const auto& [name, topic] : topics_) {
     const auto found = cluster_.metadata().topics.find(name);
-    if (!IsWanted(name).value_or(true))
-      unwanted.insert(name);
-    else if (found == cluster_.metadata().topics.end())
-      vanished.insert(name);
-    else if (found->second.error == KafkaError::kNone && found->second.topic_id != topic.id)
-      recreated.insert(name);
+    const TopicFate fate = missing_.FateOf(name);
+    if (!IsWanted(name).value_or(true)) {
+      removed[name] = "is not among the topics to back up any more";
+    } else if (found != cluster_.metadata().topics.end()) {
+      const Uuid& id = found->second.topic_id;
+      if (AreDifferentTopics(id, topic.id)) removed[name] = "was deleted and created again";
+      if (topic.id.IsZero() && !id.IsZero()) TakeTopicId(name, id);
+    } else if (fate == TopicFate::kDeleted || (fate == TopicFate::kForbidden && IsInternalTopic(name))) {
+      removed[name] = "was deleted";
+    } else {
+      missing.insert(name);
+    }
   }
-  for (const std::string& name : unwanted) Remove(name, "is not among the topics to back up any more");
-  for (const std::string& name : recreated) Remove(name, "was deleted and created again");
-  if (vanished.empty()) co_return absl::OkStatus();
-  const absl::StatusOr<ClusterMetadata> named = co_await cluster_.LookUp(vanished);
-  if (!named.ok()) co_return named.status();
-  for (const auto& [name, topic] : named->topics)
-    if (vanished.contains(name) && (topic.error == KafkaError::kUnknownTopicOrPartition || IsInternalTopic(name)))
-      Remove(name, "was deleted");
-  co_return absl::OkStatus();
+  missing_.Watch(missing);
+  for (const auto& [name, why] : removed) Remove(name, why);
+}
+
+// An upgrade has given the topic an id. Its partitions compare their last batches before they continue.
+void SourceTopics::TakeTopicId(const std::string& topic, const Uuid& id) {
+  topics_.at(topic).id = id;
+  for (int32_t i = 0; i < topics_.at(topic).partitions; ++i) {
+    SourcePartition& partition = *partitions_.at({topic, i});
+    partition.cursor.Withdraw();
+    partition.tail.topic_id = id;
+    spool_.NoteChange(partition);
+  }
 }
 
 void SourceTopics::Remove(std::string topic, const std::string& why) {
   auto partition = partitions_.lower_bound({topic, 0});
   for (; partition != partitions_.end() && partition->first.topic == topic; partition = partitions_.erase(partition)) {
     SourcePartition& removed = *partition->second;
-    if (removed.reader != nullptr) removed.reader->Withdraw(removed);
+    removed.cursor.Withdraw();
     removed.step = CopyStep::kGone;
-    sinks_.spool.Remove(removed);
+    spool_.Remove(removed);
   }
   topics_.erase(topic);
   described_.erase(topic);
@@ -185,11 +191,11 @@ absl::Status SourceTopics::AddNew() {
     }
     DescribedTopic& topic = topics_[name];
     for (; topic.partitions <= metadata.partitions.rbegin()->first; ++topic.partitions) {
-      const auto partition = partitions_[{name, topic.partitions}] = std::make_shared<SourcePartition>();
-      partition->name = {name, topic.partitions};
-      partition->tail = {.topic_id = topic.id, .lineage = {.branch = sinks_.spool.NewBranch()}};
+      const TopicPartition added{name, topic.partitions};
+      const auto partition = partitions_[added] = std::make_shared<SourcePartition>(added);
+      partition->tail = {.topic_id = topic.id, .lineage = {.branch = spool_.NewBranch()}};
       ApplySettings(topic, *partition);
-      sinks_.spool.NoteChange(*partition);
+      spool_.NoteChange(*partition);
       ++changes_;
     }
   }
@@ -219,49 +225,30 @@ asio::awaitable<absl::Status> SourceTopics::Describe(bool all) {
 }
 
 void SourceTopics::Assign(SourcePartition& partition) {
-  const ClusterMetadata& metadata = cluster_.metadata();
-  const std::optional<PartitionLeader> leader = metadata.LeaderOf(partition.name);
-  const auto broker = leader ? metadata.brokers.find(leader->leader) : metadata.brokers.end();
-  if (broker == metadata.brokers.end()) {
-    if (partition.reader != nullptr) return;  // its leader still responds, so the metadata is behind
-    partition.NoteTrouble(leader ? absl::UnavailableError("it has no leader")
-                                 : absl::PermissionDeniedError("the source does not list it; allow this client to "
-                                                               "DESCRIBE and READ the topic, or exclude it"));
+  const std::optional<PartitionLeader> leader = cluster_.metadata().LeaderOf(partition.name);
+  if (!leader || !cluster_.metadata().brokers.contains(leader->leader)) {
+    if (partition.cursor.is_fetched()) return;  // its leader still responds, so the metadata is behind
     has_trouble_ = true;
+    if (absl::IsPermissionDenied(partition.trouble)) return;  // the first reason stays
+    const std::string& topic = partition.name.topic;
+    partition.NoteTrouble(
+        missing_.FateOf(topic) == TopicFate::kForbidden
+            ? missing_.Forbidden(topic)
+            : absl::UnavailableError(leader ? "it has no leader" : "the source does not list it now"));
     return;
   }
-  LeaderReader& reader = ReaderAt(broker->first, broker->second);
-  if (partition.reader == &reader && partition.leader_epoch == leader->leader_epoch) return;
-  if (partition.reader != nullptr) partition.reader->Withdraw(partition);
-  if (partition.leader_epoch != leader->leader_epoch) {
+  if (partition.leader != leader->leader || partition.leader_epoch != leader->leader_epoch) {
+    partition.cursor.Withdraw();
     elections_ += partition.leader >= BrokerId{0} ? 1 : 0;
     partition.trouble_since = std::chrono::steady_clock::now();  // moments wait for the new leader again
   }
   partition.leader = leader->leader;
   partition.leader_epoch = leader->leader_epoch;
-  reader.Add(partition);
+  intake_.Assign(partition);
 }
 
-LeaderReader& SourceTopics::ReaderAt(BrokerId broker, const Endpoint& endpoint) {
-  std::shared_ptr<LeaderReader>& reader = readers_[broker];
-  if (reader != nullptr && reader->leader().endpoint() == endpoint) return *reader;
-  if (reader != nullptr) reader->Close();
-  has_trouble_ |= reader != nullptr;  // so that its other partitions get a reader again
-  // A response of each broker fits into a quarter of the spool.
-  const auto brokers = static_cast<int64_t>(cluster_.metadata().brokers.size());
-  const int64_t bytes = std::clamp(config_.spool_bytes / 4 / brokers, kBackupResponseBytesMin, kBackupResponseBytesMax);
-  const auto frames = static_cast<size_t>(config_.spool_bytes / brokers / bytes + 1);
-  reader = std::make_shared<LeaderReader>(
-      io_,
-      std::make_unique<RemoteLeaderEndpoint>(io_, broker, endpoint, BrokerId{-1}, config_.client,
-                                             FetchRequest::kVersionMax, cluster_.metadata().cluster_id, frames),
-      static_cast<int32_t>(bytes), sinks_);
-  running_readers_.Spawn(RunLeaderReader(reader));
-  return *reader;
-}
-
-std::shared_ptr<LeaderReader> SourceTopics::ReaderOf(const SourcePartition& partition) const {
-  return partition.reader == nullptr ? nullptr : readers_.at(partition.leader);
+void SourceTopics::RefreshSoon() {
+  if (!std::exchange(has_trouble_, true)) sleep_.Interrupt();
 }
 
 }  // namespace slipstream

@@ -1,5 +1,5 @@
-// The topics that are backed up: keeps them in step with the source's metadata, and gives each partition to the reader
-// of its leader.
+// The topics that are backed up: keeps them in step with the source's metadata, and has each partition fetched
+// from its leader.
 #pragma once
 
 #include <map>
@@ -9,7 +9,9 @@
 
 #include "backup/backup_config.h"
 #include "backup/source_describer.h"
-#include "backup/write/leader_reader.h"
+#include "backup/write/record_intake.h"
+#include "fetcher/client/missing_topics.h"
+#include "fetcher/client/partition_reader.h"
 #include "session/cluster_client.h"
 
 namespace slipstream {
@@ -20,11 +22,11 @@ using SourcePartitions = std::map<TopicPartition, std::shared_ptr<SourcePartitio
 // Used on one thread.
 class SourceTopics {
  public:
-  // Begins with the topics and tails of `head`. `sinks.on_trouble` is not used. The others outlive this.
+  // Begins with the topics and tails of `head`. The others outlive this.
   SourceTopics(asio::io_context& io, const BackupConfig& config, ClusterClient& cluster, const CatalogHead& head,
-               LeaderReader::Sinks sinks, NoticeReporter& reporter);
+               RecordIntake::Sinks sinks);
 
-  // Refreshes the metadata whenever that is needed, until Close. Returns when all readers have ended.
+  // Refreshes the metadata whenever that is needed, until Close. Returns when all fetches have ended.
   asio::awaitable<void> Run();
   void Close();
   // Waits for a refresh that begins after this call. `with_settings`: of all topics, not only of new ones.
@@ -36,32 +38,35 @@ class SourceTopics {
   uint64_t changes() const { return changes_; }
   uint64_t elections() const { return elections_; }
   SourceDescriber& describer() { return describer_; }
-  // Returns the reader that has the partition; nullptr: there is none.
-  std::shared_ptr<LeaderReader> ReaderOf(const SourcePartition& partition) const;
+  PartitionReader& offsets() { return offsets_; }
+  // Returns true while a topic is missing, and it is too early to call it deleted.
+  bool awaits_topics() const { return missing_.is_unsure(); }
 
  private:
   asio::awaitable<absl::Status> Refresh(bool with_settings);
   absl::StatusOr<bool> IsWanted(const std::string& topic) const;
-  asio::awaitable<absl::Status> RemoveVanished();
+  void RemoveVanished();
+  void TakeTopicId(const std::string& topic, const Uuid& id);
   void Remove(std::string topic, const std::string& why);
   absl::Status AddNew();
   void LeaveOutUnreadable();
   asio::awaitable<absl::Status> Describe(bool all);
   void Assign(SourcePartition& partition);
-  LeaderReader& ReaderAt(BrokerId broker, const Endpoint& endpoint);
+  void RefreshSoon();
 
   asio::io_context& io_;
   const BackupConfig& config_;
   ClusterClient& cluster_;
-  LeaderReader::Sinks sinks_;
+  Spool& spool_;
   NoticeReporter& reporter_;
   SourceDescriber describer_;
   std::map<std::string, DescribedTopic> topics_;
   SourcePartitions partitions_;
   std::set<std::string> described_;   // in this run, with success or not
   std::set<std::string> unreadable_;  // internal topics
-  std::map<BrokerId, std::shared_ptr<LeaderReader>> readers_;
-  TaskGroup running_readers_;
+  RecordIntake intake_;
+  PartitionReader offsets_;
+  MissingTopics missing_;
   uint64_t changes_ = 0, elections_ = 0;
 
   InterruptibleSleep sleep_;

@@ -55,6 +55,12 @@ class Spool {
     uploader_.Send(std::exchange(open_, {}));
   }
 
+  // Waits until the catalog names all that was added, or the uploader has failed.
+  asio::awaitable<void> StoreAll() {
+    if (open_.memory_bytes() > 0) Seal();
+    return uploader_.NameAll();
+  }
+
   // Seals a full parcel, and waits until a response of this size fits in. The caller then calls EndResponse.
   asio::awaitable<void> BeginResponse(size_t bytes) {
     if (open_.memory_bytes() >= parcel_bytes()) Seal();

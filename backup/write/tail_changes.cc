@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "fetcher/client/fetched_batches.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -11,8 +12,6 @@ namespace {
 
 // If the partition has really grown that much, all copies together take a third more than the last one.
 constexpr int64_t kGrowthBeforeNewCopy = 4, kFirstCopyBytesMin = 64 << 20;
-
-bool LacksRecords(const RecordBatchView& batch) { return batch.record_count() <= batch.last_offset_delta(); }
 
 absl::Status CheckFetchedBatch(const RecordBatchView& batch, Offset end, bool may_begin_earlier) {
   if (!batch.CrcValid() || batch.last_offset_delta() < 0 || batch.base_offset() < Offset{0})
@@ -38,11 +37,11 @@ absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batch
     if (!checked.ok() && last) checked = absl::DataLossError(checked.message());
     if (tail.epochs.empty() || tail.epochs.back().epoch != batch.partition_leader_epoch())
       tail.epochs.push_back({batch.partition_leader_epoch(), batch.base_offset()});
-    appended.shows_compaction |= batch.base_offset() > end || LacksRecords(batch);
+    appended.shows_compaction |= LacksOffsets(batch, end);
     appended.records += static_cast<uint64_t>(std::max(batch.record_count(), 0));
     last = batch;
   }
-  checked.Update(walker.status());
+  checked.Update(CheckFetched(batches, walker));
   if (!checked.ok()) {
     tail.epochs.resize(epochs_before);
     return checked;
@@ -58,8 +57,7 @@ absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batch
 
 bool ContradictsTail(const PartitionTail& tail, const RecordBatchView& batch, bool is_compacted) {
   if (batch.base_offset() == tail.last_batch && batch.crc() == tail.last_crc) return false;
-  const bool may_be_cleaned =
-      batch.base_offset() > tail.last_batch || LacksRecords(batch) || batch.has_delete_horizon();
+  const bool may_be_cleaned = LacksOffsets(batch, tail.last_batch) || batch.has_delete_horizon();
   return !(is_compacted && may_be_cleaned);
 }
 

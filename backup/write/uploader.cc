@@ -67,11 +67,18 @@ void Uploader::Send(Parcel parcel) {
   sent->objects.resize(objects.size());
   memory_bytes_ += sent->parcel.memory_bytes();
   parcels_.push_back(sent);
+  ++parcels_sent_;
   for (size_t i = 0; i < objects.size(); ++i) {
     sent->objects[i].name = DataObjectName(header_.writer.id, static_cast<uint64_t>(objects_named_++));
     uploads_.Spawn(Upload(sent, i, std::move(objects[i])));
   }
   sleep_.Interrupt();
+}
+
+asio::awaitable<void> Uploader::NameAll() {
+  const size_t awaited = parcels_awaited_ = parcels_sent_;
+  sleep_.Interrupt();
+  while (failure_.ok() && parcels_named_ < awaited) co_await progress_.Wait();
 }
 
 asio::awaitable<absl::Status> Uploader::Call(std::function<absl::Status()> work) {
@@ -105,7 +112,7 @@ size_t Uploader::ParcelsForEntry() const {
 bool Uploader::EntryIsDue(size_t parcels) const {
   if (finishing_ && (parcels > 0 || parcels_.empty()))
     return true;  // the run may be ended before the others are stored
-  if (parcels > 0 && parcels_[parcels - 1]->parcel.moment) return true;
+  if (parcels > 0 && (parcels_[parcels - 1]->parcel.moment || parcels_named_ < parcels_awaited_)) return true;
   uint64_t bytes = 0;
   for (size_t i = 0; i < parcels; ++i)
     for (const DataObject& object : parcels_[i]->objects) bytes += object.size;
@@ -155,6 +162,8 @@ asio::awaitable<void> Uploader::Run() {
     }
     const absl::Status stored = co_await StoreEntry(parcels);
     if (!stored.ok()) Fail(stored);
+    parcels_named_ += parcels;
+    progress_.NotifyAll();
   }
   co_await uploads_.WaitForAll();
 }

@@ -32,6 +32,8 @@ class Uploader {
   // Stores an empty entry. From then on the writer before cannot store one any more.
   asio::awaitable<absl::Status> Begin();
   void Send(Parcel parcel);
+  // Waits until entries name all parcels that were sent, or until a failure.
+  asio::awaitable<void> NameAll();
   // Stores entries until all parcels are stored after Finish, or until a failure.
   asio::awaitable<void> Run();
   void Finish();
@@ -69,6 +71,7 @@ class Uploader {
   InterruptibleSleep sleep_;
   AsyncEvent progress_;
   size_t memory_bytes_ = 0;
+  size_t parcels_sent_ = 0, parcels_named_ = 0, parcels_awaited_ = 0;
   int64_t objects_named_ = 0, moments_stored_ = 0;
   std::chrono::steady_clock::time_point heartbeat_at_;
   std::optional<std::chrono::steady_clock::time_point> appending_since_;

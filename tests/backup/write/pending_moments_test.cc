@@ -7,10 +7,7 @@ namespace {
 
 class PendingMomentsTest : public testing::Test {
  protected:
-  void SetUp() override {
-    partition_->name = {"orders", 0};
-    partition_->step = CopyStep::kCopying;
-  }
+  void SetUp() override { partition_->step = CopyStep::kCopying; }
   void Ask(int64_t end) {
     pending_.Add({.partitions = {{.partition = partition_, .leader_epoch = {1}, .start = {0}, .end = {end}}}});
   }
@@ -19,7 +16,7 @@ class PendingMomentsTest : public testing::Test {
     return moment ? std::optional(moment->marks.at(partition_->name)) : std::nullopt;
   }
 
-  const std::shared_ptr<SourcePartition> partition_ = std::make_shared<SourcePartition>();
+  const std::shared_ptr<SourcePartition> partition_ = std::make_shared<SourcePartition>(TopicPartition{"orders", 0});
   PendingMoments pending_;
 };
 

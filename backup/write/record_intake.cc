@@ -1,0 +1,155 @@
+#include "backup/write/record_intake.h"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "backup/catalog.h"
+#include "backup/write/on_pool.h"
+#include "log/crc32c.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+ConsumerConfig ConsumerOfBackup(const BackupConfig& config) {
+  return {.client = config.client,
+          .mode = ReadMode::kExactBatches,
+          .bytes_per_second = config.bytes_per_second,
+          .responses_bytes = config.spool_bytes / 4,
+          .response_bytes_min = 256 << 10,
+          .response_bytes_max = 4 << 20,  // larger ones outgrow the processor's caches
+          .kept_bytes = config.spool_bytes};
+}
+
+LeaderEpoch LastEpochOf(const PartitionTail& tail) {
+  return tail.epochs.empty() ? LeaderEpoch{} : tail.epochs.back().epoch;
+}
+
+using LastRecords = std::map<std::pair<BranchId, Offset>, std::optional<LastRecord>>;  // by where a branch ends
+
+// Fills in the records. One that the store has lost or damaged stays nullopt. Blocks.
+absl::Status ReadFromStore(ObjectStore& store, LastRecords& records) {
+  SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
+  std::vector<std::pair<std::string, StoredRange>> ranges;
+  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
+    for (const DataObject& object : entry.objects)
+      for (const StoredRange& range : object.ranges)
+        if (records.contains({range.branch, range.to})) ranges.emplace_back(object.name, range);
+  }));
+  for (const auto& [object, range] : ranges) {
+    std::string bytes(range.size, '\0');
+    const absl::Status read = store.ReadRange(object, range.position, bytes);
+    if (absl::IsUnavailable(read) || absl::IsCancelled(read)) return read;
+    if (!read.ok() || Crc32c(AsBytes(bytes)) != range.crc) continue;
+    for (BatchWalker walker(AsBytes(bytes)); walker.Next();)
+      if (walker.batch().next_offset() == range.to) records[{range.branch, range.to}] = LastRecordOf(walker.batch());
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+RecordIntake::RecordIntake(asio::io_context& io, const BackupConfig& config, const ClusterMetadata& source, Sinks sinks,
+                           std::function<void()> on_trouble)
+    : sinks_(sinks),
+      on_trouble_(std::move(on_trouble)),
+      consumer_(io, ConsumerOfBackup(config), source, *this),
+      reads_(io) {}
+
+void RecordIntake::Assign(SourcePartition& partition) {
+  if (partition.step == CopyStep::kReadingLastRecord) return;
+  if (!partition.cursor.is_fetched()) {
+    partition.DoubtLeader();
+    Seek(partition);
+  }
+  consumer_.Assign(partition.cursor);
+}
+
+void RecordIntake::Seek(SourcePartition& partition) {
+  const PartitionTail& tail = partition.tail;
+  if (partition.step == CopyStep::kRefetchingLastBatch)
+    partition.cursor.Seek(tail.topic_id, tail.last_batch, LeaderEpoch{});
+  else if (partition.step == CopyStep::kComparingLastRecord)
+    partition.cursor.Seek(tail.topic_id, partition.last_record->offset, LeaderEpoch{});
+  else
+    partition.cursor.Seek(tail.topic_id, tail.end, LastEpochOf(tail));
+}
+
+void RecordIntake::OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) {
+  SourcePartition& partition = *static_cast<SourcePartition*>(cursor.owner);
+  // A full response is uploaded from where it was received. A small one would waste most of that memory.
+  const bool is_full = memory.record_bytes >= memory.asked_bytes / 2;
+  const absl::Status taken = sinks_.copier.OnFetched(partition, data, is_full ? memory.frame : nullptr,
+                                                     std::max(memory.record_bytes, memory.asked_bytes));
+  if (!taken.ok()) return Fail(partition, taken);
+  switch (partition.step) {
+    case CopyStep::kCopying:
+      partition.trouble = absl::OkStatus();
+      return cursor.Advance(partition.tail.end, LastEpochOf(partition.tail));
+    case CopyStep::kReadingLastRecord:
+      cursor.Withdraw();
+      unread_.push_back(partition.shared_from_this());
+      if (unread_.size() == 1) reads_.Spawn(ReadLastRecords());
+      return;
+    case CopyStep::kRefetchingLastBatch:
+    case CopyStep::kComparingLastRecord: return;  // the response had no room for the batch
+    default: return Seek(partition);
+  }
+}
+
+void RecordIntake::OnEvent(Cursor& cursor, const ReadEvent& event) {
+  SourcePartition& partition = *static_cast<SourcePartition*>(cursor.owner);
+  switch (event.kind) {
+    case ReadEvent::Kind::kInterrupted:
+    case ReadEvent::Kind::kRefused: return Fail(partition, event.why);
+    case ReadEvent::Kind::kOutOfRange:
+      if (const absl::Status taken = sinks_.copier.OnOutOfRange(partition, event.log_start_offset); !taken.ok())
+        return Fail(partition, taken);
+      break;
+    case ReadEvent::Kind::kDiverged: sinks_.copier.Fork(partition, event.diverging); break;
+    case ReadEvent::Kind::kUnverified: partition.DoubtLeader(); break;
+  }
+  Seek(partition);
+}
+
+void RecordIntake::OnHeldBack(const std::string& line) {
+  sinks_.reporter.Report({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
+}
+
+void RecordIntake::Fail(SourcePartition& partition, const absl::Status& why) {
+  partition.NoteTrouble(why);
+  partition.cursor.Withdraw();
+  partition.DoubtLeader();
+  on_trouble_();
+}
+
+asio::awaitable<void> RecordIntake::ReadLastRecords() {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  co_await asio::post(executor, asio::use_awaitable);  // after the rest of the response
+  const std::vector<std::shared_ptr<SourcePartition>> partitions = std::exchange(unread_, {});
+  co_await sinks_.spool.StoreAll();
+  LastRecords records;
+  for (const auto& partition : partitions) records[{partition->tail.lineage.branch, partition->tail.end}];
+  const std::function<absl::Status()> read = [&] { return ReadFromStore(sinks_.store, records); };
+  const absl::Status result = co_await OnPool(sinks_.pool, read);
+  for (const auto& partition : partitions) {
+    if (partition->step != CopyStep::kReadingLastRecord) continue;
+    if (absl::IsUnavailable(result) || absl::IsCancelled(result)) {
+      Fail(*partition, result);
+      continue;
+    }
+    sinks_.copier.OnLastRecord(*partition, records[{partition->tail.lineage.branch, partition->tail.end}]);
+    Seek(*partition);
+    if (!consumer_.Assign(partition->cursor)) on_trouble_();
+  }
+}
+
+asio::awaitable<void> RecordIntake::WaitForEnd() {
+  co_await consumer_.WaitForEnd();
+  co_await reads_.WaitForAll();
+}
+
+}  // namespace slipstream
