@@ -39,10 +39,10 @@ absl::Status CutOver::CheckPartitions() const {
         "the source does not respond; if it is lost, use --without-source to hand the copies over as they are");
   SLIP_RETURN_IF_ERROR(link_.CheckTopics());
   for (const auto& [name, partition] : link_.partitions())
-    if (link_.IsLinked(*partition) && partition->state() != MirrorState::kRunning)
+    if (link_.IsLinked(*partition) && partition->copy.state() != MirrorState::kRunning)
       return absl::FailedPreconditionError(
-          absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->state()), ")",
-                       partition->reason().ok() ? "" : absl::StrCat(": ", partition->reason().message()),
+          absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
+                       partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
                        "; solve that, or start the link with --exclude to hand this topic over as it is"));
   return absl::OkStatus();
 }
@@ -98,7 +98,7 @@ int64_t CutOver::HighestProducerId() const {
 void CutOver::TellOfOthers() const {
   std::set<std::string> topics;
   for (const auto& [name, partition] : link_.partitions())
-    if (!link_.IsLinked(*partition)) topics.insert(partition->target.topic);
+    if (!link_.IsLinked(*partition)) topics.insert(partition->copy.target.topic);
   for (const std::string& topic : topics)
     tell_(absl::StrCat(topic, " stays as it is: the link has given it back to the target's brokers already"));
 }
@@ -114,7 +114,7 @@ void CutOver::TellWhatMayBeLost() const {
     ++heard;
     lag += partition->lag_when_heard();
     last = std::min(last, *partition->heard_at);
-    const bool responds = partition->reader != nullptr && partition->reader->last_failure().ok();
+    const bool responds = partition->source_responds();
     responding += responds && now - *partition->heard_at < kRecently ? 1 : 0;
   }
   if (heard > 0)
@@ -138,7 +138,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
   int64_t lag = 0;
   for (const auto& [name, partition] : link_.partitions())
-    if (link_.IsLinked(*partition)) lag += partition->lag();
+    if (link_.IsLinked(*partition)) lag += partition->copy.lag();
   size_t partitions = 0;
   ForEachLed([&partitions](const HostedPartition&) { ++partitions; });
   tell_(absl::StrCat(parts_.linked.topics().size(), " topics with ", partitions,

@@ -3,27 +3,20 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "log/status.h"
 #include "mirror/advice.h"
+#include "mirror/records/source_consumer.h"
 
 namespace slipstream {
 namespace {
 
-constexpr int8_t kReadUncommitted = 0;                    // transactions and their markers are copied as they are
 constexpr std::chrono::milliseconds kRefreshPause{500};   // at least, between two refreshes
 constexpr std::chrono::milliseconds kGiveAwayPause{200};  // between two tries to hand partitions over
 constexpr std::chrono::seconds kSearchAgain{1};           // after a position was not found, or could not be used
 constexpr std::chrono::seconds kLookAnyway{1};            // at all partitions, if nothing changes in the cluster
 constexpr std::chrono::seconds kGroupsPatience{60};
-
-// A committed offset is the same in both clusters.
-void TranslateOneToOne(CopiedOffsets& offsets) {
-  offsets.Begin(Offset{0}, Offset{0});
-  offsets.Add({Offset{0}, Offset{0}, std::numeric_limits<int64_t>::max()});
-}
 
 }  // namespace
 
@@ -34,8 +27,12 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       tasks_(parts.io),
       source_(parts.io, config_.source.bootstrap, config_.source.client),
       source_partitions_(parts.io, config_.source.client, source_.metadata(), "source"),
-      readers_(parts.io, config_, source_.metadata(), kReadUncommitted, *this,
-               [this](asio::awaitable<void> reader) { tasks_.Spawn(std::move(reader)); }),
+      consumer_(parts.io, SourceConsumerOf(config_, ReadMode::kExactBatches), source_.metadata(), *this),
+      missing_(parts.io, config_.source.client, source_.metadata(), "source", [this] { OnMetadataNeeded(); }),
+      tombstones_(parts.io, source_.metadata(),
+                  {config_.source.client, config_.accepted_keys,
+                   std::make_unique<KeyMarkFile>(parts.logs.online_directories().at(0)),
+                   [this] { return ListCopies(); }, notice_}),
       writer_(parts.queue, parts.logs),
       source_failure_(notice_, "the source does not respond, nothing new is copied"),
       target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
@@ -84,6 +81,8 @@ asio::awaitable<absl::Status> Link::Run() {
   }
   parts_.member.OnClusterChanged([] {});
   Stop();
+  co_await tombstones_.Finish();
+  co_await consumer_.WaitForEnd();
   co_await tasks_.WaitForAll();
   co_return result_;
 }
@@ -96,7 +95,8 @@ void Link::Stop() {
   if (placement_) placement_->Close();
   if (groups_) groups_->Close();
   if (mirror_maker_topics_) mirror_maker_topics_->Close();
-  readers_.Close();
+  consumer_.Close();
+  missing_.Close();
   wake_.Interrupt();
   source_pause_.Interrupt();
   room_pause_.Interrupt();
@@ -137,16 +137,15 @@ asio::awaitable<void> Link::FindSource() {
   }
   mirror_maker_topics_.emplace(
       parts_.io, config_, target_->metadata(), [] {}, notice_);
-  groups_.emplace(
-      parts_.io, config_, source_.metadata(), target_->metadata(),
-      [this](const TopicPartition& name) -> const MirroredPartition* {
-        const auto copied = partitions_.find(name);
-        return copied != partitions_.end() && copied->second->state() == MirrorState::kRunning ? copied->second.get()
-                                                                                               : nullptr;
-      },
-      *mirror_maker_topics_, notice_);
+  const GroupSync::PartitionLookup copies{.find = [this](const TopicPartition& name) {
+    const auto copied = partitions_.find(name);
+    return copied == partitions_.end() ? nullptr : &copied->second->copy;
+  }};
+  groups_.emplace(parts_.io, config_, source_.metadata(), target_->metadata(), copies, *mirror_maker_topics_, notice_);
+  tasks_.Spawn(missing_.Run());
+  tasks_.Spawn(tombstones_.Run());
   has_source_ = true;
-  OnSourceMetadataNeeded();
+  OnMetadataNeeded();
   if (config_.groups.size() > 0) co_await groups_->Run();
 }
 
@@ -159,42 +158,28 @@ asio::awaitable<void> Link::Refresh() {
   if (has_source_) source_failure_.Note(at_source.ok() ? topics.status() : at_source);
   if (!is_handing_over())
     for (const auto& [name, partition] : partitions_)
-      if (partition->state() == MirrorState::kRunning) readers_.Assign(*partition);
+      if (partition->copy.state() == MirrorState::kRunning) consumer_.Assign(partition->copy.cursor);
   if (has_source_ && topics.ok() && at_target.ok()) at_target = co_await placement_->Create(*topics);
   if (at_target.ok()) at_target = co_await placement_->ClaimLeadership();
   if (at_target.ok()) at_target = co_await placement_->GiveAway(/*copies_too=*/false);
   if (stopping_) co_return;
   target_failure_.Note(at_target);
-  if (has_source_ && topics.ok() && !is_handing_over()) AddPartitions(*topics);
+  if (!has_source_ || !topics.ok() || is_handing_over()) co_return;
+  AddPartitions(*topics);
+  StopMissing();
+  if (!std::exchange(patterns_are_checked_, true)) ReportMisses(source_.metadata(), config_, notice_).IgnoreError();
 }
 
-void Link::AddPartitions(const MirroredTopics& topics) {
-  for (const auto& [from, to] : topics) {
-    const auto topic = source_.metadata().topics.find(from);
-    if (topic == source_.metadata().topics.end()) continue;
-    for (const auto& [number, leader] : topic->second.partitions) {
-      const LinkedTopic* const linked = parts_.linked.Find(to);
-      const absl::Status no_copy = placement_->WhyNoCopy(to);
-      if (linked == nullptr && no_copy.ok()) break;  // refused, or given back by StopPartition
-      std::unique_ptr<LinkedPartition>& partition = partitions_[{from, number}];
-      if (partition == nullptr) {
-        partition = std::make_unique<LinkedPartition>(TopicPartition{from, number}, TopicPartition{to, number});
-        TranslateOneToOne(partition->offsets);
-      }
-      if (linked == nullptr) {
-        partition->BecomeTroubled(MirrorState::kDiverged, no_copy);  // reported already
-        continue;
-      }
-      const bool is_another = topic->second.topic_id != linked->source_topic_id ||
-                              linked->source_cluster != source_.metadata().cluster_id || linked->source_topic != from;
-      if (is_another && !partition->needs_help())
-        StopPartition(
-            *partition, MirrorState::kDiverged,
-            absl::FailedPreconditionError(absl::StrCat(
-                "topic ", from, " of the source is not the one that ", to, " is a copy of: it was deleted ",
-                "and created again, or the source is another cluster; ", HowToCopyAgain(to, target_->metadata()))));
-    }
-  }
+MirrorTotals Link::Totals() const {
+  MirrorTotals totals;
+  for (const auto& [name, partition] : partitions_) totals.Count(partition->copy);
+  return totals;
+}
+
+std::vector<TombstoneWatch::Copy> Link::ListCopies() const {
+  std::vector<TombstoneWatch::Copy> copies;
+  for (const auto& [name, partition] : partitions_) copies.push_back({name, partition->copy.has_everything()});
+  return copies;
 }
 
 HostedPartition* Link::Led(const TopicPartition& target) const {
@@ -206,16 +191,17 @@ void Link::BeginWhereLeading() {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, partition] : partitions_) {
     if (!IsLinked(*partition)) continue;  // this broker may lead it until another one does
-    HostedPartition* const hosted = Led(partition->target);
+    HostedPartition* const hosted = Led(partition->copy.target);
     // The topic was deleted at the target, and created again.
-    const bool is_new_log = hosted != nullptr && hosted->log.topic_id() != partition->target_topic_id;
-    if (is_new_log && partition->state() != MirrorState::kFindingPosition) SearchAgain(*partition, absl::OkStatus());
-    const bool may_search = partition->state() == MirrorState::kFindingPosition && !partition->is_searching &&
+    const bool is_new_log = hosted != nullptr && hosted->log.topic_id() != partition->copy.target_topic_id;
+    if (is_new_log && partition->copy.state() != MirrorState::kFindingPosition)
+      SearchAgain(*partition, absl::OkStatus());
+    const bool may_search = partition->copy.state() == MirrorState::kFindingPosition && !partition->is_searching &&
                             !partition->is_appending && now >= partition->search_at;
     if (may_search && hosted != nullptr && has_source_) {
       partition->is_searching = true;
       tasks_.Spawn(FindPosition(*partition));
-    } else if (partition->state() == MirrorState::kRunning && hosted == nullptr) {
+    } else if (partition->copy.state() == MirrorState::kRunning && hosted == nullptr) {
       SearchAgain(*partition, absl::UnavailableError("this broker does not lead the partition now"));
     } else if (HasDeletedRecords(*partition)) {
       StartAppending(*partition);
@@ -226,10 +212,10 @@ void Link::BeginWhereLeading() {
 asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
   const absl::Status compared = co_await CompareLogs(partition);
   partition.is_searching = false;
-  if (stopping_ || is_handing_over() || partition.needs_help()) co_return;
+  if (stopping_ || is_handing_over() || partition.copy.needs_help()) co_return;
   if (compared.ok()) {
-    partition.BecomeRunning();
-    readers_.Assign(partition);
+    partition.copy.BecomeRunning();
+    consumer_.Assign(partition.copy.cursor);
   } else if (absl::IsOutOfRange(compared)) {
     StopPartition(partition, MirrorState::kGap, compared);
   } else if (absl::IsFailedPrecondition(compared)) {
@@ -243,9 +229,9 @@ asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
 
 asio::awaitable<absl::Status> Link::CompareLogs(LinkedPartition& partition) {
   // Before the partition is used: a change of its leader waits for the end of each use.
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_partitions_.StartOf(partition.source));
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_partitions_.EndOf(partition.source));
-  HostedPartition* const hosted = Led(partition.target);
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_partitions_.StartOf(partition.copy.source));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_partitions_.EndOf(partition.copy.source));
+  HostedPartition* const hosted = Led(partition.copy.target);
   if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);
   co_return co_await SetPosition(partition, *hosted, start, end);
@@ -255,27 +241,29 @@ asio::awaitable<absl::Status> Link::SetPosition(LinkedPartition& partition, Host
                                                 Offset end) {
   const absl::StatusOr<std::optional<LastBatch>> last = ReadLastBatch(hosted.log);
   if (!last.ok()) co_return last.status();
-  const auto source_topic = source_.metadata().topics.find(partition.source.topic);
-  if (source_topic != source_.metadata().topics.end()) partition.source_topic_id = source_topic->second.topic_id;
-  partition.target_topic_id = hosted.log.topic_id();
+  const auto source_topic = source_.metadata().topics.find(partition.copy.source.topic);
+  if (source_topic != source_.metadata().topics.end()) partition.copy.source_topic_id = source_topic->second.topic_id;
+  partition.copy.target_topic_id = hosted.log.topic_id();
   partition.last_batch = std::nullopt;
-  partition.last_epoch = LeaderEpoch{-1};
   partition.source_start = start;
   partition.NoteSourceEnd(end);
   const Offset copied_to = hosted.log.log_end_offset();
   if (end < copied_to)
-    co_return absl::FailedPreconditionError(absl::StrCat("the target has records up to offset ", copied_to.value,
-                                                         ", but the source ends at ", end.value,
-                                                         ": it lost records, or somebody else wrote to the target; ",
-                                                         HowToCopyAgain(partition.target.topic, target_->metadata())));
-  partition.fetch_offset = partition.copied_to = std::max(copied_to, start);
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("the target has records up to offset ", copied_to.value, ", but the source ends at ", end.value,
+                     ": it lost records, or somebody else wrote to the target; ",
+                     HowToCopyAgain(partition.copy.target.topic, target_->metadata())));
+  partition.copy.copied_to = std::max(copied_to, start);
+  partition.copy.cursor.Seek(partition.copy.source_topic_id, partition.copy.copied_to, LeaderEpoch{-1});
+  partition.is_empty = !*last || start > copied_to;
+  if (!*last) tombstones_.OnNewCopy(partition.copy.source);
   const bool can_compare = *last && start < (*last)->next_offset;
   // This run has compared what it has changed.
   if (*last && !can_compare && config_.failback && !partition.has_changed)
-    co_return absl::FailedPreconditionError(absl::StrCat("the source has deleted its records below offset ",
-                                                         start.value, ", so the target's records, up to offset ",
-                                                         copied_to.value, ", cannot be compared with them; ",
-                                                         HowToCopyAgain(partition.target.topic, target_->metadata())));
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("the source has deleted its records below offset ", start.value,
+                     ", so the target's records, up to offset ", copied_to.value, ", cannot be compared with them; ",
+                     HowToCopyAgain(partition.copy.target.topic, target_->metadata())));
   if (start > copied_to) {
     const bool is_new = copied_to == Offset{0};
     if (!is_new && config_.gap_policy == MirrorGapPolicy::kStop)
@@ -287,13 +275,15 @@ asio::awaitable<absl::Status> Link::SetPosition(LinkedPartition& partition, Host
   }
   if (can_compare) {
     partition.last_batch = *last;
-    partition.fetch_offset = std::max((*last)->base_offset, start);  // a response begins with the whole batch
+    SLIP_CO_ASSIGN_OR_RETURN(partition.last_record, ReadLastRecordOf(hosted.log, **last));
+    // A response begins with the whole batch.
+    partition.copy.cursor.Seek(partition.copy.source_topic_id, std::max((*last)->base_offset, start), LeaderEpoch{-1});
   }
   co_return absl::OkStatus();
 }
 
 void Link::Detach(LinkedPartition& partition) {
-  if (partition.reader != nullptr) partition.reader->Withdraw(partition);
+  partition.copy.cursor.Withdraw();
   partition.received.clear();
   partition.bytes_to_append = 0;
 }
@@ -301,28 +291,31 @@ void Link::Detach(LinkedPartition& partition) {
 void Link::SearchAgain(LinkedPartition& partition, absl::Status why) {
   Detach(partition);
   if (!why.ok()) partition.search_at = std::chrono::steady_clock::now() + kSearchAgain;
-  partition.BecomeFindingPosition(std::move(why));
+  partition.copy.BecomeFindingPosition(std::move(why));
 }
 
 void Link::StopPartition(LinkedPartition& partition, MirrorState state, absl::Status why) {
   Detach(partition);
-  if (const HostedPartition* const hosted = Led(partition.target)) partition.target_topic_id = hosted->log.topic_id();
-  partition.BecomeTroubled(state, why);
-  notice_({.kind = state == MirrorState::kGap ? NoticeKind::kGap : NoticeKind::kPartition,
-           .severity = NoticeSeverity::kError,
-           .text = absl::StrCat(partition.source.ToString(), " is not mirrored any more: ", why.message()),
-           .partitions = {partition.source}});
+  if (const HostedPartition* const hosted = Led(partition.copy.target))
+    partition.copy.target_topic_id = hosted->log.topic_id();
+  partition.copy.BecomeTroubled(state, why);
+  partition.copy.ForgetSourceEnd();
+  if (partition.copy.IsNewsToUser(why))
+    notice_({.kind = state == MirrorState::kGap ? NoticeKind::kGap : NoticeKind::kPartition,
+             .severity = NoticeSeverity::kError,
+             .text = absl::StrCat(partition.copy.source.ToString(), " is not mirrored any more: ", why.message()),
+             .partitions = {partition.copy.source}});
   if (!config_.failback || state != MirrorState::kDiverged || !IsLinked(partition)) return;
-  const std::string& topic = partition.target.topic;
+  const std::string& topic = partition.copy.target.topic;
   std::vector<LinkedPartition*> others;
   for (const auto& [name, other] : partitions_)
-    if (other->target.topic == topic && other.get() != &partition) others.push_back(other.get());
+    if (other->copy.target.topic == topic && other.get() != &partition) others.push_back(other.get());
   if (partition.has_changed || std::ranges::any_of(others, &LinkedPartition::has_changed)) return;
   for (LinkedPartition* const other : others) {
     Detach(*other);
-    if (!other->needs_help())
-      other->BecomeTroubled(state, absl::FailedPreconditionError(
-                                       absl::StrCat("the target has other records in ", partition.target.ToString())));
+    if (!other->copy.needs_help())
+      other->copy.BecomeTroubled(state, absl::FailedPreconditionError(absl::StrCat("the target has other records in ",
+                                                                                   partition.copy.target.ToString())));
   }
   if (const absl::Status given_back = placement_->GiveBack(topic); !given_back.ok()) {
     notice_({.severity = NoticeSeverity::kError, .text = std::string(given_back.message())});
@@ -330,30 +323,7 @@ void Link::StopPartition(LinkedPartition& partition, MirrorState state, absl::St
   }
   notice_({.text = absl::StrCat("topic ", topic, " goes back to its brokers, as it was")});
   parts_.member.replicas()->OnLeadsAloneChanged();
-  OnSourceMetadataNeeded();  // the next refresh gives it away
-}
-
-absl::Status Link::CheckTopics() const {
-  const std::map<std::string, TopicMetadata>& at_source = source_.metadata().topics;
-  for (const auto& [name, link] : parts_.linked.topics()) {
-    if (!IsWanted(link.source_topic, config_).value_or(true)) continue;
-    const auto found = at_source.find(link.source_topic);
-    const bool is_whole = found != at_source.end() && std::ranges::all_of(found->second.partitions, [&](const auto& p) {
-                            return partitions_.contains({link.source_topic, p.first});
-                          });
-    if (!is_whole)
-      return absl::FailedPreconditionError(absl::StrCat(
-          "the link has not found all of ", name, " at the source; if the link has just started, or the topic is new ",
-          "or has grown, try again; if the source has deleted the topic, or hides it from this client, allow the ",
-          "client to describe it or start the link with --exclude to hand this topic over as it is"));
-  }
-  SLIP_ASSIGN_OR_RETURN(const MirroredTopics wanted, SelectTopics(source_.metadata(), config_));
-  for (const auto& [from, to] : wanted)
-    if (parts_.linked.Find(to) == nullptr && !partitions_.contains({from, 0}))  // else it was given back
-      return absl::FailedPreconditionError(
-          absl::StrCat("topic ", from, " of the source is not copied; if it is new, try again; if the target has ",
-                       "another topic ", to, ", start the link with --exclude to leave this one out"));
-  return absl::OkStatus();
+  OnMetadataNeeded();  // the next refresh gives it away
 }
 
 asio::awaitable<absl::StatusOr<bool>> Link::HasEverything(bool producers_have_stopped) {
@@ -370,8 +340,8 @@ asio::awaitable<absl::StatusOr<bool>> Link::HasEverything(bool producers_have_st
     LinkedPartition& partition = *partitions_.at(name);
     partition.NoteSourceEnd(*end);
     // The caller reports those that need help.
-    const bool is_compared = !partition.last_batch || partition.needs_help();
-    if (partition.copied_to < *end || !is_compared) co_return false;
+    const bool is_compared = !partition.last_batch || partition.copy.needs_help();
+    if (partition.copy.copied_to < *end || !is_compared) co_return false;
   }
   co_return true;
 }
@@ -413,8 +383,8 @@ void Link::ResumeCopying() {
   if (is_handing_over()) return;
   parts_.member.replicas()->OnLeadsAloneChanged();
   for (const auto& [name, partition] : partitions_)
-    if (!partition->needs_help()) SearchAgain(*partition, absl::OkStatus());
-  OnSourceMetadataNeeded();
+    if (!partition->copy.needs_help()) SearchAgain(*partition, absl::OkStatus());
+  OnMetadataNeeded();
 }
 
 }  // namespace slipstream

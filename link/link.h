@@ -2,7 +2,6 @@
 // source's batches into its logs, at their offsets, and Kafka's brokers replicate from there as from any leader.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,11 +9,15 @@
 #include <set>
 #include <string>
 
+#include "fetcher/client/consumer.h"
+#include "fetcher/client/missing_topics.h"
 #include "fetcher/client/partition_reader.h"
+#include "fetcher/client/tombstone_watch.h"
 #include "fetcher/follow_notice.h"
 #include "kraft/kraft_member.h"
 #include "link/link_config.h"
 #include "link/linked_log.h"
+#include "link/linked_partition.h"
 #include "link/linked_topics.h"
 #include "link/topic_placement.h"
 #include "log/task_group.h"
@@ -22,43 +25,10 @@
 #include "mirror/groups/group_sync.h"
 #include "mirror/mirror_totals.h"
 #include "mirror/records/held_response.h"
-#include "mirror/source_readers.h"
 #include "mirror/topics/mirror_maker_topics.h"
-#include "session/admin/broker_connections.h"
 #include "session/cluster_client.h"
 
 namespace slipstream {
-
-struct LinkedPartition final : MirroredPartition {
-  using MirroredPartition::MirroredPartition;
-
-  struct Received {
-    std::span<std::byte> batches;
-    std::shared_ptr<HeldResponse> frame;
-    Offset next_offset;
-    uint64_t records = 0;
-    Timestamp last_timestamp;
-  };
-  std::deque<Received> received;                    // and not appended yet
-  uint64_t bytes_to_append = 0;                     // of these, and of the append under way
-  bool is_appending = false;                        // a coroutine takes them from there
-  bool is_searching = false;                        // for its position
-  std::chrono::steady_clock::time_point search_at;  // not before
-  std::optional<LastBatch> last_batch;              // of the log, until the source's batches are compared with it
-  bool has_changed = false;                         // this run has written records to it, or has tried to
-  Offset source_start;                              // the log start offset there
-
-  // What the source said last. Stays when it does not respond any more.
-  std::optional<Offset> heard_end;
-  std::optional<std::chrono::system_clock::time_point> heard_at;
-  int64_t lag_when_heard() const { return heard_end ? std::max<int64_t>(0, *heard_end - copied_to) : 0; }
-  void NoteSourceEnd(Offset end) {
-    MirroredPartition::NoteSourceEnd(end);
-    heard_end = end;
-    heard_at = std::chrono::system_clock::now();
-    if (!goal) goal = end;
-  }
-};
 
 // The parts of the broker that a link uses. All outlive it.
 struct LinkParts {
@@ -72,7 +42,7 @@ struct LinkParts {
 };
 
 // Used on the thread of the catalog.
-class Link final : private SourceReader::Events {
+class Link final : private Consumer::Events {
  public:
   using NoticeSink = std::function<void(const FollowNotice&)>;
   using Partitions = std::map<TopicPartition, std::unique_ptr<LinkedPartition>>;  // by the source's names
@@ -87,7 +57,8 @@ class Link final : private SourceReader::Events {
   bool stopping() const { return stopping_; }
 
   const Partitions& partitions() const { return partitions_; }
-  MirrorTotals Totals() const { return TotalsOf(partitions_); }
+  MirrorTotals Totals() const;
+  const TombstoneWatch& tombstones() const { return tombstones_; }
   // Whether this broker alone may be in the ISR of a topic's partitions.
   bool LeadsAlone(const std::string& topic) const { return !is_handing_over() && parts_.linked.Find(topic) != nullptr; }
 
@@ -103,7 +74,7 @@ class Link final : private SourceReader::Events {
   // REQUIRES: has_source().
   absl::Status CheckTopics() const;
   // False: the link has given the topic back to the target's brokers, as somebody had written to it.
-  bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.target.topic); }
+  bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.copy.target.topic); }
   bool IsLinked(const std::string& target_topic) const { return parts_.linked.Find(target_topic) != nullptr; }
   // Returns true if the target has all records that the source has now, in the topics that are linked, and the last
   // ones of each partition that it had before were compared. `producers_have_stopped`: what the source's leaders have
@@ -130,6 +101,11 @@ class Link final : private SourceReader::Events {
   asio::awaitable<void> FindSource();
   asio::awaitable<void> Refresh();
   void AddPartitions(const MirroredTopics& topics);
+  // Stops the partitions whose topics the source has deleted, or hides.
+  void StopMissing();
+  // Stores the id that an upgrade has given a topic of the source, once all its partitions are compared.
+  void StoreFirstId(const std::string& copy, const TopicMetadata& source);
+  std::vector<TombstoneWatch::Copy> ListCopies() const;
   // Begins to copy the partitions that this broker leads by now.
   void BeginWhereLeading();
   asio::awaitable<void> FindPosition(LinkedPartition& partition);
@@ -145,12 +121,15 @@ class Link final : private SourceReader::Events {
   void SearchAgain(LinkedPartition& partition, absl::Status why);
 
   // The path of the records (link_records.cc).
-  void OnFetched(MirroredPartition& partition, const PartitionData& data, const std::shared_ptr<void>& frame) override;
-  void OnFetchRefused(LinkedPartition& partition, KafkaError error);
-  absl::Status QueueBatches(LinkedPartition& partition, const PartitionData& data, const std::shared_ptr<void>& frame);
-  void OnSourceMetadataNeeded() override;
-  std::optional<FilePosition> PlaceOfRecords(const MirroredPartition& partition) override;
-  asio::awaitable<void> WaitForRoom() override;
+  void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
+  void OnEvent(Cursor& cursor, const ReadEvent& event) override;
+  void OnMetadataNeeded() override;
+  void OnHeldBack(const std::string& line) override;
+  std::optional<FilePosition> PlaceOfRecords(const Cursor& cursor) override;
+  asio::awaitable<void> WaitForRoom(size_t bytes) override;
+  // Compares the batches that the log has already, and queues the others.
+  absl::Status TakeBatches(LinkedPartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame);
+  void Queue(LinkedPartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame);
   asio::awaitable<void> FreeRoom();
   bool HasDeletedRecords(const LinkedPartition& partition) const;
   void StartAppending(LinkedPartition& partition);  // unless it runs already
@@ -168,7 +147,9 @@ class Link final : private SourceReader::Events {
   PartitionReader source_partitions_;
   std::optional<MirrorMakerTopics> mirror_maker_topics_;
   std::optional<GroupSync> groups_;  // from FindSource on
-  SourceReaders readers_;
+  Consumer consumer_;
+  MissingTopics missing_;
+  TombstoneWatch tombstones_;
   LinkedLogWriter writer_;
   Partitions partitions_;
   FailureNotice source_failure_, target_failure_;
@@ -178,7 +159,8 @@ class Link final : private SourceReader::Events {
   std::set<BrokerId> silent_leaders_;                     // were asked and have not responded yet
   absl::Status result_;                                   // of the run
   std::shared_ptr<HeldBytes> in_memory_;  // until the log has the records, and followers have taken the large ones
-  bool has_source_ = false, refresh_wanted_ = false, is_refreshing_ = false, is_freeing_room_ = false;
+  bool has_source_ = false, patterns_are_checked_ = false, refresh_wanted_ = false, is_refreshing_ = false,
+       is_freeing_room_ = false;
   bool pauses_ = false, gives_copies_away_ = false;  // for the cut-over
   bool stopping_ = false;
 };

@@ -46,6 +46,20 @@ absl::StatusOr<std::optional<LastBatch>> ReadLastBatch(PartitionLog& log) {
   }
 }
 
+absl::StatusOr<std::optional<LastRecord>> ReadLastRecordOf(PartitionLog& log, const LastBatch& last) {
+  SLIP_ASSIGN_OR_RETURN(const LogSlice slice, log.Read(last.next_offset + -1, log.log_end_offset(), 1));
+  if (slice.file == nullptr) return std::nullopt;
+  std::vector<std::byte> bytes(slice.bytes);
+  SLIP_RETURN_IF_ERROR(slice.file->ReadAt(bytes, slice.position).status());
+  BatchWalker walker(bytes);
+  return walker.Next() ? LastRecordOf(walker.batch()) : std::nullopt;
+}
+
+bool IsRebuilt(const LastBatch& last, const std::optional<LastRecord>& record, const RecordBatchView& batch) {
+  if (!record || record->offset + 1 != last.log_end) return false;
+  return batch.last_offset() < record->offset || CompareAtOffset(*record, batch) == Sameness::kSame;
+}
+
 bool Continues(const LastBatch& last, const RecordBatchView& batch) {
   if (batch.base_offset() >= last.log_end) return true;
   if (batch.base_offset() >= last.next_offset) return batch.is_control() && batch.next_offset() <= last.log_end;

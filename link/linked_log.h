@@ -10,6 +10,7 @@
 #include <span>
 
 #include "broker/hosted_partition.h"
+#include "fetcher/client/same_topic.h"
 #include "log/io/file_io.h"
 #include "log/log_manager.h"
 #include "log/record_batch.h"
@@ -28,6 +29,11 @@ struct LastBatch {
 // and behind it only markers up to the end. Call with each of the source's batches from the last batch's base offset
 // on.
 bool Continues(const LastBatch& last, const RecordBatchView& batch);
+// Returns true if a source that builds new batches for each fetch may have the log's records in this one: it ends
+// before the last record, or has it.
+bool IsRebuilt(const LastBatch& last, const std::optional<LastRecord>& record, const RecordBatchView& batch);
+absl::StatusOr<std::optional<LastRecord>> ReadLastRecordOf(PartitionLog& log, const LastBatch& last);
+
 // nullopt: the log is empty.
 absl::StatusOr<std::optional<LastBatch>> ReadLastBatch(PartitionLog& log);
 

@@ -15,9 +15,6 @@
 
 namespace slipstream {
 
-// The isolation level of all fetches: responses end before open transactions, and name the aborted ones.
-inline constexpr int8_t kReadCommitted = 1;
-
 struct MirroredCluster {
   std::vector<Endpoint> bootstrap;
   ClientConfig client;
@@ -51,6 +48,7 @@ struct MirrorConfig {
   bool may_share = false;    // without a group_id: with others between the same clusters, if the target allows it
   std::string topic_prefix;  // of the target's topics
   MirrorGapPolicy gap_policy = MirrorGapPolicy::kStop;
+  TopicPatterns accepted_keys;  // topics whose copies may keep keys that the source has deleted
   std::vector<StartAt> start_at;
   std::string uncopied_dir = "uncopied";  // where records are kept that only the target has, after a failover
   int16_t replication_factor = -1;        // of new topics; -1: the target's default

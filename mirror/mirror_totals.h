@@ -35,18 +35,9 @@ struct MirrorTotals {
     ++partitions;
     lag += partition.knows_lag() ? partition.lag() : 0;
     lag_unknown += partition.knows_lag() ? 0 : 1;
-    const bool lags = !partition.knows_lag() || partition.lag() > 0;
-    caught_up += partition.state() == MirrorState::kRunning && !lags ? 1 : 0;
+    caught_up += partition.has_everything() ? 1 : 0;
     troubled += partition.needs_help() ? 1 : 0;
   }
 };
-
-// `partitions`: a map of pointers to them.
-template <class Partitions>
-MirrorTotals TotalsOf(const Partitions& partitions) {
-  MirrorTotals totals;
-  for (const auto& [name, partition] : partitions) totals.Count(*partition);
-  return totals;
-}
 
 }  // namespace slipstream

@@ -136,8 +136,8 @@ asio::awaitable<absl::StatusOr<GroupState>> GroupSync::SyncGroup(FetchedOffsetsO
     for (const FetchedOffset& fetched : topic.partitions) {
       if (fetched.error_code != KafkaError::kNone || fetched.committed_offset.value < 0) continue;
       const TopicPartition name{topic.name, fetched.partition_index};
-      const MirroredPartition* const partition = partitions_(name);  // may be gone after a co_await
-      if (partition == nullptr) continue;
+      const MirroredPartition* const partition = partitions_.find(name);  // may be gone after a co_await
+      if (partition == nullptr || partition->state() != MirrorState::kRunning) continue;
       const TopicPartition target = partition->target;
       const absl::StatusOr<std::optional<MirroredGroup::Carried>> translated =
           co_await Translate(*partition, fetched, groups_[group.group_id]);
@@ -186,7 +186,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
   }
   if (const std::optional<Offset> target = partition.offsets.Translate(source)) co_return to(*target);
   std::optional<NotedPlace> noted;
-  if (partition.note) noted = TranslateByNote(partition.NoteNow(), source);
+  if (const std::optional<PositionNote> note = partitions_.note_of(partition)) noted = TranslateByNote(*note, source);
   if (noted && noted->lowest == noted->highest) co_return to(noted->lowest);
   if (noted) {
     const absl::StatusOr<std::optional<Offset>> counted = co_await CountToTarget(source_records_, here, source, *noted);

@@ -16,6 +16,7 @@
 #include "mirror/failure_notice.h"
 #include "mirror/mirror_config.h"
 #include "mirror/mirrored_partition.h"
+#include "mirror/position/position_note.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "session/admin/admin.h"
 #include "session/wire/messages/offset_fetch.h"
@@ -56,8 +57,11 @@ struct MirroredGroup {
 // Used on one thread.
 class GroupSync {
  public:
-  // Returns the partition; nullptr: its records are not being copied.
-  using PartitionLookup = std::function<const MirroredPartition*(const TopicPartition& source)>;
+  struct PartitionLookup {
+    std::function<const MirroredPartition*(const TopicPartition& source)> find;  // nullptr: there is none
+    // For offsets that were copied before this run. A link needs none.
+    std::function<std::optional<PositionNote>(const MirroredPartition&)> note_of = [](auto&) { return std::nullopt; };
+  };
 
   // All outlive this. `checkpoints` gets each translated offset.
   GroupSync(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,

@@ -1,6 +1,8 @@
 // Where the copy of a partition continues, or what has to be asked first. Plain data.
 #pragma once
 
+#include <absl/status/status.h>
+
 #include <cstdint>
 
 #include "log/offset.h"
@@ -13,10 +15,21 @@ enum class OpenQuestion : uint8_t {
   kNone,
   kNoPlace,             // the target's last records are not in the source, or in several places
   kNewTopic,            // the source's topic was deleted and created again
+  kOtherRecords,        // the same, or the source has lost records: it has neither ids nor epochs that tell which
   kSourceLostRecords,   // which were copied already
   kOthersWrote,         // to the target's partition
   kTargetLacksRecords,  // between others that were copied
   kAhead,               // on the way back after a failover: the target has records that were never copied
+};
+
+// Why the position of a partition has to be found again.
+struct LostPosition {
+  absl::Status why;                             // for the status; OK: nothing has failed
+  OpenQuestion question = OpenQuestion::kNone;  // the search answers or asks it
+  Offset lost_from;                             // with it: where the source's log differs from the copy; -1: unknown
+  bool must_compare = false;                    // last records, even if the topic ids agree
+  bool must_jump = false;                       // the target has forgotten the producer
+  bool is_fenced = false;                       // another mirror has copied since, and has written a newer note
 };
 
 struct MirrorPosition {

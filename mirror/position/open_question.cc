@@ -18,6 +18,9 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
                           source.ToString(), ", or are there several times; the target's log ends at offset ", end);
     case OpenQuestion::kNewTopic:
       return absl::StrCat("topic ", source.topic, " was deleted and created again at the source");
+    case OpenQuestion::kOtherRecords:
+      return absl::StrCat("topic ", source.topic, " was deleted and created again at the source, or the source lost ",
+                          "records that were copied already: its log differs from the copy at or below offset ", next);
     case OpenQuestion::kSourceLostRecords:
       return absl::StrCat(
           "the source lost records that were copied already: its log differs from the copy from offset ", next, " on");
@@ -48,7 +51,7 @@ std::string DescribeQuestion(const MirrorPosition& position, const TopicPartitio
                              const ClusterMetadata& target_cluster) {
   if (position.question == OpenQuestion::kAhead) return DescribeAhead(position, target);
   const std::string what = Describe(position, source, target);
-  if (position.question == OpenQuestion::kNewTopic)
+  if (position.question == OpenQuestion::kNewTopic || position.question == OpenQuestion::kOtherRecords)
     return absl::StrCat(what, "; --start-at '", source.topic, "=beginning' appends the new topic to the copy; or ",
                         HowToCopyAgain(target.topic, target_cluster));
   if (position.question == OpenQuestion::kNoPlace)

@@ -1,89 +1,67 @@
-// Whose position is looked for, and in which order. The notes of all partitions that wait are used together. Those that
-// the notes do not answer are looked up one by one, many at once.
+// Runs the searches for positions. All partitions that wait are decided together by the ends of their logs, and the
+// rest one by one, many at once.
 #pragma once
 
-#include <algorithm>
-#include <chrono>
-#include <cstdint>
 #include <deque>
-#include <optional>
-#include <utility>
+#include <map>
 #include <vector>
 
-#include "log/async_event.h"
-#include "mirror/mirrored_partition.h"
-#include "session/backoff.h"
+#include "mirror/position/position_decider.h"
 
 namespace slipstream {
-
-struct PositionSearch {
-  MirroredPartition* partition;
-  uint64_t number;                                                  // MirroredPartition::searches when it began
-  bool is_newest() const { return number == partition->searches; }  // an older one does not count any more
-};
 
 // Used on one thread.
 class PositionSearches {
  public:
-  explicit PositionSearches(asio::io_context& io) : news_(io.get_executor()), pause_(io.get_executor()) {}
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    virtual bool MaySearch(MirroredPartition& partition) = 0;
+    // Gets the result of a partition's newest search, if it is still kFindingPosition.
+    virtual void OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) = 0;
+    virtual void OnSearchesEnded() = 0;
+  };
 
-  void Add(MirroredPartition& partition) {
-    waiting_.push_back(&partition);
-    news_.NotifyAll();
-  }
-  void Remove(const MirroredPartition& partition) { std::erase(waiting_, &partition); }
-  const std::deque<MirroredPartition*>& waiting() const { return waiting_; }
+  // All outlive this.
+  PositionSearches(asio::io_context& io, PositionDecider& decider, PositionNotes& notes, Owner& owner);
 
-  // Begins to use the notes of all that wait. OnNotesUsed ends that.
-  std::deque<MirroredPartition*> TakeWaiting() {
-    ++running_;
-    return std::exchange(waiting_, {});
-  }
-  void OnNotesUsed(const std::vector<PositionSearch>& unanswered) {
-    --running_;
-    unanswered_.insert(unanswered_.end(), unanswered.begin(), unanswered.end());
-    news_.NotifyAll();
-  }
-
-  // Begins a search that the notes do not answer. OnLookedUp ends it. nullopt: there is none, or enough of them run.
-  std::optional<PositionSearch> TakeUnanswered() {
-    if (unanswered_.empty() || lookups_ >= kLookupsMax) return std::nullopt;
-    const PositionSearch search = unanswered_.front();
-    unanswered_.pop_front();
-    ++lookups_;
-    return search;
-  }
-  void OnLookedUp() {
-    --lookups_;
-    news_.NotifyAll();
-  }
-
+  // Keeps what has happened for the partition's next search.
+  void Note(MirroredPartition& partition, const LostPosition& lost);
+  void Begin(MirroredPartition& partition);
+  // Finds the evidence of a partition that another mirror copies.
+  void LookAt(MirroredPartition& partition);
+  // Pauses before the next searches, and longer after each failure in a row.
   void NoteFailure() { has_failed_ = true; }
-  void NoteSuccess() { failures_ = 0; }
-  bool has_failed() const { return has_failed_; }  // since the last pause
-  // Waits longer after each failure in a row.
-  asio::awaitable<void> PauseAfterFailure() {
-    has_failed_ = false;
-    ++failures_;
-    co_await pause_.For(BackoffAfter(failures_, kPause, kPauseMax, kNoJitter));
-  }
+  bool all_have_ended() const { return waiting_.empty() && undecided_.empty() && running_ + decisions_ == 0; }
 
-  asio::awaitable<void> WaitForNews() { return news_.Wait(); }
-  bool all_have_ended() const { return waiting_.empty() && unanswered_.empty() && running_ + lookups_ == 0; }
-  void Close() {
-    news_.NotifyAll();
-    pause_.Interrupt();
-  }
+  CopyEvidence EvidenceOf(const MirroredPartition& partition) const;
+  void ForgetEvidence(MirroredPartition& partition) { Of(partition).evidence = CopyEvidence::kUnknown; }
+  // Returns false, and forgets nothing, while a search uses the partition.
+  bool Forget(MirroredPartition& partition);
+
+  // Runs until Close.
+  asio::awaitable<void> Run();
+  void Close();
 
  private:
-  static constexpr size_t kLookupsMax = 100;  // at once
-  static constexpr std::chrono::milliseconds kPause{100}, kPauseMax{2'000};
+  SearchedPartition& Of(MirroredPartition& partition);
+  asio::awaitable<void> ReadNotes();
+  std::vector<PositionSearch> TakeWaiting();
+  asio::awaitable<void> DecideByEnds(std::vector<PositionSearch> searches);
+  asio::awaitable<void> Decide(PositionSearch search);
+  void End(const PositionSearch& search, absl::StatusOr<MirrorPosition> position);
+  void OnProgress();
 
-  std::deque<MirroredPartition*> waiting_;
-  std::deque<PositionSearch> unanswered_;
-  size_t running_ = 0, lookups_ = 0;
-  bool has_failed_ = false;
-  int failures_ = 0;  // in a row
+  PositionDecider& decider_;
+  PositionNotes& notes_;
+  Owner& owner_;
+  std::map<TopicPartition, SearchedPartition> partitions_;
+  std::vector<SearchedPartition*> waiting_;
+  std::deque<PositionSearch> undecided_;  // by their ends
+  size_t running_ = 0, decisions_ = 0;    // calls of DecideByEnds, and of Decide
+  int failures_ = 0;                      // in a row
+  bool has_failed_ = false, closed_ = false;
+  TaskGroup tasks_;
   AsyncEvent news_;
   InterruptibleSleep pause_;
 };

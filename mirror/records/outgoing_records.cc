@@ -31,19 +31,20 @@ bool IsWorthJoining(const RecordBatchView& batch) {
 }
 
 // Calls `visit` for each batch with records to copy. `visit` returns a Status.
-// `last_epoch` becomes that of the last batch, copied or not: a marker may begin a leader epoch.
-absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, Offset& next_offset,
-                                LeaderEpoch& last_epoch,
+// Sets all of `response` but its batches. Its epoch becomes that of the last batch, copied or not: a marker may begin a
+// leader epoch.
+absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, OutgoingResponse& response,
                                 const std::function<absl::Status(const RecordBatchView&)>& visit) {
   AbortedBatches aborted(data);
   BatchWalker walker(data.records.bytes);
-  next_offset = fetch_offset;
+  response.next_offset = fetch_offset;
   while (walker.Next()) {
     const RecordBatchView batch = walker.batch();
     const bool is_aborted = aborted.Contains(batch);
     if (batch.next_offset() <= fetch_offset) continue;
-    next_offset = batch.next_offset();
-    last_epoch = batch.partition_leader_epoch();
+    response.has_holes = response.has_holes || LacksOffsets(batch, response.next_offset);
+    response.next_offset = batch.next_offset();
+    response.last_epoch = batch.partition_leader_epoch();
     SLIP_RETURN_IF_ERROR(CheckCrc(batch));
     if (batch.is_control() || is_aborted || batch.record_count() == 0) continue;
     SLIP_RETURN_IF_ERROR(visit(batch));
@@ -190,7 +191,7 @@ absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offse
   OutgoingResponse response;
   response.last_epoch = previous_epoch;
   Preparation preparation(fetch_offset, frame, limits);
-  SLIP_RETURN_IF_ERROR(ForEachCopiedBatch(data, fetch_offset, response.next_offset, response.last_epoch,
+  SLIP_RETURN_IF_ERROR(ForEachCopiedBatch(data, fetch_offset, response,
                                           [&](const RecordBatchView& batch) { return preparation.Add(batch); }));
   SLIP_RETURN_IF_ERROR(preparation.Join());
   response.batches = preparation.TakeResult();
@@ -232,10 +233,9 @@ std::vector<OutgoingRecords> JoinWaiting(std::vector<OutgoingRecords> batches, s
 
 absl::Status ForEachCopiedRecord(const PartitionData& data, Offset fetch_offset,
                                  const std::function<void(const Record&)>& visit) {
-  Offset next_offset;
-  LeaderEpoch last_epoch;
+  OutgoingResponse response;
   std::vector<std::byte> storage;
-  return ForEachCopiedBatch(data, fetch_offset, next_offset, last_epoch, [&](const RecordBatchView& batch) {
+  return ForEachCopiedBatch(data, fetch_offset, response, [&](const RecordBatchView& batch) {
     return ForEachRecord(batch, fetch_offset, storage, visit);
   });
 }

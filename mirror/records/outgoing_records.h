@@ -52,6 +52,7 @@ struct OutgoingResponse {
   std::vector<OutgoingRecords> batches;
   Offset next_offset;  // of the next fetch: after all batches of the response, copied or left out
   LeaderEpoch last_epoch;
+  bool has_holes = false;  // compaction has removed offsets below next_offset
 };
 
 // Leaves out control batches, aborted transactions and records below `fetch_offset`. Large batches pass unopened: only

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "session/reopening_connection.h"
@@ -16,6 +17,8 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kTopicsNamed = 3;
+
+TopicFilter FilterOf(const MirrorConfig& config) { return {config.topics, config.exclude}; }
 
 std::string Shown(const std::optional<std::string>& value) { return value.value_or("(none)"); }
 
@@ -44,28 +47,27 @@ std::string NameSome(const std::vector<std::string>& topics) {
 }  // namespace
 
 absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config) {
-  SLIP_ASSIGN_OR_RETURN(const bool matches, config.topics.Matches(topic));
-  if (!matches) return false;
-  SLIP_ASSIGN_OR_RETURN(const bool excluded, config.exclude.Matches(topic));
-  return !excluded;
+  return FilterOf(config).Matches(topic);
 }
 
 absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const MirrorConfig& config) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, FilterOf(config).Select(source));
   MirroredTopics selected;
-  for (const auto& [name, topic] : source.topics) {
-    if (topic.internal || IsInternalTopic(name) || topic.partitions.empty()) continue;
-    SLIP_ASSIGN_OR_RETURN(const bool wanted, IsWanted(name, config));
-    if (wanted) selected.emplace(name, absl::StrCat(config.topic_prefix, name));
-  }
+  for (const std::string& name : names) selected.emplace(name, absl::StrCat(config.topic_prefix, name));
   return selected;
+}
+
+absl::Status ReportMisses(const ClusterMetadata& source, const MirrorConfig& config,
+                          const std::function<void(const FollowNotice&)>& notice) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, FilterOf(config).ExplainMisses(source));
+  if (!misses.empty())
+    notice({.severity = NoticeSeverity::kWarning, .text = absl::StrCat("source: ", absl::StrJoin(misses, "; "))});
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config) {
   if (config.topics.size() == 0) return "source: the pattern for topics is empty, so it matches none";
-  TopicNames names;
-  for (const auto& [name, topic] : source.topics)
-    if (!topic.internal && !IsInternalTopic(name) && !topic.partitions.empty()) names.offered.push_back(name);
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config.topics.ExplainMisses(names));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, FilterOf(config).ExplainMisses(source));
   if (misses.size() < config.topics.size()) return "source: every topic that matches is excluded";
   return absl::StrCat("source: ", absl::StrJoin(misses, "; "));
 }

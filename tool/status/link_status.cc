@@ -31,7 +31,7 @@ void AddSilence(TimePoint last, TimePoint now, const std::string& known, Partiti
 }  // namespace
 
 void AddSourceStatus(const LinkedPartition& copy, TimePoint listening_since, TimePoint now, PartitionStatus& status) {
-  const PartitionStatus of_copy = StatusOf(copy, now);
+  const PartitionStatus of_copy = StatusOf(copy.copy, now);
   status.awaits_leader = of_copy.awaits_leader;
   status.source_offset = of_copy.source_offset;
   status.lag = of_copy.lag;
@@ -44,7 +44,7 @@ void AddSourceStatus(const LinkedPartition& copy, TimePoint listening_since, Tim
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
   status.since = of_copy.since;
-  if (copy.needs_help()) {
+  if (copy.copy.needs_help()) {
     status.state = of_copy.state;
     return;
   }
@@ -65,9 +65,9 @@ RunStatus LinkStatus::Status() {
   status.clusters = {clusters_};
   std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
   for (const auto& [name, partition] : link_.partitions()) {
-    copies.emplace(partition->target, partition.get());
-    status.bytes += partition->bytes;
-    status.records += partition->records;
+    copies.emplace(partition->copy.target, partition.get());
+    status.bytes += partition->copy.bytes;
+    status.records += partition->copy.records;
   }
   for (PartitionStatus& shown : status.partitions) {
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
@@ -85,7 +85,7 @@ RunStatus LinkStatus::Status() {
   }
   // Another broker leads them: they were given back, or this broker is about to take the lead.
   for (const auto& [name, copy] : copies) {
-    PartitionStatus shown = StatusOf(*copy, now);
+    PartitionStatus shown = StatusOf(copy->copy, now);
     shown.partition = name;
     shown.target = std::nullopt;
     status.partitions.push_back(std::move(shown));

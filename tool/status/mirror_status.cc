@@ -10,12 +10,10 @@ namespace {
 // Returns why the partition stands still, or needs help; OK: all is well. A running one may wait for a leader.
 absl::Status ReasonOf(const MirroredPartition& partition) {
   if (partition.state() != MirrorState::kRunning) return partition.reason();
-  if (!partition.unconfirmed.empty() && !BatchSender::LastFailure(*partition.sender).ok())
-    return Annotate(BatchSender::LastFailure(*partition.sender), "target");
-  if (partition.reader != nullptr && !partition.reader->last_failure().ok())
-    return Annotate(partition.reader->last_failure(), "source");
+  if (partition.IsStuck()) return Annotate(BatchSender::LastFailure(*partition.sender), "target");
   if (const absl::Status waits = partition.ReasonToWait(); !waits.ok()) return waits;
-  return partition.reader == nullptr ? absl::UnavailableError("source: the partition has no leader") : absl::OkStatus();
+  return !partition.cursor.is_fetched() ? absl::UnavailableError("source: the partition has no leader")
+                                        : absl::OkStatus();
 }
 
 NoticeSeverity SeverityOf(const MirroredPartition& partition, const absl::Status& reason) {

@@ -15,17 +15,17 @@ using testing::HasSubstr;
 class LinkStatusTest : public testing::Test {
  protected:
   LinkStatusTest() {
-    copy_.copied_to = Offset{100};
-    copy_.NoteSourceEnd(Offset{107});
-    heard_ = *copy_.heard_at;
+    linked_.copy.copied_to = Offset{100};
+    linked_.NoteSourceEnd(Offset{107});
+    heard_ = *linked_.heard_at;
   }
   PartitionStatus After(seconds silence) const {
     PartitionStatus status{.partition = {"t", 0}, .state = "leading"};
-    AddSourceStatus(copy_, heard_ - seconds(100), heard_ + silence, status);
+    AddSourceStatus(linked_, heard_ - seconds(100), heard_ + silence, status);
     return status;
   }
 
-  LinkedPartition copy_{{"t", 0}, {"t", 0}};
+  LinkedPartition linked_{{"t", 0}, {"t", 0}};
   std::chrono::system_clock::time_point heard_;
 };
 
@@ -46,7 +46,7 @@ TEST_F(LinkStatusTest, ASourceThatIsSilentForLongIsAnError) {
 }
 
 TEST_F(LinkStatusTest, ACopyThatStoppedSaysWhy) {
-  copy_.BecomeTroubled(MirrorState::kDiverged, absl::FailedPreconditionError("other records"));
+  linked_.copy.BecomeTroubled(MirrorState::kDiverged, absl::FailedPreconditionError("other records"));
   const PartitionStatus status = After(seconds(31));
   EXPECT_EQ(status.state, "diverged");
   EXPECT_EQ(status.severity, NoticeSeverity::kError);

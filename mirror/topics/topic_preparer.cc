@@ -1,20 +1,52 @@
-// The part of Mirror that finds out which topics of the target it may change, before it changes them. The rule is in
-// section 2 of the README.
+#include "mirror/topics/topic_preparer.h"
+
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "log/status.h"
 #include "mirror/advice.h"
-#include "mirror/mirror.h"
 
 namespace slipstream {
 
-TopicEvidence Mirror::EvidenceOf(const std::string& from, const std::string& to) const {
+TopicPreparer::TopicPreparer(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+                             TopicOrigins& origins, const MirroredPartitions& partitions, CopyControl& control,
+                             const MirrorNotices& notice)
+    : config_(config),
+      clusters_(clusters),
+      origins_(origins),
+      partitions_(partitions),
+      control_(control),
+      topics_(config, clusters.source_admin(), clusters.target_admin(), notice),
+      acls_(clusters.source_admin(), clusters.target_admin(), notice),
+      target_partitions_(io, config.target.client, clusters.target(), "target") {}
+
+void TopicPreparer::Close() {
+  closed_ = true;
+  target_partitions_.Close();
+}
+
+asio::awaitable<absl::Status> TopicPreparer::Create(MirroredTopics topics) {
+  SLIP_CO_ASSIGN_OR_RETURN(const bool has_created, co_await topics_.Create(topics));
+  if (!has_created) co_return absl::OkStatus();
+  co_return co_await clusters_.RefreshTarget();
+}
+
+absl::Status TopicPreparer::RefusalOf(const MirroredPartition& partition) const {
+  SLIP_RETURN_IF_ERROR(topics_.RefusalOf(partition.target.topic));
+  const TopicEvidence evidence = EvidenceOf(partition.source.topic, partition.target.topic);
+  if (evidence.has_unknown || evidence.MayChangeTopic()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("topic ", partition.target.topic,
+                                                    " of the target gets no more partitions, because others of it are ",
+                                                    "not known to be copies of the source's"));
+}
+
+TopicEvidence TopicPreparer::EvidenceOf(const std::string& from, const std::string& to) const {
   const bool is_created = topics_.HasCreated(to);
   TopicEvidence evidence{.is_known_copy = is_created || origins_.IsNotedCopy(to)};
-  const auto there = target_.metadata().topics.find(to);
-  if (there == target_.metadata().topics.end()) return evidence;
+  const auto there = clusters_.target().topics.find(to);
+  if (there == clusters_.target().topics.end()) return evidence;
   for (const auto& [index, leader] : there->second.partitions) {
     const auto partition = partitions_.find({from, index});
     if (partition == partitions_.end()) {
@@ -25,7 +57,7 @@ TopicEvidence Mirror::EvidenceOf(const std::string& from, const std::string& to)
       continue;
     }
     const bool has_diverged = partition->second->state() == MirrorState::kDiverged;
-    const CopyEvidence known = partition->second->evidence;
+    const CopyEvidence known = EvidenceOf(*partition->second);
     evidence.Add(has_diverged                                    ? CopyEvidence::kForeign
                  : is_created && known == CopyEvidence::kUnknown ? CopyEvidence::kEmpty
                                                                  : known);
@@ -33,11 +65,11 @@ TopicEvidence Mirror::EvidenceOf(const std::string& from, const std::string& to)
   return evidence;
 }
 
-asio::awaitable<void> Mirror::LookAtFurtherPartitions(const MirroredTopics& topics) {
+asio::awaitable<void> TopicPreparer::LookAtFurtherPartitions(const MirroredTopics& topics) {
   std::vector<TopicPartition> unknown;
   for (const auto& [from, to] : topics) {
-    const auto there = target_.metadata().topics.find(to);
-    if (there == target_.metadata().topics.end() || may_write_.contains(to) || origins_.IsNotedCopy(to)) continue;
+    const auto there = clusters_.target().topics.find(to);
+    if (there == clusters_.target().topics.end() || control_.IsWritable(to) || origins_.IsNotedCopy(to)) continue;
     for (const auto& [index, leader] : there->second.partitions)
       if (!partitions_.contains({from, index}) && !further_partitions_.contains({to, index}))
         unknown.emplace_back(to, index);
@@ -53,27 +85,29 @@ asio::awaitable<void> Mirror::LookAtFurtherPartitions(const MirroredTopics& topi
   }
 }
 
-void Mirror::ForgetCopy(const std::string& topic) {
+void TopicPreparer::ForgetCopy(const std::string& topic) {
   std::erase_if(further_partitions_, [&](const auto& entry) { return entry.first.topic == topic; });
   has_settings_.erase(topic);
-  may_write_.erase(topic);
+  control_.SetWritable(topic, false);
   topics_.Forget(topic);
   origins_.ForgetTarget(topic);
   for (const auto& [name, partition] : partitions_) {
     if (partition->target.topic != topic) continue;
-    partition->evidence = CopyEvidence::kUnknown;
+    control_.searches().ForgetEvidence(*partition);
     // Nobody here looks for its position, which would note the new topic's id.
     if (!partition->is_copied_here()) partition->target_topic_id = std::nullopt;
   }
 }
 
-asio::awaitable<absl::Status> Mirror::PrepareTopics(const MirroredTopics& topics) {
+asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topics, const Membership* membership) {
   co_await origins_.LookAtTarget();
   co_await LookAtFurtherPartitions(topics);
-  const bool all_are_compared = std::ranges::none_of(partitions_, [](const auto& entry) {
-    return entry.second->state() == MirrorState::kFindingPosition && entry.second->evidence == CopyEvidence::kUnknown;
+  const bool all_are_compared = std::ranges::none_of(partitions_, [this](const auto& entry) {
+    return entry.second->state() == MirrorState::kFindingPosition &&
+           EvidenceOf(*entry.second) == CopyEvidence::kUnknown;
   });
-  const bool all_have_begun = all_are_compared && has_share() && searches_.all_have_ended();
+  const bool all_have_begun =
+      all_are_compared && (membership == nullptr || membership->has_share()) && control_.searches().all_have_ended();
   const auto now = std::chrono::steady_clock::now();
   const bool settings_are_due = now >= settings_at_;
   if (settings_are_due) settings_at_ = now + config_.settings_interval;
@@ -81,11 +115,11 @@ asio::awaitable<absl::Status> Mirror::PrepareTopics(const MirroredTopics& topics
   TopicSync::TargetTopics known;
   bool has_new = false;
   for (const auto& [from, to] : topics) {
-    if (!target_.metadata().topics.contains(to)) continue;
+    if (!clusters_.target().topics.contains(to)) continue;
     const TopicEvidence evidence = EvidenceOf(from, to);
     if (evidence.MayWriteRecords()) may_write.emplace(from, to);
     if (evidence.is_known_copy || evidence.MayChangeTopic()) known_copies.emplace(from, to);
-    if (membership_ && !evidence.is_known_copy && evidence.has_unknown) LookAtOthers(from);
+    if (membership != nullptr && !evidence.is_known_copy && evidence.has_unknown) LookAtOthers(from);
     if (!evidence.MayChangeTopic()) continue;
     may_change.emplace(from, to);
     const bool is_new = !has_settings_.contains(to);
@@ -102,43 +136,43 @@ asio::awaitable<absl::Status> Mirror::PrepareTopics(const MirroredTopics& topics
   if (given.ok())
     for (auto& [topic, settings] : *given) origins_.NoteGivenSettings(topic, std::move(settings));
   co_await origins_.Store(known_copies);
-  if (stopping_) co_return absl::CancelledError("stopped");  // a reader that began now would never end
-  for (const auto& [from, to] : may_write) may_write_.insert(to);
+  if (closed_) co_return absl::CancelledError("stopped");
+  for (const auto& [from, to] : may_write) control_.SetWritable(to, true);
   for (const auto& [from, to] : topics) BeginWaiting(from, may_write.contains(from));
   if (config_.copy_acls && (settings_are_due || has_new)) co_await acls_.Sync(may_change);
   const absl::StatusOr<bool> added = co_await topics_.AddPartitions(may_change);
-  if (added.ok() && *added) WantRefresh();
-  topics_are_prepared_ = all_are_compared;
-  is_first_start_ = is_first_start_ && !all_have_begun;
+  if (added.ok() && *added) clusters_.WantRefresh();
+  are_prepared_ = all_are_compared;
+  if (all_have_begun) control_.decider().EndFirstStart();
   co_return added.ok() ? given.status() : added.status();
 }
 
-void Mirror::BeginWaiting(const std::string& topic, bool is_copied) {
+void TopicPreparer::BeginWaiting(const std::string& topic, bool is_copied) {
   const MirroredPartition* foreign = nullptr;
   for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic; ++each)
-    if (each->second->state() == MirrorState::kDiverged || each->second->evidence == CopyEvidence::kForeign)
+    if (each->second->state() == MirrorState::kDiverged || EvidenceOf(*each->second) == CopyEvidence::kForeign)
       foreign = each->second.get();
   for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic;
        ++each) {
     MirroredPartition& partition = *each->second;
-    if (partition.state() != MirrorState::kFindingPosition || !partition.found) continue;
+    if (!control_.AwaitsTopic(partition)) continue;
     if (is_copied) {
-      Begin(partition);
+      control_.Begin(partition);
     } else if (foreign == nullptr) {
       const auto further = std::ranges::find_if(further_partitions_, [&](const auto& entry) {
         return entry.first.topic == partition.target.topic && entry.second == CopyEvidence::kForeign;
       });
       if (further == further_partitions_.end()) continue;  // the others are not compared yet
       foreign = &partition;
-      StopPartition(
+      control_.StopPartition(
           partition, MirrorState::kDiverged,
           absl::FailedPreconditionError(absl::StrCat(
               "nothing is written to topic ", partition.target.topic,
               " of the target, because it is no copy: ", further->first.ToString(),
               " has records, and the source has no such partition, unless its topic was created again with fewer; ",
-              HowToCopyAgain(partition.target.topic, target_.metadata()))));
+              HowToCopyAgain(partition.target.topic, clusters_.target()))));
     } else {  // that one is reported
-      Detach(partition);
+      control_.Detach(partition);
       partition.BecomeTroubled(MirrorState::kDiverged,
                                absl::FailedPreconditionError(absl::StrCat(
                                    "nothing is written to topic ", partition.target.topic, " of the target, because ",
@@ -147,15 +181,13 @@ void Mirror::BeginWaiting(const std::string& topic, bool is_copied) {
   }
 }
 
-void Mirror::LookAtOthers(const std::string& topic) {
+void TopicPreparer::LookAtOthers(const std::string& topic) {
   for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic;
        ++each) {
     MirroredPartition& partition = *each->second;
-    if (partition.state() != MirrorState::kElsewhere || partition.evidence != CopyEvidence::kUnknown ||
-        std::exchange(partition.is_to_look_at, true))
-      continue;
-    partition.target_topic_id = TopicIdAtTarget(partition);
-    searches_.Add(partition);
+    if (partition.state() != MirrorState::kElsewhere || EvidenceOf(partition) != CopyEvidence::kUnknown) continue;
+    partition.target_topic_id = clusters_.TopicIdAtTarget(partition.target);
+    control_.searches().LookAt(partition);
   }
   origins_.LookAtTargetAgain();  // one of them may have found out meanwhile
 }

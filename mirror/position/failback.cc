@@ -1,30 +1,32 @@
-// The part of Mirror for the way back after a failover: the old source becomes the target.
+#include "mirror/position/failback.h"
+
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
-
-#include "mirror/mirror.h"
+#include "fetcher/client/same_topic.h"
 #include "mirror/position/way_back.h"
 
 namespace slipstream {
-namespace {
 
-// Reports once why a partition waits. `told`: what was reported before.
-void TellOfWait(const TopicPartition& partition, const absl::Status& why, std::set<std::string>& told,
-                const Mirror::NoticeSink& notice) {
-  if (!told.insert(std::string(why.message())).second) return;
-  notice({.kind = NoticeKind::kPartition,
-          .severity = NoticeSeverity::kWarning,
-          .text = absl::StrCat(partition.ToString(), " waits: ", why.message(), "; trying again"),
-          .partitions = {partition}});
+Failback::Failback(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+                   MirrorReaders& readers, const MirrorNotices& notice)
+    : config_(config),
+      clusters_(clusters),
+      readers_(readers),
+      notice_(notice),
+      opposite_positions_(io, config.source, clusters.target(), clusters.source(), no_notice_),
+      uncopied_(config.uncopied_dir) {}
+
+void Failback::ReportWait(const TopicPartition& partition, const absl::Status& why) {
+  if (absl::IsCancelled(why) || !reported_.insert(std::string(why.message())).second) return;
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.ToString(), " waits: ", why.message(), "; trying again"),
+           .partitions = {partition}});
 }
 
-}  // namespace
-
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Mirror::LookUpWayBack(
-    const MirroredPartition& partition) {
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(const MirroredPartition& partition,
+                                                                                Offset noted) {
   const TopicPartition from = partition.source, to = partition.target;
-  const Offset noted = partition.note ? partition.note->next.source : Offset{};
   const Uuid source_id = partition.source_topic_id, target_id = partition.target_topic_id.value_or(Uuid{});
   if (!config_.topic_prefix.empty()) co_return std::nullopt;
   if (!opposite_notes_are_read_) {
@@ -38,32 +40,32 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Mirror::LookUpWay
       AreDifferentTopics(there->source_topic_id, target_id))
     co_return std::nullopt;
   absl::StatusOr<std::optional<MirrorPosition>> back =
-      co_await FindWayBack(source_partitions_, from, target_partitions_, to, *there);
-  if (!back.ok() && !stopping_) TellOfWait(from, back.status(), told_of_uncopied_, notice_);
+      co_await FindWayBack(readers_.source, from, readers_.target, to, *there);
+  if (!back.ok()) ReportWait(from, back.status());
   co_return back;
 }
 
-asio::awaitable<absl::Status> Mirror::KeepUncopied(const MirroredPartition& partition, MirrorPosition position) {
+asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& partition, MirrorPosition position) {
   const TopicPartition name = partition.source;
   const Offset start = position.ahead_from, end = position.target_end;
-  UncopiedRange range{.cluster_id = target_.metadata().cluster_id,
+  UncopiedRange range{.cluster_id = clusters_.target().cluster_id,
                       .partition = partition.target,
                       .topic_id = partition.target_topic_id.value_or(Uuid{}),
                       .start = start,
                       .end = end};
-  const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(target_partitions_, std::move(range));
+  const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(readers_.target, std::move(range));
   if (absl::IsFailedPrecondition(kept.status()))
     co_return absl::FailedPreconditionError(
         absl::StrCat("the records that were never copied cannot be kept in a file: ", kept.status().message(),
                      "; they are still in the target's log, and nothing is copied behind them; solve that, or name ",
                      "another directory with --uncopied-dir"));
-  if (!kept.ok() && !stopping_) TellOfWait(name, kept.status(), told_of_uncopied_, notice_);
+  if (!kept.ok()) ReportWait(name, kept.status());
   if (!kept.ok()) co_return kept.status();
-  const absl::StatusOr<Offset> end_now = co_await target_partitions_.ReplicatedEndOf(partition.target);
+  const absl::StatusOr<Offset> end_now = co_await readers_.target.ReplicatedEndOf(partition.target);
   if (!end_now.ok()) co_return end_now.status();
   if (*end_now != end) {  // the next search keeps the rest
     const absl::Status grows = absl::UnavailableError("somebody still writes to the target");
-    if (!stopping_) TellOfWait(name, grows, told_of_uncopied_, notice_);
+    ReportWait(name, grows);
     co_return grows;
   }
   notice_({.kind = NoticeKind::kPartition,
@@ -72,8 +74,8 @@ asio::awaitable<absl::Status> Mirror::KeepUncopied(const MirroredPartition& part
                                 " never copied, offsets ", start.value, " to ", end.value - 1,
                                 "; the target keeps them, and so does ", (kept->log_dir / name.ToString()).string()),
            .partitions = {name}});
-  if (!told_of_uncopied_.insert(kept->log_dir.string()).second) co_return absl::OkStatus();
-  const std::map<BrokerId, Endpoint>& brokers = source_.metadata().brokers;
+  if (!reported_.insert(kept->log_dir.string()).second) co_return absl::OkStatus();
+  const std::map<BrokerId, Endpoint>& brokers = clusters_.source().brokers;
   notice_({.kind = NoticeKind::kPartition,
            .text = absl::StrCat("to write such records to the source too: slipstream produce --bootstrap-server ",
                                 brokers.empty() ? "SOURCE" : brokers.begin()->second.ToString(), " --from-log-dir ",

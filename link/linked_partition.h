@@ -1,0 +1,54 @@
+// What a link knows about one partition. Plain data.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "link/linked_log.h"
+#include "mirror/mirrored_partition.h"
+#include "mirror/records/held_response.h"
+
+namespace slipstream {
+
+struct LinkedPartition {
+  LinkedPartition(TopicPartition from, TopicPartition to) : copy(std::move(from), std::move(to)) {
+    copy.cursor.owner = this;
+  }
+
+  MirroredPartition copy;  // as the status and the groups see it
+
+  struct Received {
+    std::span<std::byte> batches;
+    std::shared_ptr<HeldResponse> frame;
+    Offset next_offset;
+    uint64_t records = 0;
+    Timestamp last_timestamp;
+    bool has_holes = false;
+  };
+  std::deque<Received> received;                    // and not appended yet
+  uint64_t bytes_to_append = 0;                     // of these, and of the append under way
+  bool is_appending = false;                        // a coroutine takes them from there
+  bool is_searching = false;                        // for its position
+  std::chrono::steady_clock::time_point search_at;  // not before
+  std::optional<LastBatch> last_batch;              // of the log, until the source's batches are compared with it
+  std::optional<LastRecord> last_record;            // of that batch
+  bool is_empty = true;                             // so the first batch may begin below the fetch offset
+  bool has_changed = false;                         // this run has written records to it, or has tried to
+  Offset source_start;                              // the log start offset there
+
+  // What the source said last. Stays when it does not respond any more.
+  std::optional<Offset> heard_end;
+  std::optional<std::chrono::system_clock::time_point> heard_at;
+  bool source_responds() const { return copy.cursor.is_fetched() && copy.fetch_refusal.ok(); }
+  int64_t lag_when_heard() const { return heard_end ? std::max<int64_t>(0, *heard_end - copy.copied_to) : 0; }
+  void NoteSourceEnd(Offset end) {
+    copy.NoteSourceEnd(end);
+    heard_end = end;
+    heard_at = std::chrono::system_clock::now();
+  }
+};
+
+}  // namespace slipstream

@@ -1,0 +1,209 @@
+#include "mirror/copy_control.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "mirror/position/key_mark_group.h"
+
+namespace slipstream {
+
+CopyControl::CopyControl(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+                         const TopicOrigins& origins, const MirrorNotices& notice)
+    : config_(config),
+      clusters_(clusters),
+      origins_(origins),
+      notice_(notice),
+      pump_(io, config, clusters, notice, *this),
+      notes_(io, config, clusters, notice, *this),
+      decider_(io, config, clusters, notes_, notice),
+      searches_(io, decider_, notes_, *this),
+      tombstones_(
+          io, clusters.source(),
+          {config.source.client, config.accepted_keys, std::make_unique<KeyMarkGroup>(io, config, clusters.target()),
+           [this] { return ListCopies(); }, notice}) {}
+
+void CopyControl::Start(TaskGroup& tasks) {
+  tasks.Spawn(searches_.Run());
+  tasks.Spawn(notes_.Run());
+  tasks.Spawn(pump_.Run());
+  tasks.Spawn(tombstones_.Run());
+}
+
+void CopyControl::Close() {
+  searches_.Close();
+  decider_.Close();
+  notes_.Close();
+  pump_.Close();
+  tombstones_.Close();
+}
+
+CopyControl::Controlled& CopyControl::Of(const MirroredPartition& partition) {
+  return partitions_.try_emplace(partition.source, Controlled{partition}).first->second;
+}
+
+void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition lost) {
+  Detach(partition);
+  if (lost.must_jump) notes_.RequireJump(partition);
+  if (lost.is_fenced) {
+    notes_.Discard(partition);
+    notes_.ReadAgain();
+  }
+  searches_.Note(partition, lost);
+  const std::optional<Uuid> there = clusters_.TopicIdAtTarget(partition.target);
+  if (std::exchange(partition.target_topic_id, there) != there) searches_.ForgetEvidence(partition);
+  if (Of(partition).is_to_pause) return partition.BecomePaused();  // resuming looks for it
+  partition.BecomeFindingPosition(std::move(lost.why));
+  searches_.Begin(partition);
+}
+
+void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) {
+  if (MayPass(position.status())) {
+    LookForPosition(partition, {position.status()});
+    return clusters_.WantRefresh();  // there may be a new leader
+  }
+  if (!position.ok()) return StopPartition(partition, MirrorState::kFailed, position.status());
+  if (position->question != OpenQuestion::kNone)
+    return StopPartition(partition, MirrorState::kDiverged,
+                         absl::FailedPreconditionError(decider_.DescribeQuestionOf(partition, *position)));
+  if (position->has_gap && !PassGap(partition, *position)) return;
+  ReportDoubles(partition, *position);
+  Of(partition).found = *position;
+  if (IsWritable(partition.target.topic)) return Begin(partition);
+  if (searches_.EvidenceOf(partition) == CopyEvidence::kCopy) clusters_.WantRefresh();  // which prepares the topic
+}
+
+// Assigns the cursors once for all partitions that were found.
+void CopyControl::OnSearchesEnded() {
+  clusters_.WantRefresh();
+  UseLeaders();
+}
+
+void CopyControl::SetWritable(const std::string& topic, bool is_writable) {
+  if (is_writable)
+    writable_.insert(topic);
+  else
+    writable_.erase(topic);
+}
+
+void CopyControl::Begin(MirroredPartition& partition) {
+  const MirrorPosition position = *std::exchange(Of(partition).found, std::nullopt);
+  if (position.is_empty || position.target_end == Offset{0}) tombstones_.OnNewCopy(partition.source);
+  pump_.Seek(partition, position);
+  if (notes_.Begin(partition, position)) OnNoted(partition);
+}
+
+void CopyControl::OnNoted(MirroredPartition& partition) {
+  if (partition.sender != nullptr) return pump_.OnEpochNoted(partition);
+  if (pump_.is_drained()) return;
+  if (!IsHeardByGroup()) {
+    searches_.NoteFailure();
+    return LookForPosition(partition, {absl::UnavailableError("the group's coordinator does not respond")});
+  }
+  pump_.Attach(partition, notes_.Find(partition)->producer);
+  partition.BecomeRunning();
+}
+
+void CopyControl::ReportDoubles(const MirroredPartition& partition, const MirrorPosition& position) {
+  if (position.doubled <= 0 && !position.may_double) return;
+  const std::string name = partition.source.ToString();
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = position.doubled > 0
+                       ? absl::StrCat(name, ": the target has ", position.doubled,
+                                      " records twice, because it did not recognise them when they came again")
+                       : absl::StrCat(name, ": records may be copied again from offset ", position.source_next.value,
+                                      " on, because the source has deleted some since the mirror noted its position"),
+           .partitions = {partition.source}});
+}
+
+bool CopyControl::PassGap(MirroredPartition& partition, const MirrorPosition& position) {
+  const int64_t last = position.source_next.value - 1;
+  const std::string lost = position.gap_start.value >= 0
+                               ? absl::StrCat("the source deleted offsets ", position.gap_start.value, " to ", last,
+                                              " before they were copied")
+                               : absl::StrCat("the source deleted everything below offset ", position.source_next.value,
+                                              ", perhaps before all of it was copied");
+  if (config_.gap_policy == MirrorGapPolicy::kStop) {
+    StopPartition(partition, MirrorState::kGap, absl::OutOfRangeError(lost));
+    return false;
+  }
+  notice_({.kind = NoticeKind::kGap,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.source.ToString(), ": ", lost, "; copying the records after them"),
+           .partitions = {partition.source}});
+  return true;
+}
+
+bool CopyControl::StopCircle(MirroredPartition& partition) {
+  const Circle circle = origins_.CircleOf(partition.source.topic);
+  if (circle == Circle::kNone || (partition.needs_help() && !Of(partition).was_in_circle)) return false;
+  Of(partition).was_in_circle = true;
+  if (circle == Circle::kClosed) {
+    StopPartition(
+        partition, MirrorState::kDiverged,
+        absl::FailedPreconditionError(
+            "its records come from the target through other mirrors, and would go round in a circle; leave the "
+            "topic out of one mirror, or stop the others: about two minutes later this one goes on"));
+  } else {
+    Detach(partition);
+    partition.BecomeFindingPosition(absl::UnavailableError(
+        "another mirror has copied the topic from the target; copying begins in about two minutes if it has stopped"));
+    if (std::exchange(reported_wait_, true)) return true;
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(partition.source.topic, ": ", partition.reason().message())});
+  }
+  return true;
+}
+
+void CopyControl::StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) {
+  Detach(partition);
+  partition.BecomeTroubled(state, why);
+  if (!partition.IsNewsToUser(why)) return;
+  notice_({.kind = state == MirrorState::kGap ? NoticeKind::kGap : NoticeKind::kPartition,
+           .severity = NoticeSeverity::kError,
+           .text = absl::StrCat(
+               partition.source.ToString(), " is not mirrored any more: ", why.message(),
+               state == MirrorState::kGap ? "; with --on-gap continue the records after them are copied" : ""),
+           .partitions = {partition.source}});
+}
+
+void CopyControl::Detach(MirroredPartition& partition) {
+  Of(partition).found = std::nullopt;
+  notes_.BeforeDetach(partition);
+  pump_.Detach(partition);
+}
+
+void CopyControl::SetPaused(MirroredPartition& partition, bool paused) {
+  Of(partition).is_to_pause = paused;
+  if (paused && partition.is_copied_here() && !partition.needs_help()) {
+    partition.StopFetching();
+    partition.BecomePaused();
+  } else if (!paused && (partition.state() == MirrorState::kPaused || partition.needs_help())) {
+    if (partition.sender != nullptr) return partition.BecomeRunning();
+    LookForPosition(partition, {});
+  }
+}
+
+bool CopyControl::Forget(MirroredPartition& partition) {
+  if (!searches_.Forget(partition)) return false;
+  notes_.Forget(partition);
+  pump_.Forget(partition);
+  partitions_.erase(partition.source);
+  return true;
+}
+
+asio::awaitable<void> CopyControl::EndCopying() {
+  co_await pump_.Drain();
+  co_await notes_.StoreLast();
+}
+
+std::vector<TombstoneWatch::Copy> CopyControl::ListCopies() const {
+  std::vector<TombstoneWatch::Copy> copies;
+  for (const auto& [name, controlled] : partitions_)
+    if (controlled.partition.is_copied_here() && controlled.partition.copied_to >= Offset{0})
+      copies.push_back({name, controlled.partition.has_everything()});
+  return copies;
+}
+
+}  // namespace slipstream

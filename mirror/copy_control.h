@@ -1,0 +1,101 @@
+// Takes each partition through its states: finds its position, notes it, and lets its records flow.
+//
+//   LookForPosition -> PositionSearches -> (its topic may be written) -> PositionNotes -> RecordPump
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "fetcher/client/tombstone_watch.h"
+#include "mirror/position/position_searches.h"
+#include "mirror/records/record_pump.h"
+#include "mirror/topics/topic_origins.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class CopyControl final : private RecordPump::Owner, private PositionNotes::Owner, private PositionSearches::Owner {
+ public:
+  // All outlive this.
+  CopyControl(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, const TopicOrigins& origins,
+              const MirrorNotices& notice);
+
+  void LookForPosition(MirroredPartition& partition, LostPosition lost) override;
+  // Reports it, unless a further try has failed in the same way.
+  void StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) override;
+  // Ends fetching and sending. The caller then sets the partition's state.
+  void Detach(MirroredPartition& partition);
+  // What is fetched already still reaches the target. Resuming also tries a partition in trouble again.
+  void SetPaused(MirroredPartition& partition, bool paused);
+  // Stops the partition if its records came from the target, or may have. Returns true then.
+  bool StopCircle(MirroredPartition& partition);
+  bool TakeWasInCircle(MirroredPartition& partition) { return std::exchange(Of(partition).was_in_circle, false); }
+  // Returns false, and forgets nothing, while a search uses the partition. REQUIRES: it is detached.
+  bool Forget(MirroredPartition& partition);
+
+  // A partition whose position is found waits until its topic of the target may be written, and then for Begin.
+  void SetWritable(const std::string& topic, bool is_writable);
+  bool IsWritable(const std::string& topic) const { return writable_.contains(topic); }
+  bool AwaitsTopic(MirroredPartition& partition) {
+    return partition.state() == MirrorState::kFindingPosition && Of(partition).found;
+  }
+  void Begin(MirroredPartition& partition);
+
+  void UseLeaders() override { pump_.UseLeaders(); }
+  // `is_heard` tells whether the group that shares the partitions still counts this mirror as a member.
+  void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
+  // Waits until nothing is on its way any more, and then notes where the next mirror continues.
+  asio::awaitable<void> EndCopying();
+
+  void Start(TaskGroup& tasks);  // they run until Close
+  void Close();
+
+  RecordPump& pump() { return pump_; }
+  PositionNotes& notes() { return notes_; }
+  PositionDecider& decider() { return decider_; }
+  PositionSearches& searches() { return searches_; }
+  TombstoneWatch& tombstones() { return tombstones_; }
+  const TombstoneWatch& tombstones() const { return tombstones_; }
+
+ private:
+  struct Controlled {
+    const MirroredPartition& partition;
+    std::optional<MirrorPosition> found;
+    bool is_to_pause = false;    // the user wants it so, also after another mirror of the group has had it
+    bool was_in_circle = false;  // or perhaps; it resumes by itself when that is over
+  };
+
+  Controlled& Of(const MirroredPartition& partition);
+  bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) override {
+    return notes_.MaySendEpoch(partition, epoch);
+  }
+  void OnHole(const MirroredPartition& partition) override { tombstones_.OnHole(partition.source); }
+  bool IsHeardByGroup() const override { return !is_heard_ || is_heard_(); }
+  void OnNoted(MirroredPartition& partition) override;
+  bool MaySearch(MirroredPartition& partition) override { return !StopCircle(partition); }
+  void OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) override;
+  void OnSearchesEnded() override;
+  // Does what the gap policy says. Returns false if that stops the partition.
+  bool PassGap(MirroredPartition& partition, const MirrorPosition& position);
+  void ReportDoubles(const MirroredPartition& partition, const MirrorPosition& position);
+  std::vector<TombstoneWatch::Copy> ListCopies() const;
+
+  const MirrorConfig& config_;
+  MirrorClusters& clusters_;
+  const TopicOrigins& origins_;
+  const MirrorNotices& notice_;
+  std::function<bool()> is_heard_;
+  RecordPump pump_;
+  PositionNotes notes_;
+  PositionDecider decider_;
+  PositionSearches searches_;
+  TombstoneWatch tombstones_;
+  std::map<TopicPartition, Controlled> partitions_;
+  std::set<std::string> writable_;
+  bool reported_wait_ = false;  // for a mirror in the other direction
+};
+
+}  // namespace slipstream

@@ -1,0 +1,248 @@
+#include "mirror/partition_roster.h"
+
+#include <absl/container/flat_hash_set.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+
+#include <set>
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+// The status still shows why they are not copied any more.
+constexpr std::chrono::hours kDeletedTopicsKept{1};
+
+// Reads MirrorConfig::selection of another mirror. `text`: not empty.
+absl::StatusOr<MirrorConfig> ParseSelection(const std::string& text) {
+  MirrorConfig config;
+  const std::pair<std::string, std::string> lines = absl::StrSplit(text, absl::MaxSplits('\n', 1));
+  for (const auto& [text_of_one, patterns] :
+       {std::pair(lines.first, &config.topics), std::pair(lines.second, &config.exclude)}) {
+    if (text_of_one.empty()) continue;
+    SLIP_ASSIGN_OR_RETURN(*patterns, TopicPatterns::Parse({text_of_one}));
+  }
+  return config;
+}
+
+}  // namespace
+
+PartitionRoster::PartitionRoster(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+                                 MirroredPartitions& partitions, CopyControl& control, TopicPreparer& preparer,
+                                 const MirrorNotices& notice)
+    : config_(config),
+      clusters_(clusters),
+      partitions_(partitions),
+      control_(control),
+      preparer_(preparer),
+      notice_(notice),
+      missing_at_source_(io, config.source.client, clusters.source(), "source",
+                         [&clusters] { clusters.WantRefresh(); }),
+      missing_at_target_(io, config.target.client, clusters.target(), "target",
+                         [&clusters] { clusters.WantRefresh(); }) {
+  if (config.group_id.empty() && !config.may_share) return;
+  Membership::Events& events = *this;
+  membership_.emplace(io, config.target.client, clusters.target(), notice, events);
+  control.ShareWith([this] { return membership_->is_heard(); });
+}
+
+void PartitionRoster::Start(TaskGroup& tasks) {
+  tasks.Spawn(missing_at_source_.Run());
+  tasks.Spawn(missing_at_target_.Run());
+  if (membership_) tasks.Spawn(membership_->Run(GroupId(), config_.group_id.empty()));
+}
+
+void PartitionRoster::Close() {
+  missing_at_source_.Close();
+  missing_at_target_.Close();
+  if (membership_) membership_->Close();
+}
+
+void PartitionRoster::Update(const MirroredTopics& topics) {
+  const size_t before = partitions_.size();
+  awaits_creation_ = false;
+  std::set<std::string> missing;
+  for (const auto& [from, to] : topics) {
+    if (!clusters_.target().topics.contains(to)) missing.insert(to);
+    const TopicMetadata& topic = clusters_.source().topics.at(from);
+    for (const auto& [index, leader] : topic.partitions) AddPartition({from, index}, {to, index}, topic.topic_id);
+  }
+  missing_at_target_.Watch(missing);
+  if (membership_ && partitions_.size() == before)
+    membership_->LookAtOthers();
+  else if (membership_)
+    membership_->ShareAgain();
+  LeaveOutOthers(topics);
+  ForgetDeleted();
+}
+
+void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id) {
+  std::unique_ptr<MirroredPartition>& entry = partitions_[source];
+  if (entry == nullptr) {
+    entry = std::make_unique<MirroredPartition>(source, target);
+    entry->source_topic_id = topic_id;
+    if (membership_) entry->BecomeElsewhere();
+  }
+  MirroredPartition& partition = *entry;
+  if (partition.state() == MirrorState::kElsewhere) {
+    partition.source_topic_id = topic_id;
+    return;
+  }
+  if (control_.StopCircle(partition)) return;
+  const bool is_copied_again = control_.TakeWasInCircle(partition) || partition.state() == MirrorState::kLeftOut;
+  const bool has_first_id = partition.source_topic_id.IsZero() && !topic_id.IsZero() && !partition.needs_help();
+  if (AreDifferentTopics(partition.source_topic_id, topic_id) && !partition.needs_help()) {
+    partition.source_topic_id = topic_id;
+    control_.LookForPosition(partition, {.question = OpenQuestion::kNewTopic});
+  } else if (const std::optional<Uuid> there = clusters_.TopicIdAtTarget(target); !there) {
+    partition.source_topic_id = topic_id;  // there is no copy of an older one
+    MarkMissingAtTarget(partition);
+  } else if (partition.target_topic_id != there || has_first_id) {
+    partition.source_topic_id = topic_id;
+    control_.LookForPosition(partition, {});
+  } else if (is_copied_again) {
+    control_.LookForPosition(partition, {});
+  } else if (partition.state() == MirrorState::kFailed &&
+             std::chrono::system_clock::now() - partition.since() > config_.failed_partition_backoff) {
+    control_.LookForPosition(partition, {partition.reason()});
+  }
+}
+
+void PartitionRoster::MarkMissingAtTarget(MirroredPartition& partition) {
+  if (partition.state() == MirrorState::kPaused) return;
+  control_.Detach(partition);
+  partition.target_topic_id = std::nullopt;  // also if the same topic is seen again, the position is looked for
+  const std::string& topic = partition.target.topic;
+  const TopicFate fate = missing_at_target_.FateOf(topic);
+  // A lost permission hides the topic too. The first reason stays.
+  if (partition.needs_help() && absl::IsPermissionDenied(partition.reason()) && fate != TopicFate::kDeleted) return;
+  const absl::Status refusal = preparer_.RefusalOf(partition);  // it is reported already
+  if (!refusal.ok()) return partition.BecomeTroubled(MirrorState::kFailed, refusal);
+  if (fate == TopicFate::kForbidden)
+    return control_.StopPartition(partition, MirrorState::kFailed, missing_at_target_.Forbidden(topic));
+  partition.BecomeFindingPosition(
+      absl::UnavailableError("the target does not show the partition: it is still being created"));
+  awaits_creation_ = true;
+}
+
+void PartitionRoster::LeaveOutOthers(const MirroredTopics& topics) {
+  std::set<std::string> left_out, missing;
+  for (const auto& [name, partition] : partitions_) {
+    if (topics.contains(name.topic) || !partition->is_copied_here()) continue;
+    const bool is_missing = !clusters_.source().LeaderOf(name) && IsWanted(name.topic, config_).value_or(true);
+    const TopicFate fate = missing_at_source_.FateOf(name.topic);
+    if (is_missing && fate != TopicFate::kDeleted) {
+      missing.insert(name.topic);
+      if (fate == TopicFate::kForbidden && !partition->needs_help())
+        control_.StopPartition(*partition, MirrorState::kFailed, missing_at_source_.Forbidden(name.topic));
+      continue;
+    }
+    control_.Detach(*partition);
+    partition->offsets = {};
+    partition->BecomeLeftOut(absl::NotFoundError(
+        absl::StrCat("topic ", name.topic, is_missing ? " was deleted at the source" : " is not selected any more")));
+    if (left_out.insert(name.topic).second)
+      notice_({.text = absl::StrCat(partition->reason().message(), "; the target keeps its copy")});
+  }
+  missing_at_source_.Watch(missing);
+}
+
+void PartitionRoster::OnSelectionChanged() {
+  if (!membership_) return;
+  // First, because partitions that are shared again are no longer copied here.
+  if (const absl::StatusOr<MirroredTopics> topics = SelectTopics(clusters_.source(), config_); topics.ok())
+    LeaveOutOthers(*topics);
+  membership_->ShareAgain();
+}
+
+void PartitionRoster::FailAll(const absl::Status& why) {
+  for (const auto& [name, partition] : partitions_) {
+    if (partition->needs_help() || !partition->is_copied_here()) continue;
+    control_.Detach(*partition);
+    partition->BecomeTroubled(MirrorState::kFailed, why);
+  }
+}
+
+void PartitionRoster::DetachDeletedCopies() {
+  std::set<std::string> deleted;
+  for (const auto& [name, partition] : partitions_) {
+    const auto there = clusters_.target().topics.find(partition->target.topic);
+    // A broker that is behind may lack only some partitions of a topic. That is no new topic.
+    const bool is_same =
+        there != clusters_.target().topics.end() && partition->target_topic_id == there->second.topic_id;
+    if (partition->target_topic_id && !is_same) deleted.insert(partition->target.topic);
+  }
+  for (const std::string& topic : deleted) preparer_.ForgetCopy(topic);
+  for (const auto& [name, partition] : partitions_) {
+    if (partition->sender == nullptr || partition->target_topic_id == clusters_.TopicIdAtTarget(partition->target))
+      continue;
+    control_.Detach(*partition);
+    partition->target_topic_id = std::nullopt;
+    if (partition->state() == MirrorState::kRunning)
+      partition->BecomeFindingPosition(
+          absl::NotFoundError(absl::StrCat("topic ", partition->target.topic, " was deleted at the target")));
+  }
+}
+
+void PartitionRoster::ForgetDeleted() {
+  const auto oldest = std::chrono::system_clock::now() - kDeletedTopicsKept;
+  std::erase_if(partitions_, [&](const auto& entry) {
+    const auto& [name, partition] = entry;
+    const bool is_deleted =
+        !partition->is_copied_here() && partition->since() < oldest && !clusters_.source().topics.contains(name.topic);
+    if (!is_deleted || !control_.Forget(*partition)) return false;
+    forgotten_.CountCopied(*partition);
+    return true;
+  });
+}
+
+std::string PartitionRoster::GroupId() const {
+  if (!config_.group_id.empty()) return config_.group_id;
+  return absl::StrCat(kMirrorGroups, "copiers.", clusters_.source().cluster_id, ".", clusters_.target().cluster_id,
+                      config_.topic_prefix.empty() ? "" : ".", config_.topic_prefix);
+}
+
+std::vector<TopicPartition> PartitionRoster::PartitionsOf(const std::string& selection) const {
+  std::vector<TopicPartition> all;
+  absl::StatusOr<MirroredTopics> topics = absl::NotFoundError("an earlier release does not say what it selects");
+  if (!selection.empty()) {
+    auto known = others_selections_.find(selection);
+    if (known == others_selections_.end())
+      known = others_selections_.emplace(selection, ParseSelection(selection)).first;
+    topics = known->second.ok() ? SelectTopics(clusters_.source(), *known->second) : known->second.status();
+  }
+  if (!topics.ok()) {
+    for (const auto& [name, partition] : partitions_) all.push_back(name);
+    return all;
+  }
+  for (const auto& [topic, copy] : *topics)
+    for (const auto& [index, leader] : clusters_.source().topics.at(topic).partitions) all.emplace_back(topic, index);
+  return all;
+}
+
+void PartitionRoster::OnAssigned(std::vector<TopicPartition> partitions) {
+  const absl::flat_hash_set<TopicPartition> own_share(partitions.begin(), partitions.end());
+  if (!is_ending_) control_.pump().Refill();
+  for (const auto& [name, partition] : partitions_) {
+    const bool is_ours = own_share.contains(name);
+    if (is_ours && partition->state() == MirrorState::kElsewhere) {
+      control_.LookForPosition(*partition, {.is_fenced = true});
+    } else if (!is_ours && partition->state() != MirrorState::kElsewhere) {
+      control_.Detach(*partition);
+      partition->offsets = {};  // the other mirror may copy it from the beginning
+      control_.notes().Discard(*partition);
+      partition->BecomeElsewhere();
+    }
+  }
+}
+
+MirrorTotals PartitionRoster::Totals() const {
+  MirrorTotals totals = forgotten_;
+  for (const auto& [name, partition] : partitions_) totals.Count(*partition);
+  return totals;
+}
+
+}  // namespace slipstream

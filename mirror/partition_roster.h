@@ -1,0 +1,63 @@
+// Decides which partitions a mirror copies, as topics come and go in both clusters and other mirrors take their share.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fetcher/client/missing_topics.h"
+#include "mirror/mirror_totals.h"
+#include "mirror/topics/topic_preparer.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class PartitionRoster : private Membership::Events {
+ public:
+  // All outlive this. Only the roster adds to `partitions`, and removes from them.
+  PartitionRoster(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+                  MirroredPartitions& partitions, CopyControl& control, TopicPreparer& preparer,
+                  const MirrorNotices& notice);
+
+  // Stops sending to topics that were deleted at the target, before they are created again without their records.
+  void DetachDeletedCopies();
+  // Copies the partitions of these topics, and leaves out the others. Call it after each refresh of the metadata.
+  void Update(const MirroredTopics& topics);
+  void OnSelectionChanged();
+  void FailAll(const absl::Status& why);
+  bool awaits_creation() const { return awaits_creation_; }  // the target does not have all partitions yet
+  const Membership* membership() const { return membership_ ? &*membership_ : nullptr; }
+  MirrorTotals Totals() const;
+
+  void Start(TaskGroup& tasks);  // they run until Close
+  void BeginNothingMore() { is_ending_ = true; }
+  void Close();
+
+ private:
+  void AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id);
+  void MarkMissingAtTarget(MirroredPartition& partition);
+  void LeaveOutOthers(const MirroredTopics& topics);
+  void ForgetDeleted();
+  std::string GroupId() const;
+
+  std::string Selection() const override { return config_.selection; }
+  std::vector<TopicPartition> PartitionsOf(const std::string& selection) const override;
+  void OnAssigned(std::vector<TopicPartition> partitions) override;
+  asio::awaitable<void> EndCopying() override { return control_.EndCopying(); }
+
+  const MirrorConfig& config_;
+  const MirrorClusters& clusters_;
+  MirroredPartitions& partitions_;
+  CopyControl& control_;
+  TopicPreparer& preparer_;
+  const MirrorNotices& notice_;
+  MissingTopics missing_at_source_, missing_at_target_;
+  std::optional<Membership> membership_;  // nullopt: this mirror copies all
+  // Of mirrors that share the partitions, by their texts. Parsed once, because they are used at each refresh.
+  mutable std::map<std::string, absl::StatusOr<MirrorConfig>> others_selections_;
+  MirrorTotals forgotten_;  // bytes and records of partitions that are gone
+  bool awaits_creation_ = false, is_ending_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,51 @@
+// After a failover the old source becomes the target. Finds where it continues, and keeps the records that only it has.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "fetcher/client/partition_reader.h"
+#include "mirror/mirror_clusters.h"
+#include "mirror/mirrored_partition.h"
+#include "mirror/position/mirror_position.h"
+#include "mirror/position/position_store.h"
+#include "mirror/position/uncopied_records.h"
+
+namespace slipstream {
+
+struct MirrorReaders {
+  PartitionReader source, target;
+};
+
+// Used on one thread; calls may overlap.
+class Failback {
+ public:
+  // All outlive this.
+  Failback(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
+           const MirrorNotices& notice);
+
+  // `noted`: the source offset in this direction's note; -1: there is none. Returns nullopt unless a mirror in the
+  // other direction has copied the partition later.
+  asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUp(const MirroredPartition& partition,
+                                                                        Offset noted);
+  // Stores the records that only the target has. Nothing may be copied after them before.
+  asio::awaitable<absl::Status> KeepUncopied(const MirroredPartition& partition, MirrorPosition position);
+  bool lacks_notes() const { return opposite_positions_.is_refused(); }
+  void Close() { opposite_positions_.Close(); }
+
+ private:
+  void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once
+
+  const MirrorConfig& config_;
+  const MirrorClusters& clusters_;
+  MirrorReaders& readers_;
+  const MirrorNotices& notice_;
+  const MirrorNotices no_notice_ = [](const FollowNotice&) {};
+  PositionStore opposite_positions_;  // those of a mirror from the target to the source, which lie in the source
+  bool opposite_notes_are_read_ = false;
+  UncopiedRecords uncopied_;
+  std::set<std::string> reported_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,58 @@
+// Keeps a mirror's key marks in the target, like its notes: as metadata of committed offsets.
+#pragma once
+
+#include <absl/strings/strip.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "fetcher/client/key_marks.h"
+#include "log/status.h"
+#include "mirror/mirror_config.h"
+#include "session/admin/admin.h"
+#include "session/wire/entry_of.h"
+
+namespace slipstream {
+
+class KeyMarkGroup final : public KeyMarkStore {
+ public:
+  // `target` outlives this.
+  KeyMarkGroup(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& target)
+      : prefix_(config.topic_prefix), target_(io, config.target.client, target, "target") {}
+
+  asio::awaitable<absl::StatusOr<KeyMarks>> Read() override {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.ReadOffsets(kGroup));
+    KeyMarks marks;
+    for (const FetchedOffsetsOfTopic& topic : topics)
+      if (absl::string_view name = topic.name; absl::ConsumePrefix(&name, prefix_))
+        for (const FetchedOffset& stored : topic.partitions)
+          marks[{std::string(name), stored.partition_index}] = ParseKeyMark(stored.metadata.value_or(""));
+    co_return marks;
+  }
+
+  asio::awaitable<absl::Status> Write(KeyMarks changed) override {
+    absl::Status result;
+    for (auto mark = changed.begin(); mark != changed.end();) {
+      std::vector<OffsetCommitTopic> offsets;
+      for (size_t count = 0; mark != changed.end() && count < kMarksPerRequest; ++mark, ++count)
+        EntryOf(prefix_ + mark->first.topic, offsets)
+            .partitions.push_back({mark->first.partition, Offset{0}, LeaderEpoch{-1}, PrintKeyMark(mark->second)});
+      SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
+                               co_await target_.CommitOffsets(kGroup, std::move(offsets), /*keep=*/true));
+      if (!refused.empty()) result = target_.GroupRefusal(kGroup, "storing key marks", refused.front().error);
+    }
+    co_return result;
+  }
+
+  void Close() override { target_.Close(); }
+
+ private:
+  static constexpr char kGroup[] = "slipstream-mirror-state";
+  static constexpr size_t kMarksPerRequest = 1'000;  // the coordinator writes a request as one batch
+
+  const std::string prefix_;
+  Admin target_;
+};
+
+}  // namespace slipstream

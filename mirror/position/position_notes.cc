@@ -1,0 +1,226 @@
+#include "mirror/position/position_notes.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kNoteInterval{5};
+constexpr std::chrono::milliseconds kNoteRetry{200};
+constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request covers many partitions
+constexpr std::chrono::milliseconds kLastNotesMax{2'000};
+constexpr std::chrono::seconds kWithoutNotes{10};
+constexpr std::chrono::seconds kReadNotesAgain{10};  // while the mirror does without
+
+}  // namespace
+
+PositionNotes::PositionNotes(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+                             const MirrorNotices& notice, Owner& owner)
+    : clusters_(clusters),
+      owner_(owner),
+      store_(io, config.target, clusters.source(), clusters.target(), notice),
+      pause_(io.get_executor()),
+      last_pause_(io.get_executor()),
+      last_stores_(io) {}
+
+PositionNotes::Noted& PositionNotes::Of(MirroredPartition& partition) {
+  return partitions_.try_emplace(partition.source, Noted{partition}).first->second;
+}
+
+void PositionNotes::NoteAvailable(bool are_available) {
+  if (are_available)
+    lost_at_ = std::nullopt;
+  else if (!lost_at_)
+    lost_at_ = std::chrono::steady_clock::now();
+}
+
+bool PositionNotes::HasToDoWithout() const {
+  return lost_at_ && std::chrono::steady_clock::now() - *lost_at_ > kWithoutNotes;
+}
+
+asio::awaitable<absl::Status> PositionNotes::ReadIfDue() {
+  if (are_read_ || std::chrono::steady_clock::now() < read_at_) co_return absl::OkStatus();
+  const absl::Status read = co_await store_.Read();
+  are_read_ = read.ok();
+  NoteAvailable(are_read_);
+  if (HasToDoWithout()) read_at_ = std::chrono::steady_clock::now() + kReadNotesAgain;
+  co_return read;
+}
+
+void PositionNotes::Load(MirroredPartition& partition) {
+  Noted& noted = Of(partition);
+  const PositionNote* const stored = store_.Find(partition.target);
+  if (stored == nullptr || noted.note) return;
+  noted.note = *stored;
+  noted.noted_to = stored->next.source;
+}
+
+const PositionNote* PositionNotes::Find(const MirroredPartition& partition) const {
+  const auto found = partitions_.find(partition.source);
+  return found != partitions_.end() && found->second.note ? &*found->second.note : nullptr;
+}
+
+std::optional<PositionNote> PositionNotes::NoteNow(const MirroredPartition& partition) const {
+  std::optional<PositionNote> now = partitions_.at(partition.source).note;
+  if (now) now->Advance({partition.copied_to, partition.target_end}, partition.copied_epoch);
+  return now;
+}
+
+asio::awaitable<absl::Status> PositionNotes::GetProducerId(BrokerId broker) {
+  SLIP_CO_ASSIGN_OR_RETURN(new_producer_, co_await clusters_.target_admin().NewProducerId(broker));
+  co_return absl::OkStatus();
+}
+
+// Renews for one partition at a time: the others get an error, and try again.
+asio::awaitable<absl::Status> PositionNotes::RenewProducerIdFor(MirroredPartition& partition) {
+  if (Of(partition).new_producer_id != new_producer_.producer_id) co_return absl::OkStatus();
+  const BrokerId leader = clusters_.target().LeaderOf(partition.target).value_or(PartitionLeader()).leader;
+  if (leader < BrokerId{0} || is_renewing_id_) co_return absl::UnavailableError("waiting for a new producer id");
+  is_renewing_id_ = true;
+  const absl::Status given = co_await GetProducerId(leader);
+  is_renewing_id_ = false;
+  co_return given.ok() ? given : absl::UnavailableError(given.message());
+}
+
+bool PositionNotes::Begin(MirroredPartition& partition, MirrorPosition position) {
+  Noted& noted = Of(partition);
+  std::optional<PositionNote>& note = noted.note;
+  const OffsetPair next{position.source_next, position.target_end};
+  // The same place gets the same note again. The first one may still arrive, and must not undo a later epoch.
+  const bool was_unstored = std::exchange(noted.has_unstored_note, false);
+  const bool notes_again = was_unstored && note && note->next == next &&
+                           note->producer.producer_id == position.producer.producer_id &&
+                           note->producer.producer_epoch == position.producer.producer_epoch;
+  position.is_jump = std::exchange(noted.must_jump, false) || position.is_jump || (was_unstored && !notes_again);
+  noted.has_jumped = position.is_jump || (notes_again && noted.has_jumped);
+  const bool has_new_epoch = position.producer.producer_id < 0 || position.is_jump;
+  const ProducerStamp producer = has_new_epoch ? ProducerForJump(position.producer, new_producer_) : position.producer;
+  if (producer.producer_id == new_producer_.producer_id) noted.new_producer_id = producer.producer_id;
+  if (!note)
+    note = PositionNote{.next = next, .last_epoch = position.last_epoch, .producer = producer, .older = {}};
+  else if (has_new_epoch)
+    note->Jump(next, position.last_epoch, producer, position.breaks_pairs);
+  else
+    note->Advance(next, position.last_epoch);
+  // An id from an upgrade is stored even if no record follows.
+  if (std::exchange(note->source_topic_id, partition.source_topic_id) != partition.source_topic_id) noted.noted_to = {};
+  note->target_topic_id = partition.target_topic_id.value_or(Uuid{});
+  const bool waits = has_new_epoch || notes_again;
+  if (waits) noted.awaits_first_note = is_wanted_ = true;
+  // Stores a counted position soon, before the source deletes the records that are needed to count again.
+  if (!waits && next.source != noted.noted_to)
+    store_all_at_ = std::min(store_all_at_, std::chrono::steady_clock::now() + kNoteCountedAfter);
+  pause_.Interrupt();
+  return !waits;
+}
+
+bool PositionNotes::MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) {
+  Noted& noted = Of(partition);
+  LeaderEpoch& read_epoch = noted.note->read_epoch;
+  if (epoch <= read_epoch) return true;
+  // The first epoch does not wait, and none does while notes cannot be stored. A restart may then copy records again.
+  if (read_epoch < LeaderEpoch{0} || HasToDoWithout()) {
+    read_epoch = epoch;
+    return true;
+  }
+  noted.awaited_epoch = epoch;
+  is_wanted_ = true;
+  pause_.Interrupt();
+  return false;
+}
+
+void PositionNotes::BeforeDetach(MirroredPartition& partition) {
+  Noted& noted = Of(partition);
+  ++noted.detaches;
+  noted.awaited_epoch = LeaderEpoch{-1};
+  // The note of its jump may not be stored. The next mirror would not find what is written with this epoch.
+  noted.has_unstored_note = std::exchange(noted.awaits_first_note, false) || noted.has_unstored_note;
+  if (partition.sender != nullptr) noted.note = NoteNow(partition);
+}
+
+asio::awaitable<void> PositionNotes::Run() {
+  store_all_at_ = std::chrono::steady_clock::now() + kNoteInterval;
+  while (!closed_) {
+    const auto now = std::chrono::steady_clock::now();
+    const bool all = now >= store_all_at_;
+    if (all) store_all_at_ = now + kNoteInterval;
+    if (!all && !std::exchange(is_wanted_, false)) {
+      co_await pause_.For(store_all_at_ - now);
+    } else if (!co_await Store(all)) {
+      is_wanted_ = true;
+      co_await pause_.For(kNoteRetry);
+    }
+  }
+  co_await last_stores_.WaitForAll();
+}
+
+asio::awaitable<bool> PositionNotes::Store(bool all) {
+  if (!owner_.IsHeardByGroup()) co_return closed_;
+  struct Sent {
+    TopicPartition source;
+    uint64_t detaches;
+    bool waited;  // for this note
+  };
+  std::vector<Sent> all_sent;
+  std::vector<PositionStore::Entry> entries;
+  for (auto& [name, noted] : partitions_) {
+    const bool waits = noted.Waits();
+    if (!noted.note || !(waits || all)) continue;
+    if (noted.partition.sender != nullptr) noted.note = NoteNow(noted.partition);  // which keeps older pairs
+    if (!waits && noted.note->next.source == noted.noted_to) continue;
+    entries.push_back({noted.partition.target, *noted.note});
+    entries.back().note.read_epoch = std::max(noted.note->read_epoch, noted.awaited_epoch);
+    all_sent.push_back({name, noted.detaches, waits});
+  }
+  if (entries.empty()) co_return true;
+  const std::set<TopicPartition> stored = co_await store_.Store(std::move(entries));
+  NoteAvailable(!stored.empty());
+  bool have_all = true, has_begun = false;
+  for (const Sent& sent : all_sent) {
+    const auto found = partitions_.find(sent.source);
+    if (found == partitions_.end() || found->second.detaches != sent.detaches) continue;
+    Noted& noted = found->second;
+    MirroredPartition& partition = noted.partition;
+    const bool waits = sent.waited && noted.Waits(), is_running = partition.sender != nullptr;
+    const bool is_stored = stored.contains(partition.target);
+    have_all = have_all && (is_stored || !waits);
+    if (waits && !is_stored && !is_running)
+      partition.BecomeFindingPosition(absl::UnavailableError("its position cannot be noted in the target yet"));
+    if (!is_stored && !(waits && (is_running || !noted.has_jumped) && HasToDoWithout())) continue;
+    if (const PositionNote* const note = store_.Find(partition.target); note != nullptr && is_stored)
+      noted.noted_to = note->next.source;
+    if (!waits) continue;
+    if (is_running) noted.note->read_epoch = std::exchange(noted.awaited_epoch, LeaderEpoch{-1});
+    noted.awaits_first_note = false;
+    owner_.OnNoted(partition);
+    has_begun = true;
+  }
+  if (has_begun) owner_.UseLeaders();
+  co_return have_all || closed_;
+}
+
+asio::awaitable<void> PositionNotes::StoreLast() {
+  if (closed_) co_return;
+  is_storing_last_ = true;
+  last_stores_.Spawn(StoreAllAndWake());  // which returns at once if nothing is new
+  if (is_storing_last_) co_await last_pause_.For(kLastNotesMax);
+}
+
+asio::awaitable<void> PositionNotes::StoreAllAndWake() {
+  co_await Store(/*all=*/true);
+  is_storing_last_ = false;
+  last_pause_.Interrupt();
+}
+
+void PositionNotes::Close() {
+  closed_ = true;
+  pause_.Interrupt();
+  last_pause_.Interrupt();
+  store_.Close();
+}
+
+}  // namespace slipstream

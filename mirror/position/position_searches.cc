@@ -1,0 +1,179 @@
+#include "mirror/position/position_searches.h"
+
+#include <absl/container/flat_hash_set.h>
+
+#include <utility>
+
+#include "session/backoff.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kDecisionsAtOnce = 100;
+constexpr std::chrono::milliseconds kSearchPause{100}, kSearchPauseMax{2'000};
+
+CopyEvidence EvidenceIn(const MirrorPosition& position) {
+  // Records that have expired were somebody's: only a partition that was never written to is new.
+  if (position.is_empty) return position.target_end > Offset{0} ? CopyEvidence::kUnclear : CopyEvidence::kEmpty;
+  switch (position.question) {
+    case OpenQuestion::kNone: return position.has_gap ? CopyEvidence::kUnclear : CopyEvidence::kCopy;
+    case OpenQuestion::kSourceLostRecords:
+    case OpenQuestion::kTargetLacksRecords: return CopyEvidence::kCopy;
+    case OpenQuestion::kAhead:  // the clusters may be swapped
+    case OpenQuestion::kNoPlace:
+    case OpenQuestion::kNewTopic:
+    case OpenQuestion::kOtherRecords:
+    case OpenQuestion::kOthersWrote: return CopyEvidence::kForeign;
+  }
+  return CopyEvidence::kUnclear;
+}
+
+}  // namespace
+
+PositionSearches::PositionSearches(asio::io_context& io, PositionDecider& decider, PositionNotes& notes, Owner& owner)
+    : decider_(decider),
+      notes_(notes),
+      owner_(owner),
+      tasks_(io),
+      news_(io.get_executor()),
+      pause_(io.get_executor()) {}
+
+SearchedPartition& PositionSearches::Of(MirroredPartition& partition) {
+  return partitions_.try_emplace(partition.source, SearchedPartition{partition}).first->second;
+}
+
+void PositionSearches::Note(MirroredPartition& partition, const LostPosition& lost) {
+  SearchedPartition& searched = Of(partition);
+  searched.must_compare = searched.must_compare || lost.must_compare;
+  if (lost.question == OpenQuestion::kNone) return;
+  searched.question = lost.question;
+  searched.lost_from = lost.lost_from;
+}
+
+void PositionSearches::Begin(MirroredPartition& partition) {
+  SearchedPartition& searched = Of(partition);
+  ++searched.searches;
+  waiting_.push_back(&searched);
+  news_.NotifyAll();
+}
+
+void PositionSearches::LookAt(MirroredPartition& partition) {
+  SearchedPartition& searched = Of(partition);
+  if (std::exchange(searched.is_only_looked_at, true)) return;
+  waiting_.push_back(&searched);
+  news_.NotifyAll();
+}
+
+CopyEvidence PositionSearches::EvidenceOf(const MirroredPartition& partition) const {
+  const auto found = partitions_.find(partition.source);
+  return found == partitions_.end() ? CopyEvidence::kUnknown : found->second.evidence;
+}
+
+bool PositionSearches::Forget(MirroredPartition& partition) {
+  SearchedPartition& searched = Of(partition);
+  if (searched.running_searches > 0) return false;
+  std::erase(waiting_, &searched);
+  partitions_.erase(partition.source);
+  return true;
+}
+
+asio::awaitable<void> PositionSearches::Run() {
+  while (!closed_) {
+    if (std::exchange(has_failed_, false)) {
+      ++failures_;
+      co_await pause_.For(BackoffAfter(failures_, kSearchPause, kSearchPauseMax, kNoJitter));
+    } else if (!waiting_.empty()) {
+      if (!notes_.are_read()) co_await ReadNotes();
+      if (closed_ || has_failed_) continue;
+      ++running_;
+      tasks_.Spawn(DecideByEnds(TakeWaiting()));
+    } else if (!undecided_.empty() && decisions_ < kDecisionsAtOnce) {
+      const PositionSearch search = undecided_.front();
+      undecided_.pop_front();
+      ++decisions_;
+      tasks_.Spawn(Decide(search));
+    } else {
+      co_await news_.Wait();
+    }
+  }
+  co_await tasks_.WaitForAll();
+}
+
+asio::awaitable<void> PositionSearches::ReadNotes() {
+  const absl::Status read = co_await notes_.ReadIfDue();
+  if (!notes_.store().is_known_to_be_empty()) decider_.EndFirstStart();
+  if (read.ok() || closed_) co_return;
+  for (SearchedPartition* const searched : waiting_)
+    if (searched->partition.state() == MirrorState::kFindingPosition) searched->partition.BecomeFindingPosition(read);
+  if (!notes_.HasToDoWithout()) NoteFailure();
+}
+
+std::vector<PositionSearch> PositionSearches::TakeWaiting() {
+  std::vector<PositionSearch> searches;
+  absl::flat_hash_set<SearchedPartition*> taken;
+  for (SearchedPartition* const searched : std::exchange(waiting_, {})) {
+    if (!taken.insert(searched).second) continue;
+    MirroredPartition& partition = searched->partition;
+    const bool is_only_looked_at = std::exchange(searched->is_only_looked_at, false) && !partition.is_copied_here();
+    if (!is_only_looked_at && (partition.state() != MirrorState::kFindingPosition || !owner_.MaySearch(partition)))
+      continue;
+    decider_.CheckNote(*searched);
+    ++searched->running_searches;
+    searches.push_back({searched, searched->searches});
+  }
+  return searches;
+}
+
+asio::awaitable<void> PositionSearches::DecideByEnds(std::vector<PositionSearch> searches) {
+  const std::vector<std::optional<MirrorPosition>> positions = co_await decider_.DecideByEnds(searches);
+  for (size_t i = 0; i < searches.size(); ++i) {
+    if (positions[i])
+      End(searches[i], *positions[i]);
+    else
+      undecided_.push_back(searches[i]);
+  }
+  --running_;
+  OnProgress();
+}
+
+asio::awaitable<void> PositionSearches::Decide(PositionSearch search) {
+  absl::StatusOr<MirrorPosition> position = co_await decider_.Decide(search);
+  --decisions_;
+  End(search, std::move(position));
+  OnProgress();
+}
+
+void PositionSearches::OnProgress() {
+  news_.NotifyAll();
+  if (all_have_ended()) owner_.OnSearchesEnded();
+}
+
+void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPosition> position) {
+  SearchedPartition& searched = *search.of;
+  --searched.running_searches;
+  if (closed_ || !search.is_newest()) return;
+  const bool may_pass = MayPass(position.status());
+  if (!may_pass) searched.evidence = position.ok() ? EvidenceIn(*position) : CopyEvidence::kUnclear;
+  if (searched.partition.state() != MirrorState::kFindingPosition) return;
+  if (may_pass)
+    NoteFailure();
+  else
+    failures_ = 0;
+  if (position.ok()) {
+    searched.question = OpenQuestion::kNone;
+    searched.lost_from = {};
+  }
+  if (position.ok() && position->question == OpenQuestion::kNone) {
+    searched.must_compare = false;
+    searched.deleted_copy_of = -1;
+  }
+  owner_.OnPosition(searched.partition, std::move(position));
+}
+
+void PositionSearches::Close() {
+  closed_ = true;
+  news_.NotifyAll();
+  pause_.Interrupt();
+}
+
+}  // namespace slipstream

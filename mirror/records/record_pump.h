@@ -1,0 +1,105 @@
+// The path of the records through a mirror: from a fetch response to the target's confirmation.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "fetcher/client/consumer.h"
+#include "mirror/mirror_clusters.h"
+#include "mirror/mirrored_partition.h"
+#include "mirror/position/mirror_position.h"
+#include "mirror/records/held_response.h"
+#include "mirror/records/outgoing_records.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class RecordPump : private Consumer::Events, private BatchSender::Events {
+ public:
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    // Both detach the partition.
+    virtual void LookForPosition(MirroredPartition& partition, LostPosition lost) = 0;
+    virtual void StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) = 0;
+    // Returns false if records of this leader epoch must not be sent before OnEpochNoted.
+    virtual bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) = 0;
+    virtual void OnHole(const MirroredPartition& partition) = 0;
+  };
+
+  // All outlive this.
+  RecordPump(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, const MirrorNotices& notice,
+             Owner& owner);
+
+  // Moves a detached partition to its position.
+  void Seek(MirroredPartition& partition, const MirrorPosition& position);
+  // Copies from there with this producer, from the next UseLeaders on, while the partition is kRunning.
+  void Attach(MirroredPartition& partition, const ProducerStamp& producer);
+  // Ends fetching and sending. Batches in flight may still reach the target.
+  void Detach(MirroredPartition& partition);
+  void Forget(const MirroredPartition& partition) { flows_.erase(partition.source); }  // REQUIRES: detached
+  void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_note = false; }
+  // Reads from the present leaders, and writes to them.
+  void UseLeaders();
+  void SetRate(int64_t bytes_per_second) { consumer_.SetRate(bytes_per_second); }
+
+  // Fetches nothing until Refill, and waits up to 2.5 seconds for the batches that are on their way.
+  asio::awaitable<void> Drain();
+  void Refill() { is_drained_ = false; }
+  bool is_drained() const { return is_drained_; }
+
+  // Drops the records of stuck partitions when they fill the buffer, which all partitions share. Runs until Close.
+  asio::awaitable<void> Run();
+  void Close();
+
+ private:
+  struct Unconfirmed {
+    SourceRuns source_runs;
+    Offset source_next;
+    LeaderEpoch source_epoch;  // of the last batch; -1: unknown
+    int32_t records = 0;
+    size_t bytes = 0;
+  };
+  struct Flow {
+    MirroredPartition& partition;
+    std::deque<Unconfirmed> unconfirmed;   // batches that were sent, in order
+    std::deque<Unconfirmed> in_doubt;      // those of before the last Detach: the target may have them
+    std::vector<OutgoingRecords> waiting;  // sent together, once fewer are unconfirmed
+    OutgoingLimits limits;                 // narrower once the target has refused a batch
+    Offset keyless_to;                     // the target has refused records without a key below this source offset
+    LeaderEpoch allowed_epoch;             // by MaySendEpoch
+    bool awaits_note = false;
+    bool MayBeFetched() const { return partition.state() == MirrorState::kRunning && !awaits_note; }
+  };
+
+  void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
+  void OnEvent(Cursor& cursor, const ReadEvent& event) override;
+  void OnMetadataNeeded() override { clusters_.WantRefresh(); }
+  void OnHeldBack(const std::string& line) override;
+  asio::awaitable<void> WaitForRoom(size_t bytes) override;
+  void OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset base_offset) override;
+  void OnRefused(BatchSender::Partition& sender, KafkaError error, const std::string& why) override;
+
+  void SendWaiting(Flow& flow);
+  std::vector<OutgoingRecords> TakeWaiting(Flow& flow);  // they count as unconfirmed no more
+  void CountUnconfirmed(MirroredPartition& partition, int64_t bytes);
+  bool IsFull() const;
+  void Warn(const MirroredPartition& partition, absl::string_view what);
+
+  const int64_t buffer_bytes_;
+  MirrorClusters& clusters_;
+  const MirrorNotices& notice_;
+  Owner& owner_;
+  std::map<TopicPartition, Flow> flows_;
+  Consumer consumer_;
+  BatchSender sender_;
+  std::shared_ptr<HeldBytes> in_memory_;  // until the target has confirmed the records
+  int64_t unconfirmed_bytes_ = 0;
+  InterruptibleSleep pause_;
+  bool is_drained_ = false, closed_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,64 @@
+// Finds out which topics of the target a mirror may change, before it changes them. The rule is in section 2 of the
+// README.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <string>
+
+#include "mirror/copy_control.h"
+#include "mirror/membership.h"
+#include "mirror/topics/acl_sync.h"
+#include "mirror/topics/topic_sync.h"
+
+namespace slipstream {
+
+// Used on one thread, one call at a time.
+class TopicPreparer {
+ public:
+  // All outlive this.
+  TopicPreparer(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, TopicOrigins& origins,
+                const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice);
+
+  // Creates the topics that the target lacks, and refreshes its metadata then.
+  asio::awaitable<absl::Status> Create(MirroredTopics topics);
+  // Gives the target's topics that are copies, or empty, the source's settings, partitions and ACLs, and then begins to
+  // copy. Leaves all others as they are. `membership`: nullptr if this mirror copies all.
+  asio::awaitable<absl::Status> Prepare(const MirroredTopics& topics, const Membership* membership);
+  bool are_prepared() const { return are_prepared_; }  // Prepare has seen all partitions compared
+  void CompareSettingsSoon() { settings_at_ = {}; }
+
+  // Returns why a partition that the target lacks is not created there; OK: it will be.
+  absl::Status RefusalOf(const MirroredPartition& partition) const;
+  void ForgetCopy(const std::string& topic);  // of the target, which was deleted there
+  void Close();
+
+ private:
+  // `from`, `to`: the topic's names at the source and at the target.
+  TopicEvidence EvidenceOf(const std::string& from, const std::string& to) const;
+  CopyEvidence EvidenceOf(const MirroredPartition& partition) const {
+    return control_.searches().EvidenceOf(partition);
+  }
+  // Begins to copy the topic's partitions whose position is found, or stops them if another one shows that the topic is
+  // no copy.
+  void BeginWaiting(const std::string& topic, bool is_copied);
+  // Finds out whether partitions of the target that the source's topics lack hold records.
+  asio::awaitable<void> LookAtFurtherPartitions(const MirroredTopics& topics);
+  void LookAtOthers(const std::string& topic);  // at its partitions that other mirrors of the group copy
+
+  const MirrorConfig& config_;
+  MirrorClusters& clusters_;
+  TopicOrigins& origins_;
+  const MirroredPartitions& partitions_;
+  CopyControl& control_;
+  TopicSync topics_;
+  AclSync acls_;
+  PartitionReader target_partitions_;
+  std::chrono::steady_clock::time_point settings_at_;          // when the topics' settings are compared next
+  std::set<std::string> has_settings_;                         // topics of the target
+  std::map<TopicPartition, CopyEvidence> further_partitions_;  // of the target; the source's topics lack them
+  bool are_prepared_ = false, closed_ = false;
+};
+
+}  // namespace slipstream
