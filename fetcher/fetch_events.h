@@ -53,6 +53,16 @@ class FetchEvents {
   virtual void OnPartitionRecovered(const TopicPartition& /*partition*/) {}
   // Any other event worth a line of output.
   virtual void OnNotice(const std::string& text) = 0;
+
+  // --- only with FetcherConfig::watches_source
+  // The source has other records than the copy, and leader epochs do not explain it. The partition has failed, and the
+  // copy is as it was. `why` is kOutOfRange.
+  virtual void OnOtherRecords(const TopicPartition& /*partition*/, const absl::Status& /*why*/) {}
+  // Comparing last records found no such difference. `is_proved`: false if one side no longer has the record.
+  virtual void OnCompared(const TopicPartition& /*partition*/, bool /*is_proved*/) {}
+  // Compaction has removed offsets before they were fetched. Called before the records around them are written.
+  // `open_producer`: of a transaction that is open there; -1: none is.
+  virtual void OnHole(const TopicPartition& /*partition*/, int64_t /*open_producer*/) {}
 };
 
 }  // namespace slipstream

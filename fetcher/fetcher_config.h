@@ -58,8 +58,14 @@ struct FetcherConfig {
   // Tiered storage, which holds the leaders' old segments; outlives the fetchers; nullptr: none. Needed only to fetch
   // as a replica: consumers get these segments from the leader.
   RemoteStorage* remote_storage = nullptr;
+  // True if the leaders belong to another cluster, so that no controller says what happens to its topics. Lanes then
+  // look for that themselves. TopicFollower sets it.
+  bool watches_source = false;
 
   absl::Status Validate() const;  // names field, value and bound
+
+  // Returns true if lanes may fetch a copy's last record again. A replica must not: its fetch offset is its log end.
+  bool ComparesRecords() const { return watches_source && replica_id < BrokerId{0}; }
 
   // Returns replica.fetch.backoff.ms, but at least 1 ms: with 0, which Kafka allows, a thread would retry without a
   // pause.

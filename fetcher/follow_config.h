@@ -35,6 +35,8 @@ struct FollowConfig {
   // Gives each leader one fetcher thread, and two while that copies more: see FetcherScaling. False: as many as
   // fetcher.num_replica_fetchers says.
   bool scales_fetchers = false;
+  // Patterns, like `topics`. Their copies lose the mark that they may have missed tombstones.
+  std::vector<std::string> accept_keys;
 
   absl::Status Validate() const;  // names field, value and bound
 };

@@ -33,6 +33,7 @@ struct PartitionSnapshot {
   Offset log_start_offset, log_end_offset;
   std::optional<Offset> high_watermark;  // of the last leader that responded
   std::optional<int64_t> lag;            // offsets from log_end_offset to high_watermark
+  bool keys_in_doubt = false;            // the copy may have missed tombstones, and keep deleted keys
 };
 
 // All partitions of a run at one moment.
