@@ -101,13 +101,18 @@ const TombstoneWatch::Cleaning* TombstoneWatch::CleaningOf(const TopicPartition&
   const auto topic = topics_.find(partition.topic);
   if (topic == topics_.end()) return nullptr;
   // A topic with a hole was compacted, even if it is not now.
-  const bool needs_mark = topic->second.is_compacted || watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt;
+  const bool needs_mark = topic->second.is_compacted || watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt ||
+                          watched.stored.is_in_doubt;
   return needs_mark ? &topic->second : nullptr;
 }
 
 asio::awaitable<absl::Status> TombstoneWatch::Update() {
-  SLIP_CO_RETURN_IF_ERROR(co_await DescribeTopics());
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMarks());
+  const absl::Status described = co_await DescribeTopics();
+  if (!described.ok() && phase_ == Phase::kRunning) co_return described;
+  // No later run meets these holes again, so the last update judges them by Kafka's defaults if it has to.
+  for (const auto& [partition, watched] : partitions_)
+    if (phase_ != Phase::kRunning && watched.hole_at >= Timestamp{0}) topics_.try_emplace(partition.topic);
   KeyMarks changed;
   for (auto& [partition, watched] : partitions_) {
     const Cleaning* const cleaning = CleaningOf(partition, watched);
@@ -151,9 +156,8 @@ asio::awaitable<absl::Status> TombstoneWatch::DescribeTopics() {
 }
 
 asio::awaitable<absl::Status> TombstoneWatch::ReadMarks() {
-  const auto is_unread = [this](const auto& entry) {
-    return !entry.second.is_read && CleaningOf(entry.first, entry.second) != nullptr;
-  };
+  // A topic that is no longer compacted may still have a mark.
+  const auto is_unread = [](const auto& entry) { return !entry.second.is_read; };
   if (std::ranges::none_of(partitions_, is_unread)) co_return absl::OkStatus();
   const absl::StatusOr<KeyMarks> marks = co_await options_.store->Read();
   if (MayPass(marks.status())) co_return marks.status();
