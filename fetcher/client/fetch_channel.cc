@@ -14,7 +14,6 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kPauseAfterError{100};
-constexpr std::chrono::seconds kHeldBackIsLong{10}, kHeldBackIsOver{5};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 4;
 
@@ -281,11 +280,8 @@ void FetchChannel::ReportFailure(const absl::Status& why) {
 
 void FetchChannel::NoteHeldBack(absl::string_view how) {
   const TimePoint now = std::chrono::steady_clock::now();
-  if (now - held_back_.until > kHeldBackIsOver) held_back_ = {.since = now};
-  held_back_.until = now + std::chrono::milliseconds(exchange_.response.throttle_time_ms);
-  if (held_back_.until - held_back_.since < kHeldBackIsLong || std::exchange(held_back_.is_reported, true)) return;
-  events_.OnHeldBack(absl::StrCat("broker ", endpoint().ToString(), " throttles this client with ", how,
-                                  "; reading continues as fast as it allows"));
+  if (held_back_.Add(now, std::chrono::milliseconds(exchange_.response.throttle_time_ms)))
+    events_.OnHeldBack(HeldBack::Line(endpoint().ToString(), how));
 }
 
 void FetchChannel::Close() {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "fetcher/client/consumer.h"
+#include "fetcher/lane/held_back.h"
 #include "log/async_event.h"
 #include "session/fetch_session.h"
 
@@ -61,10 +62,7 @@ class FetchChannel {
   absl::flat_hash_map<TopicPartition, Cursor*> cursors_;
   TimePoint requested_at_;
   int requests_since_doubt_ = 0;
-  struct {
-    TimePoint since, until;
-    bool is_reported = false;
-  } held_back_;
+  HeldBack held_back_;
   bool has_unchecked_ = false;  // cursors; the next response then has to name all, without waiting for records
   bool wants_pause_ = false;
   bool closed_ = false;
