@@ -5,19 +5,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/same_topic.h"
 #include "fetcher/follow/refresh_schedule.h"
 #include "log/status.h"
 
 namespace slipstream {
 namespace {
 
-// By then another broker was asked, if there is one. A wrong guess would cost the copy.
-constexpr std::chrono::seconds kNewTopicMin = kBrokerPatience + std::chrono::seconds(1);
-
 // Returns false if one of the two ids is unknown.
 bool IsOfAnotherTopic(const PartitionLog* log, Uuid topic_id) {
   const std::optional<Uuid> known = log == nullptr ? std::nullopt : log->topic_id();
-  return known && !topic_id.IsZero() && *known != topic_id;
+  return known && AreDifferentTopics(*known, topic_id);
 }
 
 bool IsEmpty(const PartitionLog& log) { return log.log_end_offset() == log.local_log_start_offset(); }

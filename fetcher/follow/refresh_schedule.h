@@ -18,6 +18,9 @@ inline constexpr std::chrono::seconds kElectionPatience{30};
 // A broker without a connection to the controller sends old metadata for as long as that lasts. After this time another
 // broker is asked.
 inline constexpr std::chrono::seconds kBrokerPatience{5};
+// How long the metadata must say that a topic is a new one. By then another broker was asked, if there is one. A wrong
+// guess would cost the copy.
+inline constexpr std::chrono::seconds kNewTopicMin = kBrokerPatience + std::chrono::seconds(1);
 
 // The pause between two refreshes (retry.backoff.ms, retry.backoff.max.ms).
 inline constexpr std::chrono::milliseconds kRetryBackoff{100}, kRetryBackoffMax{1000};

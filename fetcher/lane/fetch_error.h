@@ -22,4 +22,11 @@ struct FetchErrorRule {
 // REQUIRES: the request had the partition's current leader epoch. What comes for an older one does not count (FT-30).
 FetchErrorRule RuleForFetchError(KafkaError error);
 
+// Returns true if the error of an OffsetForLeaderEpoch response means that this client cannot use the request. Before
+// Kafka 2.3 it needs a broker's permissions.
+constexpr bool RefusesEpochLookUps(KafkaError error) {
+  return error == KafkaError::kClusterAuthorizationFailed || error == KafkaError::kUnsupportedVersion ||
+         error == KafkaError::kUnsupportedForMessageFormat;
+}
+
 }  // namespace slipstream

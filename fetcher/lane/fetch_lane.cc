@@ -34,6 +34,7 @@ FetchLane::FetchLane(const LaneShared& shared, LeaderEndpoint& leader, LaneKind 
       transfers_(*config_.clock, siblings, partitions_, config_.replica_id >= BrokerId{0}),
       quota_(config_, partitions_),
       responses_(config_, partitions_),
+      topic_check_(leader, config_, partitions_),
       truncator_(config_, partitions_),
       queries_(leader, config_, partitions_, truncator_, run_),
       writer_(kind, shared.queue, config_,
@@ -91,9 +92,11 @@ asio::awaitable<void> FetchLane::RunRounds() {
 asio::awaitable<void> FetchLane::PreparePartitions() {
   between_rounds_ = true;  // this may connect first
   const absl::StatusOr<bool> truncation_on_fetch = co_await leader_.SupportsTruncationOnFetch();
+  absl::StatusOr<bool> topic_ids = truncation_on_fetch;
+  if (topic_ids.ok() && config_.ComparesRecords()) topic_ids = co_await leader_.SupportsTopicIds();
   between_rounds_ = false;
-  if (!truncation_on_fetch.ok()) {
-    co_await OnConnectionError(truncation_on_fetch.status());
+  if (!topic_ids.ok()) {
+    co_await OnConnectionError(topic_ids.status());
     co_return;
   }
   truncator_.SetTruncationOnFetch(*truncation_on_fetch);
@@ -108,10 +111,16 @@ asio::awaitable<void> FetchLane::PreparePartitions() {
     partitions_.Publish(*partition);
     if (!durable.ok()) {
       partitions_.MarkFailed(*partition, durable);
-    } else if (truncator_.StartOrNeedLookUp(*partition)) {
+    } else if (!topic_check_.Takes(*partition, *topic_ids) && truncator_.StartOrNeedLookUp(*partition)) {
       queues.EnqueueQuery(*partition);
     }
   }
+  if (!topic_check_.has_work() || run_.over()) co_return;
+  ApplyCommands();
+  between_rounds_ = true;
+  const absl::Status checked = co_await topic_check_.Run();
+  between_rounds_ = false;
+  if (!checked.ok()) co_await OnConnectionError(checked);
 }
 
 void FetchLane::CompactSomeLogs() {
@@ -134,6 +143,7 @@ asio::awaitable<void> FetchLane::FinishFetch() {
     co_return;
   }
   reports_.LeaderReached();
+  topic_check_.OnResponse();
   const std::optional<std::span<const FetchedRecords>> fetched = responses_.Process(fetch.exchange.response);
   if (!fetched) {
     fetch.exchange.frame.reset();
@@ -164,9 +174,11 @@ asio::awaitable<void> FetchLane::WaitForSomethingToFetch(TimePoint next_due) {
   } else if (quota_.LeavesOut()) {
     pause = std::min<std::chrono::nanoseconds>(pause, kQuotaLook);
   }
+  const bool wants_none = partitions_.session().WantsNone();
   without_work_ = true;
   co_await Sleep(pause);
   without_work_ = false;
+  if (wants_none) topic_check_.OnNothingToFetch();
 }
 
 std::chrono::nanoseconds FetchLane::WaitForRate() const {
@@ -239,6 +251,7 @@ LogMaintenance::FlushEnded FetchLane::WhenFlushed() {
 
 asio::awaitable<void> FetchLane::OnConnectionError(absl::Status why) {
   partitions_.response_size().OnFailure();
+  topic_check_.DoubtAll();
   if (!run_.stopping()) reports_.events.OnNoResponse(leader_.broker_id());
   // A connection that breaks is made again at once: the leader is lost only if that fails too. A timeout has waited
   // long enough the first time.

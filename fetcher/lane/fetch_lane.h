@@ -30,6 +30,7 @@
 #include "fetcher/lane/lane_writer.h"
 #include "fetcher/lane/leader_queries.h"
 #include "fetcher/lane/log_maintenance.h"
+#include "fetcher/lane/topic_check.h"
 #include "fetcher/lane/truncator.h"
 
 namespace slipstream {
@@ -142,6 +143,7 @@ class FetchLane {
   LaneTransfers transfers_;
   LaneQuota quota_;
   FetchResponseHandler responses_;
+  TopicCheck topic_check_;
   Truncator truncator_;
   LeaderQueries queries_;
   LaneWriter writer_;

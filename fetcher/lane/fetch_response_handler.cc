@@ -3,8 +3,11 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "fetcher/client/fetched_batches.h"
 #include "fetcher/lane/batch_run.h"
+#include "fetcher/lane/copied_records.h"
 #include "fetcher/lane/fetch_error.h"
 #include "log/old_message.h"
 
@@ -21,6 +24,8 @@ std::optional<FilePosition> FetchResponseHandler::PlaceOfRecords(const Fetchable
 
 std::optional<std::span<const FetchedRecords>> FetchResponseHandler::Process(const FetchResponse& response) {
   accepted_.clear();
+  cut_.clear();
+  partitions_.NoteThrottling(response);
   FetchSession& session = partitions_.session();
   if (session.OnResponse(response) != FetchSession::Verdict::kUse) {
     reports_.counters.stale_answers.fetch_add(1, std::memory_order_relaxed);
@@ -53,6 +58,11 @@ std::optional<size_t> FetchResponseHandler::ProcessPartition(FollowedPartition& 
   const FetchErrorRule rule = RuleForFetchError(data.error_code);
   const auto error = [&] { return KafkaErrorName(data.error_code); };
   if (rule.leader_in_doubt) reports_.LeaderInDoubt(absl::StrCat(partition.name().ToString(), ": ", error()));
+  if (partition.trust == TopicTrust::kUnbroken &&
+      (rule.action == FetchAction::kResetOffset || data.diverging_epoch.end_offset >= Offset{0})) {
+    partitions_.Doubt(partition);  // a topic that was created again must not truncate the copy
+    return std::nullopt;
+  }
   switch (rule.action) {
     case FetchAction::kAppend:
       if (data.diverging_epoch.end_offset < Offset{0}) return AcceptRecords(partition, asked, data);
@@ -61,11 +71,7 @@ std::optional<size_t> FetchResponseHandler::ProcessPartition(FollowedPartition& 
       partitions_.Become(partition, FetchState::kTruncating);
       break;
     case FetchAction::kResetOffset: partitions_.Become(partition, FetchState::kResettingOffset); break;
-    case FetchAction::kDelay:
-      reports_.CountFetchError();
-      partitions_.Delay(partition);
-      partitions_.ReportIfLasting(partition, "fetch", data.error_code);
-      break;
+    case FetchAction::kDelay: OnRefused(partition, data.error_code); break;
     case FetchAction::kMarkFailed: partitions_.MarkFailed(partition, absl::FailedPreconditionError(error())); break;
     case FetchAction::kRebuild:
       if (config_.remote_storage != nullptr) {
@@ -80,6 +86,18 @@ std::optional<size_t> FetchResponseHandler::ProcessPartition(FollowedPartition& 
   return std::nullopt;
 }
 
+void FetchResponseHandler::OnRefused(FollowedPartition& partition, KafkaError error) {
+  reports_.CountFetchError();
+  const TopicTrust trust = partition.trust;
+  partitions_.Delay(partition);
+  if (error == KafkaError::kPolicyViolation) {
+    partition.trust = trust;  // a source that throttles must not get even more fetches
+  } else if (config_.watches_source) {
+    partition.progress().leader_high_watermark.store(-1);  // the lag stays unknown between the retries
+  }
+  partitions_.ReportIfLasting(partition, "fetch", error);
+}
+
 std::optional<size_t> FetchResponseHandler::AcceptRecords(FollowedPartition& partition, const FetchPartitionData& asked,
                                                           const PartitionData& data) {
   if (data.preferred_read_replica >= BrokerId{0} && data.preferred_read_replica != reports_.leader_id()) {
@@ -89,24 +107,34 @@ std::optional<size_t> FetchResponseHandler::AcceptRecords(FollowedPartition& par
     return std::nullopt;
   }
   const Offset fetch_offset = partition.fetch.fetch_offset;
-  const BatchRun run = FindBatchRun(data.records.bytes,
-                                    {.fetch_offset = fetch_offset,
-                                     .last_fetched_epoch = partition.fetch.last_fetched_epoch.value_or(LeaderEpoch{}),
-                                     .current_leader_epoch = partition.fetch.current_leader_epoch,
-                                     .may_begin_below = partition.log().local_log_start_offset() == fetch_offset ||
-                                                        data.log_start_offset >= fetch_offset,
-                                     .needs_epochs = config_.replica_id >= BrokerId{0}});
+  const BatchRunRules rules{.fetch_offset = fetch_offset,
+                            .last_fetched_epoch = partition.fetch.last_fetched_epoch.value_or(LeaderEpoch{}),
+                            .current_leader_epoch = partition.fetch.current_leader_epoch,
+                            .may_begin_below = partition.log().local_log_start_offset() == fetch_offset ||
+                                               data.log_start_offset >= fetch_offset,
+                            .needs_epochs = config_.replica_id >= BrokerId{0}};
+  ByteSpan records = data.records.bytes;
+  BatchRun run = FindBatchRun(records, rules);
+  if (run.end == BatchRun::End::kWrong && config_.ComparesRecords()) {
+    if (std::optional<std::vector<std::byte>> cut = CutOverlap(partition.log(), records)) {
+      records = cut_.emplace_back(*std::move(cut));
+      run = FindBatchRun(records, rules);
+    }
+  }
   if (run.end != BatchRun::End::kComplete && (run.end == BatchRun::End::kWrong || run.bytes == 0)) {
     partition.progress().NoteLeader(data.high_watermark);
-    OnUnusableRecords(partition, run, data.records.bytes);
+    OnUnusableRecords(partition, run, records);
     return std::nullopt;
   }
+  if (config_.watches_source && std::cmp_less(run.records, run.next_offset - fetch_offset))
+    reports_.events.OnHole(partition.name(), ProducerOpenAtHole(partition.log(), records.first(run.bytes)));
+  if (partition.trust == TopicTrust::kCompared) partition.trust = TopicTrust::kUnbroken;
   partition.log().MarkBegun();
   partition.bytes_being_written = run.bytes;
   const Offset leader_high_watermark = std::max(data.high_watermark, Offset{-1});  // any number may stand there
   const int64_t lag = std::max<int64_t>(0, leader_high_watermark - run.next_offset);
   accepted_.push_back({.partition = &partition,
-                       .batches = data.records.bytes.first(run.bytes),
+                       .batches = records.first(run.bytes),
                        .records = run.records,
                        .batch_count = run.batches,
                        .leader_high_watermark = leader_high_watermark,
@@ -139,7 +167,9 @@ void FetchResponseHandler::OnUnusableRecords(FollowedPartition& partition, const
   } else if (!absl::IsUnimplemented(run.error)) {
     partitions_.DropResponse(partition, run.error);
   } else if (IsOldMessage(records)) {
-    partitions_.MarkFailed(partition, run.error);
+    BatchWalker walker(records);
+    const bool is_for_user = config_.watches_source && !walker.Next();
+    partitions_.MarkFailed(partition, is_for_user ? CheckFetched(records, walker) : run.error);
   } else {
     // A damaged byte may look like an old format.
     partitions_.DropResponse(partition, absl::DataLossError(absl::StrCat(run.error.message(), ", or damaged")));

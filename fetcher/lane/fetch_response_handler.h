@@ -34,6 +34,7 @@ class FetchResponseHandler {
                                          const PartitionData& data);
   std::optional<size_t> AcceptRecords(FollowedPartition& partition, const FetchPartitionData& asked,
                                       const PartitionData& data);
+  void OnRefused(FollowedPartition& partition, KafkaError error);
   void OnUnusableRecords(FollowedPartition& partition, const BatchRun& run, ByteSpan records);
   void OnWritten(const FetchedRecords& fetched);
   void OnWriteFailed(const FetchedRecords& fetched, const WriteResult& result);
@@ -43,7 +44,8 @@ class FetchResponseHandler {
   const FetcherConfig& config_;
   LanePartitions& partitions_;
   LaneReports& reports_;
-  std::vector<FetchedRecords> accepted_;  // from the last response; a member to reuse its memory
+  std::vector<FetchedRecords> accepted_;     // from the last response; a member to reuse its memory
+  std::vector<std::vector<std::byte>> cut_;  // records of the last response whose first batch overlapped the log
 };
 
 }  // namespace slipstream

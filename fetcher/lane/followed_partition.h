@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "fetcher/follow/repeated_finding.h"
 #include "fetcher/lane/lane_choice.h"
 #include "fetcher/lane/partition_fetch_state.h"
 #include "fetcher/threads/initial_fetch_state.h"
@@ -16,12 +17,25 @@ namespace slipstream {
 // Whether its replication quota keeps it out of fetch requests; see ThrottledPartitions.
 enum class QuotaPlace { kNone, kWatched, kLeftOut };
 
+// Why the source's partition counts as the one that was copied; see TopicCheck.
+enum class TopicTrust : uint8_t {
+  kById,     // fetches name the topic id, or a controller says so
+  kInDoubt,  // last records are compared before the next fetch
+  kComparing,
+  kCompared,  // and no response was accepted since
+  kUnbroken,  // by an error or a pause, since it was compared
+};
+
 struct FollowedPartition {
   using TimePoint = PartitionFetchState::TimePoint;
 
   InitialFetchState initial;
   // Change its state with LanePartitions::Become and BecomeFetching: they also update the fetch session and the queues.
   PartitionFetchState fetch;
+
+  // --- whether the topic is still the same
+  TopicTrust trust = TopicTrust::kById;
+  RepeatedFinding older_leader;  // than the log's last record
 
   // --- truncation
   EpochEndOffset leader_end;      // where one of the leader's epochs ends, by its last response about that

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "fetcher/client/read_connection.h"
 #include "log/check.h"
 #include "session/backoff.h"
 
@@ -104,6 +105,17 @@ void LanePartitions::Become(FollowedPartition& partition, FetchState next) {
   queues_.Enqueue(partition);
 }
 
+void LanePartitions::Doubt(FollowedPartition& partition) {
+  if (partition.trust == TopicTrust::kById) return;
+  partition.trust = TopicTrust::kInDoubt;
+  if (partition.fetch.delayed_until) return;  // WakeDelayed continues
+  if (partition.fetch.state() != FetchState::kFetching) {
+    queues_.Drop(partition);
+    partition.fetch.Become(FetchState::kFetching);  // what it waited for comes up again
+  }
+  Become(partition, FetchState::kLookingUpEpoch);
+}
+
 void LanePartitions::ForgetLeaderOffsets(FollowedPartition& partition) {
   session_.StartOver();
   partition.progress().ForgetLeader();
@@ -114,6 +126,7 @@ void LanePartitions::Delay(FollowedPartition& partition, std::chrono::millisecon
   // What is to be done with it waits too.
   queues_.Drop(partition);
   partition.fetch.Delay(config_.clock->Now(), wait);
+  Doubt(partition);
   partition.progress().health.store(partition.fetch.failed ? PartitionHealth::kFailed : PartitionHealth::kDelayed);
   if (std::ranges::find(delayed_, &partition) == delayed_.end()) delayed_.push_back(&partition);
 }
@@ -144,7 +157,26 @@ void LanePartitions::MarkCopied(FollowedPartition& partition) {
 
 void LanePartitions::ReportIfLasting(FollowedPartition& partition, absl::string_view request, KafkaError error) {
   if (IsRetriable(error)) return;
+  if (config_.watches_source) {
+    if (error == KafkaError::kPolicyViolation) return NoteHeldBack(KafkaErrorName(error), 0);
+    if (!absl::IsUnavailable(StatusOfRefusal(error, partition.name().topic, "source"))) {
+      partition.fetch.failed = true;
+      partition.progress().health.store(PartitionHealth::kFailed);
+    }
+  }
   ReportFailure(partition, absl::FailedPreconditionError(absl::StrCat(request, ": ", KafkaErrorName(error))));
+}
+
+void LanePartitions::NoteThrottling(const FetchResponse& response) {
+  if (!config_.watches_source) return;
+  if (response.throttle_time_ms > 0) NoteHeldBack("a quota", response.throttle_time_ms);
+  if (response.error_code == KafkaError::kPolicyViolation)
+    NoteHeldBack(KafkaErrorName(response.error_code), response.throttle_time_ms);
+}
+
+void LanePartitions::NoteHeldBack(absl::string_view how, int32_t throttle_time_ms) {
+  if (held_back_.Add(config_.clock->Now(), std::chrono::milliseconds(throttle_time_ms)))
+    reports_.events.OnNotice(HeldBack::Line(reports_.leader_address(), how));
 }
 
 void LanePartitions::DropResponse(FollowedPartition& partition, const absl::Status& why) {
@@ -176,7 +208,10 @@ LanePartitions::TimePoint LanePartitions::WakeDelayed(TimePoint now) {
     }
     partition->fetch.delayed_until.reset();
     ShowAsFetching(*partition);
-    if (partition->fetch.state() != FetchState::kFetching) {
+    if (partition->trust == TopicTrust::kInDoubt) {
+      Doubt(*partition);
+      due = now;
+    } else if (partition->fetch.state() != FetchState::kFetching) {
       queues_.Enqueue(*partition);
       due = now;
     } else {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "fetcher/lane/followed_partition.h"
+#include "fetcher/lane/held_back.h"
 #include "fetcher/lane/lane_reports.h"
 #include "fetcher/lane/partition_queues.h"
 #include "fetcher/lane/response_size.h"
@@ -46,6 +47,8 @@ class LanePartitions {
   void BecomeFetching(FollowedPartition& partition);
   // Takes it out of fetch requests and queues it for what `next` says. REQUIRES: `next` is not kFetching.
   void Become(FollowedPartition& partition, FetchState next);
+  // Lets TopicCheck compare it before the next fetch, unless fetches name its topic id. Every delay does so too.
+  void Doubt(FollowedPartition& partition);
 
   // --- fetch requests
   // Call it also after the fetch offset or another field has changed. REQUIRES: its fetch.IsFetched().
@@ -75,6 +78,8 @@ class LanePartitions {
   void MarkFailed(FollowedPartition& partition, const absl::Status& why);
   // Reports an error code of the leader if retries alone cannot help, such as missing rights.
   void ReportIfLasting(FollowedPartition& partition, absl::string_view request, KafkaError error);
+  // Reports a source that has throttled this client for a long time.
+  void NoteThrottling(const FetchResponse& response);
   // Call when records were written, or none are left to fetch. If a failure was reported, reports its end.
   void MarkCopied(FollowedPartition& partition);
   // Call when its records in the response are damaged. Fetches them again (FT-32). After several such responses in a
@@ -92,6 +97,7 @@ class LanePartitions {
 
  private:
   void ReportFailure(FollowedPartition& partition, const absl::Status& why);
+  void NoteHeldBack(absl::string_view how, int32_t throttle_time_ms);
   int32_t BytesToAskFor(const FollowedPartition& partition) const;
 
   const FetcherConfig& config_;
@@ -104,6 +110,7 @@ class LanePartitions {
   std::vector<FollowedPartition*> delayed_;
   ThrottledPartitions throttled_;
   ResponseSize response_size_;
+  HeldBack held_back_;
 };
 
 }  // namespace slipstream

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/lane/fetch_error.h"
+
 namespace slipstream {
 namespace {
 
@@ -64,6 +66,11 @@ asio::awaitable<absl::Status> LeaderQueries::LookUpEpochs() {
   for (FollowedPartition* partition : queues().querying())
     queries.push_back({partition->name(), partition->fetch.current_leader_epoch, *partition->log().latest_epoch()});
   const absl::StatusOr<std::vector<EpochAnswer>> answers = co_await leader_.OffsetsForLeaderEpoch(std::move(queries));
+  if (absl::IsUnimplemented(answers.status()) && config_.ComparesRecords()) {
+    for (FollowedPartition* partition : queues().TakeQueried())
+      OnEpochLookUpRefused(*partition, KafkaError::kUnsupportedVersion);
+    co_return absl::OkStatus();
+  }
   if (!answers.ok()) co_return answers.status();
   std::vector<FollowedPartition*> unanswered = queues().TakeQueried(), answered;
   for (const EpochAnswer& answer : *answers) {
@@ -90,6 +97,9 @@ void LeaderQueries::OnLeftOut(FollowedPartition& partition, absl::string_view qu
 }
 
 void LeaderQueries::OnEpochLookUpRefused(FollowedPartition& partition, KafkaError error) {
+  // TopicCheck has compared last records instead.
+  if (partition.trust == TopicTrust::kCompared && RefusesEpochLookUps(error))
+    return partitions_.BecomeFetching(partition);
   const std::string what = absl::StrCat("epoch look-up: ", KafkaErrorName(error));
   reports_.LeaderInDoubt(what);
   if (error == KafkaError::kFencedLeaderEpoch) {
