@@ -9,10 +9,19 @@
 #include <set>
 #include <utility>
 
+#include "fetcher/client/missing_topics.h"
 #include "log/status.h"
 #include "session/remote_leader_endpoint.h"
 
 namespace slipstream {
+namespace {
+
+FetcherConfig WatchingSource(FetcherConfig config) {
+  config.watches_source = true;
+  return config;
+}
+
+}  // namespace
 
 // Passes events from the fetcher threads to the control thread.
 class TopicFollower::Events final : public FetchEvents {
@@ -54,6 +63,7 @@ class TopicFollower::Events final : public FetchEvents {
         if (follower_.troubles_.OnGap(partition, gap)) follower_.RefreshSoon();
         return;
       }
+      follower_.keys_.OnNewCopy(partition);
       follower_.reporter_.Report(
           {.kind = NoticeKind::kGap,
            .severity = NoticeSeverity::kWarning,
@@ -64,7 +74,7 @@ class TopicFollower::Events final : public FetchEvents {
     });
   }
   void OnPartitionFailed(const TopicPartition& partition, const absl::Status& why, bool for_good) override {
-    if (absl::IsOutOfRange(why)) return;  // OnGap reports it
+    if (absl::IsOutOfRange(why)) return;  // OnGap or OnOtherRecords reports it
     Post([this, partition, why, for_good] {
       follower_.EndIfError(follower_.log_dirs_.Check());
       follower_.troubles_.OnFailed(partition, why, for_good);
@@ -78,6 +88,17 @@ class TopicFollower::Events final : public FetchEvents {
   }
   void OnNotice(const std::string& text) override {
     Post([this, text] { follower_.reporter_.Report({.text = text}); });
+  }
+  void OnOtherRecords(const TopicPartition& partition, const absl::Status& why) override {
+    Post([this, partition, why] {
+      if (follower_.troubles_.OnOtherRecords(partition, why)) follower_.RefreshSoon();
+    });
+  }
+  void OnCompared(const TopicPartition& partition, bool is_proved) override {
+    Post([this, partition, is_proved] { follower_.OnCompared(partition, is_proved); });
+  }
+  void OnHole(const TopicPartition& partition, int64_t open_producer) override {
+    follower_.keys_.OnHole(partition, open_producer);
   }
 
  private:
@@ -107,11 +128,16 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       topics_(std::move(topics), config_.partitions, config_.exclude_internal_topics, reporter_),
       old_copies_(logs_, config_.fetcher, reporter_),
       planner_(copies_, old_copies_),
-      log_opener_(logs_, copies_, old_copies_, config_.fetcher.flush_mode),
+      log_opener_(logs_, copies_, old_copies_, config_.fetcher.flush_mode,
+                  WatchingSource(config_.fetcher).ComparesRecords()),
       progress_(copies_, log_dirs_, leaders_),
+      keys_(io, config_, cluster_.metadata(), logs_, progress_, reporter_),
+      missing_topics_(std::make_unique<MissingTopics>(
+          io, config_.client, cluster_.metadata(), "source", [this] { RefreshSoon(); }, *config_.fetcher.clock)),
+      watches_(io),
       events_(std::make_unique<Events>(*this)),
       fetchers_(
-          io, config_.fetcher,
+          io, WatchingSource(config_.fetcher),
           [this](asio::io_context& thread_io, BrokerId leader, const Endpoint& endpoint) {
             auto remote = std::make_unique<RemoteLeaderEndpoint>(
                 thread_io, leader, endpoint, config_.fetcher.replica_id, config_.client,
@@ -165,6 +191,8 @@ asio::awaitable<absl::Status> TopicFollower::Begin() {
     EndIfError(log_dirs_.OnCheckpointsWritten(written));
   };
   asio::co_spawn(io_, checkpoints_.Run(config_.checkpoint_interval, std::move(on_written)), RethrowException{});
+  watches_.Spawn(keys_.Run());
+  watches_.Spawn(missing_topics_->Run());
   co_await Reconcile();
   if (found_topics_ || stopping_) co_return absl::OkStatus();
   if (until_caught_up_)
@@ -207,6 +235,10 @@ asio::awaitable<void> TopicFollower::End() {
   checkpoints_.Stop();
   co_await checkpoints_.WaitForEnd();
   co_await asio::post(io_, asio::use_awaitable);  // after the last events of the fetcher threads
+  log_opener_.StoreDueTopicIds();
+  missing_topics_->Close();
+  co_await keys_.Finish();
+  co_await watches_.WaitForAll();
   reporter_.Flush();
 }
 
@@ -327,6 +359,21 @@ void TopicFollower::OnLogNotOpened(const TopicPartition& partition, const absl::
   troubles_.OnLogNotOpened(partition, why);
 }
 
+void TopicFollower::OnCompared(const TopicPartition& partition, bool is_proved) {
+  const auto found = copies_.find(partition);
+  if (found == copies_.end()) return;
+  PartitionCopy& copy = found->second;
+  const bool awaits_id = copy.new_topic_id == NewTopicId::kWithheld;
+  if (!is_proved && (awaits_id || copy.topic_id.IsZero()) && !std::exchange(copy.unproved_reported, true))
+    reporter_.Report(
+        partition,
+        {NoticeKind::kPartition, NoticeSeverity::kWarning,
+         "cannot check that the topic is still the same, because the last copied record is gone", "copying continues"});
+  if (!awaits_id) return;
+  copy.new_topic_id = NewTopicId::kDue;
+  RefreshSoon();
+}
+
 FollowSnapshot TopicFollower::Snapshot() const {
   FollowSnapshot snapshot = progress_.Count(until_caught_up_);
   snapshot.moving = moves_.size();
@@ -339,7 +386,10 @@ FollowSnapshot TopicFollower::Snapshot() const {
 
 std::vector<PartitionSnapshot> TopicFollower::PartitionSnapshots() const {
   const ByteRateLimit* const limit = config_.fetcher.rate_limit;
-  return progress_.Describe(limit != nullptr && limit->Wait(config_.fetcher.clock->Now()).count() > 0);
+  std::vector<PartitionSnapshot> snapshots =
+      progress_.Describe(limit != nullptr && limit->Wait(config_.fetcher.clock->Now()).count() > 0);
+  keys_.Mark(snapshots);
+  return snapshots;
 }
 
 FollowMetrics TopicFollower::Metrics() {

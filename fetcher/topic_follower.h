@@ -17,6 +17,7 @@
 #include "fetcher/follow/assignment_planner.h"
 #include "fetcher/follow/checkpoint_loop.h"
 #include "fetcher/follow/copy_progress.h"
+#include "fetcher/follow/key_watch.h"
 #include "fetcher/follow/log_opener.h"
 #include "fetcher/follow/login_watch.h"
 #include "fetcher/follow/move_requests.h"
@@ -24,9 +25,12 @@
 #include "fetcher/follow/second_fetchers.h"
 #include "fetcher/follow/troubled_copies.h"
 #include "fetcher/follow_config.h"
+#include "log/task_group.h"
 #include "session/cluster_client.h"
 
 namespace slipstream {
+
+class MissingTopics;
 
 class TopicFollower final : public LogOwner {
  public:
@@ -105,6 +109,7 @@ class TopicFollower final : public LogOwner {
   void OnNoResponse(BrokerId leader);
   void OnReadReplicaNamed(const TopicPartition& partition, BrokerId replica);
   void OnLogNotOpened(const TopicPartition& partition, const absl::Status& why);
+  void OnCompared(const TopicPartition& partition, bool is_proved);
   void ReportReplacedLeaders();
 
   asio::io_context& io_;
@@ -126,6 +131,9 @@ class TopicFollower final : public LogOwner {
   ReadReplicas read_replicas_;
   std::atomic<bool> names_rack_ = true;  // in fetches; fetcher threads read it
   CopyProgress progress_;
+  KeyWatch keys_;
+  std::unique_ptr<MissingTopics> missing_topics_;
+  TaskGroup watches_;  // these two
 
   std::unique_ptr<Events> events_;
   FetchCounters counters_;

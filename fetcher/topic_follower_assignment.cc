@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "fetcher/client/missing_topics.h"
 #include "fetcher/topic_follower.h"
 
 namespace slipstream {
@@ -79,6 +80,9 @@ asio::awaitable<void> TopicFollower::ReplaceOldCopies() {
 asio::awaitable<void> TopicFollower::Assign(std::span<const Assignment> assignments) {
   OpenedPartitions opened = log_opener_.Open(assignments);
   for (const auto& [partition, why] : opened.failed) OnLogNotOpened(partition, why);
+  for (const auto& [leader, partitions] : opened.by_leader)
+    for (const InitialFetchState& initial : partitions)
+      if (!initial.log->begun()) keys_.OnNewCopy(initial.partition);
   for (auto& [leader, partitions] : opened.by_leader)
     co_await fetchers_.Add(leader.first, leader.second, std::move(partitions));
 }
@@ -87,15 +91,18 @@ asio::awaitable<void> TopicFollower::Assign(std::span<const Assignment> assignme
 asio::awaitable<void> TopicFollower::RemoveDeleted(const ClusterMetadata& metadata) {
   MissingPartitions missing = planner_.FindMissing(metadata, config_.fetcher.clock->Now());
   if (!missing.settled) refreshes_.Want();
-  if (missing.deleted.empty()) co_return;
-  // A topic that this client may not read any more is missing too. Its fetcher reports that.
   std::set<std::string> topics;
-  for (const TopicPartition& partition : missing.deleted) topics.insert(partition.topic);
-  const absl::StatusOr<ClusterMetadata> named = co_await cluster_.LookUp(topics);
-  if (!named.ok() || stopping_) co_return;  // the next refresh finds them again
+  for (const auto& [partition, copy] : copies_) {
+    const auto topic = metadata.topics.find(partition.topic);
+    if (topic == metadata.topics.end() || topic->second.partitions.empty()) topics.insert(partition.topic);
+  }
+  missing_topics_->Watch(topics);
   const Clock::TimePoint look_again = config_.fetcher.clock->Now() + config_.client.metadata_max_age;
   std::erase_if(missing.deleted, [&](const TopicPartition& partition) {
-    if (named->IsDeleted(partition)) return false;
+    if (!topics.contains(partition.topic)) return false;  // it was created again with fewer partitions
+    const TopicFate fate = missing_topics_->FateOf(partition.topic);
+    if (fate != TopicFate::kForbidden) return fate == TopicFate::kUnsure;
+    // Its fetcher reports the missing permission.
     PartitionCopy& copy = copies_.at(partition);
     copy.missing = {};
     copy.hidden_until = look_again;

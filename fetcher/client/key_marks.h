@@ -43,6 +43,7 @@ class KeyMarkStore {
 class KeyMarkFile final : public KeyMarkStore {
  public:
   explicit KeyMarkFile(const std::filesystem::path& log_dir) : path_(log_dir / "slipstream-key-marks") {}
+  const std::filesystem::path& path() const { return path_; }
 
   asio::awaitable<absl::StatusOr<KeyMarks>> Read() override;
   asio::awaitable<absl::Status> Write(KeyMarks changed) override;

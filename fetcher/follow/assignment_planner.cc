@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "fetcher/follow/leader_news.h"
+#include "fetcher/follow/refresh_schedule.h"
 
 namespace slipstream {
 
@@ -21,13 +22,13 @@ AssignmentPlan AssignmentPlanner::Plan(const ClusterMetadata& metadata, TopicSel
       if (replica && metadata.brokers.contains(*replica)) assignment.leader.leader = *replica;
       const auto endpoint = metadata.brokers.find(assignment.leader.leader);
       if (endpoint != metadata.brokers.end()) assignment.endpoint = endpoint->second;
-      if (IsDue(assignment, plan)) plan.assignments.push_back(std::move(assignment));
+      if (IsDue(assignment, plan, now)) plan.assignments.push_back(std::move(assignment));
     }
   }
   return plan;
 }
 
-bool AssignmentPlanner::IsDue(const Assignment& assignment, AssignmentPlan& plan) {
+bool AssignmentPlanner::IsDue(const Assignment& assignment, AssignmentPlan& plan, Clock::TimePoint now) {
   PartitionCopy& copy = copies_[assignment.partition];
   // Without a leader, the fetcher that has the partition goes on trying the last one.
   if (assignment.endpoint.host.empty()) {
@@ -41,6 +42,14 @@ bool AssignmentPlanner::IsDue(const Assignment& assignment, AssignmentPlan& plan
   const OldCopies::Topic* const old = old_copies_.InTheWayOf(assignment.partition, assignment.topic_id);
   if (old != nullptr && !old_copies_.Confirmed(*old)) return false;
   if (!copy.assigned || copy.topic_id != assignment.topic_id) return true;
+  if (copy.new_topic_id == NewTopicId::kDue) return true;
+  // Without topic ids, a leader epoch that stays lower is all that shows a topic that was created again.
+  if (assignment.topic_id.IsZero() && assignment.leader.leader_epoch < copy.leader.leader_epoch) {
+    plan.settled = false;
+    copy.lower_epoch.Add(now);
+    return copy.lower_epoch.Confirmed(now, kNewTopicMin);
+  }
+  copy.lower_epoch = {};
   return IsNews({copy.leader, copy.endpoint}, {assignment.leader, assignment.endpoint});
 }
 

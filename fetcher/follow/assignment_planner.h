@@ -45,7 +45,7 @@ class AssignmentPlanner {
   MissingPartitions FindMissing(const ClusterMetadata& metadata, Clock::TimePoint now);
 
  private:
-  bool IsDue(const Assignment& assignment, AssignmentPlan& plan);
+  bool IsDue(const Assignment& assignment, AssignmentPlan& plan, Clock::TimePoint now);
 
   PartitionCopies& copies_;
   const OldCopies& old_copies_;

@@ -4,6 +4,15 @@
 #include <optional>
 
 namespace slipstream {
+namespace {
+
+// The last known lag is a lower bound while no records come, so 0 says nothing then.
+std::optional<int64_t> LagIn(PartitionState state, const PartitionProgress& progress) {
+  const std::optional<int64_t> lag = progress.LastKnownLag();
+  return lag == 0 && !IsBeingCopied(state) ? std::nullopt : lag;
+}
+
+}  // namespace
 
 bool CopyProgress::AllCaughtUp(bool until_caught_up) const {
   return std::ranges::all_of(copies_, [&](const auto& entry) {
@@ -19,9 +28,9 @@ FollowSnapshot CopyProgress::Count(bool until_caught_up) const {
   for (const auto& [partition, copy] : copies_) {
     const PartitionHealth health = copy.progress->health.load();
     const bool known = LeaderResponds(copy);
-    const std::optional<int64_t> lag = copy.progress->LastKnownLag();
+    const std::optional<int64_t> lag = LagIn(StateOf(partition, copy), *copy.progress);
     // A run until caught up ends at what the leader had when the run began.
-    const bool caught_up = until_caught_up ? known : lag == 0 && IsBeingCopied(StateOf(partition, copy));
+    const bool caught_up = until_caught_up ? known : lag == 0;
     snapshot.awaiting_leader += !known && health == PartitionHealth::kFetching ? 1 : 0;
     snapshot.caught_up += caught_up && copy.progress->CaughtUp() ? 1 : 0;
     snapshot.lag += lag.value_or(0);
@@ -42,8 +51,8 @@ std::vector<PartitionSnapshot> CopyProgress::Describe(bool rate_used_up) const {
     snapshot = {.partition = partition,
                 .state = StateOf(partition, copy),
                 .log_start_offset = Offset{progress.log_start_offset.load()},
-                .log_end_offset = Offset{progress.log_end_offset.load()},
-                .lag = progress.LastKnownLag()};
+                .log_end_offset = Offset{progress.log_end_offset.load()}};
+    snapshot.lag = LagIn(snapshot.state, progress);
     if (copy.leader.leader >= BrokerId{0}) snapshot.leader = copy.leader.leader;
     if (high_watermark >= 0) snapshot.high_watermark = Offset{high_watermark};
     if (snapshot.state == PartitionState::kFetching && rate_used_up && snapshot.lag.value_or(0) > 0)

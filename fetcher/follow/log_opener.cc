@@ -2,6 +2,8 @@
 
 #include <memory>
 
+#include "fetcher/client/same_topic.h"
+
 namespace slipstream {
 
 void LogOpener::CreateMissing(std::span<const Assignment> assignments, const LogDirWishes& wishes) {
@@ -17,11 +19,14 @@ OpenedPartitions LogOpener::Open(std::span<const Assignment> assignments) {
   for (const Assignment& assignment : assignments) {
     PartitionCopy& copy = copies_[assignment.partition];
     // What was published about another topic does not hold for this one.
-    if (copy.assigned && copy.topic_id != assignment.topic_id) copy.progress = std::make_shared<PartitionProgress>();
+    if (copy.assigned && AreDifferentTopics(copy.topic_id, assignment.topic_id))
+      copy.progress = std::make_shared<PartitionProgress>();
     copy.assigned = false;
     const OldCopies::Topic* const old = old_copies_.InTheWayOf(assignment.partition, assignment.topic_id);
-    const absl::StatusOr<PartitionLog*> log =
-        old != nullptr ? old->why : OpenLog(assignment.partition, assignment.topic_id);
+    const bool withholds = WithholdsTopicId(assignment, copy);
+    copy.new_topic_id = withholds ? NewTopicId::kWithheld : NewTopicId::kNone;
+    const Uuid topic_id = withholds ? Uuid{} : assignment.topic_id;
+    const absl::StatusOr<PartitionLog*> log = old != nullptr ? old->why : OpenLog(assignment.partition, topic_id);
     if (!log.ok()) {
       // The copy that is there is still shown as it is.
       if (const PartitionLog* const kept = logs_.Find(assignment.partition)) copy.progress->Publish(*kept, flush_mode_);
@@ -38,9 +43,22 @@ OpenedPartitions LogOpener::Open(std::span<const Assignment> assignments) {
     copy.progress->Publish(**log, flush_mode_);
     copy.assigned = true;
     opened.by_leader[{assignment.leader.leader, assignment.endpoint}].push_back(
-        {assignment.partition, assignment.topic_id, assignment.leader.leader_epoch, *log, copy.progress});
+        {assignment.partition, topic_id, assignment.leader.leader_epoch, *log, copy.progress});
   }
   return opened;
+}
+
+bool LogOpener::WithholdsTopicId(const Assignment& assignment, const PartitionCopy& copy) {
+  if (!compares_records_ || assignment.topic_id.IsZero()) return false;
+  if (copy.new_topic_id == NewTopicId::kDue && copy.topic_id == assignment.topic_id) return false;
+  const PartitionLog* const log = logs_.Find(assignment.partition);
+  return log != nullptr && !log->topic_id() && log->log_end_offset() > log->local_log_start_offset();
+}
+
+// After an error the next run compares again.
+void LogOpener::StoreDueTopicIds() {
+  for (const auto& [partition, copy] : copies_)
+    if (copy.new_topic_id == NewTopicId::kDue) OpenLog(partition, copy.topic_id).IgnoreError();
 }
 
 absl::StatusOr<PartitionLog*> LogOpener::OpenLog(const TopicPartition& partition, Uuid topic_id) {

@@ -15,6 +15,9 @@
 
 namespace slipstream {
 
+// A log with records and without a topic id gets the source's id only after last records were compared.
+enum class NewTopicId : uint8_t { kNone, kWithheld, kDue };
+
 struct PartitionCopy {
   Uuid topic_id;
   PartitionLeader leader;
@@ -23,10 +26,13 @@ struct PartitionCopy {
   bool assigned = false;             // to a fetcher thread
   bool offline = false;              // its log cannot be opened, because a log dir is offline
   bool leaderless_reported = false;  // and no leader was found since
-  RepeatedFinding missing;           // from the metadata
-  Clock::TimePoint hidden_until{};   // the partition exists, but this client may not see it; looked up again then
-  PartitionTrouble trouble;          // why it is not copied
-  absl::Status gap;                  // not OK: the copy is to be replaced, because records are missing at the source
+  bool unproved_reported = false;    // that its last record cannot be compared
+  NewTopicId new_topic_id = NewTopicId::kNone;
+  RepeatedFinding lower_epoch;      // in the metadata of a topic without an id
+  RepeatedFinding missing;          // from the metadata
+  Clock::TimePoint hidden_until{};  // the partition exists, but this client may not see it; looked up again then
+  PartitionTrouble trouble;         // why it is not copied
+  absl::Status gap;                 // not OK: the copy is to be replaced, because records are missing at the source
 };
 
 using PartitionCopies = std::map<TopicPartition, PartitionCopy>;

@@ -98,6 +98,18 @@ bool TroubledCopies::OnGap(const TopicPartition& partition, const Gap& gap) {
   return false;
 }
 
+bool TroubledCopies::OnOtherRecords(const TopicPartition& partition, const absl::Status& why) {
+  const auto found = copies_.find(partition);
+  if (found == copies_.end()) return false;
+  if (config_.gap_policy != GapPolicy::kStop) {
+    found->second.gap = why;
+    return true;
+  }
+  Add(partition, why, /*lasting=*/true,
+      {NoticeKind::kGap, NoticeSeverity::kError, std::string(why.message()), kGapRemedy});
+  return false;
+}
+
 void TroubledCopies::OnDeleted(const TopicPartition& partition, const PartitionCopy& copy, bool until_caught_up) {
   if (copy.progress->CaughtUp()) {
     reporter_.Report(partition, {NoticeKind::kPartition, NoticeSeverity::kWarning,

@@ -28,6 +28,8 @@ class TroubledCopies {
   void OnRecovered(const TopicPartition& partition);
   // Records are missing at the source. Returns true if the copy is to be replaced by the next refresh.
   bool OnGap(const TopicPartition& partition, const Gap& gap);
+  // The source has other records than the copy. Returns the same.
+  bool OnOtherRecords(const TopicPartition& partition, const absl::Status& why);
   // The partition no longer exists at the source; its copy is kept.
   void OnDeleted(const TopicPartition& partition, const PartitionCopy& copy, bool until_caught_up);
 

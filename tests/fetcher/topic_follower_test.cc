@@ -40,6 +40,7 @@ TEST_F(TopicFollowerTest, ALeaderThatRestartsIsToldLostOnceAndBackOnce) {
   EXPECT_EQ(without_leader_.size(), 5u);
   EXPECT_EQ(follower_->Snapshot().awaiting_leader, 5u);
   EXPECT_EQ(follower_->Snapshot().caught_up, 0u) << "nobody knows";
+  EXPECT_EQ(follower_->Snapshot().lag_unknown, 5u);
   Reopen();
   Serve();
   RunUntil([this] { return told_.size() >= 2; });

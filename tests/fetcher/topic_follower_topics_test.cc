@@ -9,6 +9,31 @@ namespace {
 
 using ::testing::HasSubstr;
 
+// Runs 15 times as fast as the machine's clock. For any thread.
+class HastyClock final : public Clock {
+ public:
+  static Clock& Get() {
+    static HastyClock clock;
+    return clock;
+  }
+  Timestamp WallTime() override { return SystemClock().WallTime(); }
+  TimePoint Now() override { return TimePoint(SystemClock().Now().time_since_epoch() * kHaste); }
+  std::unique_ptr<Alarm> MakeAlarm(const asio::any_io_executor& executor) override {
+    return std::make_unique<HastyAlarm>(executor);
+  }
+
+ private:
+  static constexpr int kHaste = 15;
+  struct HastyAlarm final : Alarm {
+    explicit HastyAlarm(const asio::any_io_executor& executor) : real(SystemClock().MakeAlarm(executor)) {}
+    void Set(TimePoint at, std::function<void()> ring) override {
+      real->Set(TimePoint(at.time_since_epoch() / kHaste), std::move(ring));
+    }
+    void Cancel() override { real->Cancel(); }
+    std::unique_ptr<Alarm> real;
+  };
+};
+
 class FollowedTopicsTest : public FollowerFixture {
  protected:
   FollowedTopicsTest() {
@@ -24,6 +49,15 @@ class FollowedTopicsTest : public FollowerFixture {
     Follow(/*until_caught_up=*/false);
     RunUntil([this] { return follower_->Snapshot().records == 6; });
   }
+  // Runs a new follower until it has caught up. REQUIRES: the last one has ended.
+  void CatchUp() {
+    follower_.reset();
+    if (copies_ != nullptr) SLIP_CHECK(copies_->Close().ok());
+    ended_.reset();
+    Follow(/*until_caught_up=*/true);
+    RunUntil([this] { return follower_->CaughtUp(); });
+    StopFollowing();
+  }
   // The leader is away meanwhile.
   void DeleteAtTheSource(const std::string& name) {
     StopServing();
@@ -34,10 +68,13 @@ class FollowedTopicsTest : public FollowerFixture {
 };
 
 TEST_F(FollowedTopicsTest, Rel14_ATopicThatIsDeletedLeavesTheOthersTheirThread) {
+  follow_.fetcher.clock = &HastyClock::Get();
   FollowTwoTopics();
+  const Clock::TimePoint deleted_at = HastyClock::Get().Now();
   DeleteAtTheSource("t2");
   Serve();
   RunUntil([this] { return Told("t2-0: deleted at the source; the copy is kept as it is"); });
+  EXPECT_GE(HastyClock::Get().Now() - deleted_at, std::chrono::seconds(30));
   Append(*catalog_->Find("t1")->Find(0), 2);
   RunUntil([this] { return follower_->Snapshot().records == 8; });
   EXPECT_EQ(follower_->Snapshot().partitions, 1u);
@@ -49,7 +86,8 @@ TEST_F(FollowedTopicsTest, Rel14_ATopicThatIsDeletedLeavesTheOthersTheirThread) 
 
 // What happened: a run until caught up left out what was deleted half-copied, and ended as if all were well.
 TEST_F(FollowedTopicsTest, ATopicThatIsDeletedBeforeItWasCopiedFailsARunThatHasAnEnd) {
-  ByteRateLimit rate(1, std::chrono::steady_clock::now());
+  follow_.fetcher.clock = &HastyClock::Get();
+  ByteRateLimit rate(1, HastyClock::Get().Now());
   follow_.fetcher.rate_limit = &rate;
   follow_.fetcher.replica_fetch_max_bytes = 1024;
   for (const char* name : {"t1", "t2"}) {
@@ -185,6 +223,56 @@ TEST_F(FollowedTopicsTest, Inv16_OneAnswerThatNamesAnotherTopicDropsNoCopy) {
   EXPECT_FALSE(Told("dropped"));
   EXPECT_EQ(copies_->Find({"t2", 0})->topic_id(), id);
   EXPECT_EQ(copies_->Find({"t2", 0})->log_end_offset(), Offset{5});
+}
+
+TEST_F(FollowedTopicsTest, ACopyGetsATopicIdOnlyAfterComparing) {
+  FollowTwoTopics();
+  StopFollowing();
+  for (const char* name : {"t1-0", "t2-0"}) std::filesystem::remove(copy_.path() / name / "partition.metadata");
+  DeleteAtTheSource("t2");
+  Append(*Create("t2").Find(0), 5, /*timestamp=*/2000);
+  Serve();
+  CatchUp();
+  EXPECT_TRUE(absl::IsOutOfRange(*ended_)) << *ended_;
+  EXPECT_TRUE(Told("t2-0: gap: the topic was deleted and created again at the source"));
+  EXPECT_EQ(copies_->Find({"t1", 0})->topic_id(), catalog_->Find("t1")->id);
+  EXPECT_EQ(copies_->Find({"t2", 0})->topic_id(), std::nullopt);
+  EXPECT_EQ(copies_->Find({"t2", 0})->log_end_offset(), Offset{3});
+
+  follow_.fetcher.gap_policy = GapPolicy::kSetAside;
+  CatchUp();
+  EXPECT_TRUE(ended_->ok()) << *ended_;
+  EXPECT_TRUE(Told("the old copy is kept in"));
+  EXPECT_EQ(copies_->Find({"t2", 0})->log_end_offset(), Offset{5});
+}
+
+TEST_F(FollowedTopicsTest, AHoleAfterAnUnknownTimeIsMarkedUntilAccepted) {
+  HostedPartition& source = *Create("t1").Find(0);
+  const auto append_at = [&](int64_t offset) {
+    const std::vector<std::byte> batch = MakeBatch({.base_offset = offset, .leader_epoch = source.leader_epoch.value});
+    ASSERT_TRUE(Await(source.log.AppendAsFollower(queue_, batch, WriteHint::kCached)).ok());
+    source.OnAppended(batch.size());
+  };
+  const auto is_in_doubt_after_run = [this] {
+    CatchUp();
+    EXPECT_TRUE(ended_->ok()) << *ended_;
+    return follower_->PartitionSnapshots().at(0).keys_in_doubt;
+  };
+  append_at(0);
+  append_at(5);
+  Serve();
+  EXPECT_FALSE(is_in_doubt_after_run()) << "the copy is new";
+  append_at(10);
+  EXPECT_FALSE(is_in_doubt_after_run()) << "it was whole a moment ago";
+  ASSERT_TRUE(std::filesystem::remove(copy_.path() / "slipstream-key-marks"));
+  append_at(15);
+  EXPECT_TRUE(is_in_doubt_after_run());
+  EXPECT_TRUE(Told("--accept-keys t1"));
+  EXPECT_TRUE(is_in_doubt_after_run());
+  follow_.accept_keys = {"t1"};
+  EXPECT_FALSE(is_in_doubt_after_run());
+  follow_.accept_keys.clear();
+  EXPECT_FALSE(is_in_doubt_after_run());
 }
 
 }  // namespace

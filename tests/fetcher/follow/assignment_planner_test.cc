@@ -95,5 +95,15 @@ TEST_F(AssignmentPlannerTest, APartitionIsDeletedOnceThreeRefreshesMissIt) {
   EXPECT_THAT(planner_.FindMissing(metadata_, now_).deleted, ElementsAre(partition_));
 }
 
+TEST_F(AssignmentPlannerTest, WithoutTopicIdsALowerEpochCountsIfItLasts) {
+  Accept(Plan());
+  leader().leader_epoch = LeaderEpoch{0};
+  for (int refresh = 0; refresh < 2; ++refresh) {
+    EXPECT_THAT(Plan().assignments, IsEmpty());
+    now_ += std::chrono::seconds(3);
+  }
+  EXPECT_EQ(Plan().assignments.size(), 1u);
+}
+
 }  // namespace
 }  // namespace slipstream
