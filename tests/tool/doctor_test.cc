@@ -15,6 +15,7 @@
 #include "tests/support/temp_dir.h"
 #include "tool/doctor/advice.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/lacking_requests.h"
 #include "tool/doctor/system_checks.h"
 
 namespace slipstream {
@@ -116,6 +117,15 @@ TEST(DoctorTest, WithTheAdvisedLimitLogsKeepTheirFilesOpen) {
   constexpr size_t kFilesOfLog = 3;  // four with direct writes
   EXPECT_EQ(OpenFilesBelow(dir.path()).size(), kLogs * kFilesOfLog);
   EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+}
+
+TEST(DoctorRequestsTest, ALackingRequestFailsOnlyTheUseThatNeedsIt) {
+  const auto offers = [](ApiKey key, int16_t) { return key != ApiKey::kProduce; };
+  EXPECT_TRUE(FindLackingRequests(ClusterUse::kMirrorSource, offers).empty());
+  EXPECT_EQ(FindLackingRequests(ClusterUse::kAny, offers).at(0).health, Health::kOk);
+  const Finding finding = FindLackingRequests(ClusterUse::kMirrorTarget, offers).at(0);
+  EXPECT_EQ(finding.health, Health::kFailed);
+  EXPECT_THAT(finding.text, HasSubstr("lacks Produce version 3 (Kafka 0.11): mirror"));
 }
 
 }  // namespace

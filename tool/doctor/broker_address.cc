@@ -134,7 +134,8 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
     findings.push_back(FailedStep("versions", known, is_controller ? "" : ": Kafka 0.11 or newer is needed"));
     co_return;
   }
-  findings.push_back({.check = "versions", .text = absl::StrCat(name, " knows all requests that are needed")});
+  findings.push_back(
+      {.check = "versions", .text = absl::StrCat(name, " knows all requests that are needed to read records")});
 
   if (security.uses_sasl()) {
     const std::shared_ptr<Connection> authenticated = Connection::Create(io.get_executor(), endpoint, config);

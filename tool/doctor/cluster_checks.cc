@@ -96,7 +96,7 @@ std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice
 }
 
 void CheckCluster(const FollowConfig& config, const ReportFinding& report) {
-  ClusterCheckup checkup(config, report);
+  ClusterCheckup checkup(config, report, ClusterUse::kAny);
   if (!checkup.Find()) return;
   const std::vector<std::string> topics =
       ChooseTopics(checkup, {.patterns = TopicPatterns::Parse(config.topics),

@@ -5,8 +5,10 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
+#include "log/status.h"
 #include "tool/doctor/advice.h"
 #include "tool/doctor/broker_address.h"
 #include "tool/doctor/clock_check.h"
@@ -80,6 +82,11 @@ asio::awaitable<absl::Status> ClusterCheckup::FetchMetadata(ClusterClient& clust
   report_({.check = "cluster",
            .text = absl::StrCat(metadata_.cluster_id, ", brokers: ", metadata_.brokers.size(),
                                 ", topics that this client may see: ", metadata_.topics.size())});
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
+  const auto offers = [&broker](ApiKey key, int16_t version) {
+    return broker->VersionFor(key, version, std::numeric_limits<int16_t>::max()).ok();
+  };
+  for (const Finding& finding : FindLackingRequests(use_, offers)) report_(finding);
   co_return absl::OkStatus();
 }
 
@@ -111,6 +118,20 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
              .text = absl::StrCat("some partitions have no leader in ", ListTopics(partly_leaderless),
                                   ": start their brokers")});
   ReportRights(leaders);
+  ReportOldFormats(leaders);
+}
+
+void ClusterCheckup::ReportOldFormats(const std::map<BrokerId, LeaderCheckup>& leaders) {
+  std::vector<std::string> topics;
+  for (const auto& [id, leader] : leaders)
+    topics.insert(topics.end(), leader.old_formats.begin(), leader.old_formats.end());
+  if (topics.empty()) return;
+  std::ranges::sort(topics);
+  report_({.check = "formats",
+           .health = use_ == ClusterUse::kMirrorSource ? Health::kOk : Health::kWarning,
+           .text = absl::StrCat("records of ", ListTopics(topics),
+                                " have message format 0 or 1 (before Kafka 0.11): mirror, consume and verify --records "
+                                "convert them; follow, link and backup cannot copy them")});
 }
 
 void ClusterCheckup::ReportBrokers(const std::map<BrokerId, LeaderCheckup>& leaders) {

@@ -10,8 +10,10 @@
 
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
+#include "session/admin/admin.h"
 #include "session/cluster_client.h"
 #include "tool/doctor/finding.h"
+#include "tool/doctor/lacking_requests.h"
 #include "tool/doctor/topic_reader.h"
 
 namespace slipstream {
@@ -20,7 +22,8 @@ namespace slipstream {
 class ClusterCheckup {
  public:
   // Both outlive this. `config` says how to connect; its topics do not matter.
-  ClusterCheckup(const FollowConfig& config, const ReportFinding& report) : config_(config), report_(report) {}
+  ClusterCheckup(const FollowConfig& config, const ReportFinding& report, ClusterUse use)
+      : config_(config), report_(report), use_(use) {}
 
   // Checks the names, ports, TLS, versions and logins of the bootstrap servers, and asks for the cluster's metadata.
   // Returns false if no broker has sent it; all others REQUIRE that one has.
@@ -31,6 +34,7 @@ class ClusterCheckup {
   using Step = std::function<asio::awaitable<absl::Status>(ClusterClient& cluster)>;
   // Runs a step that asks for more.
   absl::Status Ask(const Step& step);
+  Admin MakeAdmin(ClusterClient& cluster) { return {io_, config_.client, cluster, "cluster"}; }  // within a step
 
   const ClusterMetadata& metadata() const { return metadata_; }
   const Endpoint& address() const { return working_.front(); }  // one that works
@@ -42,10 +46,12 @@ class ClusterCheckup {
   void CheckAddresses();
   asio::awaitable<absl::Status> FetchMetadata(ClusterClient& cluster);
   void ReportBrokers(const std::map<BrokerId, LeaderCheckup>& leaders);
+  void ReportOldFormats(const std::map<BrokerId, LeaderCheckup>& leaders);
   void ReportRights(const std::map<BrokerId, LeaderCheckup>& leaders);
 
   const FollowConfig& config_;
   const ReportFinding& report_;
+  const ClusterUse use_;
   asio::io_context io_{1};
   std::vector<Endpoint> working_;  // bootstrap servers
   ClusterMetadata metadata_;

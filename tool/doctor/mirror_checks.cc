@@ -43,8 +43,8 @@ class MirrorCheckup {
       : config_(config),
         way_to_source_(WayTo(config.source)),
         way_to_target_(WayTo(config.target)),
-        source_(way_to_source_, of_source),
-        target_(way_to_target_, of_target) {}
+        source_(way_to_source_, of_source, ClusterUse::kMirrorSource),
+        target_(way_to_target_, of_target, ClusterUse::kMirrorTarget) {}
 
   void Run() {
     std::vector<std::string> topics;
@@ -131,7 +131,7 @@ class MirrorCheckup {
     }
     std::vector<CreatableTopicResult> refused;
     const absl::Status asked =
-        target_.Ask([&](ClusterClient& cluster) { return TryToCreate(cluster, topics, refused); });
+        target_.Ask([&](ClusterClient& cluster) { return TryToCreate(target_, cluster, topics, refused); });
     if (!asked.ok()) return ReportSilence(target_, "create", asked);
     std::vector<std::string> forbidden;
     std::map<std::string, std::vector<std::string>> others;  // by the target's reason

@@ -50,21 +50,17 @@ asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::ve
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> TryToCreate(ClusterClient& cluster, const std::vector<CreatableTopic>& topics,
+asio::awaitable<absl::Status> TryToCreate(ClusterCheckup& checkup, ClusterClient& cluster,
+                                          const std::vector<CreatableTopic>& topics,
                                           std::vector<CreatableTopicResult>& refused) {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
-  for (size_t begin = 0; begin < topics.size(); begin += kTopicsPerRequest) {
-    CreateTopicsRequest request;
-    request.validate_only = true;
-    const size_t end = std::min(begin + kTopicsPerRequest, topics.size());
-    request.topics.assign(topics.begin() + static_cast<ptrdiff_t>(begin), topics.begin() + static_cast<ptrdiff_t>(end));
-    CreateTopicsResponse response;
-    const absl::Status called = co_await broker->Call(request, response);
-    if (!called.ok()) co_return called;
-    for (CreatableTopicResult& topic : response.topics)
-      if (topic.error_code != KafkaError::kNone && topic.error_code != KafkaError::kTopicAlreadyExists)
-        refused.push_back(std::move(topic));
-  }
+  SLIP_CO_RETURN_IF_ERROR(co_await cluster.Refresh());  // finds the controller
+  Admin admin = checkup.MakeAdmin(cluster);
+  absl::StatusOr<std::vector<CreatableTopicResult>> results = co_await admin.CreateTopics(topics, /*only_check=*/true);
+  admin.Close();
+  if (!results.ok()) co_return results.status();
+  for (CreatableTopicResult& topic : *results)
+    if (topic.error_code != KafkaError::kNone && topic.error_code != KafkaError::kTopicAlreadyExists)
+      refused.push_back(std::move(topic));
   co_return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/describe_acls.h"
+#include "tool/doctor/cluster_checkup.h"
 
 namespace slipstream {
 
@@ -26,7 +27,8 @@ asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::ve
                                            std::vector<AclOperation> operations, TopicRights& rights);
 
 // Asks whether these topics could be created, and adds those that could not.
-asio::awaitable<absl::Status> TryToCreate(ClusterClient& cluster, const std::vector<CreatableTopic>& topics,
+asio::awaitable<absl::Status> TryToCreate(ClusterCheckup& checkup, ClusterClient& cluster,
+                                          const std::vector<CreatableTopic>& topics,
                                           std::vector<CreatableTopicResult>& refused);
 
 // Adds the groups that this client may not read; with `describe`, those that it may not describe.

@@ -4,6 +4,7 @@
 #include <absl/status/status.h>
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,9 +31,11 @@ struct LeaderCheckup {
   absl::Status read;                          // or why it has not responded to a request after that
   std::map<std::string, KafkaError> refused;  // topics that cannot be read
   std::vector<ClockSample> clocks;
+  std::set<std::string> old_formats;  // topics whose oldest or newest record has message format 0 or 1
 };
 
 // Connects to a leader, reads the newest record of each topic, and then waits for new ones for one second.
+// Reads the oldest record too.
 asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, LeaderCheckup& checkup);
 
 }  // namespace slipstream
