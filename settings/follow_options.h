@@ -17,6 +17,7 @@ struct FollowOptions {
   std::string config;            // a properties file
   std::vector<std::string> properties;
   std::string http;  // "" or HOST:PORT of the status page
+  std::vector<std::string> accept_keys;
 };
 
 }  // namespace slipstream

@@ -200,6 +200,7 @@ absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTab
   const bool server_flag = !options.bootstrap_server.empty();
   const std::string& servers = server_flag ? options.bootstrap_server : settings.bootstrap_servers;
   settings.follow.topics = options.topics;
+  settings.follow.accept_keys = options.accept_keys;
   if (options.topics.empty() && !settings.topics.empty()) {
     settings.follow.topics = {settings.topics};
     SLIP_RETURN_IF_ERROR(table.Blame("topics", TopicPatterns::Parse(settings.follow.topics).status()));
