@@ -16,7 +16,9 @@
 #include "tool/end_on_signal.h"
 #include "tool/flag_checks.h"
 #include "tool/output/copy_figures.h"
+#include "tool/output/counted.h"
 #include "tool/output/cpu_seconds.h"
+#include "tool/output/eta.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -67,9 +69,10 @@ void PrintPlan(const RestorePlan& plan, const RestoreCosts& costs, bool json) {
                    {"requests", costs.requests},
                    {"disk_bytes", costs.disk_bytes}});
   } else {
-    PrintTo(stdout, "moment {}: {} topics, {} partitions; {} to download in {} requests, {} on the disk\n",
-            FormatMomentTime(plan.summary.time), plan.source.topics.size(), RestoredPartitionsOf(plan),
-            HumanBytes(static_cast<double>(costs.download_bytes)), costs.requests,
+    PrintTo(stdout, "moment {}: {}, {}; {} to download in {}, {} on the disk\n", FormatMomentTime(plan.summary.time),
+            Counted(plan.source.topics.size(), "topic", "topics"),
+            Counted(RestoredPartitionsOf(plan), "partition", "partitions"),
+            HumanBytes(static_cast<double>(costs.download_bytes)), Counted(costs.requests, "request", "requests"),
             HumanBytes(static_cast<double>(costs.disk_bytes)));
   }
   std::fflush(stdout);
@@ -158,7 +161,7 @@ void PrintRestored(const RestoreResult& result, const RestorePlan& plan, const R
                    {"cpu_seconds", totals.cpu_seconds}});
     return;
   }
-  PrintTo(stdout, "{}\n{} groups", DescribeTotals(outcome, totals), result.groups);
+  PrintTo(stdout, "{}\n{}", DescribeTotals(outcome, totals), Counted(result.groups, "group", "groups"));
   if (result.committed + result.aborted > 0)
     PrintTo(stdout, "; open transactions got {} commit and {} abort markers", result.committed, result.aborted);
   PrintTo(stdout, "\n");
@@ -172,16 +175,16 @@ void PrintRestored(const RestoreResult& result, const RestorePlan& plan, const R
 absl::Status RestorePlanned(const OpenedBackup& backup, const RestorePlan& plan, const RestoreCosts& costs,
                             const TopicPatterns& groups, const RestoreFlags& flags) {
   CopyRates rates;
+  EtaEstimator eta;
   int printed_seconds = 0;
   const auto on_progress = [&](uint64_t bytes) {
     if (flags.backup.format == "json" || rates.seconds() < printed_seconds + 1) return;
     printed_seconds = static_cast<int>(rates.seconds());
-    PrintText(
-        stdout,
-        absl::StrCat(HumanBytes(static_cast<double>(bytes)), " of ", HumanBytes(static_cast<double>(costs.disk_bytes)),
-                     ", ", HumanBytes(rates.Next(bytes, 0).bytes), "/s\n"),
-        Importance::kProgress);
-    std::fflush(stdout);
+    eta.Add(bytes, std::chrono::steady_clock::now());
+    const int64_t left = static_cast<int64_t>(costs.disk_bytes) - static_cast<int64_t>(bytes);
+    PrintProgressLine(absl::StrCat(HumanBytes(static_cast<double>(bytes)), " of ",
+                                   HumanBytes(static_cast<double>(costs.disk_bytes)), ", ",
+                                   HumanBytes(rates.Next(bytes, 0).bytes), "/s", EtaSuffix(eta.SecondsFor(left))));
   };
   const EndOnSignal signals([] {});  // the log dir is marked as unfinished
   const absl::StatusOr<RestoreResult> result = Restore(

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 
 namespace slipstream {
@@ -39,9 +40,10 @@ std::string DescribeTotals(absl::string_view outcome, const CopyTotals& totals) 
   const double gigabytes = bytes / 1e9;
   const std::string per_gigabyte =
       gigabytes < 0.01 ? "" : fmt::format(" ({:.2f} per GB)", totals.cpu_seconds / gigabytes);
-  return fmt::format("{}: {}, {} records of {} partitions in {:.2f} s, {}/s, {:.2f} CPU-seconds{}",
-                     std::string(outcome), HumanBytes(bytes), totals.records, totals.partitions, totals.seconds,
-                     HumanBytes(bytes / totals.seconds), totals.cpu_seconds, per_gigabyte);
+  return fmt::format("{}: {}, {} of {} in {:.2f} s, {}/s, {:.2f} CPU-seconds{}", std::string(outcome),
+                     HumanBytes(bytes), CountedAtTerminal(totals.records, "record", "records"),
+                     PartitionsAtTerminal(totals.partitions), totals.seconds, HumanBytes(bytes / totals.seconds),
+                     totals.cpu_seconds, per_gigabyte);
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-// The figures that `follow` and `mirror` print of a run.
+// The figures that the copying commands print of a run.
 #pragma once
 
 #include <absl/strings/string_view.h>

@@ -2,9 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <atomic>
+#include <limits>
 #include <memory>
 
 #include "tool/output/log_lines.h"
@@ -18,6 +21,9 @@ struct Readers {
   std::shared_ptr<OutputThread> out, err;  // the same one if both streams lead to the same place: it keeps their order
 };
 Readers readers;  // empty: printing waits
+
+constexpr char kEraseLine[] = "\r\x1b[K";
+std::atomic<bool> live_line_is_shown = false;
 
 bool LeadToTheSamePlace() {
   struct stat out {
@@ -34,10 +40,7 @@ void ReportDropped(OutputThread& reader, absl::string_view name, bool at_end) {
   PrintLogLine({.text = text}, Importance::kResult);
 }
 
-}  // namespace
-
-void PrintText(std::FILE* stream, std::string text, Importance importance) {
-  if (text.empty()) return;
+void SendToReader(std::FILE* stream, std::string text, Importance importance) {
   const std::shared_ptr<OutputThread>& reader = stream == stdout ? readers.out : readers.err;
   if (reader == nullptr) {
     (void)std::fwrite(text.data(), 1, text.size(), stream);
@@ -48,6 +51,35 @@ void PrintText(std::FILE* stream, std::string text, Importance importance) {
   reader->Add(::fileno(stream), std::move(text), importance);
 }
 
+void EraseLiveLine(Importance importance) {
+  if (!live_line_is_shown.exchange(false)) return;
+  SendToReader(stdout, kEraseLine, importance);
+  std::fflush(stdout);
+}
+
+}  // namespace
+
+void PrintText(std::FILE* stream, std::string text, Importance importance) {
+  if (text.empty()) return;
+  EraseLiveLine(importance);
+  SendToReader(stream, std::move(text), importance);
+}
+
+std::optional<size_t> LiveLineWidth() {
+  winsize size{};
+  if (::ioctl(::fileno(stdout), TIOCGWINSZ, &size) != 0) return std::nullopt;
+  if (size.ws_col == 0) return std::numeric_limits<size_t>::max();  // the terminal does not know its size
+  return size_t{size.ws_col} - 1;  // some terminals wrap as soon as the last column is written
+}
+
+void PrintProgressLine(absl::string_view line) {
+  const std::optional<size_t> width = LiveLineWidth();
+  SendToReader(stdout, width ? absl::StrCat(kEraseLine, line.substr(0, *width)) : absl::StrCat(line, "\n"),
+               Importance::kProgress);
+  live_line_is_shown = width.has_value();
+  std::fflush(stdout);
+}
+
 void PrintInBackground() {
   std::fflush(stdout);
   readers.out = std::make_shared<OutputThread>(kBytesKeptMax);
@@ -55,6 +87,7 @@ void PrintInBackground() {
 }
 
 void FinishPrinting(std::optional<std::chrono::milliseconds> patience) {
+  EraseLiveLine(Importance::kResult);
   if (readers.out == nullptr) return;
   const auto all_is_written = [](std::chrono::milliseconds at_most) {
     const auto end = std::chrono::steady_clock::now() + at_most;

@@ -24,8 +24,15 @@ void PrintTo(std::FILE* stream, fmt::format_string<Args...> format, Args&&... ar
   PrintText(stream, fmt::format(format, std::forward<Args>(args)...), Importance::kResult);
 }
 
-// Prints a line on stderr: an error, or trouble that the run survives. --log-format says how; see tool/output/log_lines.h.
+// Prints a line on stderr: an error, or trouble that the run survives. --log-format says how; see
+// tool/output/log_lines.h.
 void PrintTrouble(absl::string_view line);
+
+// Returns how many characters fit on a live line. nullopt: stdout is not a terminal.
+std::optional<size_t> LiveLineWidth();
+// Prints a line of progress on stdout. At a terminal it is a live line: it is shortened to fit, and the next text on
+// stdout or stderr replaces it.
+void PrintProgressLine(absl::string_view line);
 
 // From now on nobody who prints waits for a reader. What a reader does not take is kept, up to a limit; then progress
 // is dropped, and a line on stderr says how much. For commands that do more than to print, before there are other

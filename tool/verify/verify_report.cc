@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -11,6 +10,7 @@
 
 #include "settings/printable.h"
 #include "tool/exit_code.h"
+#include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -23,15 +23,15 @@ constexpr std::chrono::milliseconds kInterval{200};
 
 void PrintLaterStarts(absl::string_view side, size_t partitions) {
   if (partitions == 0) return;
-  PrintTo(stdout, "{} partitions begin later in {} than in the other: compared from there\n", partitions,
-          std::string(side));
+  PrintTo(stdout, "{} later in {} than in the other: compared from there\n",
+          CountedAtTerminal(partitions, "partition begins", "partitions begin"), std::string(side));
 }
 
 }  // namespace
 
 VerifyReport::VerifyReport(bool json)
     : json_(json),
-      live_(!json && ::isatty(STDOUT_FILENO) == 1),
+      live_(!json && LiveLineWidth().has_value()),
       print_at_(started_ + kInterval),
       look_again_at_(kBytesPerLook) {}
 
@@ -94,17 +94,9 @@ void VerifyReport::PrintLive(const TopicPartition& partition) {
   const auto now = std::chrono::steady_clock::now();
   if (now < print_at_ || ReaderIsBehind(stdout)) return;
   print_at_ = now + kInterval;
-  PrintTo(stdout, "\r\x1b[K{}: {} of {} partitions compared, {}, {}/s", partition.ToString(), partitions_,
-          partitions_total_, HumanBytes(static_cast<double>(bytes_)),
-          HumanBytes(static_cast<double>(bytes_) / Seconds()));
-  std::fflush(stdout);
-  line_open_ = true;
-}
-
-void VerifyReport::ClearLive() {
-  if (!std::exchange(line_open_, false)) return;
-  PrintTo(stdout, "\r\x1b[K");
-  std::fflush(stdout);
+  PrintProgressLine(fmt::format("{}: {} of {} compared, {}, {}/s", partition.ToString(), partitions_,
+                                PartitionsAtTerminal(partitions_total_), HumanBytes(static_cast<double>(bytes_)),
+                                HumanBytes(static_cast<double>(bytes_) / Seconds())));
 }
 
 void VerifyReport::AddDifference(const Difference& difference) {
@@ -113,7 +105,6 @@ void VerifyReport::AddDifference(const Difference& difference) {
   const std::string text = difference.Describe();
   if (differences_++ == 0)
     first_difference_ = MarkReported(WithExitCode(absl::DataLossError(text), ExitCode::kDivergence));
-  ClearLive();
   PrintTrouble(text);
   if (!json_) return;
   const auto value = [](const std::string& side) { return side.empty() ? nlohmann::json() : nlohmann::json(side); };
@@ -133,7 +124,6 @@ void VerifyReport::AddDifference(const Difference& difference) {
 void VerifyReport::Finish(absl::string_view outcome) {
   const std::lock_guard guard(mutex_);
   if (std::exchange(finished_, true)) return;
-  ClearLive();
   PrintTotals(std::string(outcome));
   if (!json_) PrintNotes();
   std::fflush(stdout);
@@ -142,9 +132,9 @@ void VerifyReport::Finish(absl::string_view outcome) {
 void VerifyReport::PrintTotals(const std::string& outcome) const {
   if (!json_) {
     const bool without_batches = batches_ == 0 && records_ > 0;  // see CountRecords
-    PrintTo(stdout, "compared {} partitions, {}{} records, {}: {}\n", partitions_,
-            without_batches ? "" : absl::StrCat(batches_, " batches, "), records_,
-            HumanBytes(static_cast<double>(bytes_)), outcome);
+    PrintTo(stdout, "compared {}, {}{}, {}: {}\n", PartitionsAtTerminal(partitions_),
+            without_batches ? "" : CountedAtTerminal(batches_, "batch", "batches") + ", ",
+            CountedAtTerminal(records_, "record", "records"), HumanBytes(static_cast<double>(bytes_)), outcome);
     return;
   }
   PrintJsonLine({{"type", "end"},
@@ -171,8 +161,8 @@ void VerifyReport::PrintNotes() const {
   PrintLaterStarts("B", begin_later_in_b_);
   for (const auto& [side, behind] : {std::pair("A", behind_in_a_), std::pair("B", behind_in_b_)}) {
     if (behind.partitions == 0) continue;
-    PrintTo(stdout, "{} is behind in {} partitions, by {} offsets in all; {} by {}\n", side, behind.partitions,
-            behind.lag, behind.furthest.ToString(), behind.lag_max);
+    PrintTo(stdout, "{} is behind in {}, by {} in all; {} by {}\n", side, PartitionsAtTerminal(behind.partitions),
+            CountedAtTerminal(behind.lag, "offset", "offsets"), behind.furthest.ToString(), behind.lag_max);
   }
   if (!left_out_.empty())
     PrintTo(stdout, "left out, as only one side has these internal topics: {}\n",

@@ -53,7 +53,6 @@ class VerifyReport {
     TopicPartition furthest;
   };
   void PrintLive(const TopicPartition& partition);
-  void ClearLive();
   void PrintTotals(const std::string& outcome) const;
   void PrintNotes() const;
   double Seconds() const;
@@ -72,7 +71,7 @@ class VerifyReport {
   std::vector<std::string> left_out_;  // internal topics
   std::chrono::steady_clock::time_point print_at_;
   int64_t look_again_at_;  // bytes
-  bool line_open_ = false, finished_ = false;
+  bool finished_ = false;
 };
 
 }  // namespace slipstream

@@ -1,0 +1,30 @@
+// Counts as text for the user.
+#pragma once
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/string_view.h>
+
+#include <string>
+
+#include "tool/output/print.h"
+
+namespace slipstream {
+
+// Returns "1 batch" or "2 batches".
+template <typename Number>
+std::string Counted(Number count, absl::string_view one, absl::string_view several) {
+  return absl::StrCat(count, " ", count == 1 ? one : several);
+}
+
+// Counted, for phrases on stdout that scripts match: outside a terminal it always uses the plural.
+template <typename Number>
+std::string CountedAtTerminal(Number count, absl::string_view one, absl::string_view several) {
+  return Counted(count, LiveLineWidth() ? one : several, several);
+}
+
+template <typename Number>
+std::string PartitionsAtTerminal(Number count) {
+  return CountedAtTerminal(count, "partition", "partitions");
+}
+
+}  // namespace slipstream
