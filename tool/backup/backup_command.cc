@@ -2,7 +2,6 @@
 
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
-#include <fmt/core.h>
 
 #include <boost/asio/signal_set.hpp>
 
@@ -11,18 +10,15 @@
 #include <utility>
 
 #include "backup/backup.h"
-#include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
-#include "tool/follow/follow_progress.h"
 #include "tool/http/status_server.h"
-#include "tool/output/cpu_seconds.h"
-#include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
 #include "tool/status/backup_status.h"
+#include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -30,23 +26,18 @@
 namespace slipstream {
 namespace {
 
-nlohmann::json NewestToJson(const BackupTotals& totals) {
-  return totals.newest ? nlohmann::json(JsonMomentTime(totals.newest->time)) : nlohmann::json();
-}
-
 // One run of the command.
 class BackupRun {
  public:
   BackupRun(const BackupFlags& flags, const BackupSettings& settings, ObjectStore& store, std::atomic<bool>& abort)
       : flags_(flags),
         settings_(settings),
-        json_(flags.format == "json"),
-        notices_(json_, 0),
+        progress_(flags.format == "json"),
         signals_(io_, SIGINT, SIGTERM),
         tick_(io_),
         time_limit_(io_),
         backup_(
-            io_, settings.backup, store, abort, [this](const FollowNotice& notice) { notices_.Notice(notice); },
+            io_, settings.backup, store, abort, [this](const FollowNotice& notice) { progress_.Notice(notice); },
             [this](const PruneResult& pruned) { PrintPrune(pruned); }),
         status_(DescribeClusters("", settings.backup.bootstrap), backup_, store) {
     AddHangup(signals_);
@@ -65,7 +56,8 @@ class BackupRun {
     const bool until_caught_up = !flags_.until.empty();
     const absl::Status result = RunMain(io_, backup_.Run(until_caught_up));
     if (!backup_.started() && !result.ok()) return CannotStart(result);
-    if (backup_.started()) PrintEnd(backup_.caught_up() ? "caught up" : result.ok() ? "stopped" : "failed");
+    if (backup_.started())
+      progress_.Finish(status_.Summary(), backup_.caught_up() ? "caught up" : result.ok() ? "stopped" : "failed");
     if (absl::IsOutOfRange(result)) return WithExitCode(result, ExitCode::kGap);
     if (!result.ok() || !until_caught_up || backup_.caught_up()) return result;
     return timed_out_.ok() ? absl::CancelledError("interrupted before the backup was caught up") : timed_out_;
@@ -92,68 +84,22 @@ class BackupRun {
     tick_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
       if (backup_.started() && !std::exchange(ready_, true)) TellSystemd("READY=1");
-      if (backup_.started()) PrintProgress();
+      if (backup_.started()) progress_.Print(status_.Summary());
       PrintEverySecond();
     });
   }
 
-  void PrintProgress() {
-    const BackupTotals totals = backup_.Totals();
-    const CopyRates::PerSecond rates = rates_.Next(totals.bytes, totals.records);
-    const std::optional<int64_t> lag = status_.Copied()->lag;
-    if (json_) {
-      PrintJsonLine({{"type", "progress"},
-                     {"bytes", totals.bytes},
-                     {"records", totals.records},
-                     {"bytes_per_second", rates.bytes},
-                     {"records_per_second", rates.records},
-                     {"partitions", totals.partitions},
-                     {"lag", lag ? nlohmann::json(*lag) : nlohmann::json()},
-                     {"spool_bytes", totals.spool_bytes},
-                     {"newest_moment", NewestToJson(totals)}},
-                    Importance::kProgress);
-    } else {
-      const std::string line =
-          fmt::format("{}/s, {:.0f} records/s, {} partitions, lag {}, newest moment {}", HumanBytes(rates.bytes),
-                      rates.records, totals.partitions, HumanLag(lag.value_or(0), lag ? 0 : 1),
-                      totals.newest ? FormatMomentTime(totals.newest->time) : "none yet");
-      PrintText(stdout, line + "\n", Importance::kProgress);
-      TellSystemd("STATUS=" + line);
-    }
-    std::fflush(stdout);
-  }
-
   // On stderr, because a service and a nightly job discard stdout.
   void PrintPrune(const PruneResult& pruned) const {
-    if (json_) PrintJsonLine(PruneToJson(pruned, "prune", /*dry_run=*/false));
+    if (progress_.prints_json()) PrintJsonLine(PruneToJson(pruned, "prune", /*dry_run=*/false));
     for (const std::string& line : DescribePrune(pruned, /*dry_run=*/false))
       PrintLogLine({.text = absl::StrCat("prune ", line), .level = LogLevel::kInfo});
     WarnOfHeldMoments(pruned);
   }
 
-  void PrintEnd(const std::string& outcome) {
-    const BackupTotals totals = backup_.Totals();
-    const CopyTotals copied{totals.bytes, totals.records, totals.partitions, rates_.seconds(), CpuSeconds()};
-    if (json_) {
-      PrintJsonLine({{"type", "end"},
-                     {"outcome", outcome},
-                     {"bytes", copied.bytes},
-                     {"records", copied.records},
-                     {"partitions", copied.partitions},
-                     {"seconds", copied.seconds},
-                     {"cpu_seconds", copied.cpu_seconds},
-                     {"newest_moment", NewestToJson(totals)}});
-      return;
-    }
-    if (totals.newest) PrintTo(stdout, "newest moment: {}\n", FormatMomentTime(totals.newest->time));
-    PrintTo(stdout, "{}\n", DescribeTotals(outcome, copied));
-  }
-
   const BackupFlags& flags_;
   const BackupSettings& settings_;
-  const bool json_;
-  FollowProgress notices_;
-  CopyRates rates_;
+  ProgressPrinter progress_;
   asio::io_context io_{1};
   asio::signal_set signals_;
   asio::steady_timer tick_, time_limit_;

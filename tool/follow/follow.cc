@@ -22,13 +22,14 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/follow/description_keeper.h"
-#include "tool/follow/follow_progress.h"
+#include "tool/follow/follow_details.h"
 #include "tool/http/status_server.h"
 #include "tool/loading_watch.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
 #include "tool/status/follow_status.h"
+#include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -51,7 +52,7 @@ class FollowRun {
         quota_(DescribeQuota(settings)),
         values_(settings.values),
         limits_(limits),
-        progress_(options.format == "json", settings.progress_partitions_max),
+        progress_(options.format == "json"),
         signals_(io_, SIGINT, SIGTERM),
         reload_signal_(io_),
         tick_(io_) {
@@ -114,10 +115,8 @@ class FollowRun {
     });
     if (!follower.ok()) return WithExitCode(follower.status(), ExitCode::kUsage);
     follower_ = *std::move(follower);
-    if (http_ != nullptr) {
-      status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_);
-      SLIP_RETURN_IF_ERROR(http_->Start(*status_));
-    }
+    status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_);
+    if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(*status_));
     OnSignal([this] {
       TellSystemd("STOPPING=1");
       keeper_->Close();
@@ -130,7 +129,7 @@ class FollowRun {
     absl::Status result = RunMain(io_, Follow());
     if (!follower_->started() && !result.ok()) return CannotStart(result);
     const bool caught_up = until_caught_up_ && follower_->CaughtUp();
-    progress_.Finish(follower_->Snapshot(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");
+    progress_.Finish(status_->Summary(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");
     if (result.ok() && !follower_->CaughtUp()) return timed_out_.ok() ? Interrupted() : timed_out_;
     if (!timed_out_.ok() && !result.ok())
       progress_.Notice({.severity = NoticeSeverity::kError, .text = std::string(timed_out_.message())});
@@ -234,6 +233,13 @@ class FollowRun {
     return lagging;
   }
 
+  void PrintProgress() {
+    const RunStatus status = status_->Summary();
+    nlohmann::json details;
+    if (progress_.prints_json()) details = FollowDetails(*follower_, settings_.progress_partitions_max);
+    progress_.Print(status, std::move(details));
+  }
+
   // Checks every 20 ms whether the copy has caught up, so that a short run ends at once, and prints at the interval.
   asio::awaitable<void> Watch() {
     constexpr std::chrono::milliseconds kLook{20};
@@ -252,14 +258,14 @@ class FollowRun {
         timed_out_ = NotCaughtUp(options_.timeout, Lagging());
         follower_->Stop();
       }
-      if (status_ != nullptr && now >= note_at) {
+      if (http_ != nullptr && now >= note_at) {
         status_->NoteChanges();
         note_at = now + std::chrono::seconds(1);
       }
       if (now < print_at) continue;
       // Skips lines that were due while the thread was busy.
       while (print_at <= now) print_at += interval_;
-      progress_.Print(*follower_);
+      PrintProgress();
     }
   }
 
@@ -277,14 +283,14 @@ class FollowRun {
   bool settings_trouble_ = false;              // the last reload failed
   bool ready_ = false;                         // systemd knows that partitions are copied
   FollowLimits& limits_;
-  FollowProgress progress_;
+  ProgressPrinter progress_;
   asio::io_context io_{1};
   asio::signal_set signals_, reload_signal_;
   asio::steady_timer tick_;
   std::unique_ptr<TopicFollower> follower_;
   std::unique_ptr<DescriptionKeeper> keeper_;
-  std::unique_ptr<FollowStatus> status_;  // nullptr: no --http
-  std::unique_ptr<StatusServer> http_;
+  std::unique_ptr<FollowStatus> status_;
+  std::unique_ptr<StatusServer> http_;  // nullptr: no --http
 };
 
 }  // namespace

@@ -62,9 +62,11 @@ absl::Status StatusServer::Start(StatusSource& source) {
 }
 
 void StatusServer::KeepHistory() {
-  const std::optional<CopyState> copied = source_->Copied();
-  if (!copied) return;
-  history_.Add(*copied, std::chrono::steady_clock::now());
+  const RunStatus status = source_->Summary();
+  if (!status.has_source) return;
+  const auto now = std::chrono::steady_clock::now();
+  history_.Add(CopyStateOf(status.bytes, status.counts.lag, status.counts.lag_unknown), now);
+  eta_.Add(status.records, now);
   tick_.expires_after(RunHistory::kInterval);
   tick_.async_wait([this](const boost::system::error_code& error) {
     if (!error) KeepHistory();
@@ -81,6 +83,7 @@ HttpResponse StatusServer::Handle(const HttpRequest& request) {
     if (request.path == "/") return {.content_type = "text/html; charset=utf-8", .body = std::string(StatusPage())};
     RunStatus status = source_->Status();
     status.history = history_.samples();
+    status.eta_seconds = eta_.SecondsFor(status.counts.lag);
     return {.content_type = kJson, .body = StatusJson(status, std::chrono::system_clock::now())};
   }
   if (request.path == "/pause" || request.path == "/resume") {

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "tool/http/http_server.h"
+#include "tool/output/eta.h"
 #include "tool/status/run_history.h"
 #include "tool/status/run_status.h"
 
@@ -39,6 +40,7 @@ class StatusServer {
   const std::string host_;  // as --http names it
   StatusSource* source_ = nullptr;
   RunHistory history_;
+  EtaEstimator eta_;
   asio::steady_timer tick_;
 };
 

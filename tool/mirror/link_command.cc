@@ -16,10 +16,10 @@
 #include "tool/broker/broker_run.h"
 #include "tool/exit_code.h"
 #include "tool/mirror/link_control.h"
-#include "tool/mirror/mirror_progress.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
 #include "tool/status/link_status.h"
+#include "tool/status/progress_printer.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -74,7 +74,7 @@ class LinkTask final : public BrokerTask {
     // The command uses partitions, which are closed after this.
     InterruptibleSleep pause(parts_->io.get_executor());
     while (is_promoting_) co_await pause.For(std::chrono::milliseconds(10));
-    progress_.Finish(link_->Totals(), result.ok() ? "stopped" : "failed");
+    progress_.Finish(status_->Summary(), result.ok() ? "stopped" : "failed");
     co_return result.ok() || absl::IsCancelled(result) ? absl::OkStatus() : CannotStart(result);
   }
 
@@ -119,14 +119,14 @@ class LinkTask final : public BrokerTask {
     tick_->expires_after(std::chrono::seconds(1));
     tick_->async_wait([this](const boost::system::error_code& error) {
       if (error || stopped_) return;
-      progress_.Print(link_->Totals());
+      progress_.Print(status_->Summary());
       PrintEverySecond();
     });
   }
 
   const LinkConfig config_;
   const BrokerId self_;
-  MirrorProgress progress_;
+  ProgressPrinter progress_;
   LinkedTopics linked_;
   std::optional<LinkParts> parts_;
   std::optional<LinkCluster> cluster_;

@@ -21,12 +21,13 @@
 #include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
 #include "tool/mirror/link_command.h"
-#include "tool/mirror/mirror_progress.h"
+#include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
 #include "tool/status/mirror_status.h"
+#include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/time_limit.h"
@@ -136,12 +137,12 @@ class MirrorRun {
                      });
     }
     io_.run();
-    const MirrorTotals totals = Totals();
-    const bool started = totals.partitions > 0;
+    const RunStatus end = status_.Summary();
+    const bool started = end.counts.partitions > 0;
     if (interrupted_ && !started) return until_caught_up_ ? absl::CancelledError("interrupted") : absl::OkStatus();
     ReportFailedGroups();
     if (started)
-      progress_.Finish(totals, !result.ok() ? "failed" : interrupted_ || !timed_out_.ok() ? "stopped" : "caught up");
+      progress_.Finish(end, !result.ok() ? "failed" : interrupted_ || !timed_out_.ok() ? "stopped" : "caught up");
     if (!timed_out_.ok() && result.ok()) return timed_out_;
     if (!timed_out_.ok())
       progress_.Notice({.severity = NoticeSeverity::kError, .text = std::string(timed_out_.message())});
@@ -182,14 +183,8 @@ class MirrorRun {
                                : topic.target_partitions < topic.partitions
                                    ? absl::StrCat("has ", topic.target_partitions, ", would get more")
                                    : "is there";
-    PrintTo(stdout, "{}{} ({} partitions) -> {} ({})\n", flow.empty() ? "" : flow + ": ", topic.source,
-            topic.partitions, topic.target, change);
-  }
-
-  MirrorTotals Totals() const {
-    MirrorTotals all;
-    for (const NamedMirror& each : mirrors_) all += each.mirror->Totals();
-    return all;
+    PrintTo(stdout, "{}{} ({}) -> {} ({})\n", flow.empty() ? "" : flow + ": ", topic.source,
+            PartitionsAtTerminal(topic.partitions), topic.target, change);
   }
 
   // At the end of a run that somebody may take for a complete one.
@@ -258,15 +253,8 @@ class MirrorRun {
     time_limit_.expires_after(TimeLimit(flags_.timeout));
     time_limit_.async_wait([this](const boost::system::error_code& error) {
       if (error || std::ranges::all_of(mirrors_, [](const auto& each) { return each.mirror->is_ending(); })) return;
-      std::vector<LaggingPartition> lagging;
-      for (const NamedMirror& each : mirrors_) {
-        for (const auto& [name, partition] : each.mirror->partitions()) {
-          if (!partition->is_copied_here() || partition->caught_up()) continue;
-          const std::optional<int64_t> lag = partition->knows_lag() ? std::optional(partition->lag()) : std::nullopt;
-          lagging.push_back({.name = name.ToString(), .lag = lag, .state = std::string(NameOf(partition->state()))});
-        }
-      }
-      if (lagging.empty() && Totals().partitions > 0)
+      std::vector<LaggingPartition> lagging = status_.Lagging();
+      if (lagging.empty() && status_.Summary().counts.partitions > 0)
         lagging.push_back({.name = "copying the offsets of groups", .lag = std::nullopt, .state = "not done"});
       timed_out_ = NotCaughtUp(flags_.timeout, std::move(lagging));
       for (const NamedMirror& each : mirrors_) each.mirror->Stop();
@@ -291,7 +279,7 @@ class MirrorRun {
         ready_ = true;
         TellSystemd("READY=1");
       }
-      progress_.Print(Totals());
+      progress_.Print(status_.Summary());
       PrintEverySecond();
     });
   }
@@ -300,7 +288,7 @@ class MirrorRun {
   const bool until_caught_up_, json_;
   const std::string http_setting_;  // the file's; --http wins over it
   const std::string http_address_;  // "": none
-  MirrorProgress progress_;
+  ProgressPrinter progress_;
   asio::io_context io_{1};
   asio::signal_set signals_, reload_signal_;
   asio::steady_timer tick_, time_limit_;

@@ -12,8 +12,25 @@ std::optional<int64_t> BackupLagOf(const SourcePartition& partition) {
   return std::max<int64_t>(partition.high_watermark - partition.tail.end, 0);
 }
 
+bool BackupHasFailed(const SourcePartition& partition) {
+  return !partition.trouble.ok() && !MayPass(partition.trouble);
+}
+
+CopyCounts BackupCountsOf(const SourcePartitions& partitions, const BackupTotals& totals) {
+  CopyCounts counts{.partitions = totals.partitions};
+  for (const auto& [name, partition] : partitions) {
+    const std::optional<int64_t> lag = BackupLagOf(*partition);
+    const bool is_copied = partition->trouble.ok() && !totals.store_is_stalled;
+    counts.caught_up += is_copied && lag == 0 && !IsInternalTopic(name.topic) ? 1 : 0;
+    counts.failed += BackupHasFailed(*partition) ? 1 : 0;
+    counts.lag += lag.value_or(0);
+    counts.lag_unknown += lag ? 0 : 1;
+  }
+  return counts;
+}
+
 PartitionStatus BackupStatusOf(const SourcePartition& partition) {
-  const bool has_failed = !partition.trouble.ok() && !MayPass(partition.trouble);
+  const bool has_failed = BackupHasFailed(partition);
   const bool awaits_leader = !has_failed && (!partition.trouble.ok() || partition.high_watermark < Offset{0});
   PartitionStatus status{.partition = partition.name};
   status.state = NameOf(has_failed      ? PartitionState::kFailed
@@ -35,18 +52,25 @@ PartitionStatus BackupStatusOf(const SourcePartition& partition) {
 }  // namespace
 
 RunStatus BackupStatus::Status() {
-  const BackupTotals totals = backup_.Totals();
-  RunStatus status{.command = "backup", .started = started_, .bytes = totals.bytes, .records = totals.records};
+  RunStatus status = Summary();
   status.clusters = {clusters_};
   for (const auto& [name, partition] : backup_.partitions())
     if (!IsInternalTopic(name.topic) || !partition->trouble.ok())
       status.partitions.push_back(BackupStatusOf(*partition));
+  if (!backup_.Totals().store_is_stalled) return status;
   for (PartitionStatus& partition : status.partitions) {
-    if (!totals.store_is_stalled || partition.severity != NoticeSeverity::kInfo) continue;
+    if (partition.severity != NoticeSeverity::kInfo) continue;
     partition.state = NameOf(PartitionState::kDelayed);
     partition.severity = NoticeSeverity::kWarning;
     partition.reason = "the store fails or does not respond";
   }
+  return status;
+}
+
+RunStatus BackupStatus::Summary() const {
+  const BackupTotals totals = backup_.Totals();
+  RunStatus status{.command = "backup", .started = started_, .bytes = totals.bytes, .records = totals.records};
+  status.counts = BackupCountsOf(backup_.partitions(), totals);
   BackupFigures& figures =
       status.backup.emplace(BackupFigures{.spool_bytes = totals.spool_bytes, .moments_held = totals.moments_held});
   figures.age_seconds = std::chrono::duration<double>(std::chrono::system_clock::now() - started_).count();
@@ -55,17 +79,6 @@ RunStatus BackupStatus::Status() {
   figures.age_seconds = std::max(std::chrono::duration<double>(store_.Now() - *figures.newest_moment).count(), 0.0);
   figures.partitions_lacking = totals.newest->partitions_lacking;
   return status;
-}
-
-std::optional<CopyState> BackupStatus::Copied() const {
-  int64_t lag = 0;
-  size_t lag_unknown = 0;
-  for (const auto& [name, partition] : backup_.partitions()) {
-    const std::optional<int64_t> of_partition = BackupLagOf(*partition);
-    lag += of_partition.value_or(0);
-    lag_unknown += of_partition ? 0 : 1;
-  }
-  return CopyStateOf(backup_.Totals().bytes, lag, lag_unknown);
 }
 
 }  // namespace slipstream

@@ -17,7 +17,7 @@ class BackupStatus final : public StatusSource {
   }
 
   RunStatus Status() override;
-  std::optional<CopyState> Copied() const override;
+  RunStatus Summary() const override;
 
  private:
   CopiedClusters clusters_;

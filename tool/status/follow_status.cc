@@ -56,16 +56,28 @@ void FollowStatus::NoteStates(const std::vector<PartitionSnapshot>& partitions,
   seen_ = std::move(followed);
 }
 
-std::optional<CopyState> FollowStatus::Copied() const {
-  const FollowSnapshot totals = follower_.Snapshot();
-  return CopyStateOf(totals.bytes, totals.lag, totals.lag_unknown);
+RunStatus FollowStatus::Summary() const {
+  const FollowSnapshot now = follower_.Snapshot();
+  return {.command = "follow",
+          .started = started_,
+          .bytes = now.bytes,
+          .records = now.records,
+          .counts = {.partitions = now.partitions,
+                     .caught_up = now.caught_up,
+                     .failed = now.failed,
+                     .lag = now.lag,
+                     .lag_unknown = now.lag_unknown},
+          .follow = FollowFigures{.awaiting_leader = now.awaiting_leader,
+                                  .delayed = now.delayed,
+                                  .moving = now.moving,
+                                  .truncations = now.truncations,
+                                  .truncated_offsets = now.truncated_offsets}};
 }
 
 RunStatus FollowStatus::Status() {
   const auto now = std::chrono::system_clock::now();
-  const FollowSnapshot totals = follower_.Snapshot();
   const FollowMetrics metrics = follower_.Metrics();
-  RunStatus status{.command = "follow", .started = started_, .bytes = totals.bytes, .records = totals.records};
+  RunStatus status = Summary();
   status.clusters = {clusters_};
   status.gauges = {
       {"kafka_server_replicafetchermanager_maxlag", static_cast<double>(metrics.fetchers.max_lag)},
@@ -76,7 +88,7 @@ RunStatus FollowStatus::Status() {
   const std::vector<PartitionSnapshot> partitions = follower_.PartitionSnapshots();
   NoteStates(partitions, now);
   // Of single partitions it is not known what was copied.
-  const CopiedPart copied{.bytes = totals.bytes, .records = totals.records};
+  const CopiedPart copied{.bytes = status.bytes, .records = status.records};
   status.partitions.reserve(partitions.size());
   for (const PartitionSnapshot& partition : partitions) {
     const Seen& seen = seen_.at(partition.partition);

@@ -20,7 +20,7 @@ class FollowStatus final : public StatusSource {
       : clusters_(std::move(clusters)), follower_(follower) {}
 
   RunStatus Status() override;
-  std::optional<CopyState> Copied() const override;
+  RunStatus Summary() const override;
   // Notes the reason of a partition's trouble, or its end.
   void Note(const FollowNotice& notice);
   // Notes which partitions changed their state, or fell behind. Call it about once a second: that is how exact their

@@ -28,10 +28,14 @@ void AddSilence(TimePoint last, TimePoint now, const std::string& known, Partiti
   status.lag_seconds = std::nullopt;
 }
 
+bool FailsBySilence(const LinkedPartition& linked, TimePoint listening_since, TimePoint now) {
+  return !linked.copy.needs_help() && now - linked.heard_at.value_or(listening_since) > kSilenceMax;
+}
+
 }  // namespace
 
-void AddSourceStatus(const LinkedPartition& copy, TimePoint listening_since, TimePoint now, PartitionStatus& status) {
-  const PartitionStatus of_copy = StatusOf(copy.copy, now);
+void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, TimePoint now, PartitionStatus& status) {
+  const PartitionStatus of_copy = StatusOf(linked.copy, now);
   status.awaits_leader = of_copy.awaits_leader;
   status.source_offset = of_copy.source_offset;
   status.lag = of_copy.lag;
@@ -44,31 +48,36 @@ void AddSourceStatus(const LinkedPartition& copy, TimePoint listening_since, Tim
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
   status.since = of_copy.since;
-  if (copy.copy.needs_help()) {
+  if (linked.copy.needs_help()) {
     status.state = of_copy.state;
     return;
   }
   const std::string known =
-      copy.heard_end ? absl::StrCat(", when the target lacked ", copy.lag_when_heard(), " records") : "";
-  AddSilence(copy.heard_at.value_or(listening_since), now, known, status);
+      linked.heard_end ? absl::StrCat(", when the target lacked ", linked.lag_when_heard(), " records") : "";
+  AddSilence(linked.heard_at.value_or(listening_since), now, known, status);
 }
 
-std::optional<CopyState> LinkStatus::Copied() const {
+RunStatus LinkStatus::Summary() const {
   const MirrorTotals totals = link_.Totals();
-  return CopyStateOf(totals.bytes, totals.lag, totals.lag_unknown);
+  RunStatus status{.command = "lead",
+                   .started = started_,
+                   .bytes = totals.bytes,
+                   .records = totals.records,
+                   .counts = CopyCountsOf(totals)};
+  if (!link_.is_copying()) return status;
+  const TimePoint now = std::chrono::system_clock::now();
+  for (const auto& [name, copy] : link_.partitions())
+    status.counts.failed += FailsBySilence(*copy, started_, now) ? 1 : 0;
+  return status;
 }
 
 RunStatus LinkStatus::Status() {
   const TimePoint now = std::chrono::system_clock::now();
-  RunStatus status = leader_.Status();
-  status.has_source = true;
+  RunStatus status = Summary();
+  status.partitions = leader_.Status().partitions;
   status.clusters = {clusters_};
   std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
-  for (const auto& [name, partition] : link_.partitions()) {
-    copies.emplace(partition->copy.target, partition.get());
-    status.bytes += partition->copy.bytes;
-    status.records += partition->copy.records;
-  }
+  for (const auto& [name, partition] : link_.partitions()) copies.emplace(partition->copy.target, partition.get());
   for (PartitionStatus& shown : status.partitions) {
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
       // During a cut-over nothing is copied, and the source is not asked.

@@ -21,12 +21,13 @@ class LinkStatus final : public StatusSource {
       : clusters_(std::move(clusters)), leader_(topics, broker), link_(link) {}
 
   RunStatus Status() override;
-  std::optional<CopyState> Copied() const override;
+  RunStatus Summary() const override;
 
  private:
   const CopiedClusters clusters_;
   LeadStatus leader_;
   const Link& link_;
+  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
 };
 
 }  // namespace slipstream

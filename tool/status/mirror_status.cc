@@ -58,15 +58,20 @@ PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system
   return status;
 }
 
+CopyCounts CopyCountsOf(const MirrorTotals& totals) {
+  return {.partitions = totals.partitions,
+          .caught_up = totals.caught_up,
+          .failed = totals.troubled,
+          .lag = totals.lag,
+          .lag_unknown = totals.lag_unknown};
+}
+
 RunStatus MirrorStatus::Status() {
   const auto now = std::chrono::system_clock::now();
-  RunStatus status{.command = "mirror", .started = started_};
+  RunStatus status = Summary();
+  status.partitions.reserve(status.counts.partitions);
   for (const auto& [clusters, mirror] : mirrors_) {
     status.clusters.push_back(clusters);
-    const MirrorTotals totals = mirror->Totals();
-    status.bytes += totals.bytes;
-    status.records += totals.records;
-    status.partitions.reserve(status.partitions.size() + totals.partitions);
     for (const auto& [name, partition] : mirror->partitions()) {
       const bool is_elsewhere = partition->state() == MirrorState::kElsewhere;
       if (is_elsewhere && mirror->has_share()) continue;  // the status of that mirror has it
@@ -94,10 +99,26 @@ RunStatus MirrorStatus::Status() {
   return status;
 }
 
-std::optional<CopyState> MirrorStatus::Copied() const {
+RunStatus MirrorStatus::Summary() const {
   MirrorTotals all;
   for (const auto& [clusters, mirror] : mirrors_) all += mirror->Totals();
-  return CopyStateOf(all.bytes, all.lag, all.lag_unknown);
+  return {.command = "mirror",
+          .started = started_,
+          .bytes = all.bytes,
+          .records = all.records,
+          .counts = CopyCountsOf(all)};
+}
+
+std::vector<LaggingPartition> MirrorStatus::Lagging() const {
+  std::vector<LaggingPartition> lagging;
+  for (const auto& [clusters, mirror] : mirrors_) {
+    for (const auto& [name, partition] : mirror->partitions()) {
+      if (!partition->is_copied_here() || partition->caught_up()) continue;
+      const PartitionStatus shown = StatusOf(*partition, std::chrono::system_clock::now());
+      lagging.push_back({.name = name.ToString(), .lag = shown.lag, .state = std::string(shown.state)});
+    }
+  }
+  return lagging;
 }
 
 absl::StatusOr<size_t> MirrorStatus::SetPaused(const TopicPatterns& topics, bool paused) {

@@ -7,10 +7,12 @@
 
 #include "mirror/mirror.h"
 #include "tool/status/run_status.h"
+#include "tool/time_limit.h"
 
 namespace slipstream {
 
 PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system_clock::time_point now);
+CopyCounts CopyCountsOf(const MirrorTotals& totals);
 
 // One process may run a mirror for each of several flows.
 class MirrorStatus final : public StatusSource {
@@ -19,8 +21,10 @@ class MirrorStatus final : public StatusSource {
   void Add(CopiedClusters clusters, Mirror& mirror) { mirrors_.emplace_back(std::move(clusters), &mirror); }
 
   RunStatus Status() override;
-  std::optional<CopyState> Copied() const override;
+  RunStatus Summary() const override;
   absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) override;
+  // Returns the partitions that still lack records which the source had at the start.
+  std::vector<LaggingPartition> Lagging() const;
 
  private:
   std::vector<std::pair<CopiedClusters, Mirror*>> mirrors_;

@@ -1,4 +1,4 @@
-// How a run of a command stands: the one source of /status, /metrics and `slipstream status`.
+// How a run of a command stands: the one source of the progress line, /status, /metrics and `slipstream status`.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -67,16 +67,31 @@ struct ReplicaFigures {
   int64_t offline_log_dirs = 0;
 };
 
+// Sums over the partitions that a run copies. A mirror does not count those that it leaves out.
+struct CopyCounts {
+  size_t partitions = 0, caught_up = 0, failed = 0;
+  int64_t lag = 0;         // in offsets
+  size_t lag_unknown = 0;  // partitions that `lag` leaves out
+};
+
+struct FollowFigures {
+  size_t awaiting_leader = 0, delayed = 0, moving = 0;  // partitions
+  uint64_t truncations = 0, truncated_offsets = 0;
+};
+
 struct RunStatus {
   absl::string_view command;  // "mirror", "follow", "lead" or "backup"
   std::chrono::system_clock::time_point started;
-  uint64_t bytes = 0, records = 0;          // copied since the start
+  uint64_t bytes = 0, records = 0;  // copied since the start
+  CopyCounts counts;
   std::vector<PartitionStatus> partitions;  // by name
   std::vector<GroupStatus> groups;
   std::vector<CopiedClusters> clusters;                      // a line for each flow; empty: it copies from none
   std::vector<std::pair<absl::string_view, double>> gauges;  // further metrics, by their names in Prometheus
   bool has_source = true;                                    // it copies, so its partitions can be behind
   std::vector<RunHistory::Sample> history;                   // the server of the status has it
+  std::optional<double> eta_seconds;                         // and this too
+  std::optional<FollowFigures> follow;
   std::optional<BackupFigures> backup;
   std::optional<ReplicaFigures> replicas;
   std::vector<std::string> not_enforced;  // the cluster's rules that do not hold where this broker leads
@@ -87,8 +102,9 @@ class StatusSource {
  public:
   virtual ~StatusSource() = default;
   virtual RunStatus Status() = 0;
-  // Far cheaper than Status. nullopt: it copies nothing.
-  virtual std::optional<CopyState> Copied() const { return std::nullopt; }
+  // Returns the status without its lists. It allocates nothing per partition, so it can be called for each progress
+  // line.
+  virtual RunStatus Summary() const { return {.has_source = false}; }
   // Pauses the partitions of these topics, or resumes them. Returns how many there are, whatever their state was.
   virtual absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) {
     (void)topics;

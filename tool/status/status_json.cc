@@ -149,6 +149,7 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("caught_up", caught_up);
       object.Value("lag", lag);
       object.Value("lag_unknown", lag_unknown);
+      object.ValueIfKnown("eta_seconds", status.eta_seconds);
     }
     object.Value("failed", failed);
     if (status.backup) {

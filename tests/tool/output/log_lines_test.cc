@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "tool/follow/follow_progress.h"
 #include "tool/output/print.h"
+#include "tool/status/progress_printer.h"
 
 namespace slipstream {
 namespace {
@@ -43,10 +43,10 @@ TEST(LogLinesTest, LinesAboutNoPartitionOrManyAreShort) {
 TEST(LogLinesTest, TheFlagAppliesToEventsAndToAllOtherLines) {
   ApplyLogFlags({.format = "text"});
   ::testing::internal::CaptureStderr();
-  FollowProgress(false, 0).Notice({.kind = NoticeKind::kPartition,
-                                   .severity = NoticeSeverity::kError,
-                                   .text = "orders-0: it fails",
-                                   .partitions = {{"orders", 0}}});
+  ProgressPrinter(false).Notice({.kind = NoticeKind::kPartition,
+                                 .severity = NoticeSeverity::kError,
+                                 .text = "orders-0: it fails",
+                                 .partitions = {{"orders", 0}}});
   PrintTrouble("other");
   ApplyLogFlags({});
   PrintTrouble("as before");

@@ -1,4 +1,4 @@
-#include "tool/follow/follow_progress.h"
+#include "tool/status/progress_printer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,14 +8,12 @@
 namespace slipstream {
 namespace {
 
-constexpr int32_t kPartitionsMax = 10;
-
 class NoticeTest : public ::testing::Test {
  protected:
   void Notice(bool json, NoticeKind kind, NoticeSeverity severity = NoticeSeverity::kInfo) {
     ::testing::internal::CaptureStdout();
     ::testing::internal::CaptureStderr();
-    FollowProgress(json, kPartitionsMax).Notice({.kind = kind, .severity = severity, .text = text_});
+    ProgressPrinter(json).Notice({.kind = kind, .severity = severity, .text = text_});
     out_ = ::testing::internal::GetCapturedStdout();
     err_ = ::testing::internal::GetCapturedStderr();
   }
@@ -50,8 +48,7 @@ TEST_F(NoticeTest, LeaderChangesAndTroubleArePrintedOnStderr) {
 
 TEST_F(NoticeTest, TheEndOfTroubleIsPrintedOnStderr) {
   ::testing::internal::CaptureStderr();
-  FollowProgress(/*json=*/false, kPartitionsMax)
-      .Notice({.kind = NoticeKind::kSettings, .text = text_, .ends_trouble = true});
+  ProgressPrinter(/*json=*/false).Notice({.kind = NoticeKind::kSettings, .text = text_, .ends_trouble = true});
   EXPECT_EQ(::testing::internal::GetCapturedStderr(), "slipstream: what came about\n");
 }
 
@@ -63,7 +60,7 @@ TEST_F(NoticeTest, JsonHasTimeSeverityAndPartitions) {
                             .leader = BrokerId{7}};
   ::testing::internal::CaptureStdout();
   ::testing::internal::CaptureStderr();
-  FollowProgress(/*json=*/true, kPartitionsMax).Notice(notice);
+  ProgressPrinter(/*json=*/true).Notice(notice);
   ::testing::internal::GetCapturedStderr();
   nlohmann::json line = nlohmann::json::parse(::testing::internal::GetCapturedStdout());
   EXPECT_THAT(line["time"].get<std::string>(), ::testing::MatchesRegex("[0-9-]{10}T[0-9:]{8}\\.[0-9]{3}Z"));
@@ -89,13 +86,35 @@ TEST_F(NoticeTest, ControlCharactersAreShown) {
 }
 
 // What happened: a program that read "caught_up" of every line found a number in some and a truth in others.
-TEST(FollowProgressTest, TheLastLineHasOutcomeAndTotals) {
-  const FollowSnapshot end{.partitions = 3, .caught_up = 2};
+TEST(ProgressPrinterTest, TheLastLineHasOutcomeAndTotals) {
+  const RunStatus end{.counts = {.partitions = 3, .caught_up = 2}};
   ::testing::internal::CaptureStdout();
-  FollowProgress(/*json=*/true, kPartitionsMax).Finish(end, "stopped");
+  ProgressPrinter(/*json=*/true).Finish(end, "stopped");
   const nlohmann::json line = nlohmann::json::parse(::testing::internal::GetCapturedStdout());
   EXPECT_EQ(line["outcome"], "stopped");
   EXPECT_EQ(line["caught_up"], 2);
+}
+
+std::string ProgressOf(const RunStatus& status) {
+  ::testing::internal::CaptureStdout();
+  ProgressPrinter(/*json=*/false).Print(status);
+  return ::testing::internal::GetCapturedStdout();
+}
+
+// What happened: while no broker responded, a line each second said that 0 of 0 partitions were caught up.
+TEST(ProgressPrinterTest, AMirrorSaysNothingBeforeThereArePartitions) {
+  EXPECT_EQ(ProgressOf({}), "");
+  EXPECT_EQ(ProgressOf({.counts = {.partitions = 2, .caught_up = 1}}),
+            "0 B/s, 0 records/s, 1/2 partitions caught up, lag 0\n");
+}
+
+TEST(ProgressPrinterTest, EachCommandAddsItsOwnFigures) {
+  const CopyCounts counts{.partitions = 4, .caught_up = 1, .failed = 1, .lag = 7};
+  EXPECT_THAT(ProgressOf({.counts = counts}), ::testing::EndsWith(" 1/4 partitions caught up, lag 7, 1 failed\n"));
+  EXPECT_THAT(ProgressOf({.counts = counts, .follow = FollowFigures{.awaiting_leader = 2}}),
+              ::testing::EndsWith(" lag 7, 2 await their leader, 0 delayed, 1 failed\n"));
+  EXPECT_THAT(ProgressOf({.counts = counts, .backup = BackupFigures{}}),
+              ::testing::EndsWith(" 4 partitions, lag 7, 1 failed, newest moment none yet\n"));
 }
 
 }  // namespace
