@@ -36,6 +36,14 @@ groups:
           summary: "{{ $value }} partitions of {{ $labels.topic }}: the source deleted records before they were copied"
           runbook: "SlipstreamGap in /usr/share/doc/slipstream/operate/monitoring.md"
 
+      - alert: SlipstreamMissedTombstones
+        expr: slipstream_partitions_keys_in_doubt > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions that {{ $labels.instance }} copies may keep keys that the source has deleted"
+          runbook: "SlipstreamMissedTombstones in /usr/share/doc/slipstream/operate/monitoring.md"
+
       - alert: SlipstreamLag
         expr: max without (partition) (slipstream_partition_lag_seconds) > 300
         for: 5m

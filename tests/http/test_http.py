@@ -160,11 +160,17 @@ class HttpTest(ProgramTestCase):
         self.assertEqual(table.stderr, "")
         shown = json.loads(self.check(EXIT_RUNTIME, "status", "--http", http, "--format", "json").stdout)
         self.assertEqual(shown["partition_states"][0]["state"], "diverged")
+        self.assertEqual(shown["partition_states"][0]["trouble"], "diverged")
+        trouble, = shown["troubles"]
+        self.assertIn(f"\ndiverged (1 partition): {trouble['cause']}\n  {trouble['remedy']}\n", table.stdout)
+        self.assertIn('\nslipstream_partition_trouble{topic="clash",partition="0",trouble="diverged"} 1\n', self.call(run, "/metrics")[1])
         browser = Browser(self.work)
         self.addCleanup(browser.close)
         browser.open(f"http://{http}/")
         wait_until(lambda: browser.run("document.querySelector('#trouble li')?.textContent") == f"clash-0 diverged: {reason}",
                    lambda: browser.run("document.body.innerText"), 30)
+        self.assertEqual(browser.run("document.querySelector('#advice li').textContent"),
+                         f"diverged (1 partition): {trouble['cause']} {trouble['remedy']}")
         # The page itself may pause.
         browser.run("document.querySelector('#pause input').value = 'none'; document.querySelector('#pause button').click()")
         wait_until(lambda: browser.run("document.querySelector('#answer').textContent") == "no topic here has such a name",

@@ -140,6 +140,11 @@ class ManualTest(unittest.TestCase):
         self.assertGreater(len(messages), 50)
         self.assertEqual([part for message in messages for part in message.split("...") if part.strip() not in sources], [])
 
+    def test_troubleshooting_lists_the_name_of_every_trouble(self):
+        names = re.findall(r'return \{\s*"([a-z-]+)"', (ROOT / "tool" / "status" / "trouble_kind.cc").read_text())
+        self.assertIn("gap", names)
+        self.assertIn(sorted(names), list(quoted_messages()))
+
     def test_troubleshooting_is_sorted_by_message(self):
         for table in quoted_messages():
             self.assertEqual(table, sorted(table, key=str.lower))

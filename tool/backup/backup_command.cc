@@ -18,6 +18,7 @@
 #include "tool/output/print.h"
 #include "tool/run_main.h"
 #include "tool/status/backup_status.h"
+#include "tool/status/diagnosis.h"
 #include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
@@ -58,8 +59,7 @@ class BackupRun {
     if (!backup_.started() && !result.ok()) return CannotStart(result);
     if (backup_.started())
       progress_.Finish(status_.Summary(), backup_.caught_up() ? "caught up" : result.ok() ? "stopped" : "failed");
-    if (absl::IsOutOfRange(result)) return WithExitCode(result, ExitCode::kGap);
-    if (!result.ok() || !until_caught_up || backup_.caught_up()) return result;
+    if (!result.ok() || !until_caught_up || backup_.caught_up()) return WithTroubleExitCode(result);
     return timed_out_.ok() ? absl::CancelledError("interrupted before the backup was caught up") : timed_out_;
   }
 

@@ -28,6 +28,7 @@
 #include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
+#include "tool/status/diagnosis.h"
 #include "tool/status/follow_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
@@ -133,7 +134,7 @@ class FollowRun {
     if (result.ok() && !follower_->CaughtUp()) return timed_out_.ok() ? Interrupted() : timed_out_;
     if (!timed_out_.ok() && !result.ok())
       progress_.Notice({.severity = NoticeSeverity::kError, .text = std::string(timed_out_.message())});
-    if (absl::IsOutOfRange(result)) result = WithExitCode(result, ExitCode::kGap);
+    result = WithTroubleExitCode(result);
     return follower_->result_was_reported() ? MarkReported(result) : result;
   }
 

@@ -26,6 +26,7 @@
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
+#include "tool/status/diagnosis.h"
 #include "tool/status/mirror_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
@@ -36,15 +37,13 @@
 namespace slipstream {
 namespace {
 
-absl::Status WithMirrorExitCode(const absl::Status& status, bool started) {
-  if (absl::IsUnauthenticated(status)) return WithExitCode(status, ExitCode::kAuthentication);
+absl::Status WithMirrorExitCode(absl::Status status, bool started) {
   if (absl::IsInvalidArgument(status)) return WithExitCode(status, ExitCode::kUsage);
-  if (!started) return WithExitCode(status, ExitCode::kCannotStart);
+  if (!started) return CannotStart(status);
   if (absl::IsOutOfRange(status))
-    return WithExitCode(absl::OutOfRangeError(absl::StrCat(
-                            status.message(), "; start again with --on-gap continue to copy the records after them")),
-                        ExitCode::kGap);
-  return status;
+    status = absl::OutOfRangeError(
+        absl::StrCat(status.message(), "; start again with --on-gap continue to copy the records after them"));
+  return WithTroubleExitCode(status);
 }
 
 absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {

@@ -40,6 +40,7 @@ PartitionStatus BackupStatusOf(const SourcePartition& partition) {
                     : awaits_leader ? NoticeSeverity::kWarning
                                     : NoticeSeverity::kInfo;
   status.reason = std::string(partition.trouble.message());
+  status.reason_code = partition.trouble.code();
   status.awaits_leader = awaits_leader ? 1 : 0;
   if (partition.leader >= BrokerId{0}) status.leader = partition.leader.value;
   if (partition.high_watermark >= Offset{0}) status.high_watermark = partition.high_watermark.value;
@@ -63,6 +64,7 @@ RunStatus BackupStatus::Status() {
     partition.state = NameOf(PartitionState::kDelayed);
     partition.severity = NoticeSeverity::kWarning;
     partition.reason = "the store fails or does not respond";
+    partition.known_trouble = TroubleKind::kStoreStalled;
   }
   return status;
 }

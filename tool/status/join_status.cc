@@ -17,6 +17,7 @@ void JoinStatus::AddMetadata(const AssignedPartition& assigned, PartitionStatus&
     shown.state = NameOf(PartitionState::kFailed);
     shown.severity = NoticeSeverity::kError;
     shown.reason = "its disk is full";
+    shown.known_trouble = TroubleKind::kDiskFull;
     shown.awaits_leader = 0;
   } else if (shown.in_isr == 0 && shown.severity == NoticeSeverity::kInfo) {
     shown.severity = NoticeSeverity::kWarning;

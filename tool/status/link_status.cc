@@ -22,6 +22,7 @@ void AddSilence(TimePoint last, TimePoint now, const std::string& known, Partiti
   status.severity = NoticeSeverity::kError;
   status.reason = absl::StrCat("the source has not responded since ", JsonTime(last), known,
                                status.reason.empty() ? "" : "; ", status.reason);
+  status.known_trouble = TroubleKind::kSourceSilent;
   status.since = last;
   status.awaits_leader = 1;
   status.lag = status.lag_bytes = std::nullopt;
@@ -44,9 +45,11 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   status.bytes = of_copy.bytes;
   status.records = of_copy.records;
   status.latency_seconds = of_copy.latency_seconds;
+  status.keys_in_doubt = of_copy.keys_in_doubt;
   if (status.severity == NoticeSeverity::kError) return;  // its own log has failed
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
+  status.reason_code = of_copy.reason_code;
   status.since = of_copy.since;
   if (linked.copy.needs_help()) {
     status.state = of_copy.state;
@@ -90,6 +93,7 @@ RunStatus LinkStatus::Status() {
     } else {
       shown.severity = NoticeSeverity::kWarning;
       shown.reason = "not copied: the source does not have this partition, or the link leaves it out";
+      shown.known_trouble = TroubleKind::kLeftOut;
     }
   }
   // Another broker leads them: they were given back, or this broker is about to take the lead.

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "tool/status/diagnosis.h"
+
 namespace slipstream {
 namespace {
 
@@ -68,6 +70,16 @@ class MetricsWriter {
     for (const GroupStatus& group : status_.groups)
       absl::StrAppend(&text_, kGroupName, "{", FlowLabels(group.flow), Label("group", group.group), ",state=\"",
                       group.state, "\"} 1\n");
+  }
+  void Troubles() {
+    constexpr absl::string_view kName = "slipstream_partition_trouble";
+    bool begun = false;
+    for (size_t i = 0; i < labels_.size(); ++i) {
+      for (const TroubleKind kind : TroublesOf(status_.partitions[i])) {
+        if (!std::exchange(begun, true)) Begin(kName, "gauge", "1 for each trouble that the partition has.");
+        absl::StrAppend(&text_, kName, labels_[i], ",trouble=\"", DescribeTrouble(kind).name, "\"} 1\n");
+      }
+    }
   }
   std::string Take() { return std::move(text_); }
 
@@ -156,9 +168,12 @@ std::string MetricsText(const RunStatus& status) {
   if (status.has_source) {
     metrics.Single("slipstream_copied_bytes_total", "counter", "Bytes copied, of all partitions.", status.bytes);
     metrics.Single("slipstream_copied_records_total", "counter", "Records copied, of all partitions.", status.records);
+    metrics.Single("slipstream_partitions_keys_in_doubt", "gauge", "Partitions whose copy may have missed tombstones.",
+                   CountKeysInDoubt(status));
   }
   for (const auto& [name, value] : status.gauges) metrics.Single(name, "gauge", "As Kafka's metric.", value);
   metrics.States();
+  metrics.Troubles();
   metrics.OfPartitions("slipstream_partition_awaits_leader", "gauge",
                        "1 while a leader does not respond, or refuses the records, else 0.",
                        &PartitionStatus::awaits_leader);

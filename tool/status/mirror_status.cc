@@ -44,7 +44,8 @@ PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system
                          .since = partition.since(),
                          .awaits_leader = AwaitsLeader(partition, reason) ? 1 : 0,
                          .bytes = partition.bytes,
-                         .records = partition.records};
+                         .records = partition.records,
+                         .reason_code = reason.code()};
   if (partition.copied_to.value >= 0) status.source_offset = partition.copied_to.value;
   if (partition.target_end.value >= 0) status.log_end_offset = partition.target_end.value;
   if (partition.latency.count() >= 0) status.latency_seconds = std::chrono::duration<double>(partition.latency).count();

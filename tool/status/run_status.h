@@ -15,6 +15,7 @@
 #include "log/topic_partition.h"
 #include "tool/status/copied_clusters.h"
 #include "tool/status/run_history.h"
+#include "tool/status/trouble_kind.h"
 
 namespace slipstream {
 
@@ -40,6 +41,11 @@ struct PartitionStatus {
   std::optional<int32_t> replicas, in_sync_replicas;
   std::optional<int32_t> under_replicated, under_min_isr, at_min_isr;  // of a leader: 1 or 0
   std::optional<int32_t> in_isr;                                       // of a replica that should be: 1 or 0
+
+  // The source may have removed tombstones before they were copied. It changes neither `state` nor `severity`.
+  bool keys_in_doubt = false;
+  absl::StatusCode reason_code = absl::StatusCode::kUnknown;  // of the error in `reason`
+  std::optional<TroubleKind> known_trouble;                   // nullopt: TroublesOf derives it from the other fields
 };
 
 struct GroupStatus {

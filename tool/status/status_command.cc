@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include "log/status.h"
@@ -14,6 +15,8 @@
 #include "tool/flag_checks.h"
 #include "tool/http/http_client.h"
 #include "tool/output/copy_figures.h"
+#include "tool/output/counted.h"
+#include "tool/output/eta.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
 
@@ -61,7 +64,7 @@ absl::Status RunPauseCommand(const ControlFlags& flags, const std::string& actio
   const std::string body = topics.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   SLIP_ASSIGN_OR_RETURN(const HttpResponse response, Call(flags, "/" + action, body));
   const nlohmann::json changed = nlohmann::json::parse(response.body, nullptr, false);
-  PrintTo(stdout, "{}d {} partitions\n", action, changed.is_object() ? changed.value("partitions", 0) : 0);
+  PrintTo(stdout, "{}d {}\n", action, PartitionsAtTerminal(changed.is_object() ? changed.value("partitions", 0) : 0));
   return absl::OkStatus();
 }
 
@@ -88,6 +91,8 @@ Row RowOf(const nlohmann::json& partition) {
           time,
           Cell(partition, "log_end_offset"),
           isr,
+          partition.value("keys_in_doubt", false) ? "in doubt" : "",
+          Cell(partition, "trouble"),
           Cell(partition, "reason")};
 }
 
@@ -96,7 +101,7 @@ std::string DescribeNewestMoment(const nlohmann::json& status) {
   const int lacking = status.value("partitions_lacking", 0);
   return fmt::format("newest moment to restore: {}, {:.0f} s old{}\n", Cell(status, "newest_moment"),
                      status.value("newest_moment_age_seconds", 0.0),
-                     lacking > 0 ? fmt::format(", lacks records of {} partitions", lacking) : "");
+                     lacking > 0 ? ", lacks records of " + PartitionsAtTerminal(lacking) : "");
 }
 
 std::string DescribeReplicas(const nlohmann::json& replicas) {
@@ -106,6 +111,26 @@ std::string DescribeReplicas(const nlohmann::json& replicas) {
       "own replicas: {} outside the ISR, {} offline, largest lag {}\n",
       count("leading"), count("under_replicated"), count("under_min_isr"), count("isr_shrinks"), count("isr_expands"),
       count("out_of_sync"), count("offline"), count("max_lag"));
+}
+
+std::string DescribeRun(const nlohmann::json& status) {
+  std::string text =
+      fmt::format("{}: {}", status.value("command", ""), PartitionsAtTerminal(status["partition_states"].size()));
+  if (status.contains("caught_up"))
+    text += fmt::format(", {} caught up, lag {}", status.value("caught_up", 0),
+                        HumanLag(status.value("lag", int64_t{0}), status.value("lag_unknown", size_t{0})));
+  text += fmt::format(", {} failed", status.value("failed", 0));
+  if (status.contains("eta_seconds")) text += EtaSuffix(status.value("eta_seconds", 0.0));
+  return text + "\n";
+}
+
+std::string ExplainTroubles(const nlohmann::json& status) {
+  std::string text;
+  for (const nlohmann::json& trouble : status.value("troubles", nlohmann::json::array()))
+    text += fmt::format("\n{} ({}): {}\n  {}\n", Cell(trouble, "name"),
+                        Counted(trouble.value("partitions", 0), "partition", "partitions"), Cell(trouble, "cause"),
+                        Cell(trouble, "remedy"));
+  return text;
 }
 
 // Aligns the columns; leaves out those without a value.
@@ -132,13 +157,10 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
   for (const nlohmann::json& partition : status["partition_states"]) partitions.push_back(&partition);
   std::ranges::stable_sort(partitions, {}, [](const nlohmann::json* partition) {
     const std::string severity = partition->value("severity", "info");
-    return std::pair(severity == "error" ? 0 : severity == "warning" ? 1 : 2, -partition->value("lag", int64_t{0}));
+    return std::tuple(severity != "error", severity != "warning", !partition->contains("trouble"),
+                      -partition->value("lag", int64_t{0}));
   });
-  std::string text = fmt::format("{}: {} partitions", status.value("command", ""), partitions.size());
-  if (status.contains("caught_up"))
-    text += fmt::format(", {} caught up, lag {}", status.value("caught_up", 0),
-                        HumanLag(status.value("lag", int64_t{0}), status.value("lag_unknown", size_t{0})));
-  text += fmt::format(", {} failed\n", status.value("failed", 0));
+  std::string text = DescribeRun(status);
   for (const nlohmann::json& clusters : status.value("clusters", nlohmann::json::array()))
     text += fmt::format("{}{} -> {}\n", clusters.contains("flow") ? clusters.value("flow", "") + ": " : "",
                         clusters.value("source", ""), clusters.value("target", "files"));
@@ -147,12 +169,13 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
   for (const nlohmann::json& rule : status.value("not_enforced", nlohmann::json::array()))
     text += fmt::format("not enforced: {}\n", Printable(rule.get<std::string>()));
   if (partitions.empty()) return text;
-  std::vector<Row> rows = {
-      {"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "ISR", "REASON"}};
+  std::vector<Row> rows = {{"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "ISR",
+                            "KEYS", "TROUBLE", "REASON"}};
   for (size_t i = 0; i < std::min(rows_max, partitions.size()); ++i) rows.push_back(RowOf(*partitions[i]));
   text += Align(rows);
   if (partitions.size() > rows_max)
     text += fmt::format("and {} more; --all lists them\n", partitions.size() - rows_max);
+  text += ExplainTroubles(status);
   const nlohmann::json groups = status.value("groups", nlohmann::json::array());
   if (groups.empty()) return text;
   rows = {{"FLOW", "GROUP", "STATE", "SINCE", "REASON"}};

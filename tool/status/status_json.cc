@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "tool/output/json_line.h"
+#include "tool/status/diagnosis.h"
 
 namespace slipstream {
 namespace {
@@ -56,6 +57,9 @@ void WritePartition(std::string& json, const PartitionStatus& partition) {
   object.Text("partition", partition.partition.ToString());
   if (partition.target) object.Text("target", partition.target->ToString());
   WriteState(object, partition.state, partition.severity, partition.reason, partition.since);
+  if (const auto troubles = TroublesOf(partition); !troubles.empty())
+    object.Text("trouble", DescribeTrouble(troubles.front()).name);
+  if (partition.keys_in_doubt) object.Value("keys_in_doubt", "true");
   object.ValueIfKnown("leader", partition.leader);
   object.ValueIfKnown("source_offset", partition.source_offset);
   object.ValueIfKnown("log_start_offset", partition.log_start_offset);
@@ -86,6 +90,15 @@ void WriteReplicaFigures(std::string& json, const ReplicaFigures& replicas) {
   object.Value("offline_log_dirs", replicas.offline_log_dirs);
 }
 
+void WriteTrouble(std::string& json, const std::pair<const TroubleKind, size_t>& counted) {
+  const TroubleText text = DescribeTrouble(counted.first);
+  ObjectWriter object(json);
+  object.Text("name", text.name);
+  object.Value("partitions", counted.second);
+  object.Text("cause", text.cause);
+  object.Text("remedy", text.remedy);
+}
+
 void WriteName(std::string& json, const std::string& name) { AppendJsonString(json, name); }
 
 void WriteGroup(std::string& json, const GroupStatus& group) {
@@ -111,12 +124,12 @@ void WriteLag(std::string& json, const RunHistory::Sample& sample) {
     json += "null";
 }
 
-template <typename Item>
-void WriteList(std::string& json, const std::vector<Item>& items, void (*write)(std::string&, const Item&),
+template <typename Items, typename Item>
+void WriteList(std::string& json, const Items& items, void (*write)(std::string&, const Item&),
                absl::string_view separator = ",\n") {
   json += '[';
   for (const Item& item : items) {
-    if (&item != &items.front()) absl::StrAppend(&json, separator);
+    if (&item != &*items.begin()) absl::StrAppend(&json, separator);
     write(json, item);
   }
   json += ']';
@@ -150,8 +163,11 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("lag", lag);
       object.Value("lag_unknown", lag_unknown);
       object.ValueIfKnown("eta_seconds", status.eta_seconds);
+      object.Value("keys_in_doubt", CountKeysInDoubt(status));
     }
     object.Value("failed", failed);
+    object.Name("troubles");
+    WriteList(json, CountTroubles(status), WriteTrouble);
     if (status.backup) {
       if (status.backup->newest_moment) object.Time("newest_moment", *status.backup->newest_moment);
       object.Value("newest_moment_age_seconds", status.backup->age_seconds);

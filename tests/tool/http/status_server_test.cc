@@ -89,7 +89,7 @@ TEST_F(StatusServerTest, StatusHasEveryPartitionAndGroup) {
      "since": "2023-11-14T22:13:20.000Z", "source_offset": 90, "log_end_offset": 70, "high_watermark": 100, "lag": 10,
      "lag_bytes": 1000, "lag_seconds": 1.5, "latency_seconds": 0.25, "bytes": 5000, "records": 50},
     {"partition": "orders-10", "target": "east.orders-10", "state": "failed", "severity": "error",
-     "reason": "the target responds \"no\"\n", "since": "2023-11-14T22:13:20.000Z"}])"));
+     "reason": "the target responds \"no\"\n", "trouble": "failed", "since": "2023-11-14T22:13:20.000Z"}])"));
   EXPECT_EQ(status["groups"], nlohmann::json::parse(R"([
     {"group": "a \"b\"", "state": "synced", "severity": "info", "since": "2023-11-14T22:13:20.000Z"}])"));
   EXPECT_EQ(status["partitions"], 2);
@@ -183,15 +183,19 @@ TEST_F(StatusServerTest, NamesAPortInUse) {
 
 TEST(StatusTableTest, ShowsFailedPartitionsFirst) {
   const auto status = nlohmann::json::parse(StatusJson(MirrorWithAFailure(), kStart));
-  EXPECT_EQ(StatusTable(status, 10),
-            "mirror: 2 partitions, 0 caught up, lag at least 10, 1 failed\n"
-            "PARTITION  STATE    SINCE                     LAG  LAG-SIZE  LAG-TIME  LOG END  REASON\n"
-            "orders-10  failed   2023-11-14T22:13:20.000Z                                    the target responds "
-            "\"no\"\\x0a\n"
-            "orders-2   running  2023-11-14T22:13:20.000Z  10   1.00 kB   1.5 s     70\n"
-            "\n"
-            "GROUP  STATE   SINCE\n"
-            "a \"b\"  synced  2023-11-14T22:13:20.000Z\n");
+  EXPECT_EQ(
+      StatusTable(status, 10),
+      "mirror: 2 partitions, 0 caught up, lag at least 10, 1 failed\n"
+      "PARTITION  STATE    SINCE                     LAG  LAG-SIZE  LAG-TIME  LOG END  TROUBLE  REASON\n"
+      "orders-10  failed   2023-11-14T22:13:20.000Z                                    failed   the target responds "
+      "\"no\"\\x0a\n"
+      "orders-2   running  2023-11-14T22:13:20.000Z  10   1.00 kB   1.5 s     70\n"
+      "\n"
+      "failed (1 partition): An error has stopped the partition.\n"
+      "  Look up its reason on the troubleshooting page.\n"
+      "\n"
+      "GROUP  STATE   SINCE\n"
+      "a \"b\"  synced  2023-11-14T22:13:20.000Z\n");
   EXPECT_THAT(StatusTable(status, 1), HasSubstr("and 1 more; --all lists them"));
 }
 

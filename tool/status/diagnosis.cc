@@ -1,0 +1,85 @@
+#include "tool/status/diagnosis.h"
+
+#include <absl/strings/match.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "tool/exit_code.h"
+
+namespace slipstream {
+namespace {
+
+using TroubleSign = std::pair<absl::string_view, TroubleKind>;
+
+constexpr TroubleSign kTroubleByState[] = {
+    {"diverged", TroubleKind::kDiverged},  {"gap", TroubleKind::kGap},
+    {"left_out", TroubleKind::kLeftOut},   {"offline", TroubleKind::kLogOffline},
+    {"stopped_by_gap", TroubleKind::kGap},
+};
+
+// Several troubles share a status code, and the notices of a follower have none. These parts of a reason decide then.
+constexpr TroubleSign kTroubleByReason[] = {
+    {"AUTHORIZATION_FAILED", TroubleKind::kPermission},
+    {"MESSAGE_TOO_LARGE", TroubleKind::kRecordTooLarge},
+    {"No space left", TroubleKind::kDiskFull},
+    {"before Kafka 0.11", TroubleKind::kOldFormat},
+    {"belongs to cluster", TroubleKind::kOtherCluster},
+    {"it refuses", TroubleKind::kAuthentication},
+    {"its certificate is", TroubleKind::kAuthentication},
+    {"stay damaged", TroubleKind::kDamagedRecords},
+    {"transaction that is still open", TroubleKind::kOpenTransaction},
+};
+
+std::optional<TroubleKind> TroubleOfCode(absl::StatusCode code, NoticeSeverity severity) {
+  if (code == absl::StatusCode::kUnauthenticated) return TroubleKind::kAuthentication;
+  if (code == absl::StatusCode::kPermissionDenied) return TroubleKind::kPermission;
+  if (code == absl::StatusCode::kOutOfRange && severity == NoticeSeverity::kError) return TroubleKind::kGap;
+  return std::nullopt;
+}
+
+// The most specific sign comes first.
+std::optional<TroubleKind> HoldUpOf(const PartitionStatus& partition) {
+  if (partition.severity == NoticeSeverity::kInfo || partition.state == "paused") return std::nullopt;
+  if (partition.known_trouble) return partition.known_trouble;
+  for (const auto& [state, kind] : kTroubleByState)
+    if (partition.state == state) return kind;
+  if (const auto kind = TroubleOfCode(partition.reason_code, partition.severity)) return kind;
+  for (const auto& [words, kind] : kTroubleByReason)
+    if (absl::StrContains(partition.reason, words)) return kind;
+  if (partition.severity == NoticeSeverity::kError) return TroubleKind::kFailed;
+  if (partition.state == "delayed") return TroubleKind::kRetrying;
+  if (partition.awaits_leader == 1) return TroubleKind::kNoLeader;
+  if (partition.under_min_isr == 1) return TroubleKind::kUnderMinIsr;
+  return partition.in_isr == 0 ? TroubleKind::kOutOfSync : TroubleKind::kRetrying;
+}
+
+}  // namespace
+
+absl::InlinedVector<TroubleKind, 2> TroublesOf(const PartitionStatus& partition) {
+  absl::InlinedVector<TroubleKind, 2> troubles;
+  if (const auto hold_up = HoldUpOf(partition)) troubles.push_back(*hold_up);
+  if (partition.keys_in_doubt) troubles.push_back(TroubleKind::kMissedTombstones);
+  return troubles;
+}
+
+std::map<TroubleKind, size_t> CountTroubles(const RunStatus& status) {
+  std::map<TroubleKind, size_t> counts;
+  for (const PartitionStatus& partition : status.partitions)
+    for (const TroubleKind kind : TroublesOf(partition)) ++counts[kind];
+  return counts;
+}
+
+int64_t CountKeysInDoubt(const RunStatus& status) {
+  return std::ranges::count_if(status.partitions, &PartitionStatus::keys_in_doubt);
+}
+
+absl::Status WithTroubleExitCode(const absl::Status& error) {
+  const std::optional<TroubleKind> kind = TroubleOfCode(error.code(), NoticeSeverity::kError);
+  if (kind == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
+  if (kind == TroubleKind::kAuthentication) return WithExitCode(error, ExitCode::kAuthentication);
+  return error;
+}
+
+}  // namespace slipstream
