@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "fetcher/fetcher_bounds.h"
 #include "fetcher/topic_patterns.h"
-#include "log/in_range.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -23,10 +23,9 @@ absl::Status FollowConfig::Validate() const {
     return absl::InvalidArgumentError(
         absl::StrCat("replica.fetch.response.max.bytes = ", fetcher.replica_fetch_response_max_bytes,
                      ", must be below response.max.bytes = ", client.response_bytes_max));
-  SLIP_RETURN_IF_ERROR(
-      CheckInRange("fetch.version.max", fetch_version_max, FetchRequest::kVersionMin, FetchRequest::kVersionMax));
-  SLIP_RETURN_IF_ERROR(CheckInRange("num.replica.alter.log.dirs.threads", num_replica_alter_log_dirs_threads, 1, 64));
-  return CheckInRange("replica.high.watermark.checkpoint.interval.ms", checkpoint_interval.count(), 10, 3'600'000);
+  SLIP_RETURN_IF_ERROR(bounded::kFetchVersionMax.Check(fetch_version_max));
+  SLIP_RETURN_IF_ERROR(bounded::kNumReplicaAlterLogDirsThreads.Check(num_replica_alter_log_dirs_threads));
+  return bounded::kReplicaHighWatermarkCheckpointIntervalMs.Check(checkpoint_interval.count());
 }
 
 }  // namespace slipstream

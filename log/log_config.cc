@@ -2,31 +2,23 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "log/in_range.h"
+#include "log/log_bounds.h"
 #include "log/status.h"
 
 namespace slipstream {
-namespace {
-
-absl::Status AtLeast(absl::string_view field, int64_t value, int64_t bound) {
-  if (value >= bound) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(field, " is ", value, ", must be at least ", bound));
-}
-
-}  // namespace
 
 absl::Status LogConfig::Validate() const {
-  SLIP_RETURN_IF_ERROR(AtLeast("segment.bytes", segment_bytes, 14));
-  SLIP_RETURN_IF_ERROR(AtLeast("segment.ms", segment_ms.count(), 1));
-  SLIP_RETURN_IF_ERROR(AtLeast("segment.index.bytes", segment_index_bytes, 4));
-  SLIP_RETURN_IF_ERROR(AtLeast("flush.messages", flush_messages, 1));
-  SLIP_RETURN_IF_ERROR(AtLeast("flush.ms", flush_ms.count(), 0));
-  SLIP_RETURN_IF_ERROR(AtLeast("flush.bytes.max", flush_bytes_max, 1));
-  SLIP_RETURN_IF_ERROR(AtLeast("file.delete.delay.ms", file_delete_delay.count(), 0));
-  SLIP_RETURN_IF_ERROR(AtLeast("retention.ms", retention_ms.count(), -1));
-  SLIP_RETURN_IF_ERROR(AtLeast("delete.retention.ms", delete_retention.count(), 0));
-  SLIP_RETURN_IF_ERROR(AtLeast("min.compaction.lag.ms", min_compaction_lag.count(), 0));
-  SLIP_RETURN_IF_ERROR(AtLeast("max.compaction.lag.ms", max_compaction_lag.count(), 1));
+  SLIP_RETURN_IF_ERROR(bounded::kSegmentBytes.Check(segment_bytes));
+  SLIP_RETURN_IF_ERROR(bounded::kSegmentMs.Check(segment_ms.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kSegmentIndexBytes.Check(segment_index_bytes));
+  SLIP_RETURN_IF_ERROR(bounded::kFlushMessages.Check(flush_messages));
+  SLIP_RETURN_IF_ERROR(bounded::kFlushMs.Check(flush_ms.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kFlushBytesMax.Check(flush_bytes_max));
+  SLIP_RETURN_IF_ERROR(bounded::kFileDeleteDelayMs.Check(file_delete_delay.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kRetentionMs.Check(retention_ms.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kDeleteRetentionMs.Check(delete_retention.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kMinCompactionLagMs.Check(min_compaction_lag.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kMaxCompactionLagMs.Check(max_compaction_lag.count()));
   if (max_compaction_lag < min_compaction_lag)
     return absl::InvalidArgumentError(absl::StrCat("max.compaction.lag.ms is ", max_compaction_lag.count(),
                                                    ", must be at least min.compaction.lag.ms, ",
@@ -35,14 +27,14 @@ absl::Status LogConfig::Validate() const {
   if (!(min_cleanable_dirty_ratio >= 0 && min_cleanable_dirty_ratio <= 1))
     return absl::InvalidArgumentError(
         absl::StrCat("min.cleanable.dirty.ratio is ", min_cleanable_dirty_ratio, ", must be within 0 and 1"));
-  SLIP_RETURN_IF_ERROR(AtLeast("producer.id.expiration.ms", producer_id_expiration.count(), 1));
-  SLIP_RETURN_IF_ERROR(AtLeast("message.timestamp.before.max.ms", timestamp_before_max.count(), 0));
-  SLIP_RETURN_IF_ERROR(AtLeast("message.timestamp.after.max.ms", timestamp_after_max.count(), 0));
-  SLIP_RETURN_IF_ERROR(AtLeast("max.decompressed.message.bytes", record_bytes_max, 1));
-  SLIP_RETURN_IF_ERROR(CheckInRange("compression.gzip.level", gzip_level, -1, 9));
-  SLIP_RETURN_IF_ERROR(CheckInRange("compression.lz4.level", lz4_level, 1, 17));
-  SLIP_RETURN_IF_ERROR(CheckInRange("compression.zstd.level", zstd_level, -131'072, 22));
-  return AtLeast("index.interval.bytes", index_interval_bytes, 0);
+  SLIP_RETURN_IF_ERROR(bounded::kProducerIdExpirationMs.Check(producer_id_expiration.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kMessageTimestampBeforeMaxMs.Check(timestamp_before_max.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kMessageTimestampAfterMaxMs.Check(timestamp_after_max.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kMaxDecompressedMessageBytes.Check(record_bytes_max));
+  SLIP_RETURN_IF_ERROR(bounded::kCompressionGzipLevel.Check(gzip_level));
+  SLIP_RETURN_IF_ERROR(bounded::kCompressionLz4Level.Check(lz4_level));
+  SLIP_RETURN_IF_ERROR(bounded::kCompressionZstdLevel.Check(zstd_level));
+  return bounded::kIndexIntervalBytes.Check(index_interval_bytes);
 }
 
 }  // namespace slipstream

@@ -5,14 +5,14 @@
 #include <algorithm>
 
 #include "log/check.h"
-#include "log/in_range.h"
 #include "log/status.h"
+#include "throttle/quota_bounds.h"
 
 namespace slipstream {
 
 absl::Status QuotaWindows::Validate(absl::string_view prefix) const {
-  SLIP_RETURN_IF_ERROR(CheckInRange(absl::StrCat(prefix, ".window.num"), num, 1, 1000));
-  return CheckInRange(absl::StrCat(prefix, ".window.size.seconds"), size.count(), 1, 3600);
+  SLIP_RETURN_IF_ERROR(bounded::kQuotaWindowNum.Check(absl::StrCat(prefix, ".window.num"), num));
+  return bounded::kQuotaWindowSizeSeconds.Check(absl::StrCat(prefix, ".window.size.seconds"), size.count());
 }
 
 SampledRate::SampledRate(QuotaWindows windows, TimePoint now)

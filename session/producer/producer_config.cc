@@ -4,12 +4,12 @@
 
 #include "log/in_range.h"
 #include "log/status.h"
+#include "session/producer/producer_bounds.h"
 
 namespace slipstream {
 namespace {
 
 constexpr int32_t kIdempotentInFlightMax = 5;  // the leader remembers this many batches of a producer
-constexpr int64_t kDayMs = 86'400'000;
 
 absl::Status CheckIdempotence(const ProducerConfig& config) {
   const char* const who = config.transactional_id ? "transactional.id" : "enable.idempotence = true";
@@ -35,17 +35,17 @@ absl::Status ProducerConfig::Validate() const {
   SLIP_RETURN_IF_ERROR(client.Validate());
   if (bootstrap.empty()) return absl::InvalidArgumentError("bootstrap.servers names no broker");
   SLIP_RETURN_IF_ERROR(CheckInRange("acks", acks, -1, 1));
-  SLIP_RETURN_IF_ERROR(CheckInRange("max.in.flight.requests.per.connection", max_in_flight_requests, 1, 1'000));
-  SLIP_RETURN_IF_ERROR(CheckInRange("retries", retries, 0, std::numeric_limits<int32_t>::max()));
-  SLIP_RETURN_IF_ERROR(CheckInRange("retry.backoff.ms", retry_backoff.count(), 0, kDayMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("retry.backoff.max.ms", retry_backoff_max.count(), 0, kDayMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("linger.ms", linger.count(), 0, kDayMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("delivery.timeout.ms", delivery_timeout.count(), 1, 365 * kDayMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("max.block.ms", max_block.count(), 0, 365 * kDayMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("batch.size", batch_size, 0, 1 << 30));
-  SLIP_RETURN_IF_ERROR(CheckInRange("max.request.size", max_request_size, 1, 1 << 30));
-  SLIP_RETURN_IF_ERROR(CheckInRange("buffer.memory", buffer_memory, 1'024, int64_t{1} << 40));
-  SLIP_RETURN_IF_ERROR(CheckInRange("transaction.timeout.ms", transaction_timeout.count(), 1, kDayMs));
+  SLIP_RETURN_IF_ERROR(bounded::kMaxInFlightRequestsPerConnection.Check(max_in_flight_requests));
+  SLIP_RETURN_IF_ERROR(bounded::kRetries.Check(retries));
+  SLIP_RETURN_IF_ERROR(bounded::kRetryBackoffMs.Check(retry_backoff.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kRetryBackoffMaxMs.Check(retry_backoff_max.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kLingerMs.Check(linger.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kDeliveryTimeoutMs.Check(delivery_timeout.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kMaxBlockMs.Check(max_block.count()));
+  SLIP_RETURN_IF_ERROR(bounded::kBatchSize.Check(batch_size));
+  SLIP_RETURN_IF_ERROR(bounded::kMaxRequestSize.Check(max_request_size));
+  SLIP_RETURN_IF_ERROR(bounded::kBufferMemory.Check(buffer_memory));
+  SLIP_RETURN_IF_ERROR(bounded::kTransactionTimeoutMs.Check(transaction_timeout.count()));
   if (batch_size > buffer_memory)
     return absl::InvalidArgumentError(
         absl::StrCat("batch.size = ", batch_size, " must be at most buffer.memory = ", buffer_memory));
