@@ -99,6 +99,7 @@ std::shared_ptr<const pcre2_code> CompileCode(const std::string& text, uint32_t 
   pcre2_set_compile_extra_options(context.get(), PCRE2_EXTRA_BAD_ESCAPE_IS_LITERAL);
   options |= PCRE2_ANCHORED | PCRE2_ENDANCHORED | PCRE2_ALT_BSUX | PCRE2_ALLOW_EMPTY_CLASS | PCRE2_MATCH_UNSET_BACKREF |
              PCRE2_NEVER_UTF | PCRE2_NEVER_BACKSLASH_C;
+  options |= PCRE2_DOTALL;  // the name of a group may have a line end
   pcre2_code* const code =
       pcre2_compile(reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), options, &error, &position, context.get());
   return {code, [](const pcre2_code* unused) { pcre2_code_free(const_cast<pcre2_code*>(unused)); }};

@@ -27,6 +27,7 @@ TEST(NamePattern, MatchesWholeNames) {
   EXPECT_FALSE(Matches("orders", "my-orders"));
   EXPECT_TRUE(Matches("a|ab", "ab"));
   EXPECT_TRUE(Matches("", ""));
+  EXPECT_TRUE(Matches(".*", "a group\nof two lines"));
 }
 
 TEST(NamePattern, TakesWhatJavaTakes) {
