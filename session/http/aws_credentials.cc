@@ -54,7 +54,8 @@ class AwsFiles {
     if (!text.ok()) return;
     AwsSection* section = nullptr;
     std::string group;  // such as "s3 =", whose own settings are indented and get names such as "s3.endpoint_url"
-    for (const absl::string_view whole : absl::StrSplit(absl::StripPrefix(*text, "\xEF\xBB\xBF"), '\n')) {
+    for (const absl::string_view whole :
+         absl::StrSplit(absl::StripPrefix(*text, "\xEF\xBB\xBF"), absl::ByAnyChar("\r\n"))) {
       const absl::string_view line = absl::StripAsciiWhitespace(whole);
       if (line.empty() || line.front() == '#' || line.front() == ';') continue;
       if (line.front() == '[') {

@@ -51,6 +51,11 @@ class AwsCredentialsTest : public ::testing::Test {
   std::vector<WebRequest> requests_;
 };
 
+TEST_F(AwsCredentialsTest, LinesMayEndWithCarriageReturns) {
+  files_["/home/.aws/credentials"] = "[default]\raws_access_key_id=FILE\r\naws_secret_access_key=s\r";
+  EXPECT_EQ(Found(), "FILE");
+}
+
 TEST_F(AwsCredentialsTest, EachSourceWinsOverThoseAfterIt) {
   EXPECT_THAT(Found(), AllOf(HasSubstr("UNAUTHENTICATED"), HasSubstr("/home/.aws/credentials"), HasSubstr("DISABLED")));
   EXPECT_TRUE(requests_.empty());
