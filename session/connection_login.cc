@@ -1,4 +1,5 @@
 // How a Connection logs in with SASL: when it is opened, and again before the broker ends its session (KIP-368).
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -8,6 +9,7 @@
 #include "session/connection.h"
 #include "session/login/login.h"
 #include "session/security/sasl_client.h"
+#include "session/security/watched_exchange.h"
 #include "session/security/wiping_scope.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/sasl_authenticate.h"
@@ -43,11 +45,18 @@ asio::awaitable<absl::Status> Connection::Authenticate() {
   }
   authenticating_ = false;
   turn_.NotifyAll();
+  auto* const watched = login->exchange.ok() ? dynamic_cast<WatchedExchange*>(login->exchange->get()) : nullptr;
+  if (result.ok() && watched != nullptr) watched->OnAccepted(endpoint_.ToString());
   if (result.ok()) co_return result;
+  if (absl::IsResourceExhausted(result) && !closed_) {
+    if (!is_again) co_return result;  // Open connects again
+    result = absl::UnavailableError(result.message());
+  }
   if (absl::IsUnauthenticated(result) && config_.security.sasl.login != nullptr) {
+    const bool has_worked = watched != nullptr && watched->OnRefused(endpoint_.ToString());
     config_.security.sasl.login->OnRefused();
     // A broker refuses a new login under another name, which a new connection may have.
-    if (is_again) result = absl::UnavailableError(result.message());
+    if (is_again || has_worked) result = absl::UnavailableError(result.message());
   }
   co_return Fail(result);
 }
@@ -107,6 +116,10 @@ asio::awaitable<absl::Status> Connection::ExchangeSasl(BegunLogin& login) {
     for (EncodedFrame& frame : spare_requests_) Wipe(frame.bytes);
     spare_requests_.clear();  // or each login would leave one more
     if (!called.ok()) co_return called;
+    // Amazon MSK limits new connections with the error code of wrong keys.
+    if (response.error_code != KafkaError::kNone &&
+        absl::StrContains(response.error_message.value_or(""), "Too many connects"))
+      co_return absl::ResourceExhaustedError("it throttles new connections (Too many connects)");
     if (response.error_code != KafkaError::kNone)
       co_return absl::UnauthenticatedError(
           absl::StrCat("it refuses ", login.shown, " (", handshake.mechanism,

@@ -2,6 +2,9 @@
 // connection_login.cc.
 #include <absl/strings/str_cat.h>
 
+#include <random>
+
+#include "session/backoff.h"
 #include "session/cluster_metadata.h"
 #include "session/connection.h"
 #include "session/security/tls_stream.h"
@@ -16,6 +19,7 @@ using asio::ip::tcp;
 
 constexpr int16_t kApiVersionsWithIdentity = 5;
 constexpr int16_t kMetadataWithClusterId = 2;
+constexpr std::chrono::milliseconds kThrottledLoginPause{500}, kThrottledLoginPauseMax{2'000};
 
 ApiVersionsRequest OurApiVersionsRequest() {
   ApiVersionsRequest request;
@@ -28,19 +32,28 @@ ApiVersionsRequest OurApiVersionsRequest() {
 
 asio::awaitable<absl::Status> Connection::Open() {
   const std::shared_ptr<Connection> self = shared_from_this();
-  if (closed_) co_return failure_;
-  ArmDeadline(timeout_);
-  const absl::Status connected = co_await Connect();
-  if (!connected.ok()) co_return connected;
-  if (config_.security.uses_tls()) {
-    const absl::Status secured = co_await StartTls();
-    if (!secured.ok()) co_return secured;
-  }
-  const absl::Status asked = co_await AskApiVersions();
-  if (!asked.ok()) co_return Fail(asked);
-  if (config_.security.uses_sasl()) {
+  const auto give_up_at = std::chrono::steady_clock::now() + timeout_;
+  for (int tries = 1;; ++tries) {  // again while the broker throttles logins
+    if (closed_) co_return failure_;
+    ArmDeadline(timeout_);
+    const absl::Status connected = co_await Connect();
+    if (!connected.ok()) co_return connected;
+    if (config_.security.uses_tls()) {
+      const absl::Status secured = co_await StartTls();
+      if (!secured.ok()) co_return secured;
+    }
+    const absl::Status asked = co_await AskApiVersions();
+    if (!asked.ok()) co_return Fail(asked);
+    if (!config_.security.uses_sasl()) break;
     const absl::Status authenticated = co_await Authenticate();
-    if (!authenticated.ok()) co_return authenticated;
+    if (authenticated.ok()) break;
+    if (closed_) co_return authenticated;
+    attempt_timer_.expires_after(
+        BackoffAfter(tries, kThrottledLoginPause, kThrottledLoginPauseMax, std::random_device()()));
+    if (attempt_timer_.expiry() >= std::min(give_up_at, not_after_))
+      co_return Fail(absl::UnavailableError(authenticated.message()));
+    stream_.reset();
+    co_await attempt_timer_.async_wait(kAwait);
   }
   const absl::Status checked = co_await CheckIdentity();
   if (!checked.ok()) co_return checked;

@@ -182,6 +182,7 @@ class MskGate(ThreadedServer):
 
     def __init__(self, session_seconds):
         self.behind, self.logins, self.refuses, self._session_ms = None, [], False, session_seconds * 1000
+        self.throttled = ()  # the numbers of the logins that come too soon, from 1
         gate = self
 
         class Handler(socketserver.StreamRequestHandler):
@@ -204,6 +205,8 @@ class MskGate(ThreadedServer):
             shown = read_compact_bytes(request[14 + id_size + 1 :]).decode()
             self.logins.append(shown)
             error, why = (SASL_AUTHENTICATION_FAILED, b"Access denied") if self.refuses else (0, b"")
+            if len(self.logins) in self.throttled:
+                error, why = SASL_AUTHENTICATION_FAILED, b"[1]: Too many connects"
             reply = b'{"version": "2020_10_22", "request-id": "1"}' if shown.startswith("{") else b""
             body = struct.pack(">bhb", 0, error, len(why) + 1) + why + bytes([len(reply) + 1]) + reply + struct.pack(">qb", self._session_ms, 0)
         else:

@@ -103,6 +103,10 @@ class MskLoginTest(ProgramTestCase):
         self.assertEqual({login[0] for login in self.gate.logins}, {"{", "n"})
         self.assertEqual(self.assert_signed_as_aws_does(), {OWN_KEYS[0]})
 
+    def test_a_throttled_login_is_tried_again(self):
+        self.gate.throttled = (1, 3, 5)
+        self.assertEqual(self.copy_once(EXIT_DONE, AS_DOCUMENT, 'awsProfileName="backup"').complaints, [])
+
     def test_a_role_is_assumed(self):
         self.copy_once(EXIT_DONE, AS_TOKEN, 'awsProfileName="backup" awsRoleArn="arn:aws:iam::1:role/copy" awsStsRegion="us-west-2"')
         headers, body = self.aws.assumed[0]
