@@ -304,6 +304,7 @@ ExitCode Run(const CommandLine& chosen) {
 }  // namespace
 
 int RunSlipstream(int argc, char** argv) {
+  EndOnUncaughtRefusal();
   CLI::App app("Copies Kafka topics to files, to object storage, or to another cluster.", "slipstream");
   app.set_version_flag("-v,--version", SLIPSTREAM_VERSION);
   app.require_subcommand(1);
@@ -336,7 +337,8 @@ int RunSlipstream(int argc, char** argv) {
   try {
     code = Run(chosen);
   } catch (const std::exception& error) {
-    PrintError(error.what());
+    const char* const refusal = ExplainRefusal(error);
+    PrintError(refusal != nullptr ? refusal : error.what());
   }
   // After a finished run somebody may take the time to read the result. A service has to end.
   const bool is_finished = code == ExitCode::kDone && (!chosen.follow.until.empty() || !chosen.mirror.until.empty() ||

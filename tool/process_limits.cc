@@ -1,8 +1,17 @@
 #include "tool/process_limits.h"
 
 #include <sys/resource.h>
+#include <unistd.h>
+
+#include <boost/system/system_error.hpp>
 
 #include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <new>
+#include <system_error>
+
+#include "tool/exit_code.h"
 
 namespace slipstream {
 
@@ -13,6 +22,34 @@ void AdaptToProcessLimits() {
     (void)::setrlimit(RLIMIT_NOFILE, &files);  // if this fails, the limit stays as it is
   }
   std::signal(SIGXFSZ, SIG_IGN);
+}
+
+const char* ExplainRefusal(const std::exception& error) {
+  int code = dynamic_cast<const std::bad_alloc*>(&error) != nullptr ? ENOMEM : 0;
+  if (const auto* of_std = dynamic_cast<const std::system_error*>(&error)) code = of_std->code().value();
+  if (const auto* of_asio = dynamic_cast<const boost::system::system_error*>(&error)) code = of_asio->code().value();
+  if (code == ENOMEM) return "out of memory; raise the limit of this process (ulimit -v, LimitAS)";
+  if (code == EAGAIN)
+    return "cannot start a thread; raise the limit of memory or of threads (ulimit -v, ulimit -u, TasksMax)";
+  return nullptr;
+}
+
+void EndOnUncaughtRefusal() {
+  static const std::terminate_handler abort_with_reason = std::get_terminate();
+  std::set_terminate([] {
+    try {
+      if (std::current_exception() != nullptr) throw;
+    } catch (const std::exception& error) {
+      if (const char* const message = ExplainRefusal(error)) {
+        ::alarm(2);                                               // if nobody reads stderr
+        (void)std::fprintf(stderr, "slipstream: %s\n", message);  // needs no memory
+        std::_Exit(static_cast<int>(ExitCode::kRuntime));
+      }
+    } catch (...) {
+      std::abort();
+    }
+    abort_with_reason();
+  });
 }
 
 }  // namespace slipstream

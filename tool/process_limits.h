@@ -1,5 +1,7 @@
-// The system's limits for a process: open files and file sizes.
+// The system's limits for a process: open files, file sizes, memory and threads.
 #pragma once
+
+#include <exception>
 
 namespace slipstream {
 
@@ -9,5 +11,10 @@ namespace slipstream {
 //     up to four more per segment, one per producer snapshot, and the directory.
 //   - Makes a write beyond the largest file size fail. By default it would end the process.
 void AdaptToProcessLimits();
+
+// Returns a message if the exception means that the system has refused memory or a thread, else nullptr.
+const char* ExplainRefusal(const std::exception& error);
+// Ends the process with that message and exit code 1 if no thread catches such an exception.
+void EndOnUncaughtRefusal();
 
 }  // namespace slipstream
