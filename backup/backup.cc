@@ -31,7 +31,7 @@ constexpr int64_t kTriesForWholeMoment = 3;
 struct Backup::Parts {
   Parts(Backup& backup, Catalog opened)
       : catalog(std::move(opened)),
-        uploader(backup.io_, backup.pool_, catalog,
+        uploader(backup.io_, backup.pool_.get(), catalog,
                  {.cluster_id = backup.cluster_.metadata().cluster_id,
                   .writer = DescribeThisWriter(catalog.head(), backup.config_)},
                  /*outlasts_store=*/!backup.until_caught_up_, [&backup] { backup.watch_sleep_.Interrupt(); }),
@@ -66,7 +66,7 @@ Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, st
 
 Backup::~Backup() {
   abort_ = true;
-  pool_.join();
+  pool_.Join();
 }
 
 void Backup::Notice(const FollowNotice& notice) {
@@ -140,7 +140,7 @@ asio::awaitable<absl::Status> Backup::Begin() {
     SLIP_ASSIGN_OR_RETURN(catalog, TakeOverBackup(store_, config_, cluster_.metadata().cluster_id, abort_, on_wait));
     return absl::OkStatus();
   };
-  SLIP_CO_RETURN_IF_ERROR(co_await OnPool(pool_, take_over));
+  SLIP_CO_RETURN_IF_ERROR(co_await OnPool(pool_.get(), take_over));
   if (stopped_at_) co_return absl::CancelledError("interrupted");
   parts_ = std::make_unique<Parts>(*this, *std::move(catalog));
   co_return co_await parts_->uploader.Begin();
@@ -236,7 +236,7 @@ asio::awaitable<void> Backup::Prune() {
     SLIP_ASSIGN_OR_RETURN(result, PruneBackup(store_, {.keep = config_.keep}));
     return result->failure;
   };
-  const absl::Status pruned = co_await OnPool(pool_, prune);
+  const absl::Status pruned = co_await OnPool(pool_.get(), prune);
   if (result) {
     moments_held_ = result->is_held ? result->marked.moments : 0;
     on_prune_(*result);
@@ -255,7 +255,7 @@ asio::awaitable<void> Backup::WatchOtherPrunes() {
     SLIP_ASSIGN_OR_RETURN(held, CountHeldMoments(store_));
     return absl::OkStatus();
   };
-  const absl::Status counted = co_await OnPool(pool_, count);
+  const absl::Status counted = co_await OnPool(pool_.get(), count);
   if (counted.ok()) moments_held_ = held;
 }
 

@@ -3,8 +3,6 @@
 
 #include <absl/status/status.h>
 
-#include <boost/asio/thread_pool.hpp>
-
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -13,6 +11,7 @@
 #include "backup/backup_config.h"
 #include "backup/prune.h"
 #include "backup/write/source_topics.h"
+#include "log/worker_pool.h"
 
 namespace slipstream {
 
@@ -70,7 +69,7 @@ class Backup {
   const PruneSink on_prune_;
   NoticeReporter reporter_;
   ClusterClient cluster_;
-  asio::thread_pool pool_;  // for the calls of the store
+  WorkerPool pool_;  // for the calls of the store
   std::unique_ptr<Parts> parts_;
   InterruptibleSleep watch_sleep_, prune_sleep_;
   asio::steady_timer abort_timer_;

@@ -25,7 +25,7 @@ asio::awaitable<absl::StatusOr<RemoteLogState>> RemoteStateReader::Read(TopicIdP
                                                                         RemoteTarget target) {
   asio::awaitable<absl::StatusOr<RemoteLogState>> reading =
       ReadHere(storage_, stopping_, std::move(partition), leader, target);
-  co_return co_await asio::co_spawn(threads_.get_executor(), std::move(reading), asio::use_awaitable);
+  co_return co_await asio::co_spawn(threads_.get().get_executor(), std::move(reading), asio::use_awaitable);
 }
 
 }  // namespace slipstream

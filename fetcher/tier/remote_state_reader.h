@@ -1,12 +1,11 @@
 // Reads remote storage for a fetch lane, on threads of its own, so that the lane's thread never waits for storage.
 #pragma once
 
-#include <boost/asio/thread_pool.hpp>
-
 #include <atomic>
 
 #include "fetcher/tier/tier_rebuild.h"
 #include "log/asio.h"
+#include "log/worker_pool.h"
 
 namespace slipstream {
 
@@ -28,7 +27,7 @@ class RemoteStateReader {
 
   RemoteStorage& storage_;
   std::atomic<bool> stopping_ = false;
-  asio::thread_pool threads_;  // last, so that the threads end before the other members
+  WorkerPool threads_;  // last, so that the threads end before the other members
 };
 
 }  // namespace slipstream

@@ -82,8 +82,8 @@ void PrintProgressLine(absl::string_view line) {
 
 void PrintInBackground() {
   std::fflush(stdout);
-  readers.out = std::make_shared<OutputThread>(kBytesKeptMax);
-  readers.err = LeadToTheSamePlace() ? readers.out : std::make_shared<OutputThread>(kBytesKeptMax);
+  const auto out = std::make_shared<OutputThread>(kBytesKeptMax);
+  readers = {out, LeadToTheSamePlace() ? out : std::make_shared<OutputThread>(kBytesKeptMax)};  // both or none
 }
 
 void FinishPrinting(std::optional<std::chrono::milliseconds> patience) {
