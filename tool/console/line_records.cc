@@ -85,7 +85,12 @@ absl::StatusOr<std::optional<absl::string_view>> LineReader::Next() {
   while (end == std::string::npos && !ended_) {
     buffer_.erase(0, begin_);
     begin_ = 0;
+    if (skipping_) buffer_.clear();
     searched_ = buffer_.size();
+    if (buffer_.size() > line_bytes_max_) {
+      skipping_ = true;
+      return absl::OutOfRangeError("the line is too long");
+    }
     SLIP_ASSIGN_OR_RETURN(const bool more, Fill());
     ended_ = !more;
     end = buffer_.find('\n', searched_);
@@ -93,6 +98,7 @@ absl::StatusOr<std::optional<absl::string_view>> LineReader::Next() {
   if (end == std::string::npos && begin_ == buffer_.size()) return std::nullopt;
   absl::string_view line = absl::string_view(buffer_).substr(begin_, end == std::string::npos ? end : end - begin_);
   begin_ = searched_ = end == std::string::npos ? buffer_.size() : end + 1;
+  if (std::exchange(skipping_, false)) return Next();
   if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
   return line;
 }

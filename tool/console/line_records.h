@@ -32,20 +32,24 @@ absl::StatusOr<ProducerRecord> ParseLine(absl::string_view line, const LineForma
 class LineReader {
  public:
   // `stopped` is asked while there is nothing to read; true ends the input.
-  LineReader(int descriptor, std::function<bool()> stopped) : descriptor_(descriptor), stopped_(std::move(stopped)) {}
+  LineReader(int descriptor, std::function<bool()> stopped, size_t line_bytes_max = SIZE_MAX)
+      : descriptor_(descriptor), line_bytes_max_(line_bytes_max), stopped_(std::move(stopped)) {}
 
   // Returns the next line without its end (\n or \r\n), valid until the next call; nullopt: the input has ended. The
-  // last line needs no end. kDataLoss: reading failed.
+  // last line needs no end. kDataLoss: reading failed. kOutOfRange: the line has no end within `line_bytes_max`; the
+  // next call skips its rest.
   absl::StatusOr<std::optional<absl::string_view>> Next();
 
  private:
   absl::StatusOr<bool> Fill();  // false: the input has ended
 
   const int descriptor_;
+  const size_t line_bytes_max_;
   const std::function<bool()> stopped_;
   std::string buffer_;
-  size_t begin_ = 0;     // of the next line
-  size_t searched_ = 0;  // there is no line end before this
+  size_t begin_ = 0;       // of the next line
+  size_t searched_ = 0;    // there is no line end before this
+  bool skipping_ = false;  // the rest of a line that is too long
   bool ended_ = false;
 };
 

@@ -22,6 +22,7 @@ namespace {
 
 constexpr std::chrono::seconds kDeliveryAfterSignal{5};
 constexpr std::chrono::milliseconds kSignalCheck{100};
+constexpr size_t kSeparatorBytesMax = 4 << 20;
 
 // Which lines were not written, or perhaps not, and why.
 class Outcome {
@@ -75,19 +76,33 @@ class ProduceRun {
  private:
   // Returns OK at the end of the input and after a signal, and an error if the lines that follow would fail too.
   absl::Status SendLines() {
-    LineReader lines(STDIN_FILENO, [this] { return signals_.stopped(); });
+    // Separators make a line longer than its record. The producer checks the exact size.
+    const size_t line_bytes_max = static_cast<size_t>(settings_.producer.max_request_size) + kSeparatorBytesMax;
+    LineReader lines(
+        STDIN_FILENO, [this] { return signals_.stopped(); }, line_bytes_max);
     const bool prompts = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
     while (!signals_.stopped()) {
       if (prompts) {
         PrintTo(stdout, ">");
         (void)std::fflush(stdout);
       }
-      SLIP_ASSIGN_OR_RETURN(const std::optional<absl::string_view> line, lines.Next());
-      if (!line) break;
-      const absl::Status sent = Send(*line, ++read_);
+      const absl::StatusOr<std::optional<absl::string_view>> line = lines.Next();
+      if (!line.ok() && !absl::IsOutOfRange(line.status())) return line.status();
+      if (line.ok() && !*line) break;
+      ++read_;
+      const absl::Status sent = line.ok() ? Send(**line, read_) : RefuseLongLine(read_);
       if (!sent.ok() && (transactional_ || !absl::IsInvalidArgument(sent))) return sent;
     }
     return absl::OkStatus();
+  }
+
+  // Warns at once, because the line may never end.
+  absl::Status RefuseLongLine(int64_t number) {
+    const std::string why = absl::StrCat("is longer than max.request.size = ", settings_.producer.max_request_size);
+    if (!transactional_) PrintTrouble(absl::StrCat("line ", number, " ", why, "; skipping to its end"));
+    absl::Status refused = absl::InvalidArgumentError("it " + why);
+    outcome_.Add(number, refused);
+    return refused;
   }
 
   absl::Status Send(absl::string_view line, int64_t number) {
