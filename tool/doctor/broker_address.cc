@@ -145,9 +145,9 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
       findings.push_back(FailedStep("authentication", accepted));
       co_return;
     }
-    const std::string user = security.sasl.login != nullptr   ? "the " + security.sasl.login->source().kind
-                             : security.sasl.username.empty() ? "the token"
-                                                              : absl::StrCat("user '", security.sasl.username, "'");
+    const std::string user = !security.sasl.username.empty()  ? absl::StrCat("user '", security.sasl.username, "'")
+                             : security.sasl.login != nullptr ? "the " + security.sasl.login->source().kind
+                                                              : "the token";
     findings.push_back(
         {.check = "authentication",
          .text = absl::StrCat(name, " accepts ", user, " (", SaslMechanismName(security.sasl.mechanism), ")")});

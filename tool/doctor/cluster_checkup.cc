@@ -39,7 +39,8 @@ absl::Status ClusterCheckup::Ask(const Step& step) {
 }
 
 bool ClusterCheckup::Find() {
-  if (const std::shared_ptr<Login>& login = security().sasl.login; login != nullptr) {
+  if (const std::shared_ptr<Login>& login = security().sasl.login;
+      login != nullptr && !UsesPassword(security().sasl.mechanism)) {
     const Finding finding = CheckLogin(*login);
     report_(finding);
     if (finding.health == Health::kFailed) return false;
