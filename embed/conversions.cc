@@ -43,14 +43,6 @@ State ToState(PartitionState state) {
   return State::kFetching;
 }
 
-// The messages are those of the program, which speak of its flags.
-std::string InWordsOfOptions(absl::string_view message) {
-  return absl::StrReplaceAll(message, {{"--property", "properties"},
-                                       {"--bootstrap-server", "bootstrap_servers"},
-                                       {"--log-dir", "log_dirs"},
-                                       {"--help", "slipstream follow --help"}});
-}
-
 absl::Status CheckPartitions(const std::vector<Follower::Partition>& partitions) {
   for (const auto& [topic, index] : partitions) {
     SLIP_RETURN_IF_ERROR(Annotate(ValidateTopicName(topic), "partitions"));
@@ -67,6 +59,11 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
   if (options.topics.empty() && options.partitions.empty() && !given("topics"))
     return absl::InvalidArgumentError("topics and partitions are empty");
   if (options.log_dirs.empty() && !given("log.dirs")) return absl::InvalidArgumentError("log_dirs is empty");
+  flags.names = {.bootstrap_server = "bootstrap_servers",
+                 .topics = "topics",
+                 .log_dirs = "log_dirs",
+                 .properties = "properties",
+                 .help = "slipstream follow --help"};
   flags.bootstrap_server = options.bootstrap_servers;
   flags.topics = options.topics;
   if (flags.topics.empty() && given("topics")) flags.topics = {options.properties.at("topics")};
@@ -92,7 +89,7 @@ absl::Status ReadSettings(const Follower::Options& options, FollowSettings& sett
   FollowOptions flags;
   SLIP_RETURN_IF_ERROR(ToFlags(options, flags));
   if (const absl::Status read = ReadSettings(flags, settings); !read.ok())
-    return absl::InvalidArgumentError(InWordsOfOptions(read.message()));
+    return absl::InvalidArgumentError(read.message());
   for (const auto& [topic, index] : options.partitions) settings.follow.partitions[topic].insert(index);
   for (const char* name : kOfTheProgram)
     if (options.properties.contains(name))

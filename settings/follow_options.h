@@ -6,6 +6,15 @@
 
 namespace slipstream {
 
+// What messages call the options. The library has other names for them than the program.
+struct FollowOptionNames {
+  const char* bootstrap_server = "--bootstrap-server";
+  const char* topics = "--topic";
+  const char* log_dirs = "--log-dir";
+  const char* properties = "--property";
+  const char* help = "--help";
+};
+
 struct FollowOptions {
   std::string bootstrap_server;
   std::vector<std::string> topics;
@@ -18,6 +27,7 @@ struct FollowOptions {
   std::vector<std::string> properties;
   std::string http;  // "" or HOST:PORT of the status page
   std::vector<std::string> accept_keys;
+  FollowOptionNames names = {};
 };
 
 }  // namespace slipstream

@@ -6,18 +6,19 @@
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
-#include <array>
 #include <limits>
 #include <utility>
 
+#include "fetcher/fetcher_bounds.h"
 #include "fetcher/topic_patterns.h"
-#include "log/in_range.h"
 #include "log/status.h"
+#include "session/client_bounds.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
 #include "settings/properties.h"
 #include "settings/throttled_topics.h"
 #include "settings/units.h"
+#include "throttle/quota_bounds.h"
 
 namespace slipstream {
 namespace {
@@ -26,21 +27,14 @@ namespace {
 // its own fields.
 constexpr int64_t kResponseBytesBeyond = 128 << 20;
 
-// Settings that a reload applies. The others apply from the next start on.
-constexpr std::array<absl::string_view, 6> kReloaded = {"num.replica.fetchers",
-                                                        "throttle",
-                                                        "follower.replication.throttled.rate",
-                                                        "follower.replication.throttled.replicas",
-                                                        "replica.log.dirs",
-                                                        "replica.alter.log.dirs.io.max.bytes.per.second"};
-
 void AddSourceAndTarget(PropertyTable& table, FollowSettings& settings) {
-  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", settings.bootstrap_servers);
+  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", settings.bootstrap_servers)
+      .Flag("--bootstrap-server");
   table.AddAlias("metadata.broker.list", "bootstrap.servers");
-  table.AddText("topics", "same as --topic, which wins", settings.topics);
-  table.AddText("log.dirs", "same as --log-dir, which wins", settings.log_dirs);
+  table.AddText("topics", "same as --topic, which wins", settings.topics).Flag("--topic").Holds(ValueKind::kTopics);
+  table.AddText("log.dirs", "same as --log-dir, which wins", settings.log_dirs).Flag("--log-dir");
   table.AddAlias("log.dir", "log.dirs");
-  table.AddText("http", "same as --http, which wins", settings.http);
+  table.AddText("http", "same as --http, which wins", settings.http).Flag("--http");
   table.AddBool("exclude.internal.topics", "leave out topics such as __consumer_offsets",
                 settings.follow.exclude_internal_topics);
   table.AddChoice(
@@ -50,7 +44,7 @@ void AddSourceAndTarget(PropertyTable& table, FollowSettings& settings) {
       "TOPIC-NUMBER.ID-stray in the log dir and begin a new one; restart: delete the copy and begin a new one",
       {{"stop", GapPolicy::kStop}, {"restart", GapPolicy::kRestart}, {"set-aside", GapPolicy::kSetAside}},
       settings.follow.fetcher.gap_policy);
-  table.AddInt32("replica.id",
+  table.AddInt32(bounded::kReplicaId,
                  "fetch as this broker, which must be down and hold replicas of these partitions; -1: as a consumer",
                  settings.follow.fetcher.replica_id.value);
   table.AddText("remote.log.storage.dir",
@@ -61,9 +55,9 @@ void AddSourceAndTarget(PropertyTable& table, FollowSettings& settings) {
 void AddFetching(PropertyTable& table, FollowSettings& settings) {
   FetcherConfig& fetcher = settings.follow.fetcher;
   AddFetchProperties(table, fetcher);
-  table.AddInt32("fetch.version.max", "highest version of Fetch requests, for leaders that fail with later ones",
+  table.AddInt32(bounded::kFetchVersionMax, "highest version of Fetch requests, for leaders that fail with later ones",
                  settings.follow.fetch_version_max);
-  table.AddDuration("failed.partition.backoff.max.ms",
+  table.AddDuration(bounded::kFailedPartitionBackoffMaxMs,
                     "longest pause before a partition that keeps failing is tried again",
                     fetcher.failed_partition_backoff_max);
   table.AddAlias("fetch.min.bytes", "replica.fetch.min.bytes");
@@ -78,16 +72,17 @@ void AddFetching(PropertyTable& table, FollowSettings& settings) {
 void AddClient(PropertyTable& table, FollowSettings& settings) {
   ClientConfig& client = settings.follow.client;
   AddConnectionProperties(table, client);
-  table.AddDuration("bootstrap.timeout.ms", "how long to look for the cluster at the start", client.bootstrap_timeout);
-  table.AddDuration("metadata.recovery.rebootstrap.trigger.ms",
+  table.AddDuration(bounded::kBootstrapTimeoutMs, "how long to look for the cluster at the start",
+                    client.bootstrap_timeout);
+  table.AddDuration(bounded::kMetadataRecoveryRebootstrapTriggerMs,
                     "if no broker sends metadata for this long, ask the bootstrap servers again",
                     client.metadata_recovery_rebootstrap_trigger);
   table.AddText("client.rack", "fetch from replicas in this rack, if the brokers have a replica.selector.class",
                 client.client_rack);
-  table.AddDuration("metadata.max.age.ms",
+  table.AddDuration(bounded::kMetadataMaxAgeMs,
                     "longest time between two requests for metadata, which show new topics and leaders",
                     client.metadata_max_age);
-  table.AddBytes("replica.socket.receive.buffer.bytes", "receive buffer of a connection; -1: the system's default",
+  table.AddBytes(bounded::kReplicaSocketReceiveBufferBytes, "receive buffer of a connection; -1: the system's default",
                  client.socket_receive_buffer_bytes);
   table.AddAlias("replica.socket.timeout.ms", "request.timeout.ms");
   table.AddAlias("socket.timeout.ms", "request.timeout.ms");
@@ -95,27 +90,34 @@ void AddClient(PropertyTable& table, FollowSettings& settings) {
 }
 
 void AddRates(PropertyTable& table, FollowSettings& settings) {
-  table.AddByteRate("throttle", "same as --throttle, which wins", settings.bytes_per_second);
-  table.AddByteRate("follower.replication.throttled.rate",
-                    "rate limit, such as 50MB/s, for the replicas in follower.replication.throttled.replicas; those in "
-                    "sync are never held back",
-                    settings.quota_bytes_per_second);
-  table.AddText("follower.replication.throttled.replicas",
-                "replicas to which follower.replication.throttled.rate applies: TOPIC=LIST;..., where LIST is * or "
-                "PARTITION:BROKER,...; entries for brokers other than replica.id are ignored",
-                settings.throttled_topics);
-  table.AddInt32("replication.quota.window.num",
+  table.AddByteRate("throttle", "same as --throttle, which wins", settings.bytes_per_second).Flag("--throttle").Live();
+  table
+      .AddByteRate("follower.replication.throttled.rate",
+                   "rate limit, such as 50MB/s, for the replicas in follower.replication.throttled.replicas; those in "
+                   "sync are never held back",
+                   settings.quota_bytes_per_second)
+      .Live();
+  table
+      .AddText("follower.replication.throttled.replicas",
+               "replicas to which follower.replication.throttled.rate applies: TOPIC=LIST;..., where LIST is * or "
+               "PARTITION:BROKER,...; entries for brokers other than replica.id are ignored",
+               settings.throttled_topics)
+      .Live();
+  table.AddInt32({"replication.quota.window.num", bounded::kQuotaWindowNum},
                  "number of samples for the average of follower.replication.throttled.rate",
                  settings.quota_windows.num);
-  table.Add(
-      "replication.quota.window.size.seconds", "length of one of these samples, in seconds",
-      [&settings](absl::string_view value) {
-        SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds size, ParseDuration(value, std::chrono::seconds(1)));
-        if (size.count() % 1000 != 0) return absl::InvalidArgumentError("is not a whole number of seconds");
-        settings.quota_windows.size = std::chrono::duration_cast<std::chrono::seconds>(size);
-        return absl::OkStatus();
-      },
-      [&settings] { return absl::StrCat(settings.quota_windows.size.count()); });
+  table
+      .Add(
+          {"replication.quota.window.size.seconds", bounded::kQuotaWindowSizeSeconds},
+          "length of one of these samples, in seconds",
+          [&settings](absl::string_view value) {
+            SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds size, ParseDuration(value, std::chrono::seconds(1)));
+            if (size.count() % 1000 != 0) return absl::InvalidArgumentError("is not a whole number of seconds");
+            settings.quota_windows.size = std::chrono::duration_cast<std::chrono::seconds>(size);
+            return absl::OkStatus();
+          },
+          [&settings] { return absl::StrCat(settings.quota_windows.size.count()); })
+      .Number([&settings] { return settings.quota_windows.size.count(); });
 }
 
 void AddDisks(PropertyTable& table, FollowSettings& settings) {
@@ -124,30 +126,34 @@ void AddDisks(PropertyTable& table, FollowSettings& settings) {
                   "cached: a power cut may lose the newest records, as with Kafka; durable: records count as copied "
                   "only when they are on the disk",
                   {{"cached", FlushMode::kCached}, {"durable", FlushMode::kDurable}}, fetcher.flush_mode);
-  AddInterval(table, "log.retention.check.interval.ms", "time between two checks for segments to delete",
-              fetcher.retention_check_interval);
-  table.AddDuration("replica.high.watermark.checkpoint.interval.ms", "how often the checkpoint files are written",
+  AddRetentionCheckProperty(table, fetcher.retention_check_interval);
+  table.AddDuration(bounded::kReplicaHighWatermarkCheckpointIntervalMs, "how often the checkpoint files are written",
                     settings.follow.checkpoint_interval);
-  table.AddInt32("num.recovery.threads.per.data.dir", "threads per log dir that load partitions at the start",
-                 settings.logs.num_recovery_threads);
-  table.Add(
-      "replica.log.dirs",
-      "PATTERN:DIR,...: keep a partition in log dir DIR if its name (TOPIC-NUMBER) matches the regular expression "
-      "PATTERN; partitions in other log dirs are moved there while they are followed",
-      [&settings](absl::string_view value) {
-        absl::StatusOr<LogDirWishes> wishes =
-            LogDirWishes::Parse(absl::StrReplaceAll(value, {{":~/", ExpandHome("~/").insert(0, ":")}}));
-        if (!wishes.ok()) return wishes.status();
-        settings.follow.log_dir_wishes = *std::move(wishes);
-        return absl::OkStatus();
-      },
-      [&settings] { return settings.follow.log_dir_wishes.text(); });
-  table.AddInt32("num.replica.alter.log.dirs.threads",
-                 "how many partitions are moved between log dirs at a time; 0: as many as there are log dirs",
-                 settings.follow.num_replica_alter_log_dirs_threads);
-  table.AddByteRate("replica.alter.log.dirs.io.max.bytes.per.second",
-                    "rate limit for all moves between log dirs together, such as 50MB/s",
-                    settings.move_bytes_per_second);
+  table.AddInt32({"num.recovery.threads.per.data.dir", {1, 64}},
+                 "threads per log dir that load partitions at the start", settings.logs.num_recovery_threads);
+  table
+      .Add(
+          "replica.log.dirs",
+          "PATTERN:DIR,...: keep a partition in log dir DIR if its name (TOPIC-NUMBER) matches the regular expression "
+          "PATTERN; partitions in other log dirs are moved there while they are followed",
+          [&settings](absl::string_view value) {
+            absl::StatusOr<LogDirWishes> wishes =
+                LogDirWishes::Parse(absl::StrReplaceAll(value, {{":~/", ExpandHome("~/").insert(0, ":")}}));
+            if (!wishes.ok()) return wishes.status();
+            settings.follow.log_dir_wishes = *std::move(wishes);
+            return absl::OkStatus();
+          },
+          [&settings] { return settings.follow.log_dir_wishes.text(); })
+      .Live();
+  table
+      .AddInt32(bounded::kNumReplicaAlterLogDirsThreads,
+                "how many partitions are moved between log dirs at a time; 0: as many as there are log dirs",
+                settings.follow.num_replica_alter_log_dirs_threads)
+      .OrSpecial(0);
+  table
+      .AddByteRate("replica.alter.log.dirs.io.max.bytes.per.second",
+                   "rate limit for all moves between log dirs together, such as 50MB/s", settings.move_bytes_per_second)
+      .Live();
 }
 
 PropertyTable FollowProperties(FollowSettings& settings) {
@@ -161,9 +167,10 @@ PropertyTable FollowProperties(FollowSettings& settings) {
   AddLogProperties(table, settings.logs.log);
   AddCleanerProperties(table, settings.follow.fetcher.compaction);
   AddDisks(table, settings);
-  table.AddDuration("progress.interval.ms", "time between two lines of progress", settings.progress_interval);
+  table.AddDuration({"progress.interval.ms", {10, SettingBounds::kDay}}, "time between two lines of progress",
+                    settings.progress_interval);
   table.AddInt32(
-      "progress.partitions.max",
+      {"progress.partitions.max", {0, 10'000'000}},
       "maximum partitions in a JSON line of progress; those with errors and those furthest behind are chosen first",
       settings.progress_partitions_max);
   return table;
@@ -208,32 +215,33 @@ absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTab
   std::vector<std::string> log_dirs = options.log_dirs;
   if (log_dirs.empty() && !settings.log_dirs.empty()) log_dirs = {settings.log_dirs};
   if (all_are_needed)
-    SLIP_RETURN_IF_ERROR(CheckNoneIsMissing({{servers.empty(), "--bootstrap-server", "bootstrap.servers"},
-                                             {settings.follow.topics.empty(), "--topic", "topics"},
-                                             {log_dirs.empty(), "--log-dir", "log.dirs"}}));
+    SLIP_RETURN_IF_ERROR(CheckNoneIsMissing({{servers.empty(), options.names.bootstrap_server, "bootstrap.servers"},
+                                             {settings.follow.topics.empty(), options.names.topics, "topics"},
+                                             {log_dirs.empty(), options.names.log_dirs, "log.dirs"}}));
   if (settings.follow.topics.empty()) settings.follow.topics = {".*"};
   if (!servers.empty()) {
     const absl::Status read = ReadBrokers(servers, settings);
-    SLIP_RETURN_IF_ERROR(server_flag ? Annotate(read, "--bootstrap-server") : table.Blame("bootstrap.servers", read));
+    SLIP_RETURN_IF_ERROR(server_flag ? Annotate(read, options.names.bootstrap_server)
+                                     : table.Blame("bootstrap.servers", read));
   }
   if (log_dirs.empty()) return absl::OkStatus();
   // The log.dirs in a broker's own file hold that broker's data.
   for (const char* key : {"process.roles", "node.id", "broker.id"})
     if (options.log_dirs.empty() && !table.PlaceOf(key).empty())
       return absl::InvalidArgumentError(absl::StrCat(table.PlaceOf("log.dirs"), ": log.dirs are those of a broker (",
-                                                     key, " is set too): --log-dir must name the copy's directory"));
+                                                     key, " is set too): ", options.names.log_dirs,
+                                                     " must name the copy's directory"));
   for (const std::string& text : log_dirs)
     for (std::string& path : SplitPaths(SystemFileIo(), text)) settings.logs.log_dirs.emplace_back(std::move(path));
-  if (settings.logs.log_dirs.empty()) return absl::InvalidArgumentError("--log-dir names no directory");
+  if (settings.logs.log_dirs.empty())
+    return absl::InvalidArgumentError(absl::StrCat(options.names.log_dirs, " names no directory"));
   const absl::Status checked =
       CheckLogDirs(SystemFileIo(), {settings.logs.log_dirs.begin(), settings.logs.log_dirs.end()});
-  return options.log_dirs.empty() ? table.Blame("log.dirs", checked) : Annotate(checked, "--log-dir");
+  return options.log_dirs.empty() ? table.Blame("log.dirs", checked) : Annotate(checked, options.names.log_dirs);
 }
 
 absl::Status ParseSecurity(const PropertyTable& table, FollowSettings& settings) {
-  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(settings.written_security);
-  if (!security.ok()) return table.Locate(security.status());
-  settings.follow.client.security = *std::move(security);
+  SLIP_ASSIGN_OR_RETURN(settings.follow.client.security, ReadClientSecurity(table, settings.written_security));
   return absl::OkStatus();
 }
 
@@ -262,12 +270,8 @@ void AddNotices(const PropertyTable& table, FollowSettings& settings) {
     settings.notices.push_back(warning + ", whatever the topic's own setting");
 }
 
-// Checks the bounds of single settings, and settings that exclude each other.
+// Checks settings that depend on each other.
 absl::Status CheckSettings(const FollowSettings& settings) {
-  SLIP_RETURN_IF_ERROR(settings.quota_windows.Validate("replication.quota"));
-  SLIP_RETURN_IF_ERROR(CheckInRange("progress.interval.ms", settings.progress_interval.count(), 10, 86'400'000));
-  SLIP_RETURN_IF_ERROR(CheckInRange("progress.partitions.max", settings.progress_partitions_max, 0, 10'000'000));
-  SLIP_RETURN_IF_ERROR(CheckInRange("num.recovery.threads.per.data.dir", settings.logs.num_recovery_threads, 1, 64));
   if (settings.logs.log.remote_storage && settings.follow.fetcher.replica_id < BrokerId{0})
     return absl::InvalidArgumentError(
         "remote.log.storage.dir needs a replica.id: without one the leader itself sends the records in remote storage");
@@ -283,29 +287,32 @@ absl::Status CheckSettings(const FollowSettings& settings) {
 
 void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
   table.AddText("client.id", "name of this client in the logs and quotas of brokers", client.client_id);
-  table.AddDuration("request.timeout.ms", "how long to wait for a response", client.request_timeout);
-  table.AddDuration("socket.connection.setup.timeout.ms", "how long to wait for a connection",
+  table.AddDuration(bounded::kRequestTimeoutMs, "how long to wait for a response", client.request_timeout);
+  table.AddDuration(bounded::kSocketConnectionSetupTimeoutMs, "how long to wait for a connection",
                     client.socket_connection_setup_timeout);
-  table.AddDuration("reconnect.backoff.ms",
+  table.AddDuration(bounded::kReconnectBackoffMs,
                     "pause before the next attempt to connect to a broker; doubles with each failure",
                     client.reconnect_backoff);
-  table.AddDuration("reconnect.backoff.max.ms", "longest pause between two attempts to connect to a broker",
+  table.AddDuration(bounded::kReconnectBackoffMaxMs,
+                    "longest pause between two attempts to connect to a broker; at least reconnect.backoff.ms",
                     client.reconnect_backoff_max);
 }
 
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
-  table.AddInt32(
-      "num.replica.fetchers",
-      "fetcher threads per leader; if it is not set, follow uses a second one while that speeds up a catch-up",
-      fetcher.num_replica_fetchers);
-  table.AddBytes("replica.fetch.min.bytes", "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
-  table.AddDuration("replica.fetch.wait.max.ms", "how long the leader waits for replica.fetch.min.bytes",
+  table
+      .AddInt32(
+          bounded::kNumReplicaFetchers,
+          "fetcher threads per leader; if it is not set, follow uses a second one while that speeds up a catch-up",
+          fetcher.num_replica_fetchers)
+      .Live();
+  table.AddBytes(bounded::kReplicaFetchMinBytes, "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
+  table.AddDuration(bounded::kReplicaFetchWaitMaxMs, "how long the leader waits for replica.fetch.min.bytes",
                     fetcher.replica_fetch_wait_max);
-  table.AddBytes("replica.fetch.max.bytes", "maximum bytes of one partition in a fetch response",
+  table.AddBytes(bounded::kReplicaFetchMaxBytes, "maximum bytes of one partition in a fetch response",
                  fetcher.replica_fetch_max_bytes);
-  table.AddBytes("replica.fetch.response.max.bytes", "maximum bytes of a fetch response",
+  table.AddBytes(bounded::kReplicaFetchResponseMaxBytes, "maximum bytes of a fetch response",
                  fetcher.replica_fetch_response_max_bytes);
-  table.AddDuration("replica.fetch.backoff.ms", "pause before a partition is fetched again after an error",
+  table.AddDuration(bounded::kReplicaFetchBackoffMs, "pause before a partition is fetched again after an error",
                     fetcher.replica_fetch_backoff);
 }
 
@@ -338,7 +345,8 @@ namespace {
 
 absl::Status ApplyProperties(const FollowOptions& options, PropertyTable& table) {
   if (!options.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(options.config)));
-  return table.ApplyFlags(options.properties);
+  table.SetHelpCommand(options.names.help);
+  return table.ApplyFlags(options.properties, options.names.properties);
 }
 
 absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSettings& settings) {
@@ -373,6 +381,7 @@ absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSe
   settings.values = table.Values();
   WipeSecurity(settings.written_security);
   AddNotices(table, settings);
+  SLIP_RETURN_IF_ERROR(table.CheckBounds());
   return table.Locate(CheckSettings(settings));
 }
 
@@ -427,19 +436,17 @@ absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& 
 }
 
 std::vector<std::string> HeldUntilRestart(const FollowSettings& running, const FollowSettings& read) {
+  FollowSettings defaults;
+  const PropertyTable table = FollowProperties(defaults);
   std::vector<std::string> names;
   for (const auto& [name, value] : read.values)
-    if (running.values.at(name) != value && std::ranges::find(kReloaded, name) == kReloaded.end())
-      names.push_back(name);
+    if (running.values.at(name) != value && !table.Find(name)->is_live) names.push_back(name);
   return names;
 }
 
 std::vector<SettingDescription> DescribeFollowSettings() {
   FollowSettings settings;
-  const PropertyTable table = FollowProperties(settings);
-  settings.follow.topics = {"orders"};
-  settings.follow.num_replica_alter_log_dirs_threads = 1;
-  return table.Describe([&settings] { return CheckSettings(settings); });
+  return FollowProperties(settings).Describe();
 }
 
 std::string FollowPropertiesHelp() {

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "broker/topic_settings_table.h"
+#include "fetcher/fetcher_bounds.h"
+#include "log/log_bounds.h"
 #include "log/status.h"
 #include "settings/units.h"
 
@@ -38,44 +40,64 @@ void AddBrokerAliases(PropertyTable& table) {
   table.AddLimitAlias("log.retention.ms", "retention.ms", std::chrono::milliseconds(1));
 }
 
+// Longer times would overflow the nanoseconds of a clock.
+constexpr std::chrono::milliseconds kLongestTimer = std::chrono::hours(24 * 365 * 100);
+
+// Adds a time between two checks. Kafka takes any number: 0 counts as 1 ms, and more than 100 years as 100 years.
+void AddInterval(PropertyTable& table, SettingName name, std::string help, std::chrono::milliseconds& field) {
+  const auto set = [&field](absl::string_view value) {
+    SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds interval, ParseDuration(value));
+    // Kafka also takes 0 for log.cleaner.backoff.ms, which would keep a core busy.
+    field = interval.count() == 0 ? std::chrono::milliseconds(1) : std::min(interval, kLongestTimer);
+    return absl::OkStatus();
+  };
+  table.Add(std::move(name), std::move(help), set, [&field] { return FormatDuration(field); })
+      .Number([&field] { return field.count(); }, FormatMilliseconds);
+}
+
 }  // namespace
 
 void AddLogProperties(PropertyTable& table, LogConfig& log) {
-  table.AddBytes("segment.bytes", "maximum size of a log segment", log.segment_bytes);
-  table.AddDuration("segment.ms", "begin a new segment after this time, measured by the records' timestamps",
+  table.AddBytes(bounded::kSegmentBytes, "maximum size of a log segment", log.segment_bytes);
+  table.AddDuration(bounded::kSegmentMs, "begin a new segment after this time, measured by the records' timestamps",
                     log.segment_ms);
-  table.AddBytes("segment.index.bytes", "maximum size of a segment's index files", log.segment_index_bytes);
-  table.AddBytes("index.interval.bytes", "bytes of records between two index entries", log.index_interval_bytes);
-  table.Add(
-      "cleanup.policy",
-      "delete: old segments are deleted; compact: the newest record of each key is kept; compact,delete: both",
-      [&log](absl::string_view value) {
-        if (SetCleanupPolicy(absl::AsciiStrToLower(value), log)) return absl::OkStatus();
-        return absl::InvalidArgumentError("is none of delete, compact and compact,delete");
-      },
-      [&log] {
-        if (log.cleanup_compact) return log.cleanup_delete ? "compact,delete" : "compact";
-        return log.cleanup_delete ? "delete" : "";
-      });
-  table.AddDuration("retention.ms", "delete segments older than this, by the records' timestamps; -1: no limit",
+  table.AddBytes(bounded::kSegmentIndexBytes, "maximum size of a segment's index files", log.segment_index_bytes);
+  table.AddBytes(bounded::kIndexIntervalBytes, "bytes of records between two index entries", log.index_interval_bytes);
+  table
+      .Add(
+          "cleanup.policy",
+          "delete: old segments are deleted; compact: the newest record of each key is kept; compact,delete: both",
+          [&log](absl::string_view value) {
+            if (SetCleanupPolicy(absl::AsciiStrToLower(value), log)) return absl::OkStatus();
+            return absl::InvalidArgumentError("is none of delete, compact and compact,delete");
+          },
+          [&log] {
+            if (log.cleanup_compact) return log.cleanup_delete ? "compact,delete" : "compact";
+            return log.cleanup_delete ? "delete" : "";
+          })
+      .Accepts("delete, compact and compact,delete");
+  table.AddDuration(bounded::kRetentionMs, "delete segments older than this, by the records' timestamps; -1: no limit",
                     log.retention_ms);
   table.AddBytes("retention.bytes", "delete the oldest segments of a partition that is larger than this; -1: no limit",
                  log.retention_bytes);
-  table.AddDuration("file.delete.delay.ms", "how long files of deleted segments stay on the disk",
+  table.AddDuration(bounded::kFileDeleteDelayMs, "how long files of deleted segments stay on the disk",
                     log.file_delete_delay);
-  table.AddDuration("delete.retention.ms", "how long compaction keeps tombstones", log.delete_retention);
-  table.AddDuration("min.compaction.lag.ms", "compact only records older than this", log.min_compaction_lag);
-  table.AddDuration("max.compaction.lag.ms", "compact segments older than this even below min.cleanable.dirty.ratio",
-                    log.max_compaction_lag);
-  table.AddRatio("min.cleanable.dirty.ratio",
-                 "compact a log if more than this share of it is new since the last compaction",
-                 log.min_cleanable_dirty_ratio);
+  table.AddDuration(bounded::kDeleteRetentionMs, "how long compaction keeps tombstones", log.delete_retention);
+  table.AddDuration(bounded::kMinCompactionLagMs, "compact only records older than this", log.min_compaction_lag);
+  table.AddDuration(bounded::kMaxCompactionLagMs,
+                    "compact segments older than this even below min.cleanable.dirty.ratio", log.max_compaction_lag);
+  table
+      .AddRatio("min.cleanable.dirty.ratio",
+                "compact a log if more than this share of it is new since the last compaction",
+                log.min_cleanable_dirty_ratio)
+      .Accepts("within 0 and 1");
   table.AddBool("log.cleaner.enable", "false: topics with compact in their cleanup.policy keep all records",
                 log.cleaner_enabled);
-  table.AddInt64("flush.messages", "fsync after this many records; none: the operating system decides",
+  table.AddInt64(bounded::kFlushMessages, "fsync after this many records; none: the operating system decides",
                  log.flush_messages);
-  table.AddDuration("flush.ms", "fsync this long after the last one; none: the operating system decides", log.flush_ms);
-  table.AddDuration("producer.id.expiration.ms", "how long the state of an idle producer is kept",
+  table.AddDuration(bounded::kFlushMs, "fsync this long after the last one; none: the operating system decides",
+                    log.flush_ms);
+  table.AddDuration(bounded::kProducerIdExpirationMs, "how long the state of an idle producer is kept",
                     log.producer_id_expiration);
   table.AddChoice("log.write.mode",
                   "how segments are written; auto: without the page cache while catching up, else buffered",
@@ -94,41 +116,46 @@ void AddLeaderProperties(PropertyTable& table, LogConfig& log) {
       "from which their age then counts",
       {{"CreateTime", false}, {"LogAppendTime", true}}, log.log_append_time);
   table.AddAlias("log.message.timestamp.type", "message.timestamp.type");
-  table.AddDuration("message.timestamp.before.max.ms", "refuse records that are dated further in the past",
+  table.AddDuration(bounded::kMessageTimestampBeforeMaxMs, "refuse records that are dated further in the past",
                     log.timestamp_before_max);
   table.AddAlias("log.message.timestamp.before.max.ms", "message.timestamp.before.max.ms");
-  table.AddDuration("message.timestamp.after.max.ms", "refuse records that are dated further in the future",
+  table.AddDuration(bounded::kMessageTimestampAfterMaxMs, "refuse records that are dated further in the future",
                     log.timestamp_after_max);
   table.AddAlias("log.message.timestamp.after.max.ms", "message.timestamp.after.max.ms");
-  table.AddBytes("max.decompressed.message.bytes", "maximum size of a record in a compressed batch",
+  table.AddBytes(bounded::kMaxDecompressedMessageBytes, "maximum size of a record in a compressed batch",
                  log.record_bytes_max);
   std::vector<std::pair<std::string, std::optional<Compression>>> codecs(std::begin(kCompressionTypes),
                                                                          std::end(kCompressionTypes));
   codecs.emplace_back("none", Compression::kNone);  // as clients write it
   table.AddChoice("compression.type", "how batches are stored; producer: as they come", std::move(codecs),
                   log.compression);
-  table.AddInt32("compression.gzip.level", "for batches that this broker compresses with gzip", log.gzip_level);
-  table.AddInt32("compression.lz4.level", "for batches that this broker compresses with lz4", log.lz4_level);
-  table.AddInt32("compression.zstd.level", "for batches that this broker compresses with zstd", log.zstd_level);
+  table.AddInt32(bounded::kCompressionGzipLevel, "for batches that this broker compresses with gzip", log.gzip_level);
+  table.AddInt32(bounded::kCompressionLz4Level, "for batches that this broker compresses with lz4", log.lz4_level);
+  table.AddInt32(bounded::kCompressionZstdLevel, "for batches that this broker compresses with zstd", log.zstd_level);
 }
 
-void AddInterval(PropertyTable& table, std::string name, std::string help, std::chrono::milliseconds& field) {
-  const auto set = [&field](absl::string_view value) {
-    constexpr std::chrono::milliseconds kLongest = std::chrono::hours(24 * 365 * 100);
-    SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds interval, ParseDuration(value));
-    // Kafka also takes 0 for log.cleaner.backoff.ms, which would keep a core busy.
-    field = interval.count() == 0 ? std::chrono::milliseconds(1) : std::min(interval, kLongest);
+void AddRetentionCheckProperty(PropertyTable& table, std::chrono::milliseconds& interval) {
+  AddInterval(table, bounded::kLogRetentionCheckIntervalMs, "time between two checks for segments to delete", interval);
+}
+
+void AddReplicaLagProperty(PropertyTable& table, std::chrono::milliseconds& lag_max) {
+  Setting& lag = table.AddDuration({"replica.lag.time.max.ms", {1}},
+                                   "a follower that is behind for longer leaves the ISR", lag_max);
+  lag.set = [parse = lag.set, &lag_max](absl::string_view value) {
+    SLIP_RETURN_IF_ERROR(parse(value));
+    lag_max = std::min(lag_max, kLongestTimer);
     return absl::OkStatus();
   };
-  table.Add(std::move(name), std::move(help), set, [&field] { return FormatDuration(field); });
 }
 
 void AddCleanerProperties(PropertyTable& table, CompactionLimits& limits) {
-  table.AddBytes("log.cleaner.dedupe.buffer.size", "memory for the keys of one round of compaction",
+  table.AddBytes(bounded::kLogCleanerDedupeBufferSize, "memory for the keys of one round of compaction",
                  limits.dedupe_buffer_bytes);
-  table.AddRatio("log.cleaner.io.buffer.load.factor", "how full log.cleaner.dedupe.buffer.size may get",
-                 limits.load_factor);
-  AddInterval(table, "log.cleaner.backoff.ms", "time between two checks for logs to compact", limits.backoff);
+  table
+      .AddRatio("log.cleaner.io.buffer.load.factor", "how full log.cleaner.dedupe.buffer.size may get",
+                limits.load_factor)
+      .Accepts("above 0 and below 1");
+  AddInterval(table, bounded::kLogCleanerBackoffMs, "time between two checks for logs to compact", limits.backoff);
 }
 
 std::vector<std::string> WarnOfRetention(const PropertyTable& table, absl::string_view consequence) {

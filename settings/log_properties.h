@@ -11,8 +11,8 @@ namespace slipstream {
 void AddLogProperties(PropertyTable& table, LogConfig& log);
 void AddLeaderProperties(PropertyTable& table, LogConfig& log);  // what a leader does with produced records
 void AddCleanerProperties(PropertyTable& table, CompactionLimits& limits);
-// Adds a time between two checks. Kafka takes any number: 0 counts as 1 ms, and more than 100 years as 100 years.
-void AddInterval(PropertyTable& table, std::string name, std::string help, std::chrono::milliseconds& field);
+void AddRetentionCheckProperty(PropertyTable& table, std::chrono::milliseconds& interval);
+void AddReplicaLagProperty(PropertyTable& table, std::chrono::milliseconds& lag_max);
 // Returns a warning for each limit of retention, and for compaction, that comes from a file of a Kafka broker: it
 // deletes records of a copy. `consequence`: what happens then, as in "the copies of all topics lose records".
 std::vector<std::string> WarnOfRetention(const PropertyTable& table, absl::string_view consequence);

@@ -2,42 +2,27 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
-#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <utility>
 
 #include "log/io/file_io.h"
 #include "log/nearest.h"
 #include "log/status.h"
 #include "settings/config_providers.h"
+#include "settings/file_kinds.h"
 #include "settings/java_properties.h"
 #include "settings/kafka_settings.h"
+#include "settings/meant_name.h"
 #include "settings/units.h"
-#include "throttle/byte_rate_limit.h"
 
 namespace slipstream {
 namespace {
 
 constexpr uint64_t kConfigFileBytesMax = 1 << 20;
-constexpr char kNone[] = "none";  // no limit; the field then has the largest number
-
-template <typename T>
-absl::Status SetWholeNumber(absl::string_view value, absl::string_view example, T& field) {
-  T number = 0;
-  if (!absl::SimpleAtoi(value, &number))
-    return absl::InvalidArgumentError(
-        absl::StrCat("is not a whole number up to ", std::numeric_limits<T>::max(), ", such as ", example));
-  field = number;
-  return absl::OkStatus();
-}
-
-bool IsNone(absl::string_view value) { return absl::EqualsIgnoreCase(value, kNone); }
+constexpr size_t kUnknownKeysNamedMax = 10, kKeyBytesShownMax = 120;
 
 // Returns true for settings that are never suggested: a wrong guess could delete copied records.
 bool DeletesRecords(absl::string_view name) {
@@ -46,49 +31,10 @@ bool DeletesRecords(absl::string_view name) {
   return false;
 }
 
-// Returns true for how long records are kept.
-bool IsRetentionTime(absl::string_view name) { return name == "retention.ms" || name == "keep.ms"; }
-
 // Returns true for settings with which a lower value deletes records earlier.
 bool LimitsWhatIsKept(absl::string_view name) {
   return IsRetentionTime(name) || name == "retention.bytes" || name == "delete.retention.ms" ||
          absl::EndsWith(name, ".compaction.lag.ms");
-}
-
-// The name of a duration ends in its unit, however the setting is read. nullptr: it is no duration.
-DoubtFinder DoubtFinderOfTime(absl::string_view name) {
-  if (IsRetentionTime(name)) return DoubtAboutRetention;
-  return absl::EndsWith(name, ".ms") || absl::EndsWith(name, ".seconds") ? DoubtAboutDuration : nullptr;
-}
-
-// Returns false if an error such as "keep.ms = 1, must be 1000 to 9000" rules out the value, which is a default.
-bool IsWithinBoundsOf(absl::string_view error, absl::string_view name, absl::string_view value) {
-  const auto number_of = [name](absl::string_view text) -> absl::StatusOr<int64_t> {
-    if (!absl::EndsWith(name, ".ms")) return ParseBytes(text);
-    SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds duration, ParseDuration(text));
-    return duration.count();
-  };
-  const absl::StatusOr<int64_t> number = number_of(value);
-  const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(error, ", must be ");
-  const std::vector<absl::string_view> words = absl::StrSplit(parts.second, ' ');
-  if (!number.ok() || words.size() < 3) return true;
-  int64_t low = 0, high = 0;
-  if (words[1] == "least" && absl::SimpleAtoi(words.back(), &low)) return *number >= low;
-  if (words[1] != "to" || !absl::SimpleAtoi(words[0], &low) || !absl::SimpleAtoi(words[2], &high)) return true;
-  return *number >= low && *number <= high;
-}
-
-// Turns the bounds in a setting's error, such as "1 to 3600000", into the form of its default: "1ms to 1h". A bound
-// that no user reaches is left out.
-std::string FormatBounds(absl::string_view bounds, const PropertyTable::Setter& set, const PropertyTable::Getter& get) {
-  std::vector<std::string> words = absl::StrSplit(bounds, ' ');
-  int64_t highest = 0;
-  if (words.size() == 3 && words[1] == "to" && absl::SimpleAtoi(words[2], &highest) &&
-      highest >= std::numeric_limits<int32_t>::max())
-    words = {"at", "least", words[0]};
-  for (std::string& word : words)
-    if (int64_t number = 0; absl::SimpleAtoi(word, &number) && set(word).ok()) word = get();
-  return absl::StrJoin(words, " ");
 }
 
 bool MayHoldSecret(absl::string_view key) {
@@ -124,103 +70,6 @@ std::string AsOrigin(std::string place) {
 
 }  // namespace
 
-void PropertyTable::Add(std::string name, std::string help, Setter set, Getter get, bool secret) {
-  std::string by_default = get();
-  const DoubtFinder find_doubt = DoubtFinderOfTime(name);
-  properties_.push_back(
-      {std::move(name), std::move(help), std::move(set), std::move(get), std::move(by_default), secret, find_doubt});
-}
-
-void PropertyTable::AddInt32(std::string name, std::string help, int32_t& field) {
-  const auto set = [&field, example = absl::StrCat(field)](absl::string_view value) {
-    return SetWholeNumber(value, example, field);
-  };
-  Add(std::move(name), std::move(help), set, [&field] { return absl::StrCat(field); });
-}
-
-void PropertyTable::AddInt64(std::string name, std::string help, int64_t& field) {
-  const auto set = [&field](absl::string_view value) {
-    if (!IsNone(value)) return SetWholeNumber(value, "10000 or none", field);
-    field = std::numeric_limits<int64_t>::max();
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set,
-      [&field] { return field == std::numeric_limits<int64_t>::max() ? kNone : absl::StrCat(field); });
-}
-
-void PropertyTable::AddBytes(std::string name, std::string help, int32_t& field) {
-  const auto set = [&field](absl::string_view value) {
-    SLIP_ASSIGN_OR_RETURN(const int64_t bytes, ParseBytes(value));
-    if (bytes > std::numeric_limits<int32_t>::max() || bytes < std::numeric_limits<int32_t>::min())
-      return absl::InvalidArgumentError(kTooManyBytes);
-    field = static_cast<int32_t>(bytes);
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set, [&field] { return FormatBytes(field); });
-  properties_.back().find_doubt = DoubtAboutBytes;
-}
-
-void PropertyTable::AddBytes(std::string name, std::string help, int64_t& field) {
-  const auto set = [&field](absl::string_view value) {
-    SLIP_ASSIGN_OR_RETURN(field, ParseBytes(value));
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set, [&field] { return FormatBytes(field); });
-  properties_.back().find_doubt = DoubtAboutBytes;
-}
-
-void PropertyTable::AddByteRate(std::string name, std::string help, int64_t& field) {
-  const auto set = [&field](absl::string_view value) {
-    SLIP_ASSIGN_OR_RETURN(field, ParseByteRate(value));
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set,
-      [&field] { return field == kUnlimitedRate ? kNone : FormatBytes(field) + "/s"; });
-  properties_.back().find_doubt = DoubtAboutByteRate;
-}
-
-void PropertyTable::AddDuration(std::string name, std::string help, std::chrono::milliseconds& field) {
-  const auto set = [&field](absl::string_view value) {
-    if (IsNone(value)) {
-      field = std::chrono::milliseconds::max();
-    } else {
-      SLIP_ASSIGN_OR_RETURN(field, ParseDuration(value));
-    }
-    return absl::OkStatus();
-  };
-  const auto format = IsRetentionTime(name) ? FormatRetention : FormatDuration;
-  Add(std::move(name), std::move(help), set,
-      [&field, format] { return field == std::chrono::milliseconds::max() ? kNone : format(field); });
-}
-
-void PropertyTable::AddBool(std::string name, std::string help, bool& field) {
-  const auto set = [&field](absl::string_view value) {
-    const bool yes = absl::EqualsIgnoreCase(value, "true");
-    if (!yes && !absl::EqualsIgnoreCase(value, "false")) return absl::InvalidArgumentError("is neither true nor false");
-    field = yes;
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set, [&field] { return field ? "true" : "false"; });
-}
-
-void PropertyTable::AddRatio(std::string name, std::string help, double& field) {
-  const auto set = [&field](absl::string_view value) {
-    double number = 0;
-    if (!absl::SimpleAtod(value, &number)) return absl::InvalidArgumentError("is not a number, such as 0.5");
-    field = number;
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set, [&field] { return absl::StrCat(field); });
-}
-
-void PropertyTable::AddText(std::string name, std::string help, std::string& field) {
-  const auto set = [&field](absl::string_view value) {
-    field = std::string(value);
-    return absl::OkStatus();
-  };
-  Add(std::move(name), std::move(help), set, [&field] { return field; });
-}
-
 void PropertyTable::AddAlias(std::string alias, std::string name, std::chrono::milliseconds unit) {
   aliases_.push_back({std::move(alias), std::move(name), unit, /*is_limit=*/false});
 }
@@ -229,8 +78,8 @@ void PropertyTable::AddLimitAlias(std::string alias, std::string name, std::chro
   aliases_.push_back({std::move(alias), std::move(name), unit, /*is_limit=*/true});
 }
 
-const PropertyTable::Property* PropertyTable::Find(absl::string_view name) const {
-  const auto found = std::ranges::find(properties_, name, &Property::name);
+const Setting* PropertyTable::Find(absl::string_view name) const {
+  const auto found = std::ranges::find(properties_, name, &Setting::name);
   return found == properties_.end() ? nullptr : &*found;
 }
 
@@ -240,9 +89,9 @@ bool PropertyTable::Has(absl::string_view name) const {
 
 std::string PropertyTable::Hint(absl::string_view key) const {
   std::vector<std::string> names;
-  for (const Property& property : properties_) names.push_back(property.name);
+  for (const Setting& property : properties_) names.push_back(property.name);
   for (const Alias& alias : aliases_) names.push_back(alias.alias);
-  std::string nearest = NearestWord(key, names);
+  std::string nearest = MeantName(key, names);
   return DeletesRecords(nearest) ? "" : nearest;
 }
 
@@ -253,7 +102,7 @@ std::string PropertyTable::OneLetterOff(absl::string_view key) const {
   size_t begin = 0;
   if (absl::StartsWith(key, kOfListener)) begin = std::min(key.find('.', kOfListener.size()), key.size() - 1) + 1;
   const auto meant = [&](absl::string_view name) { return EditDistance(key.substr(begin), name) == 1; };
-  for (const Property& property : properties_)
+  for (const Setting& property : properties_)
     if (meant(property.name)) return absl::StrCat(key.substr(0, begin), property.name);
   return "";
 }
@@ -284,29 +133,41 @@ absl::Status PropertyTable::CheckKeys(const std::vector<WrittenSetting>& setting
     }
     const bool is_a_name = !setting.key.empty() && absl::ascii_isalnum(static_cast<unsigned char>(setting.key[0]));
     if (hint.empty() && !is_a_name) {
-      unknown.push_back(absl::StrCat(setting.place, ": '", setting.key,
+      unknown.push_back(absl::StrCat(setting.place, ": '", setting.key.substr(0, kKeyBytesShownMax),
                                      "' begins no setting: KEY=VALUE is expected, a comment begins with #"));
       continue;
     }
-    unknown.push_back(absl::StrCat(setting.place, ": unknown property '", setting.key, "'",
+    unknown.push_back(absl::StrCat(setting.place, ": unknown property '", setting.key.substr(0, kKeyBytesShownMax), "'",
                                    hint.empty() ? "" : absl::StrCat(", did you mean '", hint, "'?")));
   }
   if (unknown.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(absl::StrJoin(unknown, "; "), " (--help lists all of them)"));
+  if (const size_t all = unknown.size(); all > kUnknownKeysNamedMax) {
+    unknown.resize(kUnknownKeysNamedMax);
+    unknown.push_back(absl::StrCat("and ", all - kUnknownKeysNamedMax, " more"));
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat(absl::StrJoin(unknown, "; "), " (", help_command_, " lists all of them)"));
 }
 
 absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& replace) {
   const auto alias = std::ranges::find(aliases_, setting.key, &Alias::alias);
   const std::string name = alias == aliases_.end() ? setting.key : alias->name;
-  const Property& property = *Find(name);
+  const Setting& property = *Find(name);
   absl::StatusOr<std::string> read = replace(setting.value);
   if (!read.ok())
     return absl::InvalidArgumentError(absl::StrCat(setting.place, ": ", setting.key, " ", read.status().message()));
   std::string value = *std::move(read);
-  const auto wrong = [&](const absl::Status& why) { return RefuseValue(setting, property.secret, why.message()); };
+  const auto wrong = [&](const absl::Status& why) {
+    const std::optional<ValueMistake> mistake = FindMistake(value, property.kind);
+    return RefuseValue(setting, property.is_secret(),
+                       absl::StrCat(why.message(), mistake ? ". It " + mistake->what : ""));
+  };
   const std::optional<Doubt> doubt = property.find_doubt == nullptr ? std::nullopt : property.find_doubt(value);
   if (doubt && doubt->may_mean_more && refuses_doubtful_limits_ && LimitsWhatIsKept(name))
     return wrong(absl::InvalidArgumentError(doubt->AsError()));
+  // The command line has warned of mistakes in its own flags.
+  const bool is_flag = std::ranges::count(property.flags, setting.place) > 0;
+  const std::string warning = is_flag && !doubt ? "" : property.WarnOf(value, setting.value);
   const bool is_limit = alias != aliases_.end() && alias->is_limit && !IsNone(value);
   if (is_limit || (alias != aliases_.end() && alias->unit != std::chrono::milliseconds(1))) {
     const absl::StatusOr<std::chrono::milliseconds> duration = ParseDuration(value, alias->unit);
@@ -317,7 +178,7 @@ absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& re
   }
   if (const absl::Status set = property.set(value); !set.ok()) return wrong(set);
   warnings_.erase(name);
-  if (doubt) warnings_[name] = std::string(RefuseValue(setting, property.secret, doubt->AsWarning()).message());
+  if (!warning.empty()) warnings_[name] = std::string(RefuseValue(setting, property.is_secret(), warning).message());
   if (FindReference(setting.value))
     references_[name] = setting.value;
   else
@@ -327,11 +188,11 @@ absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& re
 }
 
 absl::Status PropertyTable::Apply(const std::vector<WrittenSetting>& settings) {
-  return Apply(settings, RefuseReferences);
+  SLIP_RETURN_IF_ERROR(CheckKeys(settings, RefuseReferences));
+  return SetAll(settings, RefuseReferences);
 }
 
-absl::Status PropertyTable::Apply(const std::vector<WrittenSetting>& settings, const Replace& replace) {
-  SLIP_RETURN_IF_ERROR(CheckKeys(settings, replace));
+absl::Status PropertyTable::SetAll(const std::vector<WrittenSetting>& settings, const Replace& replace) {
   std::map<absl::string_view, const WrittenSetting*> last;
   for (const WrittenSetting& setting : settings) last[setting.key] = &setting;
   for (const Alias& alias : aliases_)
@@ -362,7 +223,19 @@ absl::Status PropertyTable::ApplyFile(const std::string& path) {
   std::vector<WrittenSetting> settings;
   for (const PropertyLine& line : *lines)
     settings.push_back({line.key, line.value, absl::StrCat(path, " line ", line.line)});
-  return Apply(settings, [&providers](absl::string_view value) { return providers.Replace(value); });
+  const Replace replace = [&providers](absl::string_view value) { return providers.Replace(value); };
+  if (absl::Status known = CheckKeys(settings, replace); !known.ok()) {
+    SLIP_RETURN_IF_ERROR(RefuseOtherKindOfFile(path, content, WantedFile::kSettings));
+    return known;
+  }
+  file_ = path;
+  return SetAll(settings, replace);
+}
+
+absl::Status PropertyTable::CheckBounds() const {
+  for (const Setting& property : properties_)
+    if (places_.contains(property.name)) SLIP_RETURN_IF_ERROR(Locate(property.CheckBounds()));
+  return absl::OkStatus();
 }
 
 std::string PropertyTable::DescribeIgnored() const {
@@ -397,32 +270,31 @@ absl::Status PropertyTable::Blame(absl::string_view key, const absl::Status& sta
 }
 
 absl::Status PropertyTable::Locate(const absl::Status& status) const {
-  for (const Property& property : properties_) {
+  for (const Setting& property : properties_) {
     const auto place = places_.find(property.name);
     if (status.ok() || place == places_.end() || !absl::StartsWith(status.message(), property.name + " ")) continue;
-    const bool shown = !property.by_default.empty() && property.by_default != kNone &&
-                       IsWithinBoundsOf(status.message(), property.name, property.by_default) &&
-                       !absl::EndsWith(status.message(), property.by_default);  // it says already what to write
+    const std::string example = property.Example();
+    const bool shown = !example.empty() && !absl::EndsWith(status.message(), example);
     return absl::Status(status.code(), absl::StrCat(place->second, ": ", status.message(),
-                                                    shown ? absl::StrCat(", such as ", property.by_default) : ""));
+                                                    shown ? absl::StrCat(", such as ", example) : ""));
   }
   return status;
 }
 
 std::map<std::string, std::string> PropertyTable::Values() const {
   std::map<std::string, std::string> values;
-  for (const Property& property : properties_) values[property.name] = property.get();
+  for (const Setting& property : properties_) values[property.name] = property.get();
   return values;
 }
 
 std::vector<SettingInUse> PropertyTable::SettingsInUse() const {
   std::vector<SettingInUse> settings;
-  for (const Property& property : properties_) {
+  for (const Setting& property : properties_) {
     const std::string place = PlaceOf(property.name);
     const auto reference = references_.find(property.name);
     const std::string value = reference == references_.end() ? property.get() : reference->second;
     settings.push_back({.name = property.name,
-                        .value = property.secret && !value.empty() ? "(hidden)" : value,
+                        .value = property.is_secret() && !value.empty() ? "(hidden)" : value,
                         .origin = place.empty() ? "default" : AsOrigin(place),
                         .warning = warnings_.contains(property.name) ? warnings_.at(property.name) : ""});
   }
@@ -431,50 +303,26 @@ std::vector<SettingInUse> PropertyTable::SettingsInUse() const {
   return settings;
 }
 
-std::string PropertyTable::AcceptedValues(const Property& property, const std::function<absl::Status()>& check) const {
-  const std::string kept = property.get();
-  std::string accepted;
-  // The second value is for settings with which another one becomes invalid first.
-  for (const char* impossible : {"-2000000000", "2000000000"}) {
-    const absl::Status set = property.set(impossible);
-    absl::string_view error = set.message();
-    if (absl::ConsumePrefix(&error, "is none of ")) accepted = std::string(error);
-    if (error == "is neither true nor false") accepted = "true, false";
-    if (!set.ok()) break;
-    const absl::Status checked = check();
-    constexpr absl::string_view kBounds = ", must be ";
-    const size_t at = checked.message().find(kBounds);
-    if (at == absl::string_view::npos || !absl::StartsWith(checked.message(), property.name + " ")) continue;
-    accepted = FormatBounds(checked.message().substr(at + kBounds.size()), property.set, property.get);
-    break;
-  }
-  property.set(kept).IgnoreError();  // refused only if no other value was accepted before
-  // Beside its bounds a setting may have a value with a meaning of its own, which its description explains.
-  for (const char* special : {"-1", "0"}) {
-    const bool explained = absl::StrContains(property.help, absl::StrCat("; ", special, ": "));
-    const bool named = absl::StrContains(absl::StrCat(" ", accepted, " "), absl::StrCat(" ", special, " "));
-    if (explained && !named && !accepted.empty()) accepted = absl::StrCat(special, ", or ", accepted);
-  }
-  return accepted;
+std::vector<std::string> PropertyTable::AliasesOf(absl::string_view name) const {
+  std::vector<std::string> aliases;
+  for (const Alias& alias : aliases_)
+    if (alias.name == name) aliases.push_back(alias.alias);
+  return aliases;
 }
 
-std::vector<SettingDescription> PropertyTable::Describe(const std::function<absl::Status()>& check) const {
+std::vector<SettingDescription> PropertyTable::Describe() const {
   std::vector<SettingDescription> settings;
-  for (const Property& property : properties_) {
-    settings.push_back({property.name, property.by_default, AcceptedValues(property, check), property.help, {}});
-    for (const Alias& alias : aliases_)
-      if (alias.name == property.name) settings.back().aliases.push_back(alias.alias);
-  }
+  for (const Setting& each : properties_)
+    settings.push_back({each.name, each.by_default, each.AcceptedValues(), each.help, AliasesOf(each.name)});
   return settings;
 }
 
 std::string PropertyTable::Help(absl::string_view written) const {
   std::string text = absl::StrCat("Properties (", written, "):\n");
-  for (const Property& property : properties_) {
-    std::vector<std::string> notes, aliases;
+  for (const Setting& property : properties_) {
+    std::vector<std::string> notes;
     if (!property.by_default.empty()) notes.push_back("default " + property.by_default);
-    for (const Alias& alias : aliases_)
-      if (alias.name == property.name) aliases.push_back(alias.alias);
+    const std::vector<std::string> aliases = AliasesOf(property.name);
     if (!aliases.empty()) notes.push_back("also called " + absl::StrJoin(aliases, ", "));
     absl::StrAppend(&text, "  ", property.name, "\n      ", property.help,
                     notes.empty() ? "" : absl::StrCat(" (", absl::StrJoin(notes, "; "), ")"), "\n");

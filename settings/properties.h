@@ -9,10 +9,12 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "settings/setting.h"
 #include "settings/units.h"
 #include "settings/words.h"
 
@@ -40,34 +42,30 @@ struct SettingInUse {
   std::string warning = {};  // that the value has a second meaning
 };
 
-// The settings of a subcommand: name, help text, and how to read and write the field. The value that a field has when
-// it is added is the default that --help and errors name. REQUIRES: the fields outlive the table.
+// The settings of a subcommand. The value that a field has when it is added is the default. The Add functions return
+// the declaration, which is valid until the next one is added. REQUIRES: the fields outlive the table.
 class PropertyTable {
  public:
-  using Setter = std::function<absl::Status(absl::string_view value)>;
-  using Getter = std::function<std::string()>;
-
-  // Adds a setting. A reload compares what `get` returns; if that is empty now, no default is named. No error shows the
-  // value of a secret.
-  void Add(std::string name, std::string help, Setter set, Getter get, bool secret = false);
-  // Whole numbers. The config's own Validate checks narrower bounds.
-  void AddInt32(std::string name, std::string help, int32_t& field);
-  void AddInt64(std::string name, std::string help, int64_t& field);
+  // Adds a setting of any type. A reload compares what `get` returns; if that is empty now, no default is named. No
+  // error shows the value of a secret. REQUIRES: with bounds, the caller calls Setting::Number.
+  Setting& Add(SettingName name, std::string help, Setting::Setter set, Setting::Getter get, bool secret = false);
+  Setting& AddInt32(SettingName name, std::string help, int32_t& field);
+  Setting& AddInt64(SettingName name, std::string help, int64_t& field);
   // "64MB"; see settings/units.h.
-  void AddBytes(std::string name, std::string help, int32_t& field);
-  void AddBytes(std::string name, std::string help, int64_t& field);
-  void AddByteRate(std::string name, std::string help, int64_t& field);
+  Setting& AddBytes(SettingName name, std::string help, int32_t& field);
+  Setting& AddBytes(SettingName name, std::string help, int64_t& field);
+  Setting& AddByteRate(std::string name, std::string help, int64_t& field);
   // "7d"; a plain number is in milliseconds.
-  void AddDuration(std::string name, std::string help, std::chrono::milliseconds& field);
-  void AddBool(std::string name, std::string help, bool& field);
-  void AddRatio(std::string name, std::string help, double& field);
-  void AddText(std::string name, std::string help, std::string& field);
+  Setting& AddDuration(SettingName name, std::string help, std::chrono::milliseconds& field);
+  Setting& AddBool(std::string name, std::string help, bool& field);
+  Setting& AddRatio(std::string name, std::string help, double& field);
+  Setting& AddText(std::string name, std::string help, std::string& field);
   // One of several words.
   template <typename T>
-  void AddChoice(std::string name, std::string help, std::vector<std::pair<std::string, T>> choices, T& field) {
-    const auto set = [choices, &field](absl::string_view text) {
-      std::vector<std::string> words;
-      for (const auto& [word, value] : choices) words.push_back(word);
+  Setting& AddChoice(std::string name, std::string help, std::vector<std::pair<std::string, T>> choices, T& field) {
+    std::vector<std::string> words;
+    for (const auto& [word, value] : choices) words.push_back(word);
+    const auto set = [choices, words, &field](absl::string_view text) {
       // An exact match wins: "1" is also a spelling of "-1".
       auto chosen = std::ranges::find(words, text);
       if (chosen == words.end())
@@ -78,12 +76,15 @@ class PropertyTable {
       }
       return absl::InvalidArgumentError(absl::StrCat("is none of ", absl::StrJoin(words, ", ")));
     };
-    Add(std::move(name), std::move(help), set, [choices, &field] {
+    const auto get = [choices, &field] {
       for (const auto& [word, value] : choices)
         if (value == field) return word;
       return std::string();
-    });
+    };
+    return Add(std::move(name), std::move(help), set, get).Accepts(absl::StrJoin(words, ", "));
   }
+  // Returns a declaration that several commands share, for one of them to complete. REQUIRES: the table has it.
+  Setting& Declared(absl::string_view name) { return *std::ranges::find(properties_, name, &Setting::name); }
   // Calls `add` for each written key that the table does not have. It may add that setting.
   void AddOnDemand(std::function<void(PropertyTable& table, const std::string& key)> add) {
     add_on_demand_.push_back(std::move(add));
@@ -99,15 +100,24 @@ class PropertyTable {
   // For a command that reads another one's file, and deletes nothing itself: see Apply.
   void AcceptDoubtfulLimits() { refuses_doubtful_limits_ = false; }
 
-  // Sets the fields. If a key is there twice, the last one counts. kInvalidArgument names all unknown keys, each with
+  // Sets the fields. If a key is there twice, the last one counts. kInvalidArgument names the unknown keys, each with
   // the nearest known one, or the first value that cannot be read. Ignores settings that only Kafka has: see
-  // DescribeIgnored. A value with a second meaning (see Doubt) gets a warning. It is refused if the setting limits what
-  // is kept and the other meaning keeps more, as with retention.ms=6M.
+  // DescribeIgnored. A value with a second meaning (see Doubt and ValueMistake) gets a warning. It is refused if the
+  // setting limits what is kept and the other meaning keeps more, as with retention.ms=6M.
   absl::Status Apply(const std::vector<WrittenSetting>& settings);
   absl::Status ApplyFlags(const std::vector<std::string>& texts, absl::string_view flag = "--property");  // "KEY=VALUE"
   // Reads a Java properties file. Values may refer to others, as "${file:PATH:KEY}": see ConfigProviders.
   absl::Status ApplyFile(const std::string& path);
 
+  // Checks the written numbers. Call it after the last Apply, because a flag may replace a wrong value of the file.
+  absl::Status CheckBounds() const;
+  // Replaces "--help" in the error about unknown keys.
+  void SetHelpCommand(std::string command) { help_command_ = std::move(command); }
+
+  std::span<const Setting> settings() const { return properties_; }
+  const Setting* Find(absl::string_view name) const;  // nullptr: there is none, or only an alias
+  std::vector<std::string> AliasesOf(absl::string_view name) const;
+  const std::string& file() const { return file_; }  // of ApplyFile; "": none
   // Returns true if it has a setting of this name or alias.
   bool Has(absl::string_view name) const;
   const std::vector<WrittenSetting>& Ignored() const { return ignored_; }
@@ -127,19 +137,9 @@ class PropertyTable {
   std::vector<SettingInUse> SettingsInUse() const;
   // Returns the part of --help that lists the properties. `written`: where a user writes them.
   std::string Help(absl::string_view written = "--property KEY=VALUE, or lines of a --config file") const;
-  // Describes all settings. Tries impossible values, because the errors of the setters and of `check`, which validates
-  // all fields, name the accepted ones. REQUIRES: all fields are valid. They keep their values.
-  std::vector<SettingDescription> Describe(const std::function<absl::Status()>& check) const;
+  std::vector<SettingDescription> Describe() const;
 
  private:
-  struct Property {
-    std::string name, help;
-    Setter set;
-    Getter get;
-    std::string by_default;
-    bool secret = false;
-    DoubtFinder find_doubt = nullptr;
-  };
   struct Alias {
     std::string alias, name;
     std::chrono::milliseconds unit;
@@ -149,9 +149,7 @@ class PropertyTable {
   // Returns a value with what its references stand for.
   using Replace = std::function<absl::StatusOr<std::string>(absl::string_view value)>;
 
-  const Property* Find(absl::string_view name) const;
-  std::string AcceptedValues(const Property& property, const std::function<absl::Status()>& check) const;
-  absl::Status Apply(const std::vector<WrittenSetting>& settings, const Replace& replace);
+  absl::Status SetAll(const std::vector<WrittenSetting>& settings, const Replace& replace);
   absl::Status CheckKeys(const std::vector<WrittenSetting>& settings, const Replace& replace);
   std::string Hint(absl::string_view key) const;
   // Returns the setting that a name of Kafka's kind was probably meant to be; empty: none. A typing error in
@@ -159,13 +157,14 @@ class PropertyTable {
   std::string OneLetterOff(absl::string_view key) const;
   absl::Status Set(const WrittenSetting& setting, const Replace& replace);
 
-  std::vector<Property> properties_;
+  std::vector<Setting> properties_;
   std::vector<std::function<void(PropertyTable&, const std::string&)>> add_on_demand_;
   std::vector<Alias> aliases_;                     // the last one wins
   std::map<std::string, std::string> places_;      // by the setting's own name; of ignored ones too
   std::map<std::string, std::string> references_;  // by the setting's own name: "${env:HOST}" as written
   std::map<std::string, std::string> warnings_;    // by the setting's own name
   std::vector<WrittenSetting> ignored_;
+  std::string file_, help_command_ = "--help";
   bool refuses_doubtful_limits_ = true;
 };
 

@@ -7,15 +7,17 @@
 #include <absl/strings/str_split.h>
 
 #include "session/security/security_config.h"
+#include "settings/password_login.h"
 #include "settings/paths.h"
 
 namespace slipstream {
 
 void AddSecurityProperty(PropertyTable& table, std::string name, std::string help, WrittenSecurity& written) {
+  static constexpr char kProtocols[] = "PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL";
   const bool secret = IsSecretSetting(name);
   const auto set = [name, &written](absl::string_view value) {
     if (name == "security.protocol" && !ParseSecurityProtocol(value).ok())
-      return absl::InvalidArgumentError("is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL");
+      return absl::InvalidArgumentError(absl::StrCat("is none of ", kProtocols));
     written[name] = absl::EndsWith(name, ".location") ? ExpandHome(value) : std::string(value);
     return absl::OkStatus();
   };
@@ -25,7 +27,9 @@ void AddSecurityProperty(PropertyTable& table, std::string name, std::string hel
     if (found == written.end()) return name == "security.protocol" ? "PLAINTEXT" : "";
     return secret ? absl::StrCat(absl::HashOf(found->second)) : found->second;
   };
-  table.Add(std::move(name), std::move(help), set, get, secret);
+  Setting& added = table.Add(std::move(name), std::move(help), set, get, secret);
+  if (added.name == "security.protocol") added.Accepts(kProtocols);
+  if (absl::EndsWith(added.name, ".rules")) added.Holds(ValueKind::kVerbatim);
 }
 
 void AddSecurityProperties(PropertyTable& table, WrittenSecurity& written) {
@@ -41,17 +45,26 @@ std::string ValueOf(const WrittenSecurity& written, const std::string& name) {
   return found == written.end() ? "" : found->second;
 }
 
+absl::StatusOr<SecurityConfig> ReadClientSecurity(const PropertyTable& table, const WrittenSecurity& written) {
+  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(written);
+  if (!security.ok()) return table.Locate(security.status());
+  const std::string user_place = table.PlaceOf("sasl.username");
+  RenewRefusedPassword(*security, {.path = table.file(),
+                                   .keeps_user = !user_place.empty() && !absl::StartsWith(user_place, table.file())});
+  return security;
+}
+
 void WipeSecurity(WrittenSecurity& written) {
   for (auto& [name, value] : written) Wipe(value);
   written.clear();
 }
 
-absl::Status RefuseSecretFlags(const std::vector<std::string>& properties) {
+absl::Status RefuseSecretFlags(const std::vector<std::string>& properties, absl::string_view flag) {
   for (const std::string& text : properties) {
     const absl::string_view name = absl::StripAsciiWhitespace(absl::string_view(text).substr(0, text.find('=')));
     if (IsSecretSetting(name))
       return absl::InvalidArgumentError(absl::StrCat(
-          "--property ", name,
+          flag, " ", name,
           ": every user of this machine can read a command line; write this setting into a --config file"));
   }
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "session/security/security_config.h"
 #include "settings/properties.h"
 
 namespace slipstream {
@@ -19,10 +20,13 @@ void AddSecurityProperties(PropertyTable& table, WrittenSecurity& written);
 // Adds one setting more, such as those that only servers have.
 void AddSecurityProperty(PropertyTable& table, std::string name, std::string help, WrittenSecurity& written);
 std::string ValueOf(const WrittenSecurity& written, const std::string& name);  // "": not written
+// Parses the settings of a client. An error says where the setting was written. If the brokers refuse the password
+// later, it is read again from the table's file.
+absl::StatusOr<SecurityConfig> ReadClientSecurity(const PropertyTable& table, const WrittenSecurity& written);
 // Overwrites the values, once they are parsed.
 void WipeSecurity(WrittenSecurity& written);
 
 // Refuses passwords and keys among `KEY=VALUE` flags: every user of the machine can read a command line.
-absl::Status RefuseSecretFlags(const std::vector<std::string>& properties);
+absl::Status RefuseSecretFlags(const std::vector<std::string>& properties, absl::string_view flag = "--property");
 
 }  // namespace slipstream

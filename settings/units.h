@@ -53,6 +53,7 @@ std::optional<Doubt> DoubtAboutRetention(absl::string_view text);
 std::string FormatBytes(int64_t bytes);
 // Returns text such as "7d", "30s" or "500ms"; "-1" for -1 ms.
 std::string FormatDuration(std::chrono::milliseconds duration);
+inline std::string FormatMilliseconds(int64_t count) { return FormatDuration(std::chrono::milliseconds(count)); }
 // The same without a doubt about a retention: "5min".
 std::string FormatRetention(std::chrono::milliseconds duration);
 

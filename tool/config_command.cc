@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -55,12 +56,33 @@ SettingInUse FlagInUse(const CLI::Option& flag) {
   return {.name = name, .value = is_switch ? "false" : flag.get_default_str(), .origin = "default"};
 }
 
+// Returns the flags of `mirror`, none of which stands for a KEY, without those that name files or the format.
+std::vector<std::string> OwnMirrorFlags() {
+  MirrorFlags flags;
+  CLI::App command;
+  AddMirrorFlags(command, flags);
+  std::vector<std::string> names;
+  for (const CLI::Option* const flag : command.get_options()) names.push_back(flag->get_name());
+  for (const char* other : {"--help", "--format", "--config", "--source-config", "--target-config"})
+    std::erase(names, other);
+  return names;
+}
+
 absl::Status PrintSettings(const std::vector<const CLI::Option*>& own_flags,
                            const std::function<absl::StatusOr<std::vector<SettingInUse>>()>& list, bool json) {
   const WipeFreedMemory wipe;
-  const absl::StatusOr<std::vector<SettingInUse>> settings = list();
+  absl::StatusOr<std::vector<SettingInUse>> settings = list();
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
-  for (const CLI::Option* const flag : own_flags) PrintSetting(FlagInUse(*flag), json);
+  for (const CLI::Option* const flag : own_flags) {
+    if (std::ranges::any_of(flag->get_excludes(), [](const CLI::Option* other) { return other->count() > 0; }))
+      continue;
+    const SettingInUse shown = FlagInUse(*flag);
+    const auto has_its_name = [&](const SettingInUse& setting) {
+      return setting.name == shown.name && !setting.ignored;
+    };
+    if (flag->count() > 0) std::erase_if(*settings, has_its_name);  // it wins over the file
+    if (std::ranges::none_of(*settings, has_its_name)) PrintSetting(shown, json);
+  }
   for (const SettingInUse& setting : *settings) PrintSetting(setting, json);
   return absl::OkStatus();
 }
@@ -103,7 +125,8 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
   add("consume", AddConsumeFlags, flags.consume,
       {"--topic", "--partition", "--offset", "--max-messages", "--timeout-ms"});
   add("join", AddJoinFlags, flags.join, {"--mode", "--http"});
-  add("mirror", AddMirrorFlags, flags.mirror, {});
+  add("mirror", AddMirrorFlags, flags.mirror, OwnMirrorFlags());
+  config->get_subcommand("mirror")->get_option("--uncopied-dir")->default_str(UncopiedDir({}));
   add("backup", AddBackupFlags, flags.backup, {"--until"});
 }
 

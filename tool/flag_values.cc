@@ -6,9 +6,11 @@
 
 #include <array>
 #include <optional>
+#include <utility>
 
 #include "settings/paths.h"
 #include "settings/units.h"
+#include "settings/value_mistakes.h"
 #include "tool/mirror/start_at_flag.h"
 
 namespace slipstream {
@@ -56,6 +58,37 @@ constexpr std::array<WatchedFlag, 11> kWatchedFlags = {{
     {"lead", "--generate", WarnOfGeneratedBytes},
 }};
 
+// The flags of all commands that take any text. The others refuse a comment, quotes or a variable, and a run names a
+// --topic that matches nothing.
+constexpr std::pair<const char*, ValueKind> kFreeTextFlags[] = {
+    {"--exclude", ValueKind::kExcludedTopics},
+    {"--group", ValueKind::kPatterns},
+    {"--group-id", ValueKind::kPlain},
+    {"--topic-prefix", ValueKind::kPlain},
+    {"--topic-config", ValueKind::kPlain},
+    {"--bootstrap-server", ValueKind::kPlain},
+    {"--source", ValueKind::kPlain},
+    {"--target", ValueKind::kPlain},
+    {"--advertise", ValueKind::kPlain},
+    {"--to", ValueKind::kPlain},
+    {"--endpoint", ValueKind::kPlain},
+    {"--region", ValueKind::kPlain},
+    {"--profile", ValueKind::kPlain},
+    {"--storage-class", ValueKind::kPlain},
+    {"--sse", ValueKind::kPlain},
+};
+
+void WatchFreeText(CLI::Option& option, ValueKind kind, std::vector<std::string>& warnings) {
+  option.transform([flag = option.get_name(), kind, &warnings](std::string value) {
+    const bool is_directory = flag == "--to" && !absl::StrContains(value, "://");  // the backup checks those
+    const bool may_have_password = absl::StrContains(value, "://") && absl::StrContains(value, '@');
+    if (const std::optional<ValueMistake> mistake = FindMistake(value, kind);
+        mistake && !is_directory && !may_have_password)
+      warnings.push_back(absl::StrCat(flag, ": '", value, "' ", mistake->AsWarning()));
+    return value;
+  });
+}
+
 // CLI11 reads a number that begins with 0 as octal.
 std::string WithoutLeadingZeros(std::string number) {
   const size_t first = absl::StartsWith(number, "-") || absl::StartsWith(number, "+") ? 1 : 0;
@@ -72,6 +105,8 @@ void WatchFlagValues(CLI::App& app, std::vector<std::string>& warnings) {
     const std::string type = option->get_type_name();
     if (absl::StartsWith(type, "INT") || absl::StartsWith(type, "UINT")) option->transform(WithoutLeadingZeros);
   }
+  for (const auto& [flag, kind] : kFreeTextFlags)
+    if (CLI::Option* const option = app.get_option_no_throw(flag)) WatchFreeText(*option, kind, warnings);
   for (const WatchedFlag& watched : kWatchedFlags) {
     if (app.get_name() != watched.command) continue;
     // A transformation comes first, so it sees the value as it was written.

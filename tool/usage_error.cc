@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "log/nearest.h"
+#include "settings/meant_name.h"
 
 namespace slipstream {
 namespace {
@@ -100,7 +101,7 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error,
   if (const std::string with = command == &app ? SubcommandsWith(word, app) : ""; !with.empty())
     return absl::StrCat("the subcommand comes first; '", word, "' is a flag of ", with, help);
   for (std::string& name : SubcommandNames(*command)) known.push_back(std::move(name));
-  return absl::StrCat("unknown argument '", word, "'", DidYouMean(NearestWord(word, known)), help);
+  return absl::StrCat("unknown argument '", word, "'", DidYouMean(MeantName(word, known)), help);
 }
 
 }  // namespace slipstream

@@ -8,6 +8,7 @@
 #include <array>
 #include <utility>
 
+#include "fetcher/fetcher_bounds.h"
 #include "log/status.h"
 #include "settings/log_properties.h"
 #include "settings/properties.h"
@@ -21,13 +22,12 @@ PropertyTable PropertiesOf(ReplicasSettings& settings, WrittenSecurity& security
   AddLogProperties(table, settings.logs.log);
   AddLeaderProperties(table, settings.logs.log);
   AddCleanerProperties(table, settings.compaction);
-  table.AddBytes("max.message.bytes", "maximum size of a record batch", settings.topics.message_bytes_max);
+  table.AddBytes({"max.message.bytes", {0}}, "maximum size of a record batch", settings.topics.message_bytes_max);
   table.AddAlias("message.max.bytes", "max.message.bytes");
-  table.AddInt32("min.insync.replicas", "how many replicas must have a record before Append with Acks::kAll returns",
-                 settings.topics.min_isr);
-  table.AddDuration("replica.lag.time.max.ms", "a follower that is behind for longer is no longer in sync",
-                    settings.replicas.replica_lag_max);
-  table.AddInt32("num.replica.fetchers", "threads per leader", settings.replicas.fetcher.num_replica_fetchers);
+  table.AddInt32({"min.insync.replicas", {1}},
+                 "how many replicas must have a record before Append with Acks::kAll returns", settings.topics.min_isr);
+  AddReplicaLagProperty(table, settings.replicas.replica_lag_max);
+  table.AddInt32(bounded::kNumReplicaFetchers, "threads per leader", settings.replicas.fetcher.num_replica_fetchers);
   AddSecurityProperties(table, security);
   table.AddAlias("security.inter.broker.protocol", "security.protocol");
   return table;
@@ -100,11 +100,7 @@ absl::Status ReadProperties(const Replicas::Options& options, ReplicasSettings& 
   SLIP_RETURN_IF_ERROR(table.Locate(secured));
   SLIP_RETURN_IF_ERROR(table.Locate(settings.logs.log.Validate()));
   SLIP_RETURN_IF_ERROR(table.Locate(settings.compaction.Validate()));
-  if (settings.topics.min_isr < 1) return absl::InvalidArgumentError("properties: min.insync.replicas is below 1");
-  if (settings.topics.message_bytes_max < 0)
-    return absl::InvalidArgumentError("properties: max.message.bytes is below 0");
-  if (settings.replicas.replica_lag_max < std::chrono::milliseconds(1))
-    return absl::InvalidArgumentError("properties: replica.lag.time.max.ms is below 1 ms");
+  SLIP_RETURN_IF_ERROR(table.CheckBounds());
   if (std::string warnings = table.Warnings(); !warnings.empty()) settings.notices.push_back(std::move(warnings));
   return table.Locate(settings.replicas.fetcher.Validate());
 }

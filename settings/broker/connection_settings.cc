@@ -12,7 +12,6 @@
 
 #include <utility>
 
-#include "log/in_range.h"
 #include "log/io/open_files.h"
 #include "log/split_list.h"
 #include "log/status.h"
@@ -25,7 +24,7 @@ constexpr char kNoLimit[] = "none";
 constexpr std::chrono::milliseconds kIdleForever = std::chrono::hours(24 * 365 * 10);
 
 // A number of connections. "none", and Kafka's default, stand for no limit.
-void AddLimit(PropertyTable& table, std::string name, std::string help, int32_t& field) {
+void AddLimit(PropertyTable& table, SettingName name, std::string help, int32_t& field) {
   const auto set = [&field](absl::string_view text) {
     if (absl::EqualsIgnoreCase(text, kNoLimit)) {
       field = kUnlimited;
@@ -37,8 +36,10 @@ void AddLimit(PropertyTable& table, std::string name, std::string help, int32_t&
     field = number;
     return absl::OkStatus();
   };
-  table.Add(std::move(name), std::move(help), set,
-            [&field] { return field == kUnlimited ? std::string(kNoLimit) : absl::StrCat(field); });
+  table
+      .Add(std::move(name), std::move(help), set,
+           [&field] { return field == kUnlimited ? std::string(kNoLimit) : absl::StrCat(field); })
+      .Number([&field] { return field; });
 }
 
 // Adds the addresses of a host, which may have several.
@@ -73,24 +74,13 @@ void AddOfListener(PropertyTable& table, const std::string& key, ConnectionSetti
   if (parts.size() != 4 || parts[0] != "listener" || parts[1] != "name") return;
   if (parts[3] != "max.connections" && parts[3] != "max.connection.creation.rate") return;
   ListenerLimits& limits = settings.of_listeners[absl::AsciiStrToLower(parts[2])];
-  AddLimit(table, key, "", parts[3] == "max.connections" ? limits.connections_max : limits.new_per_second_max);
+  SettingName name = key;
+  name.bounds = table.Find(parts[3])->bounds;
+  AddLimit(table, std::move(name), "",
+           parts[3] == "max.connections" ? limits.connections_max : limits.new_per_second_max);
 }
 
 }  // namespace
-
-absl::Status ConnectionSettings::Validate() const {
-  SLIP_RETURN_IF_ERROR(CheckInRange("max.connections", limits.connections_max, 0, kUnlimited));
-  SLIP_RETURN_IF_ERROR(CheckInRange("max.connections.per.ip", limits.per_ip_max, 0, kUnlimited));
-  SLIP_RETURN_IF_ERROR(CheckInRange("max.connection.creation.rate", limits.new_per_second_max, 1, kUnlimited));
-  for (const auto& [name, own] : of_listeners) {
-    const std::string prefix = absl::StrCat("listener.name.", name, ".");
-    SLIP_RETURN_IF_ERROR(CheckInRange(prefix + "max.connections", own.connections_max, 0, kUnlimited));
-    SLIP_RETURN_IF_ERROR(CheckInRange(prefix + "max.connection.creation.rate", own.new_per_second_max, 1, kUnlimited));
-  }
-  SLIP_RETURN_IF_ERROR(CheckInRange("socket.request.max.bytes", request_bytes_max, 1, kUnlimited));
-  SLIP_RETURN_IF_ERROR(CheckInRange("sasl.server.max.receive.size", login_bytes_max, 1, kUnlimited));
-  return CheckInRange("connection.failed.authentication.delay.ms", failed_login_delay.count(), 0, kUnlimited);
-}
 
 std::string WarnIfNoClientCanConnect(const ConnectionSettings& settings) {
   if (settings.limits.connections_max == 0) return "max.connections = 0 lets no client connect";
@@ -101,27 +91,28 @@ std::string WarnIfNoClientCanConnect(const ConnectionSettings& settings) {
 
 void AddConnectionProperties(PropertyTable& table, ConnectionSettings& settings) {
   AddLimit(
-      table, "max.connections",
+      table, {"max.connections", {0, kUnlimited}},
       "connections of clients; beyond it a new one takes the place of the longest idle one. Clients never get more "
       "than half of the files that the process may open. listener.name.NAME.max.connections: of one listener",
       settings.limits.connections_max);
-  AddLimit(table, "max.connections.per.ip", "connections from one address; further ones are closed",
+  AddLimit(table, {"max.connections.per.ip", {0, kUnlimited}}, "connections from one address; further ones are closed",
            settings.limits.per_ip_max);
   table.Add(
       "max.connections.per.ip.overrides", "the same for single addresses: ADDRESS:NUMBER,...",
       [&settings](absl::string_view text) { return SetOverrides(text, settings.limits.per_ip_override); },
       [&settings] { return absl::StrJoin(settings.limits.per_ip_override, ",", absl::PairFormatter(":")); });
   AddLimit(
-      table, "max.connection.creation.rate",
+      table, {"max.connection.creation.rate", {1, kUnlimited}},
       "new connections a second; further ones wait. listener.name.NAME.max.connection.creation.rate: of one listener",
       settings.limits.new_per_second_max);
   table.AddDuration("connections.max.idle.ms", "connections without a request for so long are closed; -1: none are",
                     settings.idle_max);
-  table.AddBytes("socket.request.max.bytes", "maximum size of a request", settings.request_bytes_max);
-  table.AddBytes("sasl.server.max.receive.size", "maximum size of a request before the client has logged in",
-                 settings.login_bytes_max);
-  table.AddDuration("connection.failed.authentication.delay.ms", "how long a client waits for the refusal of its login",
-                    settings.failed_login_delay);
+  table.AddBytes({"socket.request.max.bytes", {1, kUnlimited}}, "maximum size of a request",
+                 settings.request_bytes_max);
+  table.AddBytes({"sasl.server.max.receive.size", {1, kUnlimited}},
+                 "maximum size of a request before the client has logged in", settings.login_bytes_max);
+  table.AddDuration({"connection.failed.authentication.delay.ms", {0, kUnlimited}},
+                    "how long a client waits for the refusal of its login", settings.failed_login_delay);
   table.AddOnDemand(
       [&settings](PropertyTable& of_key, const std::string& key) { AddOfListener(of_key, key, settings); });
 }

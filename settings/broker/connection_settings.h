@@ -22,9 +22,6 @@ struct ConnectionSettings {
   int32_t login_bytes_max = ServerConfig().login_bytes_max;
   std::chrono::milliseconds idle_max = ServerConfig().idle_max;
   std::chrono::milliseconds failed_login_delay = ServerConfig().failed_login_delay;
-
-  // kInvalidArgument names the setting.
-  absl::Status Validate() const;
 };
 
 // Returns a line for the user if no client can ever connect; empty: clients can. Kafka takes such limits too.

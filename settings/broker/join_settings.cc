@@ -23,6 +23,7 @@
 #include "settings/broker/server_security.h"
 #include "settings/follow_settings.h"
 #include "settings/log_properties.h"
+#include "settings/password_login.h"
 #include "settings/paths.h"
 
 namespace slipstream {
@@ -36,6 +37,7 @@ constexpr std::chrono::milliseconds kControllerConnects{2'000}, kControllerRespo
 
 // The settings as text, before they are checked against each other.
 struct Written {
+  std::string file;
   int32_t node_id = -1;
   std::string roles = "broker", controllers, voters, controller_listeners, listeners, advertised, protocols;
   std::string inter_broker_listener, inter_broker_protocol, log_dirs = "/tmp/kafka-logs", lost_log_dirs, rack;
@@ -98,12 +100,10 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
                  member.num_partitions);
   table.AddInt32("default.replication.factor", "replicas of these topics; -1: as the controller is configured",
                  member.default_replication_factor);
-  table.AddDuration("replica.lag.time.max.ms", "a follower that is behind for longer leaves the ISR",
-                    member.replicas.replica_lag_max);
+  AddReplicaLagProperty(table, member.replicas.replica_lag_max);
   FetcherConfig& fetcher = member.replicas.fetcher;
   AddFetchProperties(table, fetcher);
-  AddInterval(table, "log.retention.check.interval.ms", "time between two checks for segments to delete",
-              fetcher.retention_check_interval);
+  AddRetentionCheckProperty(table, fetcher.retention_check_interval);
   table.AddDuration("replica.socket.timeout.ms", "how long to wait for a response of another broker",
                     member.replicas.client.request_timeout);
   table.AddAlias("request.timeout.ms", "replica.socket.timeout.ms");
@@ -183,6 +183,13 @@ absl::StatusOr<SecurityConfig> SecurityOf(const Written& written, const std::str
   PreferOwnLogin(security);
   absl::StatusOr<SecurityConfig> config = ParseSecurityConfig(security);
   WipeSecurity(security);
+  if (!config.ok()) return config;
+  const std::string of_listener = absl::AsciiStrToLower(absl::StrCat("listener.name.", listener, "."));
+  const std::string of_mechanism =
+      absl::AsciiStrToLower(absl::StrCat(of_listener, SaslMechanismName(config->sasl.mechanism), "."));
+  RenewRefusedPassword(*config, {.path = written.file,
+                                 .prefixes = {"", of_listener, of_mechanism},
+                                 .own_jaas_key = of_mechanism + "sasl.jaas.config"});
   return config;
 }
 
@@ -372,7 +379,6 @@ absl::Status Check(const Written& written, JoinSettings& settings) {
   SLIP_ASSIGN_OR_RETURN(member.replicas.client.security,
                         SecurityOf(written, member.inter_broker_listener, written.inter_broker_mechanism));
   SLIP_RETURN_IF_ERROR(ReadListeners(written, settings));
-  SLIP_RETURN_IF_ERROR(written.connections.Validate());
   if (std::string closed = WarnIfNoClientCanConnect(written.connections); !closed.empty())
     settings.notices.push_back(std::move(closed));
   LimitListeners(written, settings);
@@ -403,6 +409,8 @@ absl::Status Read(const JoinFlags& flags, PropertyTable& table, Written& written
   SLIP_RETURN_IF_ERROR(table.ApplyFile(flags.config));
   SLIP_RETURN_IF_ERROR(table.ApplyFlags(flags.properties));
   if (written.listeners.empty()) written.listeners = "PLAINTEXT://:9092";  // Kafka's default
+  written.file = flags.config;
+  SLIP_RETURN_IF_ERROR(table.CheckBounds());
   return table.Locate(Check(written, settings));
 }
 
@@ -441,12 +449,7 @@ std::string JoinPropertiesHelp() {
 std::vector<SettingDescription> DescribeJoinSettings() {
   JoinSettings settings;
   Written written;
-  return Table(settings, written).Describe([&settings, &written] {
-    SLIP_RETURN_IF_ERROR(written.connections.Validate());
-    const absl::Status compaction = settings.compaction.Validate();
-    const absl::Status log = settings.logs.log.Validate();
-    return !compaction.ok() ? compaction : !log.ok() ? log : settings.member.replicas.fetcher.Validate();
-  });
+  return Table(settings, written).Describe();
 }
 
 }  // namespace slipstream

@@ -30,7 +30,7 @@ SettingInUse MirrorMakerFile::Find(const std::string& name, const std::vector<st
   SettingInUse setting{.name = name, .value = std::string(by_default), .origin = "default"};
   for (auto key = keys.rbegin(); key != keys.rend(); ++key) {
     if (!Has(*key)) continue;
-    const Setting& found = settings_.at(*key);
+    const Entry& found = settings_.at(*key);
     setting.value = Take(*key);
     setting.origin = absl::StrCat(path_, ":", found.line, *key == name ? "" : absl::StrCat(", ", *key));
     references_.erase(name);

@@ -38,14 +38,14 @@ class MirrorMakerFile {
   const std::string& path() const { return path_; }
 
  private:
-  struct Setting {
+  struct Entry {
     std::string value, written;  // they differ if it has a reference
     int line = 0;
     absl::Status read;  // or why a reference cannot be replaced; `value` is then as written
   };
 
   std::string path_;
-  std::map<std::string, Setting> settings_;
+  std::map<std::string, Entry> settings_;
   std::set<std::string> used_;
   std::map<std::string, std::string> references_;  // by the name that Find got: the value as written
 };

@@ -11,54 +11,10 @@
 #include <utility>
 
 #include "log/nearest.h"
-#include "mirror/topics/copied_settings.h"
+#include "settings/meant_name.h"
 
 namespace slipstream {
 namespace {
-
-// MirrorMaker's own defaults, since Kafka 4.0.
-constexpr char kTopicsExcluded[] = "mm2.*\\.internal, .*\\.replica, __.*";
-constexpr char kGroupsExcluded[] = "console-consumer-.*, connect-.*, __.*";
-// With its length, because g++ with -fsanitize=undefined cannot measure an inline array at compile time.
-constexpr absl::string_view kDefaultExclusions(kSettingsExcluded, sizeof(kSettingsExcluded) - 1);
-
-// The settings of a flow. Without a flow's name in front they apply to all flows.
-constexpr std::array<FlowSetting, 21> kFlowSettings = {{
-    {"enabled", "false", "copy from the first cluster to the second"},
-    {"topics", ".*", "topics to copy: names or patterns", "", true, true},
-    {"topics.exclude", kTopicsExcluded, "topics to leave out", "topics.blacklist", true, true},
-    {"groups", ".*", "groups whose offsets are copied", "", true, true},
-    {"groups.exclude", kGroupsExcluded, "groups to leave out", "groups.blacklist", true, true},
-    {"replication.factor", "-1", "of topics that the mirror creates; -1: the target's default"},
-    {"replication.policy.class", "DefaultReplicationPolicy",
-     "names at the target: DefaultReplicationPolicy puts the source's name in front, IdentityReplicationPolicy keeps "
-     "them"},
-    {"replication.policy.separator", ".", "between the source's name and the topic's; may be empty", "", false, true},
-    {"replication.policy.internal.topic.separator.enabled", "true",
-     "whether names of MirrorMaker's own topics have this separator too; false: a point"},
-    {"consumer.auto.offset.reset", "earliest",
-     "where the first run begins new copies; earliest; latest: only records from now on; by_duration:P7D: those of the "
-     "last 7 days. Only for one flow or source: FROM->TO.consumer... or FROM.consumer..."},
-    {"refresh.topics.interval.seconds", "5", "how often to look for new topics, partitions and settings", "", true},
-    {"sync.group.offsets.enabled", "false", "copy the committed offsets of groups"},
-    {"sync.group.offsets.interval.seconds", "1", "how often to copy them", "", true},
-    {"sync.topic.acls.enabled", "true", "let clients read at the target what they may read at the source"},
-    {"sync.topic.configs.enabled", "true", "copy the settings of topics"},
-    {"config.properties.exclude", kDefaultExclusions,
-     "settings of topics that are not copied: the target's topics keep theirs", "config.properties.blacklist", true,
-     true},
-    {"topic.configs", "",
-     "settings of the target's topics that win over the source's, such as "
-     "retention.ms=86400000,cleanup.policy=[compact,delete]",
-     "", true, true},
-    {"use.defaults.from", "",
-     "where topics get settings from that the source's topic has from its brokers; target: the target's brokers; "
-     "source: the source's; without it the target's, but records are kept at least as long as at the source",
-     "", true},
-    {"emit.checkpoints.enabled", "false", "write MirrorMaker's topic of translated offsets"},
-    {"emit.heartbeats.enabled", "false", "write MirrorMaker's topic of heartbeats"},
-    {"throttle", "none", "average rate limit of the flow, such as 50MB/s; --throttle wins", "", true},
-}};
 
 struct Explained {
   absl::string_view name;          // without the names of clusters
@@ -140,8 +96,6 @@ bool IsHarmless(const Explained& setting, absl::string_view value) {
 
 }  // namespace
 
-std::span<const FlowSetting> FlowSettings() { return kFlowSettings; }
-
 UnsupportedSetting ExplainUnsupported(absl::string_view key, absl::string_view value,
                                       const std::vector<std::string>& flows, const std::vector<std::string>& known) {
   const absl::string_view name = NameOfFlows(key, flows);
@@ -150,10 +104,13 @@ UnsupportedSetting ExplainUnsupported(absl::string_view key, absl::string_view v
     return {absl::StrCat(key, " is not supported. MirrorMaker 2 would ", found->mirror_maker, "; this mirror ",
                          found->ours),
             found->is_refused};
-  const std::string meant = found == kExplained.end() ? NearestWord(name, known) : "";
-  if (!meant.empty() && name != meant && EditDistance(name, meant) <= 2)
-    return {absl::StrCat("there is no setting ", key, ", did you mean ", meant, "?"), true};
-  return {absl::StrCat(key, " is not supported, so it has no effect")};
+  const std::string no_effect = absl::StrCat(key, " is not supported, so it has no effect");
+  const std::string nearest = NearestWord(name, known), meant = MeantName(name, known);
+  if (found != kExplained.end() || name == nearest) return {no_effect};
+  const std::string advice = meant.empty() ? "" : absl::StrCat(", did you mean ", meant, "?");
+  if (!nearest.empty() && EditDistance(name, nearest) <= 2)
+    return {absl::StrCat("there is no setting ", key, advice), true};
+  return {meant == "topics" || meant == "groups" ? no_effect + advice : no_effect};
 }
 
 }  // namespace slipstream

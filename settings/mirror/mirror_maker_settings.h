@@ -1,22 +1,12 @@
-// Settings of MirrorMaker 2: those that `slipstream mirror` has, and what it does instead of the others.
+// Settings of MirrorMaker 2 that `slipstream mirror` lacks, and what it does instead.
 #pragma once
 
 #include <absl/strings/string_view.h>
 
-#include <span>
 #include <string>
 #include <vector>
 
 namespace slipstream {
-
-struct FlowSetting {
-  absl::string_view name, by_default, help;
-  absl::string_view old_name = "";
-  bool is_live = false;       // a running mirror takes it over
-  bool may_be_empty = false;  // an empty pattern matches nothing; most other settings then have their default
-};
-// The settings of a flow. Without a flow's name in front they apply to all flows.
-std::span<const FlowSetting> FlowSettings();
 
 // What to tell the user about a setting that the mirror does not have.
 struct UnsupportedSetting {

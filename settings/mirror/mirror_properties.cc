@@ -3,7 +3,6 @@
 #include <absl/hash/hash.h>
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
@@ -14,15 +13,19 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "log/io/file_io.h"
 #include "log/nearest.h"
 #include "log/status.h"
+#include "settings/file_kinds.h"
 #include "settings/java_properties.h"
+#include "settings/mirror/flow_properties.h"
 #include "settings/mirror/mirror_maker_file.h"
 #include "settings/mirror/mirror_maker_settings.h"
 #include "settings/mirror/topic_configs.h"
+#include "settings/password_login.h"
 #include "settings/paths.h"
 #include "settings/units.h"
 
@@ -36,7 +39,7 @@ constexpr uint64_t kFileBytesMax = 1 << 20;
 bool LooksLikeASetting(absl::string_view key, const std::vector<std::string>& known) {
   const auto is_of_a_name = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("._->", c); };
   const auto is_like = [key](const std::string& name) { return key.size() > 4 && EditDistance(key, name) <= 1; };
-  return key == "listeners" || key == "transforms" || std::ranges::any_of(known, is_like) ||
+  return key == "listeners" || key == "transforms" || key == "whitelist" || std::ranges::any_of(known, is_like) ||
          (absl::StrContains(key, '.') && std::ranges::all_of(key, is_of_a_name));
 }
 
@@ -62,7 +65,7 @@ std::string OwnTopics(absl::string_view separator) {
   return absl::StrCat("mm2.*\\Q", separator, "internal\\E, .*\\Q", separator, "checkpoints", separator, "internal\\E");
 }
 
-bool IsOfConsumers(const FlowSetting& setting) { return absl::StartsWith(setting.name, "consumer."); }
+bool IsOfConsumers(const Setting& setting) { return absl::StartsWith(setting.name, "consumer."); }
 
 // Reads a duration as Java writes it: "P7D", "PT1H30M".
 std::optional<std::chrono::milliseconds> ParseIsoDuration(absl::string_view text) {
@@ -82,26 +85,49 @@ std::optional<std::chrono::milliseconds> ParseIsoDuration(absl::string_view text
   return all;
 }
 
-// A flow's settings as text, by their names without the flow's.
-struct WrittenFlow {
-  std::string from, to;
-  std::map<std::string, std::string> values;
-
-  std::string name() const { return absl::StrCat(from, "->", to); }
-  const std::string& operator[](const char* key) const { return values.at(key); }
-  bool Is(const char* key) const { return absl::EqualsIgnoreCase(values.at(key), "true"); }
-  bool keeps_names() const {
-    return absl::EndsWith(values.at("replication.policy.class"), "IdentityReplicationPolicy");
-  }
-};
-
-// Returns what stands between the parts of the names of MirrorMaker's own topics.
-std::string OwnSeparator(const WrittenFlow& flow) {
-  return flow.Is("replication.policy.internal.topic.separator.enabled") ? flow["replication.policy.separator"] : ".";
+CopyNames NamesOfCopies(const WrittenFlow& flow, const std::string& source) {
+  return {
+      .topic_prefix = flow.keeps_names() ? "" : source + flow.separator,
+      .checkpoint_topic = absl::StrCat(source, flow.own_separator(), "checkpoints", flow.own_separator(), "internal")};
 }
 
-std::string CheckpointTopic(const WrittenFlow& flow) {
-  return absl::StrJoin({flow.from, std::string("checkpoints"), std::string("internal")}, OwnSeparator(flow));
+// Returns the keys under which a file may have a setting. Earlier ones win, as in MirrorMaker 2.
+std::vector<std::string> KeysOf(const WrittenFlow& flow, const PropertyTable& table, const Setting& setting) {
+  const std::string own = absl::StrCat(flow.name(), ".", setting.name);
+  if (IsOfConsumers(setting))
+    return {absl::StrCat(flow.name(), ".source.", setting.name), absl::StrCat(flow.from, ".", setting.name), own};
+  if (setting.name == "source.cluster.alias") return {own, flow.from + ".alias", setting.name};
+  if (setting.name == "target.cluster.alias") return {own, flow.to + ".alias", setting.name};
+  std::vector<std::string> keys = {own, setting.name};
+  for (const std::string& alias : table.AliasesOf(setting.name))
+    keys.insert(keys.end(), {absl::StrCat(flow.name(), ".", alias), alias});
+  return keys;
+}
+
+// Sets a value. Returns the rest of a sentence that begins with it; empty: it is valid.
+std::string SetOfFlow(const Setting& setting, const std::string& value) {
+  const absl::Status set = setting.set(value);
+  if (!setting.bounds || (set.ok() && setting.CheckBounds().ok())) return std::string(set.message());
+  const auto& [low, high, special] = *setting.bounds;
+  return absl::StrCat(special ? absl::StrCat("is neither ", *special, " nor ") : "is not a number from ", low, " to ",
+                      high);
+}
+
+// Returns a line about the topics that MirrorMaker 2 writes by default, and this mirror only if the file says so.
+std::string DescribeOtherDefaults(const std::vector<SettingInUse>& settings) {
+  std::vector<std::string> topics, lines;
+  for (const char* topic : {"checkpoints", "heartbeats"}) {
+    const std::string key = absl::StrCat("emit.", topic, ".enabled");
+    if (std::ranges::none_of(
+            settings, [&](const SettingInUse& each) { return each.name.ends_with(key) && each.origin == "default"; }))
+      continue;
+    topics.emplace_back(topic);
+    lines.push_back(key);
+  }
+  if (topics.empty()) return "";
+  return absl::StrCat("unlike MirrorMaker 2, this mirror writes no ", absl::StrJoin(topics, " or "),
+                      " by default; set ", absl::StrJoin(lines, " and "),
+                      " to true if other tools read them, else to false");
 }
 
 class FlowReader {
@@ -122,25 +148,34 @@ class FlowReader {
     if (names.size() < 2)
       return absl::InvalidArgumentError(
           absl::StrCat(file_.path(), ": 'clusters' names fewer than two clusters; such as clusters = east, west"));
-    result.settings = {file_.Show(clusters), file_.Show(http)};
+    result.settings = {Show(clusters), Show(http)};
+    AddWarnings(result.settings, result);
     result.http = http.value;
     for (const std::string& from : names) {
       for (const std::string& to : names) {
         if (from == to) continue;
         SLIP_ASSIGN_OR_RETURN(std::optional<MirrorFlow> flow, ReadFlow(from, to));
+        AddWarnings(found_, result);
         if (!flow) continue;
         result.flows.push_back(*std::move(flow));
-        for (const SettingInUse& setting : found_)
-          if (!setting.warning.empty()) result.notices.push_back(setting.warning);
         for (SettingInUse& setting : found_)  // two flows may have a cluster in common
           if (std::ranges::find(result.settings, setting.name, &SettingInUse::name) == result.settings.end())
             result.settings.push_back(std::move(setting));
       }
     }
+    if (result.flows.empty() && !result.notices.empty())
+      return absl::InvalidArgumentError(absl::StrCat("no flow is enabled: ", result.notices.front()));
     if (result.flows.empty()) return RefuseNoFlow(names);
     SLIP_RETURN_IF_ERROR(RefuseCircles(result.flows));
     SLIP_RETURN_IF_ERROR(ExplainOthers(names, result));
+    result.other_defaults = DescribeOtherDefaults(result.settings);
     return result;
+  }
+
+  static void AddWarnings(const std::vector<SettingInUse>& settings, MirrorFlows& result) {
+    for (const SettingInUse& setting : settings)
+      if (!setting.warning.empty() && std::ranges::count(result.notices, setting.warning) == 0)
+        result.notices.push_back(setting.warning);
   }
 
   absl::Status RefuseNoFlow(const std::vector<std::string>& clusters) const {
@@ -156,7 +191,7 @@ class FlowReader {
   absl::Status ExplainOthers(const std::vector<std::string>& clusters, MirrorFlows& result) const {
     std::vector<std::string> flows, known = {"clusters", "http"};
     for (const MirrorFlow& flow : result.flows) flows.push_back(flow.name);
-    for (const FlowSetting& setting : FlowSettings()) known.emplace_back(setting.name);
+    for (const SettingDescription& setting : DescribeMirrorMakerSettings()) known.emplace_back(setting.name);
     for (const PropertyLine& setting : file_.Unused()) {
       UnsupportedSetting unsupported{.text = "this line has no meaning"};
       if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
@@ -172,22 +207,37 @@ class FlowReader {
     return absl::OkStatus();
   }
 
-  // The flow's own setting wins over the one for all flows. Those of consumers are also settings of the source, and in
-  // this order.
-  SettingInUse FindOfFlow(const std::string& flow, const FlowSetting& setting) {
-    std::vector<std::string> keys;
-    if (IsOfConsumers(setting))
-      keys = {absl::StrCat(flow, ".source.", setting.name),
-              absl::StrCat(flow.substr(0, flow.find("->")), ".", setting.name), absl::StrCat(flow, ".", setting.name)};
-    else
-      for (const absl::string_view name : {setting.name, setting.old_name})
-        if (!name.empty()) keys.insert(keys.end(), {absl::StrCat(flow, ".", name), std::string(name)});
-    SettingInUse found = file_.Find(absl::StrCat(flow, ".", setting.name), keys, setting.by_default);
-    if (found.value.empty() && !setting.may_be_empty) found.value = std::string(setting.by_default);
-    return found;
+  // Returns a setting as `slipstream config` shows it. It has a warning if its value may be a mistake.
+  SettingInUse Show(const SettingInUse& found, const Setting& declared) const {
+    SettingInUse shown = file_.Show(found);
+    const std::string warning = found.origin == "default" ? "" : declared.WarnOf(found.value, shown.value);
+    if (declared.is_secret()) shown.value = "(hidden)";
+    if (!warning.empty())
+      shown.warning = absl::StrCat(shown.origin, ": ", shown.name, " = '", shown.value, "' ", warning);
+    return shown;
+  }
+  // The same for a setting outside of the flow's table.
+  SettingInUse Show(const SettingInUse& found) const {
+    return Show(found, Setting().Holds(IsSecretSetting(found.name) ? ValueKind::kSecret : ValueKind::kPlain));
   }
 
-  absl::Status Wrong(const WrittenFlow& flow, const char* key, absl::string_view what) const {
+  // Sets the fields of `written` and of the flow's config. Of a flow that is not enabled, any value is accepted.
+  absl::Status ReadValues(WrittenFlow& written, MirrorFlow& flow) {
+    const PropertyTable table = FlowProperties(written, flow.config);
+    for (const Setting& setting : table.settings()) {
+      if (IsOfConsumers(setting) && !written.enabled) continue;  // they may belong to another flow
+      SettingInUse found =
+          file_.Find(absl::StrCat(flow.name, ".", setting.name), KeysOf(written, table, setting), setting.by_default);
+      if (found.value.empty() && !setting.may_be_empty) found.value = setting.by_default;
+      if (const std::string why = SetOfFlow(setting, found.value); !why.empty() && written.enabled)
+        return Wrong(written, setting.name, absl::StrCat("'", found.value, "' ", why));
+      flow.fingerprints[setting.name] = absl::HashOf(found.value);
+      if (written.enabled || setting.name == "enabled") found_.push_back(Show(found, setting));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Wrong(const WrittenFlow& flow, absl::string_view key, absl::string_view what) const {
     const std::string name = flow.name();
     return absl::InvalidArgumentError(
         absl::StrCat(file_.path(), ": ", key, " of ", name, ": ", file_.Explain(absl::StrCat(name, ".", key), what)));
@@ -205,6 +255,7 @@ class FlowReader {
     absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(TakeSecurity(name));
     if (!security.ok()) return Annotate(security.status(), absl::StrCat(file_.path(), ": cluster ", name));
     cluster.client.security = *std::move(security);
+    RenewRefusedPassword(cluster.client.security, {.path = file_.path(), .prefixes = {"", name + "."}});
     SLIP_RETURN_IF_ERROR(Annotate(CheckListenerProtocols(servers, cluster.client.security), file_.path()));
     return cluster;
   }
@@ -232,29 +283,12 @@ class FlowReader {
     return patterns;
   }
 
-  absl::StatusOr<std::chrono::milliseconds> ReadSeconds(const WrittenFlow& flow, const char* key) {
-    int64_t seconds = 0;
-    if (!absl::SimpleAtoi(flow[key], &seconds) || seconds < 1 || seconds > 86'400)
-      return Wrong(flow, key, absl::StrCat("'", flow[key], "' is not a number of seconds from 1 to 86400"));
-    return std::chrono::milliseconds(1000 * seconds);
-  }
-
   absl::StatusOr<std::optional<MirrorFlow>> ReadFlow(const std::string& from, const std::string& to) {
-    WrittenFlow written{from, to, {}};
-    const std::string name = written.name();
+    WrittenFlow written{.from = from, .to = to};
+    MirrorFlow flow{.name = written.name(), .config = {}, .fingerprints = {}};
     found_.clear();
-    for (const FlowSetting& setting : FlowSettings()) {
-      if (IsOfConsumers(setting) && !written.Is("enabled")) continue;  // they may belong to another flow
-      const SettingInUse found = FindOfFlow(name, setting);
-      written.values[std::string(setting.name)] = found.value;
-      SettingInUse& shown = found_.emplace_back(file_.Show(found));
-      if (const std::optional<Doubt> doubt =
-              setting.name == "throttle" ? DoubtAboutByteRate(found.value) : std::nullopt)
-        shown.warning = absl::StrCat(shown.origin, ": ", shown.name, " = '", shown.value, "' ", doubt->AsWarning());
-    }
-    if (!written.Is("enabled")) return std::nullopt;
-    MirrorFlow flow{.name = name, .config = {}, .fingerprints = {}};
-    for (const auto& [key, value] : written.values) flow.fingerprints[key] = absl::HashOf(value);
+    SLIP_RETURN_IF_ERROR(ReadValues(written, flow));
+    if (!written.enabled) return std::nullopt;
     for (const std::string& cluster : {from, to}) FindCluster(cluster, flow.fingerprints);
     MirrorConfig& config = flow.config;
     SLIP_ASSIGN_OR_RETURN(config.source, ReadCluster(from));
@@ -262,25 +296,18 @@ class FlowReader {
     SLIP_RETURN_IF_ERROR(ReadTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadSettingsOfTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadStart(written, config));
-    const absl::StatusOr<int64_t> rate = ParseByteRate(written["throttle"]);
-    if (!rate.ok())
-      return Wrong(written, "throttle", absl::StrCat("'", written["throttle"], "' ", rate.status().message()));
-    config.bytes_per_second = *rate;
-    config.copy_acls = written.Is("sync.topic.acls.enabled");
-    config.mirror_maker = {.source = from,
-                           .target = to,
-                           .checkpoint_topic = CheckpointTopic(written),
-                           .checkpoints = written.Is("emit.checkpoints.enabled"),
-                           .heartbeats = written.Is("emit.heartbeats.enabled")};
-    config.commit_group_offsets = written.Is("sync.group.offsets.enabled");
+    const CopyNames names = NamesOfCopies(written, written.source_alias);
+    if (written.source_alias != from) flow.names_without_alias = NamesOfCopies(written, from);
+    config.topic_prefix = names.topic_prefix;
+    config.mirror_maker.checkpoint_topic = names.checkpoint_topic;
+    config.mirror_maker.source = written.source_alias.empty() ? from : written.source_alias;
+    config.mirror_maker.target = written.target_alias.empty() ? to : written.target_alias;
     if (config.commit_group_offsets || config.mirror_maker.checkpoints) {
-      SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written["groups"]));
-      SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written["groups.exclude"]));
+      SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written.groups));
+      SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written.groups_exclude));
     }
-    for (const auto& [key, interval] : {std::pair("refresh.topics.interval.seconds", &config.refresh_interval),
-                                        std::pair("sync.group.offsets.interval.seconds", &config.group_interval)}) {
-      SLIP_ASSIGN_OR_RETURN(*interval, ReadSeconds(written, key));
-    }
+    config.refresh_interval = std::chrono::seconds(written.refresh_seconds);
+    config.group_interval = std::chrono::seconds(written.group_seconds);
     return flow;
   }
 
@@ -289,56 +316,47 @@ class FlowReader {
     const std::string servers = cluster + ".bootstrap.servers";
     const SettingInUse found = file_.Find(servers, {servers}, "");
     fingerprints[servers] = absl::HashOf(found.value);
-    found_.push_back(file_.Show(found));
+    found_.push_back(Show(found));
     for (const auto& [key, value] : TakeSecurity(cluster)) {
       const std::string own = absl::StrCat(cluster, ".", key);
       fingerprints[own] = absl::HashOf(value);
-      found_.push_back(file_.Show(file_.Find(own, {own, key}, "")));
-      if (IsSecretSetting(key)) found_.back().value = "(hidden)";
+      found_.push_back(Show(file_.Find(own, {own, key}, "")));
     }
   }
 
-  // Reads which topics are copied, and their names at the target.
+  // Reads which topics are copied.
   absl::Status ReadTopics(const WrittenFlow& flow, MirrorConfig& config) {
-    const std::string &policy = flow["replication.policy.class"], &separator = flow["replication.policy.separator"];
+    const std::string &policy = flow.policy, &separator = flow.separator;
     if (!flow.keeps_names() && !absl::EndsWith(policy, "DefaultReplicationPolicy"))
       return Wrong(
           flow, "replication.policy.class",
           absl::StrCat("'", policy, "' is not supported; use DefaultReplicationPolicy or IdentityReplicationPolicy"));
-    if (!std::ranges::all_of(
-            separator, [](unsigned char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; }))
-      return Wrong(flow, "replication.policy.separator",
-                   absl::StrCat("'", separator, "' cannot be part of a topic's name; use '.', '_' or '-'"));
-    if (!flow.keeps_names()) config.topic_prefix = absl::StrCat(flow.from, separator);
-    SLIP_ASSIGN_OR_RETURN(config.topics, ReadPatterns(flow, "topics", flow["topics"]));
+    SLIP_ASSIGN_OR_RETURN(config.topics, ReadPatterns(flow, "topics", flow.topics));
     // MirrorMaker's own topics and those that it takes for Kafka's are never copied, whatever the file says. Its own
     // may be older than the separator.
-    std::vector<std::string> excluded = {"__.*, \\..*", OwnTopics("."), OwnTopics(OwnSeparator(flow))};
-    if (!flow["topics.exclude"].empty()) excluded.insert(excluded.begin(), flow["topics.exclude"]);
+    std::vector<std::string> excluded = {"__.*, \\..*", OwnTopics("."), OwnTopics(flow.own_separator())};
+    if (!flow.topics_exclude.empty()) excluded.insert(excluded.begin(), flow.topics_exclude);
     // What came from the target is not sent back to it. Without a separator its names do not tell: "western" may be a
     // topic of the source.
-    if (!flow.keeps_names() && !separator.empty()) excluded.push_back(absl::StrCat("\\Q", flow.to, separator, "\\E.*"));
+    if (!flow.keeps_names() && !separator.empty())
+      for (const std::string& target : std::set{flow.to, flow.target_alias})
+        excluded.push_back(absl::StrCat("\\Q", target, separator, "\\E.*"));
     // The mirror itself writes the copy of this topic.
-    if (flow.Is("emit.heartbeats.enabled")) excluded.emplace_back("heartbeats");
+    if (config.mirror_maker.heartbeats) excluded.emplace_back("heartbeats");
     SLIP_ASSIGN_OR_RETURN(config.exclude, ReadPatterns(flow, "topics.exclude", absl::StrJoin(excluded, ", ")));
-    config.selection = absl::StrCat(flow["topics"], "\n", absl::StrJoin(excluded, ", "));
+    config.selection = absl::StrCat(flow.topics, "\n", absl::StrJoin(excluded, ", "));
     config.may_share = true;
-    const std::string& replicas = flow["replication.factor"];
-    int factor = 0;
-    if (!absl::SimpleAtoi(replicas, &factor) || (factor != -1 && (factor < 1 || factor > 32767)))
-      return Wrong(flow, "replication.factor", absl::StrCat("'", replicas, "' is neither -1 nor 1 to 32767"));
-    config.replication_factor = static_cast<int16_t>(factor);
+    config.replication_factor = static_cast<int16_t>(flow.replication_factor);
     return absl::OkStatus();
   }
 
   absl::Status ReadSettingsOfTopics(const WrittenFlow& flow, MirrorConfig& config) {
-    config.copy_settings = flow.Is("sync.topic.configs.enabled");
     SLIP_ASSIGN_OR_RETURN(config.setting_rules.exclude,
-                          ReadPatterns(flow, "config.properties.exclude", flow["config.properties.exclude"]));
-    absl::StatusOr<std::map<std::string, std::string>> of_target = ParseTopicConfigs(flow["topic.configs"]);
+                          ReadPatterns(flow, "config.properties.exclude", flow.settings_exclude));
+    absl::StatusOr<std::map<std::string, std::string>> of_target = ParseTopicConfigs(flow.topic_configs);
     if (!of_target.ok()) return Wrong(flow, "topic.configs", of_target.status().message());
     config.setting_rules.of_target = *std::move(of_target);
-    const std::string& defaults = flow["use.defaults.from"];
+    const std::string& defaults = flow.defaults_from;
     if (absl::EqualsIgnoreCase(defaults, "source"))
       config.setting_rules.defaults_from = DefaultsFrom::kSource;
     else if (absl::EqualsIgnoreCase(defaults, "target"))
@@ -350,7 +368,7 @@ class FlowReader {
 
   absl::Status ReadStart(const WrittenFlow& flow, MirrorConfig& config) const {
     constexpr char kReset[] = "consumer.auto.offset.reset";
-    absl::string_view reset = flow[kReset];
+    absl::string_view reset = flow.offset_reset;
     if (absl::EqualsIgnoreCase(reset, "earliest")) return absl::OkStatus();
     StartAt start{.name = "", .place = StartPlace::kEnd};
     if (absl::ConsumePrefix(&reset, "by_duration:")) {
@@ -375,7 +393,7 @@ class FlowReader {
         return absl::InvalidArgumentError(
             absl::StrCat(file_.path(), ": ", flow.name, " and ", back,
                          " both keep the names of topics: records would go round in a circle; enable one of them, or "
-                         "remove replication.policy.class"));
+                         "remove replication.policy.class or the empty source.cluster.alias"));
     }
     return absl::OkStatus();
   }
@@ -389,13 +407,16 @@ class FlowReader {
 std::vector<std::string> SettingsForNextStart(const MirrorFlow& before, const MirrorFlow& after) {
   std::map<std::string, size_t> all = before.fingerprints;
   all.insert(after.fingerprints.begin(), after.fingerprints.end());
+  WrittenFlow defaults;
+  MirrorConfig config;
+  const PropertyTable table = FlowProperties(defaults, config);
   std::vector<std::string> changed;
   for (const auto& [key, fingerprint] : all) {
     const auto was = before.fingerprints.find(key), is = after.fingerprints.find(key);
     const bool is_same =
         was != before.fingerprints.end() && is != after.fingerprints.end() && was->second == is->second;
-    const auto setting = std::ranges::find(FlowSettings(), key, &FlowSetting::name);
-    if (!is_same && (setting == FlowSettings().end() || !setting->is_live)) changed.push_back(key);
+    const Setting* const setting = table.Find(key);
+    if (!is_same && (setting == nullptr || !setting->is_live)) changed.push_back(key);
   }
   return changed;
 }
@@ -414,7 +435,13 @@ bool IsMirrorFile(const std::string& path) {
 absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::string_view path) {
   absl::StatusOr<std::vector<PropertyLine>> lines = ParseJavaProperties(text);
   if (!lines.ok()) return Annotate(lines.status(), path);
-  return FlowReader(MirrorMakerFile(path, *std::move(lines))).Read();
+  const auto names_clusters = [](const PropertyLine& line) {
+    return line.key == "clusters" && ListOf(line.value).size() > 1;
+  };
+  const bool has_clusters = std::ranges::any_of(*lines, names_clusters);
+  absl::StatusOr<MirrorFlows> flows = FlowReader(MirrorMakerFile(path, *std::move(lines))).Read();
+  if (!flows.ok() && !has_clusters) SLIP_RETURN_IF_ERROR(RefuseOtherKindOfFile(path, text, WantedFile::kMirrorMaker));
+  return flows;
 }
 
 absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path) {
@@ -423,12 +450,9 @@ absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path) {
 }
 
 std::vector<SettingDescription> DescribeMirrorMakerSettings() {
-  std::vector<SettingDescription> settings;
-  for (const FlowSetting& setting : FlowSettings()) {
-    settings.push_back({std::string(setting.name), std::string(setting.by_default), "", std::string(setting.help), {}});
-    if (!setting.old_name.empty()) settings.back().aliases.emplace_back(setting.old_name);
-  }
-  return settings;
+  WrittenFlow flow;
+  MirrorConfig config;
+  return FlowProperties(flow, config).Describe();
 }
 
 }  // namespace slipstream

@@ -4,6 +4,7 @@
 #include <absl/status/statusor.h>
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,18 +13,26 @@
 
 namespace slipstream {
 
+// What a flow calls its topics at the target.
+struct CopyNames {
+  std::string topic_prefix, checkpoint_topic;
+};
+
 // One direction between two clusters, as in "east->west.enabled = true".
 struct MirrorFlow {
   std::string name;  // "east->west"
   MirrorConfig config;
   // Hashes of the values of the flow's settings and its clusters'. They show what changed without keeping passwords.
   std::map<std::string, size_t> fingerprints;
+  // Set if source.cluster.alias changes the names. Earlier releases ignored it, so copies with these may exist.
+  std::optional<CopyNames> names_without_alias = std::nullopt;
 };
 
 struct MirrorFlows {
   std::vector<MirrorFlow> flows;
   std::string http;                    // as --http, which wins; "": none
-  std::vector<std::string> notices;    // a line for each setting that has no meaning here
+  std::vector<std::string> notices;    // a line for each setting that has no meaning here, or a second one
+  std::string other_defaults;          // a line about what MirrorMaker 2 would also write; "": nothing
   std::vector<SettingInUse> settings;  // all of them, for `slipstream config`
 };
 

@@ -102,9 +102,43 @@ TEST_F(PropertiesTest, ErrorsNameThePlaceAndWhatWorks) {
 
 // `prune --keep 1ms` said "must be 1000 to ..., such as -1".
 TEST_F(PropertiesTest, ADefaultOutsideOfTheBoundsIsNoExample) {
-  ASSERT_TRUE(table_.ApplyFlags({"retention.ms=1", "fetch.bytes=1"}).ok());
-  for (const char* error : {"retention.ms = 1, must be 1000 to 9000", "fetch.bytes is 1, must be at least 6000000"})
-    EXPECT_EQ(table_.Locate(absl::InvalidArgumentError(error)).message(), absl::StrCat("--property: ", error));
+  PropertyTable table;
+  table.AddDuration({"retention.ms", {1000, 9000, -1}}, "how long", retention_);
+  table.AddBytes({"fetch.bytes", {6'000'000}}, "how many", bytes_);
+  ASSERT_TRUE(table.ApplyFlags({"retention.ms=1", "fetch.bytes=1"}).ok());
+  EXPECT_EQ(table.CheckBounds().message(), "--property: retention.ms = 1, must be 1000 to 9000");
+  ASSERT_TRUE(table.ApplyFlags({"retention.ms=-1"}).ok());
+  EXPECT_EQ(table.CheckBounds().message(), "--property: fetch.bytes is 1, must be at least 6000000");
+  EXPECT_EQ(table.Describe().at(0).accepted, "-1, or 1s to 9s");
+  EXPECT_EQ(table.Describe().at(1).accepted, "at least 6MB");
+}
+
+TEST_F(PropertiesTest, ACommentAfterAValueIsNamed) {
+  std::string id;
+  table_.AddText("client.id", "who", id);
+  ASSERT_EQ(ErrorOf("client.id=copy # ours"), "");
+  EXPECT_EQ(id, "copy # ours");
+  EXPECT_THAT(table_.Warnings(), AllOf(HasSubstr("line 1: client.id = 'copy # ours'"), HasSubstr("mean 'copy'?")));
+  EXPECT_THAT(ErrorOf("threads=4 # ours"), HasSubstr("includes its comment"));
+}
+
+TEST_F(PropertiesTest, ManyUnknownNamesGiveAShortError) {
+  std::string file(50'000, 'x');
+  for (int i = 1; i < 1000; ++i) absl::StrAppend(&file, "\nunknown", i, "=1");
+  EXPECT_THAT(ErrorOf(file), HasSubstr("; and 990 more"));
+  EXPECT_LT(ErrorOf(file).size(), 3000u);
+}
+
+TEST_F(PropertiesTest, AFileOfAnotherKindIsNamed) {
+  for (const auto& [content, kind] : std::map<std::string, std::string>{
+           {"{\n  \"bootstrap.servers\": \"canary:1\"\n}", "JSON"},
+           {"# ours\nspring:\n  kafka:\n    servers: canary", "YAML"},
+           {"-----BEGIN PRIVATE KEY-----\ncanary\n", "a PEM file"},
+           {"\xFE\xED\xFE\xED canary", "a keystore"},
+           {"KafkaClient {\n a.PlainLoginModule required password=\"canary\";\n};", "a JAAS file"},
+           {"export KAFKA_PASSWORD=canary", "a file of environment variables"},
+           {"clusters=a,b\na.bootstrap.servers=a:1\na->b.enabled=true", "a file of MirrorMaker 2"}})
+    EXPECT_THAT(ErrorOf(content), AllOf(HasSubstr("looks like " + kind), Not(HasSubstr("canary"))));
 }
 
 TEST_F(PropertiesTest, ASecondMeaningThatKeepsMoreIsRefused) {

@@ -4,9 +4,9 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
-#include <array>
 #include <utility>
 
+#include "log/status.h"
 #include "settings/follow_settings.h"
 #include "settings/paths.h"
 #include "settings/security_properties.h"
@@ -19,28 +19,6 @@ namespace slipstream {
 namespace {
 
 constexpr char kLocationArgument[] = "BACKUP";
-
-struct BackupShortcut {
-  const char *flag, *property;
-};
-constexpr std::array<BackupShortcut, 18> kBackupShortcuts = {{{"--bootstrap-server", "bootstrap.servers"},
-                                                              {"--to", "to"},
-                                                              {kLocationArgument, "to"},
-                                                              {"--topic", "topics"},
-                                                              {"--exclude", "topics.exclude"},
-                                                              {"--group", "groups"},
-                                                              {"--interval", "interval.ms"},
-                                                              {"--keep", "keep.ms"},
-                                                              {"--spool", "spool.bytes"},
-                                                              {"--throttle", "throttle"},
-                                                              {"--only-writer", "only.writer"},
-                                                              {"--http", "http"},
-                                                              {"--endpoint", "s3.endpoint"},
-                                                              {"--region", "s3.region"},
-                                                              {"--profile", "s3.profile"},
-                                                              {"--path-style", "s3.path.style"},
-                                                              {"--storage-class", "s3.storage.class"},
-                                                              {"--sse", "s3.encryption"}}};
 
 // The texts of settings that are parsed once all are known.
 struct WrittenBackup {
@@ -58,35 +36,54 @@ void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
     keep = parsed;
     return absl::OkStatus();
   };
-  table.Add("keep.ms", "how long a moment can be restored, with a unit, as in 30d; -1: for ever", set,
-            [&keep] { return FormatRetention(keep); });
+  table
+      .Add({"keep.ms", {1000, int64_t{1} << 50, -1}},
+           "how long a moment can be restored, with a unit, as in 30d; -1: for ever", set,
+           [&keep] { return FormatRetention(keep); })
+      .Number([&keep] { return keep.count(); }, FormatMilliseconds)
+      .Flag("--keep");
   table.AddAlias("keep", "keep.ms");
 }
 
 PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written) {
   PropertyTable table;
   BackupConfig& backup = settings.backup;
-  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", written.bootstrap_servers);
-  table.AddText("to", "same as --to, which wins", settings.location);
-  table.AddText("topics", "same as --topic, which wins", written.topics);
-  table.AddText("topics.exclude", "same as --exclude, which wins", written.exclude);
-  table.AddText("groups", "same as --group, which wins", written.groups);
-  table.AddText("http", "same as --http, which wins", settings.http);
-  table.AddDuration("interval.ms", "time between two moments that can be restored", backup.interval);
+  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", written.bootstrap_servers)
+      .Flag("--bootstrap-server");
+  table.AddText("to", "same as --to, which wins", settings.location).Flag("--to").Flag(kLocationArgument);
+  table.AddText("topics", "same as --topic, which wins", written.topics).Holds(ValueKind::kTopics).Flag("--topic");
+  table.AddText("topics.exclude", "same as --exclude, which wins", written.exclude)
+      .Holds(ValueKind::kExcludedTopics)
+      .Flag("--exclude");
+  table.AddText("groups", "same as --group, which wins", written.groups).Holds(ValueKind::kPatterns).Flag("--group");
+  table.AddText("http", "same as --http, which wins", settings.http).Flag("--http");
+  table
+      .AddDuration({"interval.ms", {100, SettingBounds::kDay}}, "time between two moments that can be restored",
+                   backup.interval)
+      .Flag("--interval");
   AddKeepProperty(table, backup.keep);
-  table.AddBytes("spool.bytes", "memory for records that the store does not have yet; a sixth of it is one object",
-                 backup.spool_bytes);
-  table.AddByteRate("throttle", "same as --throttle, which wins", backup.bytes_per_second);
-  table.AddBool("only.writer", "same as --only-writer", backup.is_only_writer);
-  table.AddText("s3.endpoint", "URL of a store other than Amazon's; by default AWS_ENDPOINT_URL", settings.s3.endpoint);
-  table.AddText("s3.region", "the bucket's region; by default AWS_REGION, or the profile's", settings.s3.region);
-  table.AddText("s3.profile", "profile in ~/.aws with the keys; by default as for AWS's tools", settings.s3.profile);
-  table.AddChoice<std::optional<bool>>(
-      "s3.path.style", "name the bucket in the path, not in the host; auto: with an endpoint, or dots in the name",
-      {{"auto", std::nullopt}, {"true", true}, {"false", false}}, settings.s3.path_style);
+  table
+      .AddBytes({"spool.bytes", {8 << 20, int64_t{16} << 30}},
+                "memory for records that the store does not have yet; a sixth of it is one object", backup.spool_bytes)
+      .Flag("--spool");
+  table.AddByteRate("throttle", "same as --throttle, which wins", backup.bytes_per_second).Flag("--throttle");
+  table.AddBool("only.writer", "same as --only-writer", backup.is_only_writer).Flag("--only-writer");
+  table.AddText("s3.endpoint", "URL of a store other than Amazon's; by default AWS_ENDPOINT_URL", settings.s3.endpoint)
+      .Flag("--endpoint");
+  table.AddText("s3.region", "the bucket's region; by default AWS_REGION, or the profile's", settings.s3.region)
+      .Flag("--region");
+  table.AddText("s3.profile", "profile in ~/.aws with the keys; by default as for AWS's tools", settings.s3.profile)
+      .Flag("--profile");
+  table
+      .AddChoice<std::optional<bool>>(
+          "s3.path.style", "name the bucket in the path, not in the host; auto: with an endpoint, or dots in the name",
+          {{"auto", std::nullopt}, {"true", true}, {"false", false}}, settings.s3.path_style)
+      .Flag("--path-style");
   table.AddText("s3.ca.location", "PEM file of the CAs that sign the store's certificate", settings.s3.ca_file);
-  table.AddText("s3.storage.class", "of the objects with records, such as STANDARD_IA", settings.s3.storage_class);
-  table.AddText("s3.encryption", "server-side encryption: AES256, aws:kms or aws:kms:dsse", settings.s3.encryption);
+  table.AddText("s3.storage.class", "of the objects with records, such as STANDARD_IA", settings.s3.storage_class)
+      .Flag("--storage-class");
+  table.AddText("s3.encryption", "server-side encryption: AES256, aws:kms or aws:kms:dsse", settings.s3.encryption)
+      .Flag("--sse");
   table.AddText("s3.kms.key.id", "the key for aws:kms", settings.s3.kms_key_id);
   AddConnectionProperties(table, backup.client);
   AddSecurityProperties(table, written.security);
@@ -97,16 +94,17 @@ absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
   if (flags.use == BackupUse::kRead) table.AcceptDoubtfulLimits();
   if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(flags.config)));
   SLIP_RETURN_IF_ERROR(ApplyClientFlags(flags.properties, table, "--property"));
-  for (const auto& [flag, property] : kBackupShortcuts)
-    if (const auto given = flags.shortcuts.find(flag); given != flags.shortcuts.end() && !given->second.empty())
-      SLIP_RETURN_IF_ERROR(table.Apply({{property, absl::StrJoin(given->second, ","), flag}}));
+  for (const Setting& setting : table.settings())
+    for (const std::string& flag : setting.flags)
+      if (const auto given = flags.shortcuts.find(flag); given != flags.shortcuts.end() && !given->second.empty())
+        SLIP_RETURN_IF_ERROR(table.Apply({{setting.name, absl::StrJoin(given->second, ","), flag}}));
   return absl::OkStatus();
 }
 
 absl::Status ParseWritten(const PropertyTable& table, WrittenBackup& written, BackupConfig& backup) {
-  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(written.security);
+  absl::StatusOr<SecurityConfig> security = ReadClientSecurity(table, written.security);
   WipeSecurity(written.security);
-  if (!security.ok()) return table.Locate(security.status());
+  if (!security.ok()) return security.status();
   backup.client.security = *std::move(security);
   if (!written.bootstrap_servers.empty()) {
     SLIP_ASSIGN_OR_RETURN(backup.bootstrap,
@@ -122,7 +120,8 @@ absl::Status ParseWritten(const PropertyTable& table, WrittenBackup& written, Ba
   SLIP_RETURN_IF_ERROR(parse("groups", written.groups, groups));
   if (!written.exclude.empty()) SLIP_RETURN_IF_ERROR(parse("topics.exclude", written.exclude, backup.exclude));
   backup.groups = {written.groups};
-  return table.Locate(backup.Validate());
+  SLIP_RETURN_IF_ERROR(table.CheckBounds());
+  return table.Locate(backup.client.Validate());
 }
 
 void NoteBucketSettings(const PropertyTable& table, BackupSettings& settings) {
@@ -140,7 +139,7 @@ void NoteBucketSettings(const PropertyTable& table, BackupSettings& settings) {
       !settings.s3.endpoint.empty() && (is_flag(table.PlaceOf("s3.endpoint")) || !is_flag(table.PlaceOf("to")));
 }
 
-// Adds a flag that stands for a property. `names` begins with its name in kBackupShortcuts.
+// Adds a flag that stands for a property. `names` begins with the Flag of its declaration.
 CLI::Option* AddShortcut(CLI::App& command, BackupFlags& flags, const std::string& names, const std::string& help) {
   std::vector<std::string>& values = flags.shortcuts[names.substr(0, names.find(','))];
   return command
@@ -236,7 +235,7 @@ std::string BackupPropertiesHelp() {
 std::vector<SettingDescription> DescribeBackupSettings() {
   BackupSettings settings;
   WrittenBackup written;
-  return BackupProperties(settings, written).Describe([&settings] { return settings.backup.Validate(); });
+  return BackupProperties(settings, written).Describe();
 }
 
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags) {

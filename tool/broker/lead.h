@@ -32,8 +32,6 @@ struct LeadClusterOptions {
   int32_t offsets_retention_minutes = 10'080;  // for a process that runs alone too
 
   bool has_several() const { return is_controller || join.has_value(); }
-  // kInvalidArgument names the setting.
-  absl::Status Validate() const;
 };
 
 struct LeadListener {

@@ -6,7 +6,6 @@
 #include <boost/asio/ip/address.hpp>
 
 #include <algorithm>
-#include <limits>
 
 #include "broker/requests/create_topics_handler.h"
 #include "log/asio.h"
@@ -30,7 +29,7 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
   AddLogProperties(table, options.log);
   AddLeaderProperties(table, options.log);
   table.AddBool("delete.topic.enable", "false: clients may not delete topics", options.delete_topic_enable);
-  table.AddInt32("num.partitions",
+  table.AddInt32({"num.partitions", {1, kNewPartitionsMax}},
                  "partitions of a new topic, if the client does not say how many; in a cluster the process with "
                  "--controller decides",
                  options.num_partitions);
@@ -38,22 +37,23 @@ PropertyTable LeadProperties(LeadOptions& options, WrittenSecurity& written) {
   AddServerSecurity(table, written, options.security.sasl.session_lifetime);
   AddConnectionProperties(table, options.connections);
   LeadClusterOptions& cluster = options.cluster;
-  table.AddInt32("min.insync.replicas", "in a cluster: minimum size of the ISR for writes with acks=all",
+  table.AddInt32({"min.insync.replicas", {1, 32'767}}, "in a cluster: minimum size of the ISR for writes with acks=all",
                  cluster.min_insync_replicas);
-  table.AddDuration("replica.lag.time.max.ms",
-                    "in a cluster: a follower that is behind for longer is no longer in sync",
-                    cluster.replica_lag_time_max);
-  table.AddDuration("broker.session.timeout.ms", "in a cluster: a broker that is silent for longer counts as dead",
-                    cluster.broker_session_timeout);
-  table.AddInt32("offsets.retention.minutes",
+  AddReplicaLagProperty(table, cluster.replica_lag_time_max);
+  // Brokers send a heartbeat every 500 ms.
+  table.AddDuration({"broker.session.timeout.ms", {1'000, SettingBounds::kHour}},
+                    "in a cluster: a broker that is silent for longer counts as dead", cluster.broker_session_timeout);
+  table.AddInt32({"offsets.retention.minutes", {1, INT32_MAX}},
                  "how long a consumer group without members keeps its committed offsets; a commit may say otherwise",
                  cluster.offsets_retention_minutes);
-  table.AddDuration("group.min.session.timeout.ms", "consumers with a shorter session.timeout.ms cannot join a group",
+  table.AddDuration({"group.min.session.timeout.ms", {0, INT32_MAX}},
+                    "consumers with a shorter session.timeout.ms cannot join a group",
                     options.groups.session_timeout_min);
-  table.AddDuration("group.max.session.timeout.ms", "consumers with a longer session.timeout.ms cannot join a group",
+  table.AddDuration({"group.max.session.timeout.ms", {0, INT32_MAX}},
+                    "consumers with a longer session.timeout.ms cannot join a group",
                     options.groups.session_timeout_max);
-  table.AddDuration("group.initial.rebalance.delay.ms", "how long the first member of a group waits for others",
-                    options.groups.initial_rebalance_delay);
+  table.AddDuration({"group.initial.rebalance.delay.ms", {0, INT32_MAX}},
+                    "how long the first member of a group waits for others", options.groups.initial_rebalance_delay);
   table.AddByteRate("leader.replication.throttled.rate",
                     "rate limit, such as 50MB/s, for the replicas in leader.replication.throttled.replicas; those in "
                     "sync are never held back",
@@ -149,22 +149,14 @@ absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
   return absl::OkStatus();
 }
 
-absl::Status ValidateGroupTimeouts(const GroupTimeouts& groups) {
-  constexpr int64_t kLongestMs = std::numeric_limits<int32_t>::max();  // as in Kafka
-  const int64_t min = groups.session_timeout_min.count(), max = groups.session_timeout_max.count();
-  SLIP_RETURN_IF_ERROR(CheckInRange("group.min.session.timeout.ms", min, 0, kLongestMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("group.max.session.timeout.ms", max, min, kLongestMs));
-  return CheckInRange("group.initial.rebalance.delay.ms", groups.initial_rebalance_delay.count(), 0, kLongestMs);
-}
-
 // Checks the settings that depend on no flag.
-absl::Status Validate(const LeadOptions& options) {
-  SLIP_RETURN_IF_ERROR(CheckInRange("num.partitions", options.num_partitions, 1, kNewPartitionsMax));
-  SLIP_RETURN_IF_ERROR(options.cluster.Validate());
-  SLIP_RETURN_IF_ERROR(ValidateGroupTimeouts(options.groups));
-  SLIP_RETURN_IF_ERROR(options.connections.Validate());
-  SLIP_RETURN_IF_ERROR(options.compaction.Validate());
-  return options.log.Validate();
+absl::Status Validate(const PropertyTable& table, const LeadOptions& options) {
+  SLIP_RETURN_IF_ERROR(table.CheckBounds());
+  absl::Status valid = CheckInRange("group.max.session.timeout.ms", options.groups.session_timeout_max.count(),
+                                    options.groups.session_timeout_min.count(), INT32_MAX);
+  valid.Update(options.compaction.Validate());
+  valid.Update(options.log.Validate());
+  return table.Locate(valid);
 }
 
 absl::Status ApplyProperties(const LeadFlags& flags, PropertyTable& table) {
@@ -214,19 +206,10 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
         "--listen: the processes of a cluster reach each other without TLS and SASL only; for a cluster with them, use "
         "join in a cluster of Kafka's brokers");
   SLIP_RETURN_IF_ERROR(options.generate_options.Validate());
-  return table.Locate(Validate(options));
+  return Validate(table, options);
 }
 
 }  // namespace
-
-absl::Status LeadClusterOptions::Validate() const {
-  constexpr int64_t kHourMs = 3'600'000;
-  SLIP_RETURN_IF_ERROR(CheckInRange("min.insync.replicas", min_insync_replicas, 1, 32'767));
-  SLIP_RETURN_IF_ERROR(CheckInRange("replica.lag.time.max.ms", replica_lag_time_max.count(), 1, kHourMs));
-  SLIP_RETURN_IF_ERROR(CheckInRange("offsets.retention.minutes", offsets_retention_minutes, 1, INT32_MAX));
-  // Brokers send a heartbeat every 500 ms.
-  return CheckInRange("broker.session.timeout.ms", broker_session_timeout.count(), 1'000, kHourMs);
-}
 
 void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   LeadOptions& options = flags.options;
@@ -291,7 +274,7 @@ std::string LeadPropertiesHelp() {
 std::vector<SettingDescription> DescribeLeadSettings() {
   LeadOptions options;
   WrittenSecurity written;
-  return LeadProperties(options, written).Describe([&options] { return Validate(options); });
+  return LeadProperties(options, written).Describe();
 }
 
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags) {
@@ -299,7 +282,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags) {
   WrittenSecurity written;
   PropertyTable table = LeadProperties(options, written);
   SLIP_RETURN_IF_ERROR(ApplyProperties(flags, table));
-  SLIP_RETURN_IF_ERROR(table.Locate(Validate(options)));
+  SLIP_RETURN_IF_ERROR(Validate(table, options));
   std::vector<SettingInUse> list = table.SettingsInUse();
   WipeSecurity(written);
   return list;

@@ -8,6 +8,7 @@
 
 #include "log/status.h"
 #include "log/topic_partition.h"
+#include "session/client_bounds.h"
 #include "settings/follow_settings.h"
 #include "settings/kafka_settings.h"
 #include "settings/paths.h"
@@ -29,15 +30,18 @@ PropertyTable ConsumerProperties(ConsumeReaderConfig& config, std::string& boots
                   {{kLatest, kLatestTimestamp}, {kEarliest, kEarliestTimestamp}}, config.start);
   table.AddChoice("isolation.level", "read_committed: leave out what open and aborted transactions have written",
                   {{"read_uncommitted", false}, {"read_committed", true}}, config.read_committed);
-  table.AddBytes("fetch.min.bytes", "bytes that a broker waits for before it responds", config.fetch_bytes_min);
-  table.AddDuration("fetch.max.wait.ms", "how long it waits for them", config.fetch_wait_max);
-  table.AddBytes("fetch.max.bytes", "maximum size of a response", config.fetch_bytes_max);
-  table.AddBytes("max.partition.fetch.bytes", "maximum size of a partition's part of a response",
-                 config.partition_bytes_max);
+  table.AddBytes({"fetch.min.bytes", {0, INT32_MAX}}, "bytes that a broker waits for before it responds",
+                 config.fetch_bytes_min);
+  table.AddDuration({"fetch.max.wait.ms", {0, SettingBounds::kHour}},
+                    "how long it waits for them; at most request.timeout.ms", config.fetch_wait_max);
+  table.AddBytes({"fetch.max.bytes", {1, config.client.response_bytes_max / 2}}, "maximum size of a response",
+                 config.fetch_bytes_max);
+  table.AddBytes({"max.partition.fetch.bytes", {1, config.client.response_bytes_max / 2}},
+                 "maximum size of a partition's part of a response", config.partition_bytes_max);
   table.AddText("client.rack", "fetch from replicas in this rack, if the brokers have a replica.selector.class",
                 config.client.client_rack);
   AddConnectionProperties(table, config.client);
-  table.AddDuration("metadata.max.age.ms",
+  table.AddDuration(bounded::kMetadataMaxAgeMs,
                     "longest time between two requests for metadata, which show new partitions and leaders",
                     config.client.metadata_max_age);
   table.AddAlias("fetch.wait.max.ms", "fetch.max.wait.ms");  // librdkafka's name
@@ -54,8 +58,8 @@ PropertyTable FormatterProperties(RecordFormat& lines) {
   table.AddBool("print.value", "print its value", lines.print_value);
   AddSeparator(table, "key.separator", "text between these; by default a tab", lines.key_separator);
   AddSeparator(table, "line.separator", "text behind a record; by default a line end", lines.line_separator);
-  table.AddText("headers.separator", "text between two headers", lines.headers_separator);
-  table.AddText("null.literal", "text for a null key or value", lines.null_literal);
+  table.AddText("headers.separator", "text between two headers", lines.headers_separator).Holds(ValueKind::kVerbatim);
+  table.AddText("null.literal", "text for a null key or value", lines.null_literal).Holds(ValueKind::kVerbatim);
   return table;
 }
 
@@ -77,6 +81,13 @@ absl::Status ApplyConsumerFlags(const ConsumeFlags& flags, PropertyTable& table)
     SLIP_RETURN_IF_ERROR(table.Apply({{"isolation.level", flags.isolation_level, "--isolation-level"}}));
   if (flags.from_beginning) SLIP_RETURN_IF_ERROR(table.Apply({{"auto.offset.reset", kEarliest, "--from-beginning"}}));
   return absl::OkStatus();
+}
+
+absl::Status CheckConsumer(const PropertyTable& table, const ConsumeReaderConfig& config) {
+  SLIP_RETURN_IF_ERROR(table.Locate(config.client.Validate()));
+  SLIP_RETURN_IF_ERROR(table.Locate(
+      CheckInRange("fetch.max.wait.ms", config.fetch_wait_max.count(), 0, config.client.request_timeout.count())));
+  return table.CheckBounds();
 }
 
 absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) {
@@ -106,14 +117,14 @@ absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) 
   PropertyTable table = ConsumerProperties(config, servers);
   AddSecurityProperties(table, secured);
   SLIP_RETURN_IF_ERROR(ApplyConsumerFlags(flags, table));
-  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(secured);
+  absl::StatusOr<SecurityConfig> security = ReadClientSecurity(table, secured);
   WipeSecurity(secured);
-  if (!security.ok()) return table.Locate(security.status());
+  if (!security.ok()) return security.status();
   config.client.security = *std::move(security);
   SLIP_ASSIGN_OR_RETURN(config.bootstrap,
                         ReadBootstrapServers(flags.bootstrap_server, servers, table, config.client.security));
   settings.notice = table.Warnings();
-  return table.Locate(config.Validate());
+  return CheckConsumer(table, config);
 }
 
 }  // namespace
@@ -158,12 +169,12 @@ std::string ConsumePropertiesHelp() {
 std::vector<SettingDescription> DescribeConsumerSettings() {
   ConsumeReaderConfig config;
   std::string servers;
-  return ConsumerProperties(config, servers).Describe([&config] { return config.Validate(); });
+  return ConsumerProperties(config, servers).Describe();
 }
 
 std::vector<SettingDescription> DescribeRecordSettings() {
   RecordFormat lines;
-  return FormatterProperties(lines).Describe([] { return absl::OkStatus(); });
+  return FormatterProperties(lines).Describe();
 }
 
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ConsumeFlags& flags) {
@@ -177,7 +188,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ConsumeFlags& flags
   SLIP_RETURN_IF_ERROR(ApplyConsumerFlags(flags, consumer));
   if (!flags.bootstrap_server.empty())
     SLIP_RETURN_IF_ERROR(consumer.Apply({{"bootstrap.servers", flags.bootstrap_server, "--bootstrap-server"}}));
-  SLIP_RETURN_IF_ERROR(consumer.Locate(settings.reader.Validate()));
+  SLIP_RETURN_IF_ERROR(CheckConsumer(consumer, settings.reader));
   std::vector<SettingInUse> list = formatter.SettingsInUse();
   const std::vector<SettingInUse> more = consumer.SettingsInUse();
   list.insert(list.end(), more.begin(), more.end());

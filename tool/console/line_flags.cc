@@ -1,7 +1,6 @@
 #include "tool/console/line_flags.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_replace.h>
 
 #include <utility>
 
@@ -11,13 +10,15 @@
 namespace slipstream {
 
 void AddSeparator(PropertyTable& table, std::string name, std::string help, std::string& field) {
-  table.Add(
-      std::move(name), std::move(help),
-      [&field](absl::string_view value) {
-        field = std::string(value);
-        return absl::OkStatus();
-      },
-      [&field, by_default = field] { return field == by_default ? "" : field; });
+  table
+      .Add(
+          std::move(name), std::move(help),
+          [&field](absl::string_view value) {
+            field = std::string(value);
+            return absl::OkStatus();
+          },
+          [&field, by_default = field] { return field == by_default ? "" : field; })
+      .Holds(ValueKind::kVerbatim);
 }
 
 absl::Status ApplyLineFlags(const std::vector<std::string>& texts, PropertyTable& table, absl::string_view client_flag,
@@ -38,8 +39,7 @@ absl::Status ApplyLineFlags(const std::vector<std::string>& texts, PropertyTable
 
 absl::Status ApplyClientFlags(const std::vector<std::string>& texts, PropertyTable& table,
                               absl::string_view client_flag) {
-  if (const absl::Status secret = RefuseSecretFlags(texts); !secret.ok())
-    return absl::InvalidArgumentError(absl::StrReplaceAll(secret.message(), {{"--property", client_flag}}));
+  SLIP_RETURN_IF_ERROR(RefuseSecretFlags(texts, client_flag));
   return table.ApplyFlags(texts, client_flag);
 }
 

@@ -9,6 +9,8 @@
 
 #include "log/status.h"
 #include "log/topic_partition.h"
+#include "session/client_bounds.h"
+#include "session/producer/producer_bounds.h"
 #include "settings/follow_settings.h"
 #include "settings/kafka_settings.h"
 #include "settings/paths.h"
@@ -20,53 +22,43 @@
 namespace slipstream {
 namespace {
 
-// A flag of kafka-console-producer that stands for a producer property.
-struct Shortcut {
-  const char* flag;
-  const char* property;
-};
-constexpr Shortcut kShortcuts[] = {
-    {"--batch-size", "batch.size"},
-    {"--compression-codec", "compression.type"},
-    {"--max-block-ms", "max.block.ms"},
-    {"--max-memory-bytes", "buffer.memory"},
-    {"--max-partition-memory-bytes", "batch.size"},
-    {"--message-send-max-retries", "retries"},
-    {"--metadata-expiry-ms", "metadata.max.age.ms"},
-    {"--request-required-acks", "acks"},
-    {"--request-timeout-ms", "request.timeout.ms"},
-    {"--retry-backoff-ms", "retry.backoff.ms"},
-    {"--timeout", "linger.ms"},
-};
 constexpr char kProducerFlag[] = "--producer-property";
-constexpr char kDeliveryTimeout[] = "delivery.timeout.ms";
 constexpr std::chrono::hours kDeliveryTimeoutOfLogDir{24};
 constexpr char kCompressionFlag[] = "--compression-codec", kCompressionWithoutValue[] = "gzip";
 
 void AddDeliveryProperties(PropertyTable& table, ProducerConfig& config) {
-  table.AddChoice("acks",
-                  "all: wait until every in-sync replica has the record; 1: until the leader has it; 0: do not wait",
-                  {{"all", int16_t{-1}}, {"-1", int16_t{-1}}, {"1", int16_t{1}}, {"0", int16_t{0}}}, config.acks);
-  table.Add(
-      "enable.idempotence",
-      "write each record once, even if a batch is sent again; default: true if the other settings allow it",
-      [&config](absl::string_view value) {
-        const bool yes = absl::EqualsIgnoreCase(value, "true");
-        if (!yes && !absl::EqualsIgnoreCase(value, "false"))
-          return absl::InvalidArgumentError("is neither true nor false");
-        config.enable_idempotence = yes;
-        return absl::OkStatus();
-      },
-      [&config] { return !config.enable_idempotence   ? std::string()
-                         : *config.enable_idempotence ? "true"
-                                                      : "false"; });
-  table.AddInt32("max.in.flight.requests.per.connection", "requests to one broker without a response yet",
+  table
+      .AddChoice("acks",
+                 "all: wait until every in-sync replica has the record; 1: until the leader has it; 0: do not wait",
+                 {{"all", int16_t{-1}}, {"-1", int16_t{-1}}, {"1", int16_t{1}}, {"0", int16_t{0}}}, config.acks)
+      .Flag("--request-required-acks");
+  table
+      .Add(
+          "enable.idempotence",
+          "write each record once, even if a batch is sent again; default: true if the other settings allow it",
+          [&config](absl::string_view value) {
+            const bool yes = absl::EqualsIgnoreCase(value, "true");
+            if (!yes && !absl::EqualsIgnoreCase(value, "false"))
+              return absl::InvalidArgumentError("is neither true nor false");
+            config.enable_idempotence = yes;
+            return absl::OkStatus();
+          },
+          [&config] {
+            return !config.enable_idempotence ? std::string() : *config.enable_idempotence ? "true" : "false";
+          })
+      .Accepts("true, false");
+  table.AddInt32(bounded::kMaxInFlightRequestsPerConnection, "requests to one broker without a response yet",
                  config.max_in_flight_requests);
-  table.AddInt32("retries", "how often a batch is sent again", config.retries);
-  table.AddDuration("retry.backoff.ms", "pause before a batch is sent again; doubles with each failure",
-                    config.retry_backoff);
-  table.AddDuration("retry.backoff.max.ms", "longest pause before a batch is sent again", config.retry_backoff_max);
-  table.AddDuration(kDeliveryTimeout, "a record fails if it is not written within this time", config.delivery_timeout);
+  table.AddInt32(bounded::kRetries, "how often a batch is sent again", config.retries)
+      .Flag("--message-send-max-retries");
+  table
+      .AddDuration(bounded::kRetryBackoffMs, "pause before a batch is sent again; doubles with each failure",
+                   config.retry_backoff)
+      .Flag("--retry-backoff-ms");
+  table.AddDuration(bounded::kRetryBackoffMaxMs, "longest pause before a batch is sent again",
+                    config.retry_backoff_max);
+  table.AddDuration(bounded::kDeliveryTimeoutMs, "a record fails if it is not written within this time",
+                    config.delivery_timeout);
   table.Add(
       "transactional.id", "write all lines in one transaction of this name: consumers see all of them or none",
       [&config](absl::string_view value) {
@@ -75,30 +67,42 @@ void AddDeliveryProperties(PropertyTable& table, ProducerConfig& config) {
         return absl::OkStatus();
       },
       [&config] { return config.transactional_id.value_or(""); });
-  table.AddDuration("transaction.timeout.ms", "the brokers abort a transaction that takes longer",
+  table.AddDuration(bounded::kTransactionTimeoutMs, "the brokers abort a transaction that takes longer",
                     config.transaction_timeout);
-  table.AddDuration("max.block.ms", "how long to wait for the topic's metadata, and for free memory", config.max_block);
+  table
+      .AddDuration(bounded::kMaxBlockMs, "how long to wait for the topic's metadata, and for free memory",
+                   config.max_block)
+      .Flag("--max-block-ms");
 }
 
 void AddBatchProperties(PropertyTable& table, ProducerConfig& config) {
-  table.AddBytes("batch.size", "maximum size of a batch before compression", config.batch_size);
-  table.AddDuration("linger.ms", "how long a batch waits for more records", config.linger);
-  table.AddBytes("buffer.memory", "memory for records that are not written yet", config.buffer_memory);
-  table.AddBytes("max.request.size", "maximum size of a request, and so of a record", config.max_request_size);
-  table.AddChoice("compression.type", "compression of batches",
-                  {{"none", Compression::kNone},
-                   {"gzip", Compression::kGzip},
-                   {"snappy", Compression::kSnappy},
-                   {"lz4", Compression::kLz4},
-                   {"zstd", Compression::kZstd}},
-                  config.compression);
+  table.AddBytes(bounded::kBatchSize, "maximum size of a batch before compression", config.batch_size)
+      .Flag("--batch-size")
+      .Flag("--max-partition-memory-bytes");
+  table.AddDuration(bounded::kLingerMs, "how long a batch waits for more records", config.linger).Flag("--timeout");
+  table.AddBytes(bounded::kBufferMemory, "memory for records that are not written yet", config.buffer_memory)
+      .Flag("--max-memory-bytes");
+  table.AddBytes(bounded::kMaxRequestSize, "maximum size of a request, and so of a record", config.max_request_size);
+  table
+      .AddChoice("compression.type", "compression of batches",
+                 {{"none", Compression::kNone},
+                  {"gzip", Compression::kGzip},
+                  {"snappy", Compression::kSnappy},
+                  {"lz4", Compression::kLz4},
+                  {"zstd", Compression::kZstd}},
+                 config.compression)
+      .Flag(kCompressionFlag);
   table.AddBool("partitioner.ignore.keys", "choose partitions without looking at the keys",
                 config.partitioner_ignore_keys);
 }
 
 void AddClientProperties(PropertyTable& table, ClientConfig& client) {
   AddConnectionProperties(table, client);
-  table.AddDuration("metadata.max.age.ms", "longest time between two requests for metadata", client.metadata_max_age);
+  table.Declared(bounded::kRequestTimeoutMs.name).Flag("--request-timeout-ms");
+  table
+      .AddDuration(bounded::kMetadataMaxAgeMs, "longest time between two requests for metadata",
+                   client.metadata_max_age)
+      .Flag("--metadata-expiry-ms");
 }
 
 PropertyTable ProducerProperties(ProducerConfig& config, std::string& bootstrap_servers) {
@@ -110,15 +114,27 @@ PropertyTable ProducerProperties(ProducerConfig& config, std::string& bootstrap_
   return table;
 }
 
+// Returns the flags of kafka-console-producer, each with the property that it stands for.
+std::map<std::string, std::string> ProducerShortcuts() {
+  ProducerConfig config;
+  std::string servers;
+  const PropertyTable table = ProducerProperties(config, servers);
+  std::map<std::string, std::string> shortcuts;
+  for (const Setting& setting : table.settings())
+    for (const std::string& flag : setting.flags) shortcuts[flag] = setting.name;
+  return shortcuts;
+}
+
 PropertyTable ReaderProperties(LineFormat& lines, std::string& null_marker) {
   PropertyTable table;
   table.AddBool("parse.key", "a line begins with the record's key", lines.parse_key);
   AddSeparator(table, "key.separator", "text between key and value; by default a tab", lines.key_separator);
   table.AddBool("parse.headers", "a line begins with headers, such as a:1,b:2", lines.parse_headers);
   AddSeparator(table, "headers.delimiter", "text after the headers; by default a tab", lines.headers_delimiter);
-  table.AddText("headers.separator", "text between two headers", lines.headers_separator);
-  table.AddText("headers.key.separator", "text between a header's key and value", lines.headers_key_separator);
-  table.AddText("null.marker", "text that stands for a null key or value", null_marker);
+  table.AddText("headers.separator", "text between two headers", lines.headers_separator).Holds(ValueKind::kVerbatim);
+  table.AddText("headers.key.separator", "text between a header's key and value", lines.headers_key_separator)
+      .Holds(ValueKind::kVerbatim);
+  table.AddText("null.marker", "text that stands for a null key or value", null_marker).Holds(ValueKind::kVerbatim);
   table.AddBool("ignore.error", "accept a line without a separator: all of it is the value", lines.ignore_error);
   return table;
 }
@@ -136,12 +152,12 @@ bool SaysHowRecordsAreSent(absl::string_view name) {
 absl::Status ApplyProducerFlags(const ProduceFlags& flags, PropertyTable& table) {
   if (!flags.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(flags.config)));
   SLIP_RETURN_IF_ERROR(ApplyClientFlags(flags.producer_properties, table, kProducerFlag));
-  for (const Shortcut& shortcut : kShortcuts) {
-    const auto written = flags.shortcuts.find(shortcut.flag);
+  for (const auto& [flag, property] : ProducerShortcuts()) {
+    const auto written = flags.shortcuts.find(flag);
     if (written == flags.shortcuts.end() || written->second.empty()) continue;
-    SLIP_RETURN_IF_ERROR(table.Apply({{shortcut.property, written->second, shortcut.flag}}));
+    SLIP_RETURN_IF_ERROR(table.Apply({{property, written->second, flag}}));
   }
-  return absl::OkStatus();
+  return table.CheckBounds();
 }
 
 absl::Status ReadProducer(const ProduceFlags& flags, ProduceSettings& settings) {
@@ -150,14 +166,14 @@ absl::Status ReadProducer(const ProduceFlags& flags, ProduceSettings& settings) 
   PropertyTable table = ProducerProperties(settings.producer, servers);
   AddSecurityProperties(table, secured);
   SLIP_RETURN_IF_ERROR(ApplyProducerFlags(flags, table));
-  absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(secured);
+  absl::StatusOr<SecurityConfig> security = ReadClientSecurity(table, secured);
   WipeSecurity(secured);
-  if (!security.ok()) return table.Locate(security.status());
+  if (!security.ok()) return security.status();
   settings.producer.client.security = *std::move(security);
   SLIP_ASSIGN_OR_RETURN(settings.producer.bootstrap, ReadBootstrapServers(flags.bootstrap_server, servers, table,
                                                                           settings.producer.client.security));
   settings.notice = table.Warnings();
-  if (table.PlaceOf(kDeliveryTimeout).empty()) {
+  if (table.PlaceOf(bounded::kDeliveryTimeoutMs.name).empty()) {
     // A log dir is read faster than a distant cluster takes it, so its records wait long in buffer.memory.
     if (!flags.from_log_dir.empty()) settings.producer.delivery_timeout = kDeliveryTimeoutOfLogDir;
     // As with Kafka's producer, a longer request.timeout.ms alone is enough.
@@ -196,10 +212,10 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
       "--config,--producer.config,--command-config", flags.config,
       "file of KEY=VALUE lines, as for --producer-property, which wins; TLS and SASL settings as for follow");
   command.add_flag("--sync", flags.sync, "wait until a record is written before the next one is sent");
-  for (const Shortcut& shortcut : kShortcuts) {
-    std::string& value = flags.shortcuts[shortcut.flag];
-    CLI::Option* const option = command.add_option(shortcut.flag, value, absl::StrCat("same as ", shortcut.property));
-    if (shortcut.flag != absl::string_view(kCompressionFlag)) continue;
+  for (const auto& [flag, property] : ProducerShortcuts()) {
+    std::string& value = flags.shortcuts[flag];
+    CLI::Option* const option = command.add_option(flag, value, absl::StrCat("same as ", property));
+    if (flag != kCompressionFlag) continue;
     option->expected(0, 1)->default_str(kCompressionWithoutValue)->option_text("TEXT");
     option->description("same as compression.type; the flag without a value means gzip");
   }
@@ -216,15 +232,14 @@ std::string ProducePropertiesHelp() {
 
 std::vector<SettingDescription> DescribeProducerSettings() {
   ProducerConfig config;
-  config.bootstrap = {{"broker", 9092}};
   std::string servers;
-  return ProducerProperties(config, servers).Describe([&config] { return config.Validate(); });
+  return ProducerProperties(config, servers).Describe();
 }
 
 std::vector<SettingDescription> DescribeLineSettings() {
   LineFormat lines;
   std::string null_marker;
-  return ReaderProperties(lines, null_marker).Describe([&lines] { return lines.Validate(); });
+  return ReaderProperties(lines, null_marker).Describe();
 }
 
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ProduceFlags& flags) {

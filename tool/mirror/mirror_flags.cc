@@ -169,7 +169,8 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
       .add_option("--on-gap", flags.on_gap,
                   "what to do if the source deleted records before they were copied; stop: stop copying that "
                   "partition; continue: copy the records after them")
-      ->transform(OneOf({"stop", "continue"}));
+      ->transform(OneOf({"stop", "continue"}))
+      ->capture_default_str();
   command
       .add_option("--start-at", flags.start_at,
                   "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "

@@ -10,7 +10,7 @@
 
 namespace slipstream {
 
-// Returns the settings that these flags and their files amount to. kInvalidArgument names what is wrong, and where.
+// Returns the settings in the files that these flags name. kInvalidArgument names what is wrong, and where.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const MirrorFlags& flags);
 
 }  // namespace slipstream

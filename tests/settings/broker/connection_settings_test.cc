@@ -15,7 +15,7 @@ class ConnectionSettingsTest : public ::testing::Test {
   ConnectionSettingsTest() { AddConnectionProperties(table_, settings_); }
   absl::Status Read(const std::vector<std::string>& lines) {
     const absl::Status read = table_.ApplyFlags(lines);
-    return read.ok() ? table_.Locate(settings_.Validate()) : read;
+    return read.ok() ? table_.CheckBounds() : read;
   }
   ServerConfig OfListener(const std::string& name) const {
     ServerConfig server;

@@ -300,5 +300,52 @@ TEST(MirrorProperties, ATypingErrorIsNotTakenForAnotherSetting) {
               HasSubstr("line 4: est->west.enabled: 'clusters' has no est"));
 }
 
+std::string OneFlowWith(absl::string_view lines) {
+  return absl::StrCat(kTwoClusters, "east->west.enabled = true\n", lines);
+}
+
+TEST(MirrorProperties, TheAliasOfTheSourceNamesTheCopies) {
+  const std::pair<const char*, const char*> cases[] = {{"source.cluster.alias = a", "a."},
+                                                       {"source.cluster.alias =\nreplication.policy.separator =", ""},
+                                                       {"source.cluster.alias = a\neast.alias = b", "b."},
+                                                       {"east->west.source.cluster.alias = c\neast.alias = b", "c."}};
+  for (const auto& [lines, prefix] : cases) {
+    const MirrorFlows read = ReadFlows(OneFlowWith(lines));
+    EXPECT_EQ(read.flows.at(0).config.topic_prefix, prefix);
+    EXPECT_THAT(read.notices, SizeIs(0));
+  }
+  const MirrorFlows quoted = ReadFlows(OneFlowWith("source.cluster.alias = \"\""));
+  EXPECT_EQ(quoted.flows.at(0).config.topic_prefix, "east.");
+  EXPECT_THAT(quoted.notices, ElementsAre(HasSubstr("not as an alias")));
+  EXPECT_TRUE(*ReadFlows(OneFlowWith("target.cluster.alias = w")).flows.at(0).config.exclude.Matches("w.orders"));
+}
+
+TEST(MirrorProperties, NoCommentOrQuoteIsTakenSilently) {
+  for (const char* line : {"topics.exclude = a # stays", "groups = \"a\"", "sync.group.offsets.enabled = true # on",
+                           "west->east.enabled = 'true'", "east.sasl.username = $USER"})
+    EXPECT_THAT(ReadFlows(OneFlowWith(line)).notices, ElementsAre(HasSubstr("mm2.properties:5"))) << line;
+  EXPECT_THAT(FlowErrorOf(OneFlowWith("east->west.enabled = true # on")), HasSubstr("'true # on' is read as false"));
+}
+
+TEST(MirrorProperties, NoAdviceIsTheOpposite) {
+  EXPECT_THAT(FlowErrorOf(OneFlowWith("topics.include = a")), HasSubstr("did you mean topics?"));
+  EXPECT_THAT(FlowErrorOf(OneFlowWith("groups.include = a")), HasSubstr("did you mean groups?"));
+  EXPECT_THAT(FlowErrorOf(OneFlowWith("config.properties.include = a")),
+              AllOf(HasSubstr("no setting"), Not(HasSubstr("mean"))));
+  EXPECT_THAT(ReadFlows(OneFlowWith("topics.whitelist = a")).notices, ElementsAre(HasSubstr("did you mean topics?")));
+}
+
+TEST(MirrorProperties, AFileOfAnotherKindIsNamed) {
+  EXPECT_THAT(FlowErrorOf("apiVersion: kafka.strimzi.io/v1beta2\nspec:\n  clusters:\n"), HasSubstr("of Strimzi"));
+  EXPECT_THAT(FlowErrorOf(R"({"config": {"connector.class": "a"}})"), HasSubstr("Kafka Connect connector"));
+  EXPECT_THAT(FlowErrorOf("bootstrap.servers=a:1\n"), HasSubstr("--source-config"));
+  EXPECT_THAT(FlowErrorOf("clusters=a\nsecurity.protocol=SSL\n"), HasSubstr("fewer than two"));
+}
+
+TEST(MirrorProperties, MissingCheckpointsAreNamedUntilTheFileDecides) {
+  EXPECT_THAT(ReadFlows(OneFlowWith("")).other_defaults, HasSubstr("no checkpoints or heartbeats"));
+  EXPECT_EQ(ReadFlows(OneFlowWith("emit.checkpoints.enabled=false\nemit.heartbeats.enabled=true")).other_defaults, "");
+}
+
 }  // namespace
 }  // namespace slipstream

@@ -1,0 +1,34 @@
+// The settings of one flow in a file of MirrorMaker 2. Without a flow's name in front they apply to all flows.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "mirror/mirror_config.h"
+#include "settings/properties.h"
+
+namespace slipstream {
+
+// The values that MirrorConfig has in another form. The patterns are MirrorMaker's defaults since Kafka 4.0.
+struct WrittenFlow {
+  std::string from, to;  // as in `clusters`
+  bool enabled = false;
+  std::string topics = ".*", topics_exclude = "mm2.*\\.internal, .*\\.replica, __.*";
+  std::string groups = ".*", groups_exclude = "console-consumer-.*, connect-.*, __.*";
+  int32_t replication_factor = -1;
+  std::string policy = "DefaultReplicationPolicy", separator = ".";
+  bool own_topics_have_separator = true;
+  std::string source_alias = from, target_alias = to;
+  std::string offset_reset = "earliest";
+  int32_t refresh_seconds = 5, group_seconds = 1;
+  std::string settings_exclude = kSettingsExcluded, topic_configs = {}, defaults_from = {};
+
+  std::string name() const { return from + "->" + to; }
+  bool keeps_names() const { return policy.ends_with("IdentityReplicationPolicy"); }
+  std::string own_separator() const { return own_topics_have_separator ? separator : "."; }
+};
+
+// The first setting is `enabled`. REQUIRES: both outlive the table.
+PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config);
+
+}  // namespace slipstream

@@ -1,0 +1,24 @@
+// Reads a password again after a broker has refused it, so that it can be rotated without a restart.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "session/security/security_config.h"
+
+namespace slipstream {
+
+// Where sasl.username, sasl.password and sasl.jaas.config are written.
+struct PasswordFile {
+  std::string path;                          // "": nowhere
+  std::vector<std::string> prefixes = {""};  // of these keys, such as "east."; later ones win
+  std::string own_jaas_key = {};             // a key of sasl.jaas.config that wins over sasl.username
+  bool keeps_user = false;                   // a flag has named the user
+};
+
+// Gives a config with a password a Login, and leaves other configs as they are. Once a broker has accepted the
+// password, a refusal causes one notice, and the file is read every five seconds until it has another password or the
+// broker accepts the old one again. Without a refusal the file is not read: it may change before the brokers do.
+void RenewRefusedPassword(SecurityConfig& security, PasswordFile file);
+
+}  // namespace slipstream

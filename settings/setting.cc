@@ -1,0 +1,70 @@
+#include "settings/setting.h"
+
+#include <absl/strings/str_cat.h>
+
+namespace slipstream {
+
+Setting& Setting::Flag(std::string flag) {
+  flags.push_back(std::move(flag));
+  return *this;
+}
+
+Setting& Setting::Live() {
+  is_live = true;
+  return *this;
+}
+
+Setting& Setting::Holds(ValueKind held) {
+  kind = held;
+  return *this;
+}
+
+Setting& Setting::Accepts(std::string values) {
+  accepted = std::move(values);
+  return *this;
+}
+
+Setting& Setting::OrSpecial(int64_t value) {
+  if (bounds) bounds->special = value;
+  return *this;
+}
+
+Setting& Setting::MayBeEmpty() {
+  may_be_empty = true;
+  return *this;
+}
+
+Setting& Setting::Number(std::function<int64_t()> get_number, NumberFormat format) {
+  number = std::move(get_number);
+  format_number = format;
+  default_number = number();
+  return *this;
+}
+
+absl::Status Setting::CheckBounds() const { return bounds ? bounds->Check(name, number()) : absl::OkStatus(); }
+
+std::string Setting::AcceptedValues() const {
+  if (!bounds) return accepted;
+  const auto show = [this](int64_t bound) {
+    return format_number != nullptr ? format_number(bound) : absl::StrCat(bound);
+  };
+  const std::string special = bounds->special ? absl::StrCat(*bounds->special, ", or ") : "";
+  if (bounds->high >= INT32_MAX) return absl::StrCat(special, "at least ", show(bounds->low));  // no user reaches it
+  return absl::StrCat(special, show(bounds->low), " to ", show(bounds->high));
+}
+
+std::string Setting::Example() const {
+  // A value within its bounds conflicts with another setting, and the default may do so too.
+  if (bounds && (CheckBounds().ok() || !bounds->Contains(default_number))) return "";
+  return IsNone(by_default) ? "" : by_default;
+}
+
+std::string Setting::WarnOf(absl::string_view value, absl::string_view written) const {
+  if (const std::optional<Doubt> doubt = find_doubt == nullptr ? std::nullopt : find_doubt(value))
+    return doubt->AsWarning();
+  const std::optional<ValueMistake> mistake = FindMistake(value, kind);
+  if (!mistake) return "";
+  return value == written ? mistake->AsWarning() : mistake->what;
+}
+
+}  // namespace slipstream
