@@ -1,15 +1,12 @@
 // What a backup copies, from where, and how.
 #pragma once
 
-#include <absl/status/status.h>
-
 #include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "fetcher/topic_patterns.h"
-#include "log/in_range.h"
 #include "log/status.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
@@ -27,13 +24,6 @@ struct BackupConfig {
   int64_t spool_bytes = 96 << 20;              // memory for records that the store does not have yet
   int64_t bytes_per_second = kUnlimitedRate;
   bool is_only_writer = false;  // the user's promise, for stores that cannot refuse a second writer
-
-  absl::Status Validate() const {
-    SLIP_RETURN_IF_ERROR(CheckInRange("interval.ms", interval.count(), 100, 86'400'000));
-    SLIP_RETURN_IF_ERROR(CheckInRange("spool.bytes", spool_bytes, 8 << 20, int64_t{16} << 30));
-    if (keep.count() != -1) SLIP_RETURN_IF_ERROR(CheckInRange("keep.ms", keep.count(), 1000, int64_t{1} << 50));
-    return client.Validate();
-  }
 };
 
 }  // namespace slipstream

@@ -5,11 +5,9 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
-#include "log/in_range.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
 
@@ -19,7 +17,6 @@ namespace {
 constexpr std::chrono::milliseconds kLookAgain{100};  // after an error
 constexpr std::chrono::seconds kNewTopicPatience{2};  // until all brokers know a topic that was just created
 constexpr std::chrono::seconds kQuietFailure{1};      // an election takes less, and is not worth a line
-constexpr int32_t kFetchBytesLimit = std::numeric_limits<int32_t>::max();
 
 ConsumerConfig ConsumerOf(const ConsumeReaderConfig& config) {
   return {.client = config.client,
@@ -34,14 +31,6 @@ ConsumerConfig ConsumerOf(const ConsumeReaderConfig& config) {
 }
 
 }  // namespace
-
-absl::Status ConsumeReaderConfig::Validate() const {
-  SLIP_RETURN_IF_ERROR(client.Validate());
-  SLIP_RETURN_IF_ERROR(CheckInRange("fetch.min.bytes", fetch_bytes_min, 0, kFetchBytesLimit));
-  SLIP_RETURN_IF_ERROR(CheckInRange("fetch.max.wait.ms", fetch_wait_max.count(), 0, client.request_timeout.count()));
-  SLIP_RETURN_IF_ERROR(CheckInRange("fetch.max.bytes", fetch_bytes_max, 1, client.response_bytes_max / 2));
-  return CheckInRange("max.partition.fetch.bytes", partition_bytes_max, 1, client.response_bytes_max / 2);
-}
 
 ConsumedTopic::ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink)
     : io_(io),

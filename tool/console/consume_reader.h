@@ -34,8 +34,6 @@ struct ConsumeReaderConfig {
   int32_t fetch_bytes_max = 50 << 20;
   int32_t partition_bytes_max = 1 << 20;
   std::chrono::milliseconds fetch_wait_max{500};
-
-  absl::Status Validate() const;  // names setting, value and bound
 };
 
 // Used on one thread.
