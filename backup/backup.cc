@@ -38,7 +38,7 @@ struct Backup::Parts {
         spool(uploader, backup.config_.spool_bytes, catalog.head().header.last_branch),
         copier(spool, backup.reporter_, backup.store_),
         source(backup.io_, backup.config_, backup.cluster_, catalog.head(),
-               {spool, copier, backup.reporter_, backup.store_, backup.pool_}),
+               {spool, copier, backup.reporter_, backup.store_, backup.pool_.get()}),
         moments(backup.io_, backup.config_, source, spool, copier, catalog) {}
 
   Catalog catalog;  // the uploader's, once it runs

@@ -13,7 +13,7 @@
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
-#include "tool/counted.h"
+#include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
@@ -150,8 +150,8 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
     return absl::OkStatus();
   }
   PrintTo(stdout, "{}: cluster {}, {}, {} in {}, kept {}; last written by {}\n", backup.store->location(),
-          Printable(last.cluster_id), CountedNoun(backup.history.moments.size(), "moment"),
-          HumanBytes(static_cast<double>(bytes)), CountedNoun(count, "object"),
+          Printable(last.cluster_id), Counted(backup.history.moments.size(), "moment", "moments"),
+          HumanBytes(static_cast<double>(bytes)), Counted(count, "object", "objects"),
           last.writer.keep_ms < 0 ? "for ever" : FormatRetention(std::chrono::milliseconds(last.writer.keep_ms)),
           Printable(last.writer.host));
   PrintHistory(backup.history, now, last.writer.interval_ms, flags.all);

@@ -13,7 +13,6 @@
 #include "fetcher/follow/notice_joiner.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
-#include "tool/counted.h"
 #include "tool/end_on_signal.h"
 #include "tool/flag_checks.h"
 #include "tool/output/copy_figures.h"
@@ -71,8 +70,9 @@ void PrintPlan(const RestorePlan& plan, const RestoreCosts& costs, bool json) {
                    {"disk_bytes", costs.disk_bytes}});
   } else {
     PrintTo(stdout, "moment {}: {}, {}; {} to download in {}, {} on the disk\n", FormatMomentTime(plan.summary.time),
-            CountedNoun(plan.source.topics.size(), "topic"), CountedNoun(RestoredPartitionsOf(plan), "partition"),
-            HumanBytes(static_cast<double>(costs.download_bytes)), CountedNoun(costs.requests, "request"),
+            Counted(plan.source.topics.size(), "topic", "topics"),
+            Counted(RestoredPartitionsOf(plan), "partition", "partitions"),
+            HumanBytes(static_cast<double>(costs.download_bytes)), Counted(costs.requests, "request", "requests"),
             HumanBytes(static_cast<double>(costs.disk_bytes)));
   }
   std::fflush(stdout);

@@ -5,7 +5,7 @@
 #include "fetcher/client/fetched_batches.h"
 #include "log/compression.h"
 #include "log/status.h"
-#include "tool/console/consume_reader.h"
+#include "tool/console/consumed_topic.h"
 
 namespace slipstream {
 

@@ -12,7 +12,7 @@
 
 #include "settings/properties.h"
 #include "tool/console/consume_format.h"
-#include "tool/console/consume_reader.h"
+#include "tool/console/consumed_topic.h"
 
 namespace slipstream {
 

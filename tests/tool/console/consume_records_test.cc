@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/batches.h"
-#include "tool/console/consume_reader.h"
+#include "tool/console/consumed_topic.h"
 
 namespace slipstream {
 namespace {

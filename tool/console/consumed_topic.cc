@@ -1,4 +1,4 @@
-#include "tool/console/consume_reader.h"
+#include "tool/console/consumed_topic.h"
 
 #include <absl/strings/str_cat.h>
 
