@@ -241,7 +241,13 @@ void PartitionRoster::OnAssigned(std::vector<TopicPartition> partitions) {
 
 MirrorTotals PartitionRoster::Totals() const {
   MirrorTotals totals = forgotten_;
-  for (const auto& [name, partition] : partitions_) totals.Count(*partition);
+  // Without the group's coordinator no mirror has a share.
+  const bool is_unshared = membership_ && !membership_->has_share() && !clusters_.trouble().empty();
+  for (const auto& [name, partition] : partitions_) {
+    totals.Count(*partition);
+    if (is_unshared && partition->state() == MirrorState::kElsewhere)
+      totals += {.partitions = 1, .troubled = clusters_.is_replaced() ? 1U : 0U, .lag_unknown = 1};
+  }
   return totals;
 }
 

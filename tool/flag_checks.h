@@ -5,6 +5,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include <CLI/App.hpp>
 #include <CLI/Validators.hpp>
 
 #include <cstdint>
@@ -68,6 +69,14 @@ inline CLI::Validator Path() {
         return std::string(value.empty() ? "must not be empty" : "");
       },
       "");
+}
+
+inline void AddAcceptKeysFlag(CLI::App& command, std::vector<std::string>& topics) {
+  command
+      .add_option("--accept-keys", topics,
+                  "topics whose copies may keep deleted keys: removes that warning; may be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
 }
 
 }  // namespace slipstream

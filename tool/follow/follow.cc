@@ -319,11 +319,7 @@ void AddFollowFlags(CLI::App& command, FollowOptions& options) {
                       "caught-up: stop when the copy has everything that the leaders had at the start")
           ->transform(OneOf({"caught-up"}));
   AddTimeoutFlag(command, until, options.timeout);
-  command
-      .add_option("--accept-keys", options.accept_keys,
-                  "topics whose copies may keep deleted keys: removes that warning; may be repeated")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
+  AddAcceptKeysFlag(command, options.accept_keys);
   command.add_option("--throttle", options.throttle, "average rate limit, such as 50MB/s")->check(NotEmpty());
   command.add_option("--property", options.properties, "KEY=VALUE; see below")->allow_extra_args(false);
   command

@@ -152,7 +152,7 @@ absl::Status RunLink(const MirrorFlags& flags) {
   absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   for (const std::string& notice : settings->notices) PrintTrouble(notice);
-  config.gap_policy = flags.gap_policy();
+  SLIP_RETURN_IF_ERROR(WithExitCode(ReadLossFlags(flags, config), ExitCode::kUsage));
   config.failback = flags.failback;
   config.target.client = settings->member.replicas.client;
   config.target.bootstrap = settings->member.controllers;

@@ -64,7 +64,7 @@ absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<StartAt> start_at, ReadStartFlags(flags));
   for (MirrorFlow& flow : flows.flows) {
     SLIP_RETURN_IF_ERROR(ReadThrottle(flags, flow.config));
-    flow.config.gap_policy = flags.gap_policy();
+    SLIP_RETURN_IF_ERROR(ReadLossFlags(flags, flow.config));
     flow.config.uncopied_dir = UncopiedDir(flags);
     if (!start_at.empty()) flow.config.start_at = start_at;  // else that of the file
     if (!flags.group_id.empty())

@@ -171,6 +171,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
                   "partition; continue: copy the records after them")
       ->transform(OneOf({"stop", "continue"}))
       ->capture_default_str();
+  AddAcceptKeysFlag(command, flags.accept_keys);
   command
       .add_option("--start-at", flags.start_at,
                   "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "
@@ -204,6 +205,14 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
   command.add_flag("--dry-run", flags.dry_run, "list the topics that would be copied, and change nothing");
   AddHttpFlag(command, flags.http);
   command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+}
+
+absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config) {
+  config.gap_policy = flags.on_gap == "continue" ? MirrorGapPolicy::kContinue : MirrorGapPolicy::kStop;
+  absl::StatusOr<TopicPatterns> accepted = TopicPatterns::Parse(flags.accept_keys);
+  if (!accepted.ok()) return Annotate(accepted.status(), "--accept-keys");
+  config.accepted_keys = *std::move(accepted);
+  return absl::OkStatus();
 }
 
 }  // namespace slipstream

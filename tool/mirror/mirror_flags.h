@@ -19,9 +19,10 @@ struct MirrorFlags {
   std::string source_config, target_config;  // files that say how to connect
   std::vector<std::string> topics, exclude, groups;
   std::string topic_prefix, group_id;
-  std::string throttle;         // "" or bytes per second
-  std::string until;            // "" or "caught-up"
-  std::string timeout;          // of that; "": none
+  std::string throttle;  // "" or bytes per second
+  std::string until;     // "" or "caught-up"
+  std::string timeout;   // of that; "": none
+  std::vector<std::string> accept_keys;
   std::string on_gap = "stop";  // or "continue"
   std::vector<std::string> start_at, topic_configs;
   std::string uncopied_dir;      // "": see UncopiedDir
@@ -31,10 +32,6 @@ struct MirrorFlags {
   bool acls = false;
   bool dry_run = false;
   bool failback = false;
-
-  MirrorGapPolicy gap_policy() const {
-    return on_gap == "continue" ? MirrorGapPolicy::kContinue : MirrorGapPolicy::kStop;
-  }
 };
 
 // Of `slipstream mirror promote`.
@@ -55,5 +52,8 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags);
 absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config);
 // Reads the target too.
 absl::Status ReadMirrorFlags(const MirrorFlags& flags, MirrorConfig& config);
+
+// Reads --on-gap and --accept-keys, which hold with and without a file.
+absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config);
 
 }  // namespace slipstream

@@ -28,6 +28,7 @@ PartitionStatus StatusOf(const PartitionSnapshot& partition) {
                         .log_end_offset = partition.log_end_offset.value,
                         .lag = partition.lag};
   shown.awaits_leader = shown.severity == NoticeSeverity::kWarning ? 1 : 0;
+  shown.keys_in_doubt = partition.keys_in_doubt;
   if (partition.leader) shown.leader = partition.leader->value;
   if (partition.high_watermark) shown.high_watermark = partition.high_watermark->value;
   return shown;

@@ -45,7 +45,6 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   status.bytes = of_copy.bytes;
   status.records = of_copy.records;
   status.latency_seconds = of_copy.latency_seconds;
-  status.keys_in_doubt = of_copy.keys_in_doubt;
   if (status.severity == NoticeSeverity::kError) return;  // its own log has failed
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
@@ -85,6 +84,7 @@ RunStatus LinkStatus::Status() {
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
       // During a cut-over nothing is copied, and the source is not asked.
       if (link_.is_copying()) AddSourceStatus(*copy->second, status.started, now, shown);
+      shown.keys_in_doubt = link_.tombstones().IsInDoubt(copy->second->copy.source);
       copies.erase(copy);
     } else if (!link_.IsLinked(shown.partition.topic)) {
       shown.lag = 0;  // no copy: another broker is about to get it

@@ -78,7 +78,12 @@ RunStatus MirrorStatus::Status() {
       if (is_elsewhere && mirror->has_share()) continue;  // the status of that mirror has it
       PartitionStatus& shown = status.partitions.emplace_back(StatusOf(*partition, now));
       shown.flow = clusters.flow;
-      if (is_elsewhere) {
+      shown.keys_in_doubt = mirror->tombstones().IsInDoubt(name);
+      if (is_elsewhere && mirror->has_replaced_cluster()) {
+        shown.state = NameOf(MirrorState::kFailed);
+        shown.reason = mirror->cluster_trouble();
+        shown.severity = NoticeSeverity::kError;
+      } else if (is_elsewhere) {
         shown.state = NameOf(MirrorState::kFindingPosition);
         shown.reason = "the target's group coordinator has not said yet which mirror copies this partition";
         shown.severity = NoticeSeverity::kWarning;
