@@ -62,10 +62,11 @@ FetchChannel& Consumer::ChannelTo(BrokerId broker, int32_t number) {
   const int64_t bytes = std::min<int64_t>(
       std::max<int64_t>(config_.responses_bytes / channels, config_.response_bytes_min), config_.response_bytes_max);
   const auto frames = static_cast<size_t>(config_.kept_bytes / (bytes * channels) + 1);
-  channel = std::make_shared<FetchChannel>(
-      *this,
-      ReadConnection(ConnectForReading(io_, config_.client, metadata_, broker, frames, &names_rack_), config_.mode),
-      static_cast<int32_t>(bytes));
+  std::unique_ptr<LeaderEndpoint> endpoint =
+      config_.connect ? config_.connect(broker)
+                      : ConnectForReading(io_, config_.client, metadata_, broker, frames, &names_rack_);
+  channel = std::make_shared<FetchChannel>(*this, ReadConnection(std::move(endpoint), config_.mode),
+                                           static_cast<int32_t>(bytes));
   tasks_.Spawn(RunChannel(channel));
   return *channel;
 }

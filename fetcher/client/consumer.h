@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -32,6 +33,8 @@ struct ConsumerConfig {
   int64_t kept_bytes = 0;           // of responses that the command keeps; that much memory is reused
   int32_t fetch_bytes_min = 1;
   std::chrono::milliseconds fetch_wait_max{500};
+  // Stands in for the brokers, such as in tests; nullptr: they are reached over the network.
+  std::function<std::unique_ptr<LeaderEndpoint>(BrokerId)> connect;
 };
 
 // The memory that a response's records point into. A command may keep it, and write to it.

@@ -18,9 +18,10 @@ std::vector<ApiVersion> VersionsOf() {
 
 }  // namespace
 
-ModelCluster::ModelCluster(std::string name, int32_t partitions, Events events)
+ModelCluster::ModelCluster(std::string name, int32_t partitions, Age age, Events events)
     : name_(std::move(name)),
       endpoint_{name_, 9092},
+      age_(age),
       topic_id_{0x1234, static_cast<uint64_t>(name_.size())},
       events_(std::move(events)),
       logs_(static_cast<size_t>(partitions)) {}
@@ -71,6 +72,14 @@ void ModelCluster::Fill(const ApiVersionsRequest&, ApiVersionsResponse& response
   response.api_keys = VersionsOf<ApiVersionsRequest, MetadataRequest, FetchRequest, ProduceRequest, ListOffsetsRequest,
                                  OffsetForLeaderEpochRequest, InitProducerIdRequest, FindCoordinatorRequest,
                                  ListGroupsRequest, OffsetFetchRequest, OffsetCommitRequest>();
+  if (age_ == Age::kNew) return;
+  for (ApiVersion& api : response.api_keys) {
+    if (api.api_key == ApiKey::kFetch) api.max_version = 11;
+    if (api.api_key == ApiKey::kMetadata) api.max_version = 9;
+  }
+  if (age_ == Age::kWithoutEpochEnds)
+    std::erase_if(response.api_keys,
+                  [](const ApiVersion& api) { return api.api_key == ApiKey::kOffsetForLeaderEpoch; });
 }
 
 void ModelCluster::Fill(const MetadataRequest& request, MetadataResponse& response) {
@@ -100,6 +109,10 @@ void ModelCluster::Fill(const FetchRequest& request, FetchResponse& response) {
       const ModelLog& log = logs_.at(static_cast<size_t>(partition.partition));
       const size_t bytes_max = std::min<size_t>(kFetchBytesMax, static_cast<size_t>(partition.partition_max_bytes));
       const bool committed_only = request.isolation_level != 0;
+      if (partition.current_leader_epoch >= LeaderEpoch{0} && partition.current_leader_epoch < log.leader_epoch()) {
+        data.error_code = KafkaError::kFencedLeaderEpoch;
+        continue;
+      }
       const auto [epoch, epoch_end] = log.EndOfEpoch(partition.last_fetched_epoch);
       if (partition.last_fetched_epoch >= LeaderEpoch{0} &&
           (epoch != partition.last_fetched_epoch || epoch_end < partition.fetch_offset)) {

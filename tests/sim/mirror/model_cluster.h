@@ -24,6 +24,7 @@
 #include "session/wire/messages/offset_for_leader_epoch.h"
 #include "session/wire/messages/produce.h"
 #include "tests/sim/mirror/model_log.h"
+#include "tests/sim/mirror/options.h"
 
 namespace slipstream::mirror_sim {
 
@@ -42,7 +43,7 @@ class ModelCluster {
     std::function<void(const std::string& group, int32_t partition, const GroupOffset& offset)> on_committed;
   };
 
-  ModelCluster(std::string name, int32_t partitions, Events events);
+  ModelCluster(std::string name, int32_t partitions, Age age, Events events);
 
   const Endpoint& endpoint() const { return endpoint_; }
   std::vector<ModelLog>& logs() { return logs_; }
@@ -70,6 +71,7 @@ class ModelCluster {
 
   const std::string name_;
   const Endpoint endpoint_;
+  const Age age_;
   const Uuid topic_id_;
   const Events events_;
   std::vector<ModelLog> logs_;                                    // by partition

@@ -55,23 +55,27 @@ MirrorOptions MirrorOptions::Draw(uint64_t seed) {
   o.faults_last = Ms(random.Between(5000, 30'000));
   o.pause_every = SometimesEvery(random, 200, 5000);
   o.pause_max = Ms(random.Between(1, 3000));
+  constexpr Age kAges[] = {Age::kNew, Age::kNew, Age::kWithoutTopicIds, Age::kWithoutEpochEnds};
+  o.source_age = random.Pick(kAges);
   return o;
 }
 
 std::string MirrorOptions::ToString() const {
+  constexpr const char* kAgeNames[] = {"new", "without topic ids", "without epoch ends"};
   constexpr const char* kTimesNames[] = {"now", "old", "none"};
   return absl::StrCat(
-      "partitions ", partitions, ", repeated rows ", repeated_rows, ", keys ", keys, ", timestamps ",
-      kTimesNames[static_cast<int>(times)], ", compression ", static_cast<int>(compression), ", batches up to ",
-      batch_records_max, " records, transactional ", Text(transactional), ", aborted ", Text(aborted),
-      ", records before ", records_before, ", ms between: produce ", produce_every.count(), " quiet ",
-      quiet_every.count(), " compact ", compact_every.count(), " remove ", retain_every.count(), " at the target ",
-      retain_target_every.count(), " elect ", elect_every.count(), " forget ", forget_every.count(), " stop ",
-      stop_every.count(), " commit ", group_commit_every.count(), ", quiet within ", quiet_max.count(),
-      " ms, all removed ", Text(keeps_nothing), ", network within ", delay_max.count(), " ms, lost requests ",
-      Text(lost_request), ", lost responses ", Text(lost_response), ", slow ", Text(slow), " within ", slow_max.count(),
-      " ms, killed within ", requests_until_kill_max, " requests, away within ", away_max.count(), " ms, paused every ",
-      pause_every.count(), " ms for up to ", pause_max.count(), " ms, faults last ", faults_last.count(), " ms");
+      "source ", kAgeNames[static_cast<int>(source_age)], ", partitions ", partitions, ", repeated rows ",
+      repeated_rows, ", keys ", keys, ", timestamps ", kTimesNames[static_cast<int>(times)], ", compression ",
+      static_cast<int>(compression), ", batches up to ", batch_records_max, " records, transactional ",
+      Text(transactional), ", aborted ", Text(aborted), ", records before ", records_before, ", ms between: produce ",
+      produce_every.count(), " quiet ", quiet_every.count(), " compact ", compact_every.count(), " remove ",
+      retain_every.count(), " at the target ", retain_target_every.count(), " elect ", elect_every.count(), " forget ",
+      forget_every.count(), " stop ", stop_every.count(), " commit ", group_commit_every.count(), ", quiet within ",
+      quiet_max.count(), " ms, all removed ", Text(keeps_nothing), ", network within ", delay_max.count(),
+      " ms, lost requests ", Text(lost_request), ", lost responses ", Text(lost_response), ", slow ", Text(slow),
+      " within ", slow_max.count(), " ms, killed within ", requests_until_kill_max, " requests, away within ",
+      away_max.count(), " ms, paused every ", pause_every.count(), " ms for up to ", pause_max.count(),
+      " ms, faults last ", faults_last.count(), " ms");
 }
 
 }  // namespace slipstream::mirror_sim

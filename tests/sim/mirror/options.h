@@ -13,6 +13,13 @@ namespace slipstream::mirror_sim {
 using sim::Random;
 using sim::Ratio;
 
+// What a cluster's requests can do.
+enum class Age {
+  kNew,
+  kWithoutTopicIds,   // and without diverging_epoch, as Kafka 2.4
+  kWithoutEpochEnds,  // nor OffsetForLeaderEpoch, as Kafka 1.1 for a client
+};
+
 struct MirrorOptions {
   using Ms = std::chrono::milliseconds;
 
@@ -28,6 +35,7 @@ struct MirrorOptions {
   int32_t records_before = 0;  // the first mirror starts
 
   // What brokers do with them.
+  Age source_age = Age::kNew;
   Ms compact_every{0}, retain_every{0}, retain_target_every{0};
   Ratio keeps_nothing{0, 1};  // of the times that records are removed
   Ms elect_every{0}, forget_every{0};

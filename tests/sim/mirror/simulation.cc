@@ -44,8 +44,8 @@ class Simulation {
         time_(seed),
         random_(seed),
         trace_(SystemClock(), echo),
-        source_("source", options.partitions, {}),
-        target_("target", options.partitions, TargetEvents()),
+        source_("source", options.partitions, options.source_age, {}),
+        target_("target", options.partitions, Age::kNew, TargetEvents()),
         network_(io_, random_, options_, {&source_, &target_}),
         tasks_(io_) {
     for (int32_t partition = 0; partition < options.partitions; ++partition)
