@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "fetcher/client/fetched_batches.h"
+#include "fetcher/lane/copied_records.h"
 #include "link/link.h"
 #include "log/record_batch.h"
 #include "log/status.h"
@@ -15,13 +16,6 @@ namespace {
 
 // Followers that take less than a quarter of the buffer in this time read from the disk.
 constexpr std::chrono::milliseconds kFollowersWait{1'000};
-
-// Returns a producer whose transaction is open at the end of the log; -1: there is none.
-int64_t OpenProducerOf(PartitionLog& log) {
-  for (const auto& [id, producer] : log.producers().producers())
-    if (producer.transaction_first_offset) return id;
-  return -1;
-}
 
 }  // namespace
 
@@ -183,7 +177,7 @@ asio::awaitable<absl::Status> Link::AppendNext(LinkedPartition& partition, Linke
     co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);
   partition.has_changed = true;
-  if (next.has_holes) tombstones_.OnHole(partition.copy.source, OpenProducerOf(hosted->log));
+  if (next.has_holes) tombstones_.OnHole(partition.copy.source, ProducerOpenAtHole(hosted->log, next.batches));
   SLIP_CO_RETURN_IF_ERROR(
       co_await writer_.Append(*hosted, partition.source_start, next.batches, next.frame->memory(), next.frame));
   partition.copy.copied_to = next.next_offset;

@@ -37,7 +37,15 @@ KeyMark ParseKeyMark(absl::string_view text) {
   return mark;
 }
 
+KeyMarkFile::KeyMarkFile(const std::vector<std::filesystem::path>& log_dirs) {
+  for (const std::filesystem::path& log_dir : log_dirs) {
+    const std::filesystem::path path = log_dir / "slipstream-key-marks";
+    if (std::error_code error; path_.empty() || std::filesystem::exists(path, error)) path_ = path;
+  }
+}
+
 asio::awaitable<absl::StatusOr<KeyMarks>> KeyMarkFile::Read() {
+  if (path_.empty()) co_return absl::FailedPreconditionError("no log dir is online");
   KeyMarks marks;
   const absl::StatusOr<std::string> text = ReadWholeFile(SystemFileIo(), path_);
   if (absl::IsNotFound(text.status())) co_return marks;

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "log/asio.h"
 #include "log/offset.h"
@@ -42,14 +42,14 @@ class KeyMarkStore {
 // Keeps the marks in a file of a log dir, which Kafka ignores: a line such as "users-0 whole=1700000000000" for each.
 class KeyMarkFile final : public KeyMarkStore {
  public:
-  explicit KeyMarkFile(const std::filesystem::path& log_dir) : path_(log_dir / "slipstream-key-marks") {}
-  const std::filesystem::path& path() const { return path_; }
+  // Uses the file of an earlier run, wherever its log dir stands in the list now; else one in the first log dir.
+  explicit KeyMarkFile(const std::vector<std::filesystem::path>& log_dirs);
 
   asio::awaitable<absl::StatusOr<KeyMarks>> Read() override;
   asio::awaitable<absl::Status> Write(KeyMarks changed) override;
 
  private:
-  const std::filesystem::path path_;
+  std::filesystem::path path_;  // empty: no log dir is online
 };
 
 }  // namespace slipstream

@@ -14,6 +14,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kUpdateMarks{5'000}, kFirstUpdateOfMarks{1'000}, kLastUpdateOfMarksMax{3'000};
+constexpr std::chrono::milliseconds kBetweenLooksMax{7'000};
 constexpr std::chrono::minutes kDescribeCleaning{5};
 
 }  // namespace
@@ -48,6 +49,7 @@ bool TombstoneWatch::IsInDoubt(const TopicPartition& partition) const {
 
 asio::awaitable<void> TombstoneWatch::Run() {
   if (phase_ == Phase::kNew) phase_ = Phase::kRunning;
+  looked_at_ = SystemClock().WallTime();
   for (auto pause = kFirstUpdateOfMarks; phase_ == Phase::kRunning; pause = kUpdateMarks) {
     co_await pause_.For(pause);
     if (phase_ != Phase::kRunning) break;
@@ -85,11 +87,13 @@ void TombstoneWatch::Close() {
 // Forgets partitions that are not copied here any more: another process may change their marks.
 void TombstoneWatch::LookAtCopies() {
   const Timestamp now = SystemClock().WallTime();
+  // After the process was suspended, a lag of 0 is from before that.
+  const bool are_fresh = now.value - std::exchange(looked_at_, now).value <= kBetweenLooksMax.count();
   std::map<TopicPartition, Watched> others = std::exchange(partitions_, {});
   for (const Copy& copy : options_.list_copies()) {
     partitions_.insert(others.extract(copy.partition));
     Watched& watched = partitions_[copy.partition];
-    if (copy.is_whole) watched.seen_whole_at = now;
+    if (copy.is_whole && are_fresh) watched.seen_whole_at = now;
   }
   for (const auto& [partition, watched] : others)
     if (watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt != watched.stored.is_in_doubt)

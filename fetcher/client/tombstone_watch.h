@@ -74,6 +74,7 @@ class TombstoneWatch {
   NoticeReporter reporter_;
   std::map<TopicPartition, Watched> partitions_;
   std::map<std::string, Cleaning> topics_;
+  Timestamp looked_at_;
   InterruptibleSleep pause_, end_pause_;
   enum class Phase : uint8_t { kNew, kRunning, kFinishing, kClosed } phase_ = Phase::kNew;
 };

@@ -7,26 +7,13 @@
 #include "fetcher/client/tombstone_watch.h"
 
 namespace slipstream {
-namespace {
-
-// Returns the file of an earlier run, wherever its log dir stands in the list now.
-std::unique_ptr<KeyMarkFile> FindKeyMarkFile(const LogManager& logs) {
-  const std::vector<std::filesystem::path> online = logs.online_directories();
-  for (const std::filesystem::path& log_dir : online) {
-    auto file = std::make_unique<KeyMarkFile>(log_dir);
-    if (std::error_code error; std::filesystem::exists(file->path(), error)) return file;
-  }
-  return std::make_unique<KeyMarkFile>(online.empty() ? logs.offline_directories().front().path : online.front());
-}
-
-}  // namespace
 
 KeyWatch::KeyWatch(asio::io_context& io, const FollowConfig& config, const ClusterMetadata& source,
                    const LogManager& logs, const CopyProgress& progress, NoticeReporter& reporter)
     : io_(io) {
   const auto list_copies = [this, &progress] {
     const std::vector<PartitionSnapshot> snapshots = progress.Describe(/*rate_used_up=*/false);
-    const bool are_fresh = AreLagsFresh();
+    const bool are_fresh = holes_on_their_way_ == 0;  // a hole is judged before the copy counts as whole
     std::vector<TombstoneWatch::Copy> copies;
     copies.reserve(snapshots.size());
     for (const PartitionSnapshot& copy : snapshots)
@@ -37,25 +24,14 @@ KeyWatch::KeyWatch(asio::io_context& io, const FollowConfig& config, const Clust
       io, source,
       TombstoneWatch::Options{.client = config.client,
                               .accepted = *TopicPatterns::Parse(config.accept_keys),
-                              .store = FindKeyMarkFile(logs),
+                              .store = std::make_unique<KeyMarkFile>(logs.online_directories()),
                               .list_copies = list_copies,
                               .notice = [&reporter](const FollowNotice& notice) { reporter.Report(notice); }});
 }
 
 KeyWatch::~KeyWatch() = default;
 
-// After the process was suspended, a lag of 0 is from before that. And a hole must be judged before the records after
-// it make the copy whole.
-bool KeyWatch::AreLagsFresh() {
-  constexpr int64_t kBetweenLooksMaxMs = 7'000;
-  const Timestamp now = SystemClock().WallTime();
-  return now.value - std::exchange(looked_at_, now).value <= kBetweenLooksMaxMs && holes_on_their_way_ == 0;
-}
-
-asio::awaitable<void> KeyWatch::Run() {
-  looked_at_ = SystemClock().WallTime();
-  return watch_->Run();
-}
+asio::awaitable<void> KeyWatch::Run() { return watch_->Run(); }
 
 // Without a hole only a time is left to store, which is not worth a long wait for a silent broker.
 asio::awaitable<void> KeyWatch::Finish() {

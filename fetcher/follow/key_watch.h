@@ -30,13 +30,10 @@ class KeyWatch {
   void Mark(std::vector<PartitionSnapshot>& snapshots) const;           // sets keys_in_doubt
 
  private:
-  bool AreLagsFresh();
-
   asio::io_context& io_;
   std::unique_ptr<TombstoneWatch> watch_;
   std::atomic<int> holes_on_their_way_ = 0;  // to the control thread
   bool has_seen_holes_ = false;
-  Timestamp looked_at_;
 };
 
 }  // namespace slipstream
