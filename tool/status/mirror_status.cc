@@ -1,7 +1,6 @@
 #include "tool/status/mirror_status.h"
 
 #include "log/status.h"
-#include "mirror/source_reader.h"
 #include "tool/status/lag_estimate.h"
 
 namespace slipstream {
