@@ -1,0 +1,2 @@
+# The program with mistakes in its input, with a password that changes, and with too little memory.
+slipstream_python_test(input 30)
