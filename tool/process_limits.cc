@@ -14,6 +14,15 @@
 #include "tool/exit_code.h"
 
 namespace slipstream {
+namespace {
+
+[[noreturn]] void EndWithoutMemory(const char* message) {
+  ::alarm(2);  // if nobody reads stderr
+  (void)std::fprintf(stderr, "slipstream: %s\n", message);
+  std::_Exit(static_cast<int>(ExitCode::kRuntime));
+}
+
+}  // namespace
 
 void AdaptToProcessLimits() {
   rlimit files{};
@@ -35,16 +44,14 @@ const char* ExplainRefusal(const std::exception& error) {
 }
 
 void EndOnUncaughtRefusal() {
+  // Without an exception: unwinding needs memory too, and a fetcher thread would be started again and again.
+  std::set_new_handler([] { EndWithoutMemory(ExplainRefusal(std::bad_alloc())); });
   static const std::terminate_handler abort_with_reason = std::get_terminate();
   std::set_terminate([] {
     try {
       if (std::current_exception() != nullptr) throw;
     } catch (const std::exception& error) {
-      if (const char* const message = ExplainRefusal(error)) {
-        ::alarm(2);                                               // if nobody reads stderr
-        (void)std::fprintf(stderr, "slipstream: %s\n", message);  // needs no memory
-        std::_Exit(static_cast<int>(ExitCode::kRuntime));
-      }
+      if (const char* const message = ExplainRefusal(error)) EndWithoutMemory(message);
     } catch (...) {
       std::abort();
     }

@@ -14,7 +14,7 @@ void AdaptToProcessLimits();
 
 // Returns a message if the exception means that the system has refused memory or a thread, else nullptr.
 const char* ExplainRefusal(const std::exception& error);
-// Ends the process with that message and exit code 1 if no thread catches such an exception.
+// Ends the process with that message and exit code 1 when an allocation fails, or no thread catches such an exception.
 void EndOnUncaughtRefusal();
 
 }  // namespace slipstream

@@ -11,13 +11,15 @@
 
 namespace {
 std::atomic<int> wipers{0};
+// If so much is refused, such as for the keys of a compaction, the rest of the process may still have enough.
+constexpr std::size_t kSurvivableBytesMin = 64 << 20;
 }  // namespace
 
 void* operator new(std::size_t size) {
   for (;;) {
     if (void* const memory = std::malloc(size == 0 ? 1 : size)) return memory;
     const std::new_handler handler = std::get_new_handler();
-    if (handler == nullptr) throw std::bad_alloc();
+    if (handler == nullptr || size >= kSurvivableBytesMin) throw std::bad_alloc();
     handler();
   }
 }

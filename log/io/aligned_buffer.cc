@@ -18,8 +18,16 @@ constexpr size_t kHugePageBytes = 2 << 20;
 AlignedBuffer::AlignedBuffer(size_t capacity) : capacity_(RoundUp(std::max<size_t>(capacity, 1), kPageBytes)) {
   const bool huge = capacity_ >= kHugePageBytes;
   if (huge) capacity_ = RoundUp(capacity_, kHugePageBytes);
-  data_ = static_cast<std::byte*>(std::aligned_alloc(huge ? kHugePageBytes : kPageBytes, capacity_));
-  if (data_ == nullptr) throw std::bad_alloc();
+  const auto allocate = [&] {
+    return static_cast<std::byte*>(std::aligned_alloc(huge ? kHugePageBytes : kPageBytes, capacity_));
+  };
+  data_ = allocate();
+  while (data_ == nullptr) {  // as operator new does
+    const std::new_handler handler = std::get_new_handler();
+    if (handler == nullptr) throw std::bad_alloc();
+    handler();
+    data_ = allocate();
+  }
   if (huge) (void)::madvise(data_, capacity_, MADV_HUGEPAGE);  // if possible: fewer page faults and TLB misses
 }
 

@@ -101,7 +101,7 @@ class InputTest(ProgramTestCase):
             self.assertNotIn("canary", run.output)
 
     def test_a_command_without_memory_ends_with_a_message(self):
-        for megabytes in range(60, 160, 20):
+        for megabytes in range(48, 128, 4):
             for command, place in ("backup", "--to"), ("follow", "--log-dir"):
                 with self.subTest(command=command, megabytes=megabytes):
                     run = self.start(command, "--bootstrap-server", self.source, "--topic", "orders", place, self.work / f"{command}-{megabytes}",
