@@ -1,9 +1,13 @@
-// Segment: finding batches.
+// Segment: finding batches by offset and by age. An index has no checksum, and a producer writes the timestamps in a
+// batch's header. So neither alone may decide that records are deleted.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "log/batch_header_reader.h"
+#include "log/compression.h"
+#include "log/record.h"
 #include "log/segment.h"
 #include "log/status.h"
 
@@ -18,6 +22,32 @@ BatchPlace PlaceOf(const BatchHeaderReader& reader) {
           header.last_offset(),
           header.partition_leader_epoch(),
           header.max_timestamp()};
+}
+
+constexpr size_t kAgedBatchBytesMax = 256 << 20;  // of one batch, once decompressed
+constexpr int64_t kWriteDelayMsMax = 10'000;      // from the timestamp of a record to its write, as a rule
+
+// Returns true for an error of the file's content: damaged batches, or a message format before magic 2.
+bool IsUnreadable(const absl::Status& status) { return absl::IsDataLoss(status) || absl::IsUnimplemented(status); }
+
+// Returns true if the header's first timestamp is above what it calls the largest.
+bool ContradictsItself(const RecordBatchView& header) {
+  return !header.has_log_append_time() && !header.has_delete_horizon() &&
+         header.base_timestamp() > header.max_timestamp();
+}
+
+absl::StatusOr<Timestamp> NewestRecordIn(File& file, const BatchHeaderReader& reader) {
+  std::vector<std::byte> bytes(reader.size_bytes()), storage;
+  SLIP_ASSIGN_OR_RETURN(const size_t got, file.ReadAt(bytes, reader.position()));
+  const RecordBatchView batch(bytes);
+  if (got < bytes.size() || !batch.CrcValid()) return absl::DataLossError("the batch is damaged");
+  const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, kAgedBatchBytesMax, storage);
+  if (!plain.ok()) return absl::DataLossError(plain.status().message());
+  Timestamp newest;
+  RecordCursor records(batch, *plain);
+  while (records.Next()) newest = std::max(newest, records.record().timestamp);
+  SLIP_RETURN_IF_ERROR(records.status());
+  return newest;
 }
 
 }  // namespace
@@ -132,6 +162,65 @@ absl::StatusOr<bool> Segment::EndsOnBatch() {
   SLIP_RETURN_IF_ERROR(last.status());
   const uint64_t end = last->has_value() ? (*last)->position.value + (*last)->bytes : 0;
   return end == written_.bytes;
+}
+
+absl::StatusOr<TimeIndexEntry> Segment::MaxTimestampEntry() {
+  if (known_) return written_.max_timestamp;
+  return indexes().times.LastEntry();
+}
+
+// Compares the last entry with the batch that it names, and with the last batch.
+absl::StatusOr<bool> Segment::TimeIndexFits() {
+  SLIP_ASSIGN_OR_RETURN(const TimeIndexEntry entry, MaxTimestampEntry());
+  SLIP_ASSIGN_OR_RETURN(const std::optional<BatchPlace> last, LastBatch());
+  if (last && last->max_timestamp > entry.timestamp) return false;
+  if (entry.timestamp < Timestamp{0}) return true;
+  SLIP_ASSIGN_OR_RETURN(const std::optional<BatchPlace> named, Find(entry.offset));
+  return named && named->max_timestamp == entry.timestamp;
+}
+
+absl::StatusOr<Timestamp> Segment::MaxTimestamp() {
+  if (!time_index_checked_ && !appending()) {
+    const absl::StatusOr<bool> fits = TimeIndexFits();
+    absl::Status checked = fits.status();
+    if (fits.ok() && !*fits) checked = RebuildIndexes();
+    if (!IsUnreadable(checked)) SLIP_RETURN_IF_ERROR(checked);
+    time_index_checked_ = true;
+  }
+  SLIP_ASSIGN_OR_RETURN(const TimeIndexEntry entry, MaxTimestampEntry());
+  return entry.timestamp;
+}
+
+// Reads the headers from the batch with the largest timestamp on, which mostly is the last one. Reads all of them if
+// the file is younger than that timestamp. Opens the last batch, and those whose headers cannot be right.
+absl::Status Segment::LookForRecordFrom(Timestamp time) {
+  SLIP_ASSIGN_OR_RETURN(const TimeIndexEntry entry, MaxTimestampEntry());
+  SLIP_ASSIGN_OR_RETURN(const std::optional<BatchPlace> first, Find(entry.offset));
+  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, LogFile());
+  const FilePosition end{written_.bytes};
+  SLIP_ASSIGN_OR_RETURN(const Timestamp modified, file->ModifiedAt());
+  const bool file_agrees = modified.value - kWriteDelayMsMax <= entry.timestamp.value;
+  BatchHeaderReader reader(*file, first && file_agrees ? first->position : FilePosition{0}, end);
+  while (newest_seen_ < time) {
+    SLIP_ASSIGN_OR_RETURN(const bool more, reader.Next());
+    if (!more) return reader.next_position() == end ? absl::OkStatus() : absl::DataLossError("the last batch is torn");
+    newest_seen_ = std::max(newest_seen_, reader.header().max_timestamp());
+    if (reader.next_position() != end && !ContradictsItself(reader.header())) continue;
+    SLIP_ASSIGN_OR_RETURN(const Timestamp of_records, NewestRecordIn(*file, reader));
+    newest_seen_ = std::max(newest_seen_, of_records);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Segment::HasRecordFrom(Timestamp time) {
+  if (newest_seen_ >= time) return true;
+  const absl::Status looked = LookForRecordFrom(time);
+  if (looked.ok()) return newest_seen_ >= time;
+  if (!IsUnreadable(looked)) return looked;
+  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, LogFile());
+  SLIP_ASSIGN_OR_RETURN(const Timestamp modified, file->ModifiedAt());
+  newest_seen_ = std::max(newest_seen_, modified);
+  return newest_seen_ >= time;
 }
 
 }  // namespace slipstream
