@@ -181,8 +181,9 @@ void Backup::ReportTroubles() {
     any_has_trouble |= !trouble.ok();
     const bool is_due = !trouble.ok() && Steady::now() - partition->trouble_since >= kQuietTrouble;
     if (is_due && !std::exchange(partition->trouble_is_reported, true))
-      reporter_.Report(name, {NoticeKind::kLeader, MayPass(trouble) ? NoticeSeverity::kWarning : NoticeSeverity::kError,
-                              absl::StrCat("not backed up: ", trouble.message()), "trying again"});
+      reporter_.Report(name,
+                       {NoticeKind::kLeader, IsRetriable(trouble) ? NoticeSeverity::kWarning : NoticeSeverity::kError,
+                        absl::StrCat("not backed up: ", trouble.message()), "trying again"});
     if (trouble.ok() && std::exchange(partition->trouble_is_reported, false))
       reporter_.Report(name, {NoticeKind::kLeader, NoticeSeverity::kInfo, "backed up again"});
   }

@@ -47,7 +47,7 @@ asio::awaitable<absl::StatusOr<OffsetsByGroup>> SourceDescriber::Groups(TopicPat
   for (const FetchedOffsetsOfGroup& group : found.groups) {
     const absl::Status refused = admin_.GroupRefusal(
         group.group_id, absl::StrCat("reading the offsets of group ", group.group_id), group.error_code);
-    if (MayPass(refused)) co_return refused;
+    if (IsRetriable(refused)) co_return refused;
     if (!refused.ok()) continue;  // it is no consumer group, or this client may not see it
     for (const FetchedOffsetsOfTopic& topic : group.topics)
       for (const FetchedOffset& each : topic.partitions)

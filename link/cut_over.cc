@@ -230,7 +230,7 @@ asio::awaitable<absl::Status> CutOver::WaitForRecords() {
   bool has_told = false;
   while (!link_.stopping()) {
     const absl::StatusOr<bool> all = co_await HasEverything();
-    if (!all.ok() && !MayPass(all.status())) co_return all.status();
+    if (!all.ok() && !IsRetriable(all.status())) co_return all.status();
     if (all.ok() && *all) co_return absl::OkStatus();
     if (!all.ok() && !std::exchange(has_told, true)) tell_(absl::StrCat("waiting: ", all.status().message()));
     if (std::chrono::steady_clock::now() >= end)

@@ -220,7 +220,7 @@ asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
     StopPartition(partition, MirrorState::kGap, compared);
   } else if (absl::IsFailedPrecondition(compared)) {
     StopPartition(partition, MirrorState::kDiverged, compared);
-  } else if (MayPass(compared) || absl::IsAborted(compared)) {
+  } else if (IsRetriable(compared) || absl::IsAborted(compared)) {
     partition.search_at = std::chrono::steady_clock::now() + kSearchAgain;
   } else {
     StopPartition(partition, MirrorState::kFailed, compared);
@@ -230,7 +230,8 @@ asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
 asio::awaitable<absl::Status> Link::CompareLogs(LinkedPartition& partition) {
   // Before the partition is used: a change of its leader waits for the end of each use.
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_partitions_.StartOf(partition.copy.source));
-  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_partitions_.EndOf(partition.copy.source));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end,
+                           co_await source_partitions_.EndOf(partition.copy.source, partition.copy.copied_to));
   HostedPartition* const hosted = Led(partition.copy.target);
   if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);

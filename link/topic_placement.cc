@@ -120,7 +120,7 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics
       if (checked.ok()) checked = co_await CheckCopy(source_partitions_, there, target_partitions_, here);
     if (checked.ok()) {
       copies.emplace(from, to);
-    } else if (!MayPass(checked)) {
+    } else if (!IsRetriable(checked)) {
       no_copies_.emplace(to, checked);
       TellOnce(to, absl::StrCat("topic ", to, " stays as it is, and with its brokers, because it is no copy: ",
                                 checked.message(), "; ", HowToCopyAgain(to, target_.metadata())));

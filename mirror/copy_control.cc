@@ -49,7 +49,7 @@ void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition los
     notes_.Discard(partition);
     notes_.ReadAgain();
   }
-  searches_.Note(partition, lost);
+  searches_.KeepReason(partition, lost);
   const std::optional<Uuid> there = clusters_.TopicIdAtTarget(partition.target);
   if (std::exchange(partition.target_topic_id, there) != there) searches_.ForgetEvidence(partition);
   if (Of(partition).is_to_pause) return partition.BecomePaused();  // resuming looks for it
@@ -58,7 +58,7 @@ void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition los
 }
 
 void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) {
-  if (MayPass(position.status())) {
+  if (IsRetriable(position.status())) {
     LookForPosition(partition, {position.status()});
     return clusters_.WantRefresh();  // there may be a new leader
   }

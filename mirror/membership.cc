@@ -68,7 +68,7 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
     if (may_go_alone && (absl::IsPermissionDenied(joined) || absl::IsUnimplemented(joined)))
       co_return co_await CopyAlone(joined);
     const bool lasts = std::chrono::steady_clock::now() - last_joined > kSessionTimeout;
-    if (!MayPass(joined) || lasts) failure.Note(joined);
+    if (!IsRetriable(joined) || lasts) failure.Note(joined);
     if (!joined.ok()) {
       co_await pause_.For(kRetryPause);
       continue;

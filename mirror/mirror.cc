@@ -59,7 +59,7 @@ asio::awaitable<absl::Status> Mirror::Begin() {
 
 asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   absl::Status result = co_await Begin();
-  while (config_.waits_for_clusters && !is_ending() && MayPass(result)) {
+  while (config_.waits_for_clusters && !is_ending() && IsRetriable(result)) {
     clusters_.Report(result);
     co_await pause_.For(kStartAgain);
     if (!is_ending()) result = co_await Begin();

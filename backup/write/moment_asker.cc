@@ -26,7 +26,13 @@ asio::awaitable<absl::StatusOr<AskedMoment>> MomentAsker::Ask(bool accepts_part)
   AskedMoment asked;
   asked.moment.source.topics = source_.topics();
   asked.moment.summary.groups = config_.groups;
+  const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, partition] : source_.partitions()) {
+    if (partition->MayBeDeleted(now)) {
+      asked.unlisted.push_back(partition);
+      asked.moment.source.topics.erase(name.topic);
+      continue;
+    }
     asked.partitions.push_back({.partition = partition,
                                 .leader_epoch = partition->leader_epoch,
                                 .compacted_batches = partition->compacted_batches});

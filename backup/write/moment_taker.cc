@@ -60,10 +60,7 @@ asio::awaitable<void> MomentTaker::AskWithRetries() {
   for (int failures = 1; !closed_; ++failures) {
     wants_moment_ = false;
     const uint64_t forks = copier_.totals().forks;
-    // A topic that turns out to be deleted must not make a moment look incomplete.
-    const std::chrono::seconds patience =
-        source_.awaits_topics() ? 3 * kUnknownUntilDeleted / 2 : kPatienceWithPartition;
-    absl::StatusOr<AskedMoment> asked = co_await asker_.Ask(/*accepts_part=*/failing_for() >= patience);
+    absl::StatusOr<AskedMoment> asked = co_await asker_.Ask(/*accepts_part=*/failing_for() >= kPatienceWithPartition);
     if (closed_) break;
     if (asked.ok() && forks != copier_.totals().forks) continue;
     if (asked.ok()) co_return AddPending(*std::move(asked));

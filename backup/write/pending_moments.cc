@@ -83,9 +83,12 @@ std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::ti
   while (!moments_.empty()) {
     AskedMoment& oldest = moments_.front();
     if (std::ranges::any_of(oldest.partitions, [&](const AskedPartition& asked) { return HoldsUp(asked, now); })) break;
+    if (std::ranges::any_of(oldest.unlisted, [&](const auto& each) { return each->MayBeDeleted(now); })) break;
     AskedMoment complete = std::move(oldest);
     moments_.pop_front();
     if (std::ranges::any_of(complete.partitions, WasOverwritten)) continue;
+    if (!std::ranges::all_of(complete.unlisted, [](const auto& each) { return each->step == CopyStep::kGone; }))
+      continue;
     MomentSummary& summary = complete.moment.summary;
     for (const AskedPartition& asked : complete.partitions) {
       const PartitionMark& mark = complete.moment.marks[asked.partition->name] = MarkOf(asked);

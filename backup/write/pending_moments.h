@@ -26,6 +26,8 @@ struct AskedPartition {
 struct AskedMoment {
   Moment moment;  // still without marks
   std::vector<AskedPartition> partitions;
+  // Left out, because their topics seem deleted. The moment waits until that is certain, and is dropped if it is wrong.
+  std::vector<std::shared_ptr<SourcePartition>> unlisted = {};
 };
 
 // Used on one thread. Does no I/O.

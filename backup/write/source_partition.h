@@ -11,6 +11,7 @@
 
 #include "backup/catalog_entry.h"
 #include "fetcher/client/cursor.h"
+#include "fetcher/client/missing_topics.h"
 #include "fetcher/client/same_topic.h"
 
 namespace slipstream {
@@ -57,10 +58,16 @@ struct SourcePartition : std::enable_shared_from_this<SourcePartition> {
   absl::Status trouble = {};  // why it is not copied
   std::chrono::steady_clock::time_point trouble_since = {};
   bool trouble_is_reported = false;
+  // Since when the source does not list its topic, for a reason that is not known yet.
+  std::optional<std::chrono::steady_clock::time_point> unlisted_since = {};
 
   void NoteTrouble(const absl::Status& why) {
     if (trouble.ok()) trouble_since = std::chrono::steady_clock::now();
     trouble = why;
+  }
+  // Returns true while it is worth waiting to learn whether the topic was deleted.
+  bool MayBeDeleted(std::chrono::steady_clock::time_point now) const {
+    return step != CopyStep::kGone && unlisted_since && now - *unlisted_since < 3 * kUnknownUntilDeleted / 2;
   }
   // Makes the next fetch compare the last stored batch, if there is one.
   void DoubtLeader() {

@@ -212,7 +212,7 @@ asio::awaitable<absl::Status> SourceTopics::Describe(bool all) {
   if (!described.ok()) co_return described.status();
   for (const auto& [name, settings] : *described) {
     const auto topic = topics_.find(name);
-    if (topic == topics_.end() || MayPass(settings.status())) continue;
+    if (topic == topics_.end() || IsRetriable(settings.status())) continue;
     const bool is_first_time = described_.insert(name).second;
     if (!settings.ok() && is_first_time && !IsInternalTopic(name))
       reporter_.Report({name, 0}, {NoticeKind::kSettings, NoticeSeverity::kWarning,
@@ -225,12 +225,17 @@ asio::awaitable<absl::Status> SourceTopics::Describe(bool all) {
 }
 
 void SourceTopics::Assign(SourcePartition& partition) {
+  const std::string& topic = partition.name.topic;
+  if (cluster_.metadata().topics.contains(topic) || IsInternalTopic(topic) ||
+      missing_.FateOf(topic) != TopicFate::kUnsure)
+    partition.unlisted_since = std::nullopt;
+  else if (!partition.unlisted_since)
+    partition.unlisted_since = std::chrono::steady_clock::now();
   const std::optional<PartitionLeader> leader = cluster_.metadata().LeaderOf(partition.name);
   if (!leader || !cluster_.metadata().brokers.contains(leader->leader)) {
     if (partition.cursor.is_fetched()) return;  // its leader still responds, so the metadata is behind
     has_trouble_ = true;
     if (absl::IsPermissionDenied(partition.trouble)) return;  // the first reason stays
-    const std::string& topic = partition.name.topic;
     partition.NoteTrouble(
         missing_.FateOf(topic) == TopicFate::kForbidden
             ? missing_.Forbidden(topic)

@@ -39,8 +39,6 @@ class SourceTopics {
   uint64_t elections() const { return elections_; }
   SourceDescriber& describer() { return describer_; }
   PartitionReader& offsets() { return offsets_; }
-  // Returns true while a topic is missing, and it is too early to call it deleted.
-  bool awaits_topics() const { return missing_.is_unsure(); }
 
  private:
   asio::awaitable<absl::Status> Refresh(bool with_settings);

@@ -9,6 +9,7 @@
 #include "fetcher/lane/fetch_error.h"
 #include "log/check.h"
 #include "log/status.h"
+#include "session/admin/broker_connections.h"
 
 namespace slipstream {
 namespace {
@@ -16,6 +17,13 @@ namespace {
 constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 4;
+
+// Returns true for errors of a whole response that only call for a new session, or for a pause.
+bool IsRoutine(KafkaError error) {
+  return error == KafkaError::kNone || error == KafkaError::kPolicyViolation ||
+         error == KafkaError::kFetchSessionIdNotFound || error == KafkaError::kInvalidFetchSessionEpoch ||
+         error == KafkaError::kFetchSessionTopicIdError;
+}
 
 }  // namespace
 
@@ -150,7 +158,9 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce() {
   if (response.error_code == KafkaError::kPolicyViolation) NoteHeldBack(KafkaErrorName(response.error_code));
   if (session_.OnResponse(response) == FetchSession::Verdict::kDrop) {
     wants_pause_ = true;
-    co_return absl::OkStatus();
+    if (IsRoutine(response.error_code)) co_return absl::OkStatus();
+    co_return absl::UnavailableError(
+        absl::StrCat("broker ", endpoint().ToString(), " responds ", KafkaErrorName(response.error_code)));
   }
   std::vector<OffsetQuery> out_of_range = TakeResponse();
   if (out_of_range.empty() || closed_) co_return absl::OkStatus();
@@ -268,7 +278,7 @@ void FetchChannel::ReportFailure(const absl::Status& why) {
   session_.OnSendError();
   DoubtAll();
   wants_pause_ = true;
-  const ReadEvent event{ReadEvent::Kind::kInterrupted, Annotate(why, consumer_.config_.cluster)};
+  const ReadEvent event{ReadEvent::Kind::kInterrupted, Annotate(AsOutage(why), consumer_.config_.cluster)};
   for (const TopicPartition& partition : SortedPartitions()) {
     Cursor* const cursor = Find(partition);
     if (cursor == nullptr) continue;

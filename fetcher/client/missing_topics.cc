@@ -40,10 +40,6 @@ TopicFate MissingTopics::FateOf(const std::string& topic) const {
   return found == topics_.end() ? TopicFate::kUnsure : found->second.fate();
 }
 
-bool MissingTopics::is_unsure() const {
-  return std::ranges::any_of(topics_, [](const auto& entry) { return entry.second.fate() == TopicFate::kUnsure; });
-}
-
 absl::Status MissingTopics::Forbidden(const std::string& topic) const {
   return absl::PermissionDeniedError(absl::StrCat(
       "the ", cluster_, " responds TOPIC_AUTHORIZATION_FAILED; allow this client to DESCRIBE topic ", topic, " there"));

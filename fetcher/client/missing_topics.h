@@ -44,7 +44,6 @@ class MissingTopics {
   // Sets the topics that are missing now. Call it after each refresh of the metadata.
   void Watch(const std::set<std::string>& topics);
   TopicFate FateOf(const std::string& topic) const;
-  bool is_unsure() const;  // about any of them
   // Returns kPermissionDenied with the remedy, for a topic that is kForbidden.
   absl::Status Forbidden(const std::string& topic) const;
 

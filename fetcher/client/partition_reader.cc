@@ -8,6 +8,7 @@
 
 #include "log/status.h"
 #include "log/task_group.h"
+#include "session/admin/broker_connections.h"
 
 namespace slipstream {
 
@@ -65,7 +66,7 @@ asio::awaitable<PartitionReader::Answers> PartitionReader::ListOffsets(std::vect
     for (size_t i = 0; i < of_leader.size(); ++i) {
       const TopicPartition& partition = of_leader[i].partition;
       if (!found.ok())
-        answers.emplace(partition, found.status());
+        answers.emplace(partition, AsOutage(found.status()));
       else if (const std::optional<OffsetAnswer>& answer = (*found)[i]; !answer)
         answers.emplace(partition,
                         absl::UnavailableError(absl::StrCat(partition.ToString(), ": the leader does not know it")));
@@ -125,7 +126,7 @@ asio::awaitable<PartitionReader::Offsets> PartitionReader::ReplicatedEndsOf(std:
                        const std::vector<EpochQuery>& of_leader) -> asio::awaitable<void> {
     const absl::StatusOr<std::vector<EpochAnswer>> epochs = co_await leader->broker().OffsetsForLeaderEpoch(of_leader);
     if (!epochs.ok() && !absl::IsUnimplemented(epochs.status()))
-      for (const EpochQuery& query : of_leader) ends.at(query.partition) = epochs.status();
+      for (const EpochQuery& query : of_leader) ends.at(query.partition) = AsOutage(epochs.status());
     if (!epochs.ok()) co_return;
     for (const EpochAnswer& epoch : *epochs) {
       const auto end = ends.find(epoch.partition);
@@ -163,7 +164,7 @@ asio::awaitable<absl::StatusOr<std::optional<EpochEndOffset>>> PartitionReader::
   const absl::StatusOr<std::vector<EpochAnswer>> epochs =
       co_await (*leader)->broker().OffsetsForLeaderEpoch(std::move(queries));
   if (absl::IsUnimplemented(epochs.status())) co_return std::nullopt;
-  if (!epochs.ok()) co_return epochs.status();
+  if (!epochs.ok()) co_return AsOutage(epochs.status());
   if (epochs->empty()) co_return std::nullopt;
   const EpochAnswer& answer = epochs->front();
   if (answer.error == KafkaError::kClusterAuthorizationFailed) co_return std::nullopt;  // only brokers may ask old ones
@@ -182,6 +183,18 @@ asio::awaitable<absl::StatusOr<Offset>> PartitionReader::EndOf(TopicPartition pa
   std::vector<TopicPartition> one = {std::move(partition)};
   const Offsets ends = co_await EndsOf(std::move(one));
   co_return ends.begin()->second;
+}
+
+asio::awaitable<absl::StatusOr<Offset>> PartitionReader::EndOf(TopicPartition partition, Offset read_to) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await EndOf(partition));
+  if (end >= read_to) co_return end;
+  FetchExchange exchange;
+  const absl::StatusOr<const PartitionData*> read = co_await Read(partition, read_to, exchange, 1);
+  for (const FetchableTopicResponse& topic : exchange.response.responses)
+    for (const PartitionData& data : topic.partitions)
+      if (data.error_code == KafkaError::kOffsetOutOfRange) co_return end;
+  if (!read.ok()) co_return read.status();
+  co_return absl::UnavailableError(absl::StrCat(partition.ToString(), ": the new leader's high watermark lags"));
 }
 
 asio::awaitable<absl::StatusOr<Offset>> PartitionReader::ReplicatedEndOf(TopicPartition partition) {

@@ -34,6 +34,8 @@ class PartitionReader {
   asio::awaitable<absl::StatusOr<Offset>> StartOf(TopicPartition partition);
   // Returns the high watermark. kUnavailable while a new leader does not know it yet (KIP-207).
   asio::awaitable<absl::StatusOr<Offset>> EndOf(TopicPartition partition);
+  // The same for a caller that has read up to `read_to`, also before Kafka 2.2: a lower result means lost records.
+  asio::awaitable<absl::StatusOr<Offset>> EndOf(TopicPartition partition, Offset read_to);
   // Returns the end of the log if all in-sync replicas have it. kUnavailable: the leader has more, and an earlier
   // mirror may have written it.
   asio::awaitable<absl::StatusOr<Offset>> ReplicatedEndOf(TopicPartition partition);

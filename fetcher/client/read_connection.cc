@@ -7,6 +7,7 @@
 #include "fetcher/client/old_formats.h"
 #include "fetcher/lane/fetch_error.h"
 #include "log/old_message.h"
+#include "session/admin/broker_connections.h"
 #include "session/remote_leader_endpoint.h"
 
 namespace slipstream {
@@ -63,7 +64,7 @@ asio::awaitable<absl::Status> ReadConnection::Fetch(FetchExchange& exchange, boo
   const int16_t version = by_id ? FetchRequest::kVersionMax : FetchRequest::kVersionWithNames;
   const absl::Status fetched = co_await broker_->Fetch(exchange, version);
   if (fetched.ok() && mode_ != ReadMode::kExactBatches) ConvertOldFormats(exchange);
-  co_return fetched;
+  co_return AsOutage(fetched);
 }
 
 }  // namespace slipstream

@@ -53,7 +53,7 @@ asio::awaitable<void> GroupSync::Run() {
     const bool are_none = found.groups.empty();
     absl::Status result = co_await SyncGroups(std::move(found.groups));
     if (closed_) co_return;
-    const bool is_done = !MayPass(result) && !MayPass(found.incomplete);
+    const bool is_done = !IsRetriable(result) && !IsRetriable(found.incomplete);
     if (!found.incomplete.ok()) result = found.incomplete;
     if (is_done) passes_done_ = passes_begun_;
     ReportNoGroups(is_done && result.ok() && are_none);
@@ -100,7 +100,7 @@ asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
     for (const BrokerId broker : brokers) {
       const absl::StatusOr<std::vector<std::string>> ids = co_await target_.ListGroups(broker, is_wanted);
       if (ids.ok()) expected_.insert(ids->begin(), ids->end());
-      if (MayPass(ids.status())) has_asked_target_ = false;  // the next pass asks again
+      if (IsRetriable(ids.status())) has_asked_target_ = false;  // the next pass asks again
     }
   }
   GroupsWithOffsets found = co_await source_.ReadGroups(is_wanted, expected_);
@@ -115,7 +115,7 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
     const std::string id = group.group_id;
     const absl::StatusOr<GroupState> state = co_await SyncGroup(std::move(group));
     if (closed_) co_return absl::CancelledError("closed");
-    if (!state.ok() && MayPass(state.status())) {
+    if (!state.ok() && IsRetriable(state.status())) {
       result = state.status();
     } else if (!state.ok()) {
       SetState(id, GroupState::kFailed, std::string(state.status().message()));

@@ -149,6 +149,7 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
     else
       place.next = batch.next_offset();
     place.last_epoch = batch.partition_leader_epoch();
+    place.epoch_ends[place.last_epoch] = place.next;
   }
   co_return place;
 }
@@ -219,7 +220,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     case SinceNote::kNoLongerCounts: co_return std::nullopt;
   }
   // Fails while a new leader's high watermark lags: then the records to count may lie above it.
-  const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
+  const absl::StatusOr<Offset> source_end = co_await source.EndOf(from, counted_from.source + since.count);
   if (!source_end.ok()) co_return source_end.status();
   Offset alike_to = counted_from.source;  // if the source has lost records that were copied
   if (since.count > 0 && note.last_epoch >= LeaderEpoch{0}) {
@@ -251,6 +252,10 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     position.is_jump = position.is_jump || !place->is_exact;
     position.breaks_pairs = position.breaks_pairs || !place->is_exact;
     position.may_double = place->is_expired;
+    // An old source does not tell where its epochs end, but its batches do.
+    for (const auto& [epoch, end] : place->epoch_ends)
+      if (epoch >= LeaderEpoch{0} && (epoch == note.last_epoch || epoch == note.read_epoch))
+        alike_to = std::max(alike_to, end);
     // A later election may have replaced copied records. The replacements must not count as copied.
     if (place->next > alike_to && !place->is_exact) {
       // Where the place is not exact, equal records prove nothing. So what the last epoch lacks is copied again.

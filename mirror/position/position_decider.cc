@@ -99,9 +99,14 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
                 .producer = position.producer,
                 .is_jump = true};
   }
-  if (searched.question != OpenQuestion::kNone) {
+  // The lost records may have been fetched, but not written.
+  const bool is_before_loss =
+      position.question == OpenQuestion::kNone && !position.is_jump && position.source_next < searched.lost_from;
+  if (searched.question != OpenQuestion::kNone && !is_before_loss) {
+    const bool is_known = end.follows_note || position.question == OpenQuestion::kNone;
     position.question = searched.question;
-    if (searched.lost_from >= Offset{0}) position.source_next = searched.lost_from;
+    if (searched.lost_from >= Offset{0})
+      position.source_next = is_known ? std::min(position.source_next, searched.lost_from) : searched.lost_from;
   }
   const bool is_certain = position.question == OpenQuestion::kNone && !position.has_gap &&
                           !(position.is_empty && position.target_end > Offset{0});

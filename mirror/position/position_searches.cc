@@ -42,7 +42,7 @@ SearchedPartition& PositionSearches::Of(MirroredPartition& partition) {
   return partitions_.try_emplace(partition.source, SearchedPartition{partition}).first->second;
 }
 
-void PositionSearches::Note(MirroredPartition& partition, const LostPosition& lost) {
+void PositionSearches::KeepReason(MirroredPartition& partition, const LostPosition& lost) {
   SearchedPartition& searched = Of(partition);
   searched.must_compare = searched.must_compare || lost.must_compare;
   if (lost.question == OpenQuestion::kNone) return;
@@ -152,7 +152,7 @@ void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPo
   SearchedPartition& searched = *search.of;
   --searched.running_searches;
   if (closed_ || !search.is_newest()) return;
-  const bool may_pass = MayPass(position.status());
+  const bool may_pass = IsRetriable(position.status());
   if (!may_pass) searched.evidence = position.ok() ? EvidenceIn(*position) : CopyEvidence::kUnclear;
   if (searched.partition.state() != MirrorState::kFindingPosition) return;
   if (may_pass)

@@ -26,7 +26,7 @@ class PositionSearches {
   PositionSearches(asio::io_context& io, PositionDecider& decider, PositionNotes& notes, Owner& owner);
 
   // Keeps what has happened for the partition's next search.
-  void Note(MirroredPartition& partition, const LostPosition& lost);
+  void KeepReason(MirroredPartition& partition, const LostPosition& lost);
   void Begin(MirroredPartition& partition);
   // Finds the evidence of a partition that another mirror copies.
   void LookAt(MirroredPartition& partition);

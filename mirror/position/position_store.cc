@@ -93,7 +93,7 @@ asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entri
       refused = absl::UnavailableError("the target takes less metadata");
     } else if (refusal.error == KafkaError::kTopicAuthorizationFailed) {
       stored.insert(refusal.partition);  // never: the permission to READ this topic is missing
-    } else if (MayPass(why) || absl::IsPermissionDenied(why)) {
+    } else if (IsRetriable(why) || absl::IsPermissionDenied(why)) {
       refused = why;
     } else {
       is_large = true;  // probably: the coordinator writes it as one batch

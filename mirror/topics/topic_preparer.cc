@@ -77,7 +77,7 @@ asio::awaitable<void> TopicPreparer::LookAtFurtherPartitions(const MirroredTopic
   if (unknown.empty()) co_return;
   const PartitionReader::Offsets ends = co_await target_partitions_.EndsOf(std::move(unknown));
   for (const auto& [partition, end] : ends) {
-    if (!end.ok() && MayPass(end.status())) continue;  // the topic waits for the next refresh
+    if (!end.ok() && IsRetriable(end.status())) continue;  // the topic waits for the next refresh
     // No copy has records where its source has no partition.
     further_partitions_[partition] = !end.ok()          ? CopyEvidence::kUnclear
                                      : *end > Offset{0} ? CopyEvidence::kForeign
@@ -131,7 +131,7 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   }
   // Before the first record is copied, because the settings decide whether it keeps its timestamp.
   absl::StatusOr<std::map<std::string, CopiedSettings>> given = co_await topics_.SyncSettings(to_change, known);
-  if (!given.ok() && MayPass(given.status())) co_return given.status();
+  if (!given.ok() && IsRetriable(given.status())) co_return given.status();
   for (const auto& [from, to] : may_change) has_settings_.insert(to);
   if (given.ok())
     for (auto& [topic, settings] : *given) origins_.NoteGivenSettings(topic, std::move(settings));

@@ -42,8 +42,8 @@ struct GroupsWithOffsets {
   absl::Status incomplete;  // why groups may be missing; OK: none is
 };
 
-// Used on one thread; calls may overlap. An error that MayPass is worth another try, and kUnimplemented means that the
-// cluster lacks the request. The error code of a single topic or partition is part of the result.
+// Used on one thread; calls may overlap. An error that IsRetriable is worth another try, and kUnimplemented means that
+// the cluster lacks the request. The error code of a single topic or partition is part of the result.
 class Admin {
  public:
   template <class T>

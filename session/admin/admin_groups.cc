@@ -98,17 +98,17 @@ asio::awaitable<GroupsWithOffsets> Admin::ReadGroups(const GroupFilter& is_wante
   GroupsWithOffsets found;
   // An error that may pass wins, so that the caller tries again.
   const auto note = [&found](const absl::Status& result) {
-    if (!result.ok() && !MayPass(found.incomplete)) found.incomplete = result;
+    if (!result.ok() && !IsRetriable(found.incomplete)) found.incomplete = result;
   };
   const std::vector<BrokerId> brokers = LiveBrokers();
   for (const BrokerId broker : brokers) note(co_await ReadGroupsAt(broker, is_wanted, found.groups));
   note(CheckCoordinators());
   for (const FetchedOffsetsOfGroup& group : found.groups) known.erase(group.group_id);
   for (const std::string& group : known) {
-    if (MayPass(found.incomplete)) break;
+    if (IsRetriable(found.incomplete)) break;
     if (!is_wanted({.group_id = group}).value_or(false)) continue;
     absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> offsets = co_await ReadOffsets(group);
-    if (MayPass(offsets.status()) || absl::IsCancelled(offsets.status())) note(offsets.status());
+    if (IsRetriable(offsets.status()) || absl::IsCancelled(offsets.status())) note(offsets.status());
     if (offsets.ok() && !offsets->empty()) found.groups.push_back({group, *std::move(offsets)});
   }
   co_return found;

@@ -59,7 +59,7 @@ Admin::Result<int16_t> Admin::DefaultReplicationFactor() {
   request.resources.push_back({ConfigResourceType::kBroker, absl::StrCat(brokers.front().value), std::nullopt});
   DescribeConfigsResponse response;
   const absl::Status called = co_await CallVia(brokers_.To(brokers.front()), request, response);
-  if (MayPass(called)) co_return called;
+  if (IsRetriable(called)) co_return called;
   for (const DescribeConfigsResult& broker : response.results)
     for (const DescribeConfigsResourceResult& setting : broker.configs)
       if (int32_t factor = 0;

@@ -12,8 +12,13 @@
 namespace slipstream {
 
 // Returns true if another try may succeed without anybody's help: a broker is gone for now, or a leader moves.
-inline bool MayPass(const absl::Status& status) {
+inline bool IsRetriable(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
+// Returns a connection's error. Another broker or cluster at the address is an outage: fresh metadata may end it.
+inline absl::Status AsOutage(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) ? absl::UnavailableError(status.message()) : status;
 }
 
 // Used on one thread; calls may overlap.
@@ -29,7 +34,9 @@ class BrokerConnections {
     if (found == metadata_.brokers.end())
       co_return absl::UnavailableError(absl::StrCat("broker ", broker.value, " is not alive"));
     ReopeningConnection& connection = connections_.try_emplace(broker, io_, config_).first->second;
-    co_return co_await connection.To(found->second, metadata_.cluster_id, broker);
+    const auto opened = co_await connection.To(found->second, metadata_.cluster_id, broker);
+    if (!opened.ok()) co_return AsOutage(opened.status());
+    co_return opened;
   }
   void Close() {
     closed_ = true;

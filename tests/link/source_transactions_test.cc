@@ -58,7 +58,7 @@ TEST_F(SourceTransactionsTest, AreUnknownToABrokerWithoutTheRequest) {
 TEST_F(SourceTransactionsTest, AreLookedForAgainWhileACoordinatorStarts) {
   script_ = {VersionsWithTransactions, Lists({.error_code = KafkaError::kCoordinatorLoadInProgress})};
   const absl::Status refused = List({1}).status();
-  EXPECT_TRUE(MayPass(refused)) << refused;
+  EXPECT_TRUE(IsRetriable(refused)) << refused;
   EXPECT_THAT(std::string(refused.message()), HasSubstr("broker 1 of the source"));
 }
 

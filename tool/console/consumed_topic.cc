@@ -14,6 +14,7 @@
 namespace slipstream {
 namespace {
 
+constexpr BrokerId kAnyBroker{-1};
 constexpr std::chrono::milliseconds kLookAgain{100};  // after an error
 constexpr std::chrono::seconds kNewTopicPatience{2};  // until all brokers know a topic that was just created
 constexpr std::chrono::seconds kQuietFailure{1};      // an election takes less, and is not worth a line
@@ -76,10 +77,11 @@ asio::awaitable<absl::Status> ConsumedTopic::Run() {
     constexpr std::chrono::milliseconds kLookAtTransactions{5'000};
     const auto pause = std::min(config_.client.metadata_max_age, kLookAtTransactions);
     if (!needs_metadata_ && !partitions_.empty() && !closed_) co_await pause_.For(pause);
+    if (!needs_metadata_) outages_.clear();
     needs_metadata_ = true;  // so that nothing interrupts the next pause
     if (!closed_) co_await pause_.For(kLookAgain);
     needs_metadata_ = false;
-    if (!closed_) OnFailure(co_await Refresh());
+    if (!closed_) OnFailure(kAnyBroker, co_await Refresh());
   }
   co_await consumer_.WaitForEnd();
   co_await tasks.WaitForAll();
@@ -113,8 +115,8 @@ absl::Status ConsumedTopic::TakeTopic() {
   const TopicMetadata& topic = found->second;
   if (topic.error == KafkaError::kTopicAuthorizationFailed)
     return absl::PermissionDeniedError(absl::StrCat("this client may not see topic ", config_.topic));
-  const bool is_another = AreDifferentTopics(topic_id_, topic.topic_id);
-  if (is_another) {
+  if (AreDifferentTopics(topic_id_, topic.topic_id)) {
+    was_recreated_ = true;
     sink_.trouble(
         absl::StrCat("topic ", config_.topic, " was deleted and created again; reading it from its beginning"));
     for (auto& [number, partition] : partitions_) partition.cursor.Withdraw();
@@ -124,8 +126,8 @@ absl::Status ConsumedTopic::TakeTopic() {
   for (const auto& [number, leader] : topic.partitions) {
     if (config_.partition.value_or(number) != number || partitions_.contains(number)) continue;
     Partition& partition = partitions_.try_emplace(number, TopicPartition{config_.topic, number}).first->second;
-    partition.seek_to = is_another ? kEarliestTimestamp : config_.start;
-    if (config_.offset && !is_another) Seek(partition, *config_.offset);
+    partition.seek_to = was_recreated_ ? kEarliestTimestamp : config_.start;
+    if (config_.offset && !was_recreated_) Seek(partition, *config_.offset);
   }
   if (partitions_.empty() && config_.partition)
     return absl::NotFoundError(absl::StrCat("topic ", config_.topic, " has no partition ", *config_.partition,
@@ -140,7 +142,7 @@ asio::awaitable<void> ConsumedTopic::LookUpOffsets(Timestamp which) {
   const PartitionReader::Answers answers = co_await offsets_.ListOffsets(std::move(queries), which);
   for (const auto& [name, answer] : answers) {
     if (answer.ok()) Seek(partitions_.at(name.partition), answer->offset);
-    OnFailure(answer.status());
+    OnFailure(LeaderOf(name), answer.status());
   }
 }
 
@@ -154,8 +156,7 @@ void ConsumedTopic::Seek(Partition& partition, Offset offset) {
 }
 
 void ConsumedTopic::OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& /*memory*/) {
-  failing_since_ = std::nullopt;
-  failure_is_reported_ = false;
+  if (!outages_.empty()) outages_.erase(LeaderOf(cursor.partition()));
   const int32_t number = cursor.partition().partition;
   Offset next = cursor.offset();
   const absl::StatusOr<bool> wants_more = VisitRecords(
@@ -172,7 +173,7 @@ void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
   Partition& partition = partitions_.at(cursor.partition().partition);
   switch (event.kind) {
     case ReadEvent::Kind::kInterrupted:
-    case ReadEvent::Kind::kRefused: return OnFailure(event.why);
+    case ReadEvent::Kind::kRefused: return OnFailure(LeaderOf(cursor.partition()), event.why);
     case ReadEvent::Kind::kOutOfRange:
       if (event.log_start_offset > cursor.offset()) return Seek(partition, event.log_start_offset);
       cursor.Withdraw();
@@ -193,13 +194,19 @@ void ConsumedTopic::OnMetadataNeeded() {
   if (!std::exchange(needs_metadata_, true)) pause_.Interrupt();
 }
 
-void ConsumedTopic::OnFailure(const absl::Status& why) {
+BrokerId ConsumedTopic::LeaderOf(const TopicPartition& partition) const {
+  const std::optional<PartitionLeader> found = metadata_.LeaderOf(partition);
+  return found ? found->leader : kAnyBroker;
+}
+
+void ConsumedTopic::OnFailure(BrokerId leader, const absl::Status& why) {
   if (why.ok() || closed_) return;
-  if (!MayPass(why) && !absl::IsDataLoss(why)) return End(why);
+  if (!IsRetriable(why) && !absl::IsDataLoss(why)) return End(why);
   OnMetadataNeeded();
   const auto now = std::chrono::steady_clock::now();
-  if (!failing_since_) failing_since_ = now;
-  if (now - *failing_since_ >= kQuietFailure && !std::exchange(failure_is_reported_, true))
+  Outage& outage = outages_[leader];
+  if (!outage.since) outage.since = now;
+  if (now - *outage.since >= kQuietFailure && !std::exchange(outage.is_reported, true))
     sink_.trouble(absl::StrCat(why.message(), "; trying again"));
 }
 

@@ -55,6 +55,10 @@ class ConsumedTopic : private Consumer::Events {
   void Close();
 
  private:
+  struct Outage {
+    std::optional<std::chrono::steady_clock::time_point> since;
+    bool is_reported = false;
+  };
   struct Partition {
     explicit Partition(TopicPartition name) : cursor(std::move(name)) {}
     Cursor cursor;
@@ -72,7 +76,9 @@ class ConsumedTopic : private Consumer::Events {
   void OnMetadataNeeded() override;
   void OnHeldBack(const std::string& line) override { sink_.trouble(line); }
   void OnResponseEnd(size_t /*bytes*/) override { sink_.on_response_end(); }
-  void OnFailure(const absl::Status& why);  // ends the run, unless it may pass
+  BrokerId LeaderOf(const TopicPartition& partition) const;
+  // Ends the run, unless the error is retriable. `leader` is -1 for errors about the metadata.
+  void OnFailure(BrokerId leader, const absl::Status& why);
   void End(absl::Status result);
 
   asio::io_context& io_;
@@ -87,8 +93,8 @@ class ConsumedTopic : private Consumer::Events {
   PartitionReader offsets_;
   MissingTopics missing_;
   InterruptibleSleep pause_;
-  std::optional<std::chrono::steady_clock::time_point> failing_since_;
-  bool failure_is_reported_ = false, needs_metadata_ = false, closed_ = false;
+  std::map<BrokerId, Outage> outages_;  // by leader, so that one broker's records do not hide another's failure
+  bool was_recreated_ = false, needs_metadata_ = false, closed_ = false;
   absl::Status result_;
 };
 

@@ -13,7 +13,7 @@ std::optional<int64_t> BackupLagOf(const SourcePartition& partition) {
 }
 
 bool BackupHasFailed(const SourcePartition& partition) {
-  return !partition.trouble.ok() && !MayPass(partition.trouble);
+  return !partition.trouble.ok() && !IsRetriable(partition.trouble);
 }
 
 CopyCounts BackupCountsOf(const SourcePartitions& partitions, const BackupTotals& totals) {

@@ -79,7 +79,7 @@ asio::awaitable<absl::Status> ComparedCluster::Retry(const TopicPartition& parti
     SLIP_CO_RETURN_IF_ERROR(CheckTopicId(partition.topic));
     const absl::Status status = WithoutPartition(co_await attempt(), partition);
     if (status.ok() && retried) wait_until_ = {};  // the next trouble has all the time again
-    if (!MayPass(status)) co_return status;
+    if (!IsRetriable(status)) co_return status;
     const auto now = std::chrono::steady_clock::now();
     if (now > wait_until_ + kPatientAgainAfter) wait_until_ = now + kLeaderPatience;
     if (now > wait_until_) co_return status;

@@ -68,7 +68,7 @@ class RecordStream {
   std::deque<ReadRecord>& records() { return records_; }
   Offset start() const { return start_; }
   Offset end() const { return at_; }
-  int64_t held_back() const { return held_back_; }  // offsets behind an open transaction
+  int64_t held_back() const { return held_back_; }  // offsets after an open transaction
 
  private:
   ComparedCluster& cluster_;

@@ -38,6 +38,20 @@ TEST_F(PendingMomentsTest, RecordsOfALaterLeaderAreNotOfTheMoment) {
   EXPECT_TRUE(pending_.empty());
 }
 
+TEST_F(PendingMomentsTest, AMomentWithoutATopicCountsOnlyIfThatWasDeleted) {
+  const auto now = std::chrono::steady_clock::now();
+  for (const bool was_deleted : {false, true}) {
+    partition_->unlisted_since = now;
+    pending_.Add({.unlisted = {partition_}});
+    EXPECT_FALSE(pending_.TakeComplete(now + kUnknownUntilDeleted));
+    EXPECT_FALSE(pending_.empty());
+    partition_->unlisted_since = std::nullopt;
+    if (was_deleted) partition_->step = CopyStep::kGone;
+    EXPECT_EQ(pending_.TakeComplete(now).has_value(), was_deleted);
+    EXPECT_TRUE(pending_.empty());
+  }
+}
+
 TEST_F(PendingMomentsTest, ALowerEndDropsTheMomentsBefore) {
   Ask(100);
   Ask(90);
