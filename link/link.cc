@@ -167,6 +167,9 @@ asio::awaitable<void> Link::Refresh() {
   if (!has_source_ || !topics.ok() || is_handing_over()) co_return;
   AddPartitions(*topics);
   StopMissing();
+  const auto is_read = [this](const TopicPartition& name) { return partitions_.contains(name); };
+  if (const auto notice = leaderless_.Look(source_.metadata(), std::chrono::steady_clock::now(), is_read))
+    notice_(*notice);
   if (!std::exchange(patterns_are_checked_, true)) ReportMisses(source_.metadata(), config_, notice_).IgnoreError();
 }
 
@@ -221,6 +224,7 @@ asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
   } else if (absl::IsFailedPrecondition(compared)) {
     StopPartition(partition, MirrorState::kDiverged, compared);
   } else if (IsRetriable(compared) || absl::IsAborted(compared)) {
+    partition.copy.BecomeFindingPosition(compared);
     partition.search_at = std::chrono::steady_clock::now() + kSearchAgain;
   } else {
     StopPartition(partition, MirrorState::kFailed, compared);

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "fetcher/client/consumer.h"
+#include "fetcher/client/leaderless_watch.h"
 #include "fetcher/client/missing_topics.h"
 #include "fetcher/client/partition_reader.h"
 #include "fetcher/client/tombstone_watch.h"
@@ -149,6 +150,7 @@ class Link final : private Consumer::Events {
   std::optional<GroupSync> groups_;  // from FindSource on
   Consumer consumer_;
   MissingTopics missing_;
+  LeaderlessWatch leaderless_;
   TombstoneWatch tombstones_;
   LinkedLogWriter writer_;
   Partitions partitions_;

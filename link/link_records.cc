@@ -33,6 +33,8 @@ void Link::OnEvent(Cursor& cursor, const ReadEvent& event) {
   LinkedPartition& partition = *static_cast<LinkedPartition*>(cursor.owner);
   switch (event.kind) {
     case ReadEvent::Kind::kInterrupted:
+      if (absl::IsUnimplemented(event.why)) return StopPartition(partition, MirrorState::kFailed, event.why);
+      if (event.is_throttled) partition.heard_at = std::chrono::system_clock::now();
       partition.copy.fetch_refusal = event.why;
       partition.copy.ForgetSourceEnd();
       if (!cursor.is_fetched()) SearchAgain(partition, event.why);

@@ -120,6 +120,11 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   roster_.DetachDeletedCopies();
   control_.UseLeaders();
   SLIP_CO_RETURN_IF_ERROR(refreshed);
+  const auto is_read = [this](const TopicPartition& name) {
+    return partitions_.contains(name) && partitions_.at(name)->is_copied_here();
+  };
+  if (const auto notice = leaderless_.Look(clusters_.source(), std::chrono::steady_clock::now(), is_read))
+    notice_(*notice);
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
   co_await origins_.Look();
   MirroredTopics without_circles = selected;

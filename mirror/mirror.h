@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/client/leaderless_watch.h"
 #include "mirror/groups/group_sync.h"
 #include "mirror/partition_roster.h"
 #include "mirror/topics/mirror_maker_topics.h"
@@ -86,6 +87,7 @@ class Mirror {
   PartitionRoster roster_;
   MirrorMakerTopics mirror_maker_topics_;
   GroupSync groups_;
+  LeaderlessWatch leaderless_;
   InterruptibleSleep wake_, pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
   std::optional<uint64_t> last_group_pass_;  // the run ends when this pass is done

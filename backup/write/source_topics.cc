@@ -103,6 +103,13 @@ void SourceTopics::Close() {
 
 asio::awaitable<absl::Status> SourceTopics::Refresh(bool with_settings) {
   absl::Status refreshed = co_await cluster_.Refresh();
+  if (absl::IsFailedPrecondition(refreshed)) {  // another cluster responds
+    for (const auto& [name, partition] : partitions_) {
+      if (partition->cursor.is_fetched() || partition->trouble == refreshed) continue;
+      partition->NoteTrouble(refreshed);
+      partition->trouble_is_reported = false;
+    }
+  }
   if (!refreshed.ok() || closed_) co_return refreshed;
   RemoveVanished();
   LeaveOutUnreadable();

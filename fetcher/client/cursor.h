@@ -75,6 +75,7 @@ struct ReadEvent {
   absl::Status why = {};
   Offset log_start_offset = {};   // with kOutOfRange
   EpochEndOffset diverging = {};  // with kDiverged: the last common leader epoch, and where the leader's ends
+  bool is_throttled = false;      // with kInterrupted
 };
 
 }  // namespace slipstream

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
-constexpr int kRequestsBetweenDoubts = 4;
+constexpr int kRequestsBetweenDoubts = 5;
 
 // Returns true for errors of a whole response that only call for a new session, or for a pause.
 bool IsRoutine(KafkaError error) {
@@ -130,10 +130,8 @@ asio::awaitable<void> FetchChannel::WaitForRate() {
   }
 }
 
-void FetchChannel::NoteRequestTime() {
-  const TimePoint now = std::chrono::steady_clock::now();
-  const bool has_paused = now - std::exchange(requested_at_, now) > kTimeToReplaceTopic;
-  requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);
+void FetchChannel::DoubtAfterPause() {
+  const bool has_paused = std::chrono::steady_clock::now() - requested_at_ > kTimeToReplaceTopic;
   if (!has_paused || session_.built_with_topic_ids() || requests_since_doubt_ < kRequestsBetweenDoubts) return;
   requests_since_doubt_ = 0;
   DoubtAll();
@@ -141,7 +139,9 @@ void FetchChannel::NoteRequestTime() {
 
 asio::awaitable<absl::Status> FetchChannel::FetchOnce() {
   SLIP_CO_ASSIGN_OR_RETURN(const bool has_topic_ids, co_await connection_.broker().SupportsTopicIds());
-  NoteRequestTime();
+  DoubtAfterPause();
+  requested_at_ = std::chrono::steady_clock::now();
+  requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);
   const bool wants_ends = has_unchecked_;
   while (has_unchecked_ && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors(has_topic_ids));
   if (cursors_.empty()) co_return absl::OkStatus();
@@ -162,6 +162,7 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce() {
     co_return absl::UnavailableError(
         absl::StrCat("broker ", endpoint().ToString(), " responds ", KafkaErrorName(response.error_code)));
   }
+  DoubtAfterPause();  // the request may have reached a new topic
   std::vector<OffsetQuery> out_of_range = TakeResponse();
   if (out_of_range.empty() || closed_) co_return absl::OkStatus();
   co_return co_await ReportOutOfRange(std::move(out_of_range));
@@ -271,7 +272,9 @@ void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
     cursor.is_in_doubt_ = true;
     events_.OnMetadataNeeded();
   }
-  events_.OnEvent(cursor, {may_pass ? ReadEvent::Kind::kInterrupted : ReadEvent::Kind::kRefused, why});
+  events_.OnEvent(cursor, {.kind = may_pass ? ReadEvent::Kind::kInterrupted : ReadEvent::Kind::kRefused,
+                           .why = why,
+                           .is_throttled = error == KafkaError::kPolicyViolation});
 }
 
 void FetchChannel::ReportFailure(const absl::Status& why) {

@@ -39,7 +39,7 @@ class FetchChannel {
 
   asio::awaitable<void> WaitForRate();
   asio::awaitable<absl::Status> FetchOnce();
-  void NoteRequestTime();
+  void DoubtAfterPause();
   // Does for old brokers what newer ones do in each fetch: notices another topic, and lost records.
   asio::awaitable<absl::Status> CheckCursors(bool has_topic_ids);
   void TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer);

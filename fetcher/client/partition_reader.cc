@@ -221,6 +221,9 @@ asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(Topi
   // While a quota is used up, responses are empty, and the broker reads the next request only after a pause.
   do {
     SLIP_CO_RETURN_IF_ERROR(co_await (*leader)->Fetch(exchange, !topic_id.IsZero()));
+    const std::chrono::milliseconds pause(exchange.response.throttle_time_ms);
+    if (pause.count() > 0 && report_held_back_ && held_back_.Add(std::chrono::steady_clock::now(), pause))
+      report_held_back_(HeldBack::Line((*leader)->broker().endpoint().ToString(), "a quota"));
   } while (exchange.response.responses.empty() && exchange.response.throttle_time_ms > 0);
   if (exchange.response.error_code != KafkaError::kNone) co_return Refused(partition, exchange.response.error_code);
   for (const FetchableTopicResponse& answered : exchange.response.responses) {

@@ -3,12 +3,14 @@
 
 #include <absl/status/statusor.h>
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "fetcher/client/read_connection.h"
+#include "fetcher/lane/held_back.h"
 #include "log/topic_partition.h"
 #include "session/cluster_metadata.h"
 
@@ -26,6 +28,8 @@ class PartitionReader {
       : io_(io), config_(std::move(config)), metadata_(metadata), cluster_(std::move(cluster)), mode_(mode) {}
 
   const std::string& cluster() const { return cluster_; }
+  // Sets who gets a line for the user when a quota has held Read back for long.
+  void OnHeldBack(std::function<void(const std::string&)> report) { report_held_back_ = std::move(report); }
 
   // Returns the offset of the first record with this timestamp or a later one; nullopt: there is none.
   // kEarliestTimestamp and kLatestTimestamp give the partition's ends.
@@ -74,6 +78,8 @@ class PartitionReader {
   const std::string cluster_;
   const ReadMode mode_;
   std::map<BrokerId, std::shared_ptr<ReadConnection>> leaders_;
+  HeldBack held_back_;
+  std::function<void(const std::string&)> report_held_back_;
   bool closed_ = false;
 };
 

@@ -8,6 +8,15 @@
 #include "fetcher/follow/refresh_schedule.h"
 
 namespace slipstream {
+namespace {
+
+// If its last leader is gone, LeaderWatch reports that broker with all its partitions.
+bool IsNewlyLeaderless(PartitionCopy& copy, const ClusterMetadata& metadata) {
+  if (copy.assigned && !metadata.brokers.contains(copy.leader.leader)) return false;
+  return !std::exchange(copy.leaderless_reported, true);
+}
+
+}  // namespace
 
 AssignmentPlan AssignmentPlanner::Plan(const ClusterMetadata& metadata, TopicSelection& topics,
                                        const ReadReplicas& read_replicas, Clock::TimePoint now) {
@@ -21,7 +30,10 @@ AssignmentPlan AssignmentPlanner::Plan(const ClusterMetadata& metadata, TopicSel
       const std::optional<BrokerId> replica = read_replicas.For(assignment.partition, now);
       if (replica && metadata.brokers.contains(*replica)) assignment.leader.leader = *replica;
       const auto endpoint = metadata.brokers.find(assignment.leader.leader);
-      if (endpoint != metadata.brokers.end()) assignment.endpoint = endpoint->second;
+      if (endpoint != metadata.brokers.end())
+        assignment.endpoint = endpoint->second;
+      else if (IsNewlyLeaderless(copies_[assignment.partition], metadata))
+        plan.without_leader.push_back(assignment.partition);
       if (IsDue(assignment, plan, now)) plan.assignments.push_back(std::move(assignment));
     }
   }
@@ -33,9 +45,6 @@ bool AssignmentPlanner::IsDue(const Assignment& assignment, AssignmentPlan& plan
   // Without a leader, the fetcher that has the partition goes on trying the last one.
   if (assignment.endpoint.host.empty()) {
     plan.settled = false;
-    // If it is fetched already, LeaderWatch reports the lost leader with all its partitions.
-    if (!copy.assigned && !std::exchange(copy.leaderless_reported, true))
-      plan.without_leader.push_back(assignment.partition);
     return false;
   }
   if (std::exchange(copy.leaderless_reported, false)) plan.with_leader_again.push_back(assignment.partition);

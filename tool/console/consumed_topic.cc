@@ -100,6 +100,9 @@ asio::awaitable<absl::Status> ConsumedTopic::FindTopic() {
 
 asio::awaitable<absl::Status> ConsumedTopic::Refresh() {
   SLIP_CO_ASSIGN_OR_RETURN(metadata_, co_await cluster_.LookUp(topics_));
+  const auto is_read = [this](const TopicPartition& name) { return partitions_.contains(name.partition); };
+  if (const auto notice = leaderless_.Look(metadata_, std::chrono::steady_clock::now(), is_read))
+    sink_.trouble(notice->text);
   co_return TakeTopic();
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "fetcher/client/consumer.h"
+#include "fetcher/client/leaderless_watch.h"
 #include "fetcher/client/missing_topics.h"
 #include "fetcher/client/open_transaction.h"
 #include "fetcher/client/partition_reader.h"
@@ -92,6 +93,7 @@ class ConsumedTopic : private Consumer::Events {
   Consumer consumer_;
   PartitionReader offsets_;
   MissingTopics missing_;
+  LeaderlessWatch leaderless_;
   InterruptibleSleep pause_;
   std::map<BrokerId, Outage> outages_;  // by leader, so that one broker's records do not hide another's failure
   bool was_recreated_ = false, needs_metadata_ = false, closed_ = false;

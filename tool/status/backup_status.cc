@@ -9,7 +9,9 @@ namespace {
 
 std::optional<int64_t> BackupLagOf(const SourcePartition& partition) {
   if (partition.high_watermark < Offset{0}) return std::nullopt;
-  return std::max<int64_t>(partition.high_watermark - partition.tail.end, 0);
+  const int64_t lag = std::max<int64_t>(partition.high_watermark - partition.tail.end, 0);
+  if (lag == 0 && !partition.trouble.ok()) return std::nullopt;  // the source may have more by now
+  return lag;
 }
 
 bool BackupHasFailed(const SourcePartition& partition) {

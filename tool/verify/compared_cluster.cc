@@ -10,6 +10,7 @@
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
 #include "tool/exit_code.h"
+#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {
@@ -33,7 +34,9 @@ ComparedCluster::ComparedCluster(asio::io_context& io, std::vector<Endpoint> boo
     : mode_(mode),
       cluster_(io, std::move(bootstrap), config),
       reader_(io, config, cluster_.metadata(), std::move(name), mode),
-      pause_(io.get_executor()) {}
+      pause_(io.get_executor()) {
+  reader_.OnHeldBack([](const std::string& line) { PrintTrouble(line); });
+}
 
 asio::awaitable<absl::Status> ComparedCluster::Open() {
   const absl::Status found = co_await cluster_.Bootstrap();
