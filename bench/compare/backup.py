@@ -3,6 +3,8 @@
 A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 KB. The S3 server is S3Proxy, on the same cores and disk. In each
 round all contenders copy everything, one after the other; the table has the median of each. A round before the first warms the JVMs up. CPU time is
 user and system time of the contender per GB. Each backup of Slipstream's is restored, and compared with the leader's files.
+
+With --beside, only the backups of the two programs run, and none is restored.
 """
 
 import argparse
@@ -15,7 +17,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 
-from comparison import ROOT, build_program, report
+from comparison import ROOT, add_beside_argument, build_program, in_turns, note, report
 from follow import BATCHES, PARTITIONS, TOPIC, Contenders, Figures, fill_topic, measure_rounds, medians_of
 from harness import program
 from kafka_cluster import KafkaCluster
@@ -26,6 +28,7 @@ from s3_server import S3Server
 HEAD = ["program", "MB/s", "CPU-s/GB", "peak RSS MiB"]
 BUCKET = "bucket"
 LOCATION = f"s3://{BUCKET}/compare"
+TO_BUCKET, TO_DIRECTORY = "slipstream backup", "slipstream backup, to a directory"
 
 
 def empty_bucket(server: S3Server) -> None:
@@ -49,9 +52,9 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders, server:
     backup = [program(), "backup", "--bootstrap-server", broker, "--until", "caught-up", "--to"]
     restore = [program(), "restore", LOCATION, "--log-dir", contenders.copy]
     listed: dict[str, Callable[[], Figures]] = {
-        "slipstream backup": functools.partial(run_on_empty_bucket, *backup, LOCATION),
+        TO_BUCKET: functools.partial(run_on_empty_bucket, *backup, LOCATION),
         "slipstream restore": functools.partial(contenders.run, restore, contenders.check_copy),
-        "slipstream backup, to a directory": functools.partial(contenders.run, [*backup, contenders.copy]),
+        TO_DIRECTORY: functools.partial(contenders.run, [*backup, contenders.copy]),
         "slipstream follow": functools.partial(contenders.slipstream, program(), []),
     }
     for other in options.other:
@@ -60,13 +63,28 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders, server:
     return listed
 
 
+def measure_programs(options: argparse.Namespace, contenders: Contenders, server: S3Server) -> dict[str, list[Figures]]:
+    """Measures the backups of both programs in turns. A round before the first does not count."""
+    measured: dict[str, list[Figures]] = {}
+    for name in (TO_BUCKET, TO_DIRECTORY):
+        for whose in in_turns(options.beside, 1 + options.rounds):
+            figures = list_contenders(options, contenders, server)[name]()
+            note(f"{name}, {whose}, {figures.mb_per_second:.0f} MB/s")
+            measured.setdefault(f"{name}, {whose}", []).append(figures)
+    return {name: figures[1:] for name, figures in measured.items()}
+
+
 def compare(options: argparse.Namespace, directory: pathlib.Path, server: S3Server) -> list[list[str]]:
     cluster = KafkaCluster(directory / "kafka", 1)
     try:
         cluster.start()
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS)
         fill_topic(cluster, options.gb, options.batches)
-        medians = medians_of(measure_rounds(list_contenders(options, Contenders(cluster, directory), server), options.rounds))
+        contenders = Contenders(cluster, directory)
+        if options.beside:
+            medians = medians_of(measure_programs(options, contenders, server))
+        else:
+            medians = medians_of(measure_rounds(list_contenders(options, contenders, server), options.rounds))
     finally:
         cluster.close()
     return [[name, f"{each.mb_per_second:.0f}", f"{each.cpu_per_gb:.2f}", f"{each.rss_mib:.0f}"] for name, each in medians.items()]
@@ -78,6 +96,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--rounds", type=int, default=5, help="copies of each (default: 5)")
     parser.add_argument("--other", action="append", default=[], metavar="NAME=COMMAND",
                         help="another program that backs {topic} of {broker} up into {bucket} at {endpoint}; the keys are in its environment")
+    add_beside_argument(parser)
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes; takes three times --gb (default: %(default)s)")
 
 

@@ -5,6 +5,8 @@ are. Two Kafka 4.4 clusters. One topic has batches of 100 KB, the other batches 
 copies them into topics of its own, in turns with the others. The table shows the medians of the rate from the first byte at the target, or in
 a link's log, to the last byte at the target, and of the mirror's CPU time per GB over its whole life, the start of its JVM included.
 MirrorMaker 2 copies each topic only once: it takes as long as all rounds of the others.
+
+With --beside, only the mirrors and links of the two programs run.
 """
 
 import argparse
@@ -21,7 +23,7 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
-from comparison import ROOT, build_program, keep, note, process_cpu, report, settle
+from comparison import ROOT, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
 from follow import GB, PARTITIONS, peak_rss_mib
 from harness import program, write_config
 from kafka_cluster import KafkaCluster, wait_until
@@ -45,9 +47,9 @@ class Figures(NamedTuple):
 
 
 class Clusters:
-    def __init__(self, directory: pathlib.Path, link_dir: pathlib.Path) -> None:
+    def __init__(self, directory: pathlib.Path, link_dir: pathlib.Path, source_brokers: int) -> None:
         self.directory, self.link_dir = directory, link_dir
-        self.source = KafkaCluster(directory / "source", 2, QUICK_DELETION)  # the second broker has work only in measure_replica
+        self.source = KafkaCluster(directory / "source", source_brokers, QUICK_DELETION)  # a second broker has work only in measure_replica
         self.target = KafkaCluster(directory / "target", 1, QUICK_DELETION)
         self.link_ids = itertools.count(9)  # a link with an empty log dir is a new broker
 
@@ -202,6 +204,21 @@ def compare(clusters: Clusters, topic: str, names: list[str], rounds: int, warm_
             figures = copy(topic)
             note(f"{f'round {number}' if number > 0 else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
             measured[name] += [figures] if number > 0 else []
+    return medians_of(measured)
+
+
+def compare_programs(clusters: Clusters, topic: str, names: list[str], rounds: int, other: pathlib.Path) -> dict[str, Figures]:
+    """Returns the medians of both programs. One round warms the JVMs up: taking turns evens out the rest."""
+    measured: dict[str, list[Figures]] = {}
+    for name in names:
+        for whose in in_turns(other, 1 + rounds):
+            figures = measure(clusters, name, topic)
+            note(f"{name}, {whose}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
+            measured.setdefault(f"{name}, {whose}", []).append(figures)
+    return medians_of({name: figures[1:] for name, figures in measured.items()})
+
+
+def medians_of(measured: dict[str, list[Figures]]) -> dict[str, Figures]:
     return {name: Figures(*map(statistics.median, zip(*figures))) for name, figures in measured.items()}
 
 
@@ -210,6 +227,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--single-gb", type=float, default=1, help="data in batches of one record; 0: none (default: 1)")
     parser.add_argument("--rounds", type=int, default=5, help="copies by each (default: %(default)s)")
     parser.add_argument("--only", help="measure only mirrors whose name has this text")
+    add_beside_argument(parser)
     parser.add_argument("--link-dir", help="on a disk of its own, for the log dir of --mode link (default: as --dir)")
     parser.add_argument("--dir", default=tempfile.gettempdir(), help="where the data goes; takes twice as much (default: %(default)s)")
 
@@ -220,14 +238,19 @@ def main(options: argparse.Namespace) -> None:
     rows: list[list[str]] = []
     with (tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as directory,
           tempfile.TemporaryDirectory(prefix="slipstream-link-", dir=options.link_dir or directory) as link_dir):
-        clusters = Clusters(pathlib.Path(directory), pathlib.Path(link_dir))
+        clusters = Clusters(pathlib.Path(directory), pathlib.Path(link_dir), source_brokers=1 if options.beside else 2)
         try:
             clusters.start()
             gigabytes = {topic: size for topic, size in {"large": options.gb, "single": options.single_gb}.items() if size > 0}
             clusters.write(gigabytes)
             chosen = [name for name in MIRRORS if not options.only or options.only in name]
             for topic in gigabytes:
-                for name, median in compare(clusters, topic, chosen, options.rounds, 0 if rows else WARM_UP_ROUNDS).items():
+                if options.beside:
+                    ours = [name for name in chosen if name.startswith("slipstream")]
+                    medians = compare_programs(clusters, topic, ours, options.rounds, options.beside)
+                else:
+                    medians = compare(clusters, topic, chosen, options.rounds, 0 if rows else WARM_UP_ROUNDS)
+                for name, median in medians.items():
                     cpu, rss = ("-", "-") if name == REPLICATION else (f"{median.cpu_per_gb:.2f}", f"{median.rss_mib:.0f}")
                     keep(rows, [name, TOPICS[topic], f"{median.mb_per_second:.0f}", cpu, f"{median.broker_cpu_per_gb:.2f}", rss])
         finally:
