@@ -134,6 +134,7 @@ add_subdirectory(mirror)
 add_subdirectory(packaging)
 add_subdirectory(released)
 add_subdirectory(scripts)
+add_subdirectory(situations)
 add_subdirectory(suites)
 
 # tests/embed is a project of its own, which uses an installed Slipstream.

@@ -229,7 +229,7 @@ class KafkaCluster:
     In a property {controller} and {broker1} stand for their ports, {spare1} to {spare4} for free ones behind those of the brokers.
     `behind_proxies`: the brokers are reached through `proxies`, a TcpProxy each, which can cut connections."""
 
-    def __init__(self, directory, brokers=3, properties=(), java_options=(), behind_proxies=False):
+    def __init__(self, directory, brokers=3, properties=(), java_options=(), behind_proxies=False, version=None):
         self.directory = pathlib.Path(directory)
         self.brokers = brokers
         self.port = free_port_range(brokers + 5)
@@ -238,6 +238,7 @@ class KafkaCluster:
         self._properties = [word for p in properties for word in ("--property", p.format(**ports))]
         self._java_options = [word for option in java_options for word in ("--java-option", option)]
         self._driver_options = [option for option in java_options if option in SHORT_LIVED_JVM]
+        self._version = ("--version", version) if version else ()
         self._host = PROXY_HOST if behind_proxies else "127.0.0.1"
         self.proxies = []
         self._driver = None
@@ -251,7 +252,8 @@ class KafkaCluster:
                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         if self._host == PROXY_HOST:
             self.proxies = [TcpProxy(port, port, PROXY_HOST) for port in range(self.port + 1, self.port + self.brokers + 1)]
-        kafka_script("start", self.directory, self.port, self.brokers, "--advertise", self._host, *self._properties, *self._java_options)
+        kafka_script(*self._version, "start", self.directory, self.port, self.brokers, "--advertise", self._host,
+                     *self._properties, *self._java_options)
 
     def add_broker(self, *properties):
         """REQUIRES: at most three more than at the start."""

@@ -116,6 +116,7 @@ class ProgramTestCase(unittest.TestCase):
     """One directory a class, and the runs of the program in it. A subclass says in set_up_class() what all its tests need."""
 
     maxDiff = 2000
+    work: pathlib.Path
     work_parent = None  # where the directory is made; None: where temporary files go
 
     @classmethod

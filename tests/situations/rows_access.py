@@ -1,0 +1,91 @@
+"""What the source refuses or lacks. Rows 11, 12, 13 and 17."""
+
+from dataclasses import replace
+
+from messages import FETCH
+from rows_waiting import all_wait, interrupt
+from table import COLUMNS, HEALTHY, Cell, NotApplicable, only, row, slow
+from troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
+
+
+def use_password(scene, password):
+    scene.command.configure("security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", "sasl.username=reader", f"sasl.password={password}")
+
+
+@row(11, dict.fromkeys(COLUMNS, Cell("ends at once", says="it refuses", exit=6, ends=True, never="old-secret|refuses.*trying again")))
+def password_is_wrong_at_start(scene):
+    use_password(scene, "old-secret")
+    scene.apply(require_password("new-secret"))
+    scene.serve()
+
+
+@slow
+@row(11, all_wait("cannot renew the login's password", {"caught_up": 0}), verify=NotApplicable("it logs in only at its start"))
+def password_is_changed(scene):
+    use_password(scene, "old-secret")
+    scene.apply(require_password("old-secret"))
+    scene.copy()
+    scene.apply(require_password("new-secret"))
+    scene.source.reconnect()
+    scene.check()
+    use_password(scene, "new-secret")
+    scene.append("fg")
+
+
+FORBIDDEN = "TOPIC_AUTHORIZATION_FAILED"
+FAILS_AND_RESUMES = all_wait(FORBIDDEN, {"failed": 1, "reason": FORBIDDEN}) | {
+    "verify": Cell("ends", says=FORBIDDEN, exit=1, ends=True),
+    "consume": Cell("ends", says=FORBIDDEN, has="abcde", exit=1, ends=True),
+}
+
+
+@slow
+@row(12, FAILS_AND_RESUMES)
+def permission_to_read_is_revoked(scene):
+    interrupt(scene, refuse(TOPIC_AUTHORIZATION_FAILED, FETCH))
+
+
+@slow
+@row(12, FAILS_AND_RESUMES)
+def all_permissions_are_revoked(scene):
+    interrupt(scene, hide_topics(TOPIC_AUTHORIZATION_FAILED))
+
+
+@slow
+@row(12, only("it writes to no cluster as a client", mirror=FAILS_AND_RESUMES["mirror"]))
+def target_revokes_permission_to_write(scene):
+    scene.copy()
+    scene.command.target.proxy.rules = refuse_writes(TOPIC_AUTHORIZATION_FAILED)
+    scene.append("fg")
+    scene.check()
+    scene.command.target.proxy.rules = {}
+
+
+MISSPELLED = r"'ordres'.*did you mean 'orders'"
+WARNS = Cell("warns once, and copies the rest", says=MISSPELLED, status=HEALTHY, has="abcde", never=r"(?s)did you mean.*did you mean")
+
+
+@row(13, follow=WARNS, mirror=WARNS, link=WARNS, backup=WARNS,
+     verify=replace(WARNS, does="warns once, and compares the rest", status={}, has=None, ends=True),
+     consume=NotApplicable("it reads one topic"))
+def one_pattern_matches_nothing(scene):
+    scene.command.topics = "orders,ordres"
+    scene.serve()
+
+
+CANNOT_START = Cell("ends", says="did you mean 'orders'", exit=3, ends=True)
+
+
+@row(13, dict.fromkeys(COLUMNS, CANNOT_START))
+def pattern_cannot_match_any_name(scene):
+    scene.command.topics = "orders;"
+    scene.serve()
+    scene.start_until_caught_up()
+
+
+@row(17, dict.fromkeys(COLUMNS, Cell("ends, as doctor has said", says="Kafka 0.11", exit=3, ends=True)))
+def fetch_versions_are_too_old(scene):
+    scene.serve(release="0.10")
+    doctor = scene.workspace.start("doctor", "--bootstrap-server", scene.source.address)
+    assert scene.workspace.wait_for_end(doctor) == 3 and "Kafka 0.11" in doctor.output, str(doctor)
+    scene.start_until_caught_up()

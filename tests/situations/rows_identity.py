@@ -1,0 +1,176 @@
+"""Is the source still what was copied? Rows 1, 2, 6, 7 and 15."""
+
+from dataclasses import replace
+
+from messages import EPOCH_END
+from records import log
+from table import Cell, Entry, NotApplicable, all_continue, only, row, slow
+from troubles import CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, hide_topics, hold_high_watermark, refuse
+
+KEEPS_NOTHING = NotApplicable("it keeps nothing between two runs")
+CANNOT_COMPARE = NotApplicable("it has no copy to compare the source with")
+DIFFERENT = Cell("names the first difference", says=r"orders-0.*offset", exit=4, ends=True)
+
+# The new topic is longer than the copy, and has the same leader epoch. So no fetch fails because of its offset.
+NEW_TOPIC = log("stuvwxyz")
+RECREATED = {
+    "follow": Cell("stops the partition", says="created again", status={"state": "stopped_by_gap", "failed": 1}, has="abcde", exit=5),
+    "mirror": Cell("stops the partition", says="created again", status={"state": "diverged", "failed": 1}, has="abcde", exit=1),
+    "link": Cell("stops the partition", says="created again|other records", status={"state": "diverged", "failed": 1}, has="abcde"),
+    "backup": Cell("copies the new topic", says="created again", status={"failed": 0}, has="stuvwxyz"),
+    "verify": DIFFERENT,
+    "consume": Cell("reads the new topic from its start", says="created again", has="abcdestuvwxyz"),
+}
+RECREATED_WHILE_STOPPED: dict[str, Entry] = {
+    "link": RECREATED["link"],
+    "follow": replace(RECREATED["follow"], status={}, ends=True),
+    "mirror": replace(RECREATED["mirror"], status={}, ends=True),
+    "backup": replace(RECREATED["backup"], status={}, ends=True),
+    "verify": KEEPS_NOTHING,
+    "consume": KEEPS_NOTHING,
+}
+
+
+def recreate_while_stopped(scene, batches=NEW_TOPIC):
+    scene.stop()
+    scene.source.serve(batches, topic_id="second")
+    scene.start_until_caught_up()
+
+
+@row(1, RECREATED)
+def topic_is_recreated(scene):
+    scene.copy()
+    scene.source.serve(NEW_TOPIC, topic_id="second")
+
+
+@row(1, RECREATED, consume=CANNOT_COMPARE)
+def topic_without_id_is_recreated(scene):
+    scene.copy(release="2.4")
+    scene.source.serve(NEW_TOPIC, topic_id="second")
+
+
+@row(1, RECREATED_WHILE_STOPPED)
+def topic_is_recreated_between_runs(scene):
+    scene.copy()
+    recreate_while_stopped(scene)
+
+
+@row(1, RECREATED_WHILE_STOPPED)
+def topic_without_id_is_recreated_between_runs(scene):
+    scene.copy(release="2.4")
+    recreate_while_stopped(scene)
+
+
+AFTER_ELECTION = log("abc") + log("...wxyz", epoch=5)
+LOST = {
+    "follow": Cell("truncates the copy", says="truncated below the high watermark", status={"failed": 0}, has="abcwxyz"),
+    "mirror": Cell("stops the partition", says="lost", status={"state": "diverged", "failed": 1}, has="abcde", exit=1),
+    "link": Cell("stops the partition", says="lost|other records", status={"state": "diverged", "failed": 1}, has="abcde"),
+    "backup": Cell("continues with the new records", says="lost", status={"failed": 0}, has="abcwxyz"),
+    "verify": DIFFERENT,
+    "consume": Cell("goes back to where the logs diverge", says="lost", has="abcdewxyz"),
+}
+LOST_WITHOUT_EPOCHS: dict[str, Entry] = {**LOST, "follow": RECREATED["follow"], "consume": CANNOT_COMPARE}
+
+
+@row(2, LOST)
+def unclean_election(scene):
+    scene.copy()
+    scene.source.serve(AFTER_ELECTION)
+
+
+@row(2, LOST)
+def unclean_election_without_diverging_epoch(scene):
+    scene.copy(release="2.4")
+    scene.source.serve(AFTER_ELECTION)
+
+
+@row(2, LOST_WITHOUT_EPOCHS)
+def unclean_election_without_epoch_request(scene):
+    scene.copy(release="1.1")
+    scene.source.serve(AFTER_ELECTION)
+
+
+@row(2, LOST_WITHOUT_EPOCHS)
+def unclean_election_without_permission_for_epochs(scene):
+    scene.apply(refuse(CLUSTER_AUTHORIZATION_FAILED, EPOCH_END))
+    scene.copy(release="2.4")
+    scene.source.serve(AFTER_ELECTION)
+
+
+@row(2, all_continue("abcdefg"), verify=replace(DIFFERENT, says="A ends at 3, B ends at 5"))
+def high_watermark_of_new_leader_lags(scene):
+    scene.copy(release="1.1")
+    scene.apply_briefly(8, hold_high_watermark(3))
+    scene.append("fg")
+
+
+def upgrade(scene):
+    scene.copy(release="2.4")
+    scene.source.proxy.release = None
+    scene.source.reconnect()
+    scene.append("fg")
+
+
+@row(6, all_continue("abcdefg"))
+def upgrade_brings_topic_ids(scene):
+    upgrade(scene)
+
+
+@row(6, all_continue("abcdefg"), verify=KEEPS_NOTHING, consume=KEEPS_NOTHING)
+def upgrade_brings_topic_ids_between_runs(scene):
+    scene.copy(release="2.4")
+    scene.stop()
+    scene.source.proxy.release = None
+    scene.append("fg")
+    scene.start()
+
+
+@row(6, RECREATED_WHILE_STOPPED)
+def topic_is_recreated_during_upgrade(scene):
+    scene.copy(release="2.4")
+    scene.stop()
+    scene.source.proxy.release = None
+    recreate_while_stopped(scene)
+
+
+ONLY_IN_COPY = Cell("reports that only the copy has the topic", says="orders", exit=4, ends=True)
+
+
+@row(7, all_continue("abcdefg"), verify=NotApplicable("it lists the topics once, at its start"))
+def broker_knows_no_topics_yet(scene):
+    scene.copy()
+    scene.apply_briefly(8, hide_topics(UNKNOWN_TOPIC))
+    scene.append("fg")
+
+
+@slow
+@row(7,
+     follow=Cell("keeps the copy", says="deleted", has="abcde"),
+     mirror=Cell("keeps the copy", says="deleted", status={"state": "left_out"}, has="abcde"),
+     link=Cell("keeps the copy", says="deleted", has="abcde"),
+     backup=Cell("leaves the topic out of new restore points", says="deleted", status={"partitions": 0}),
+     verify=ONLY_IN_COPY,
+     consume=Cell("ends", says="deleted", has="abcde", exit=1, ends=True))
+def topic_stays_unknown(scene):
+    scene.copy()
+    scene.apply(hide_topics(UNKNOWN_TOPIC))
+
+
+WAITS_FOR_ITS_CLUSTER = Cell("copies nothing", says="belongs to cluster", status={"caught_up": 0}, has="abcde")
+
+
+@slow
+@row(15, follow=WAITS_FOR_ITS_CLUSTER, mirror=WAITS_FOR_ITS_CLUSTER, link=WAITS_FOR_ITS_CLUSTER, backup=WAITS_FOR_ITS_CLUSTER,
+     verify=NotApplicable("it compares any two clusters, and keeps no id between runs"),
+     consume=replace(WAITS_FOR_ITS_CLUSTER, status={}))
+def source_is_another_cluster(scene):
+    scene.copy()
+    scene.source.serve(log("abcdexyz"), cluster_id="other")  # only the cluster id tells
+
+
+@row(15, only("it writes to no cluster as a client", mirror=WAITS_FOR_ITS_CLUSTER))
+def target_is_another_cluster(scene):
+    scene.copy()
+    scene.command.target.serve(log("abcde"), cluster_id="other")
+    scene.append("fg")

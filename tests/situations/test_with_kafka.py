@@ -1,0 +1,91 @@
+"""The parts that need a JVM: the link's column of the table, and each command with real old releases."""
+
+import functools
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kafka"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+from clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
+from commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
+from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
+from kafka_wire import CREATE_TOPICS, WireClient, array, int8, int16, int32, request, string
+from program_runs import EXIT_DONE, wait_until
+from records import letters_in, log
+from runner import TableTestCase
+
+# Sessions outlast the pauses of a busy machine. But a link that starts again has to wait until its old one has expired.
+PROPERTIES = ("broker.session.timeout.ms=15000", "zookeeper.session.timeout.ms=300000", "log.cleaner.dedupe.buffer.size=2000000")
+TOPIC_ALREADY_EXISTS = 36
+
+
+def create_topic(controller):
+    """Returns True once the topic exists. Its only replica is on broker 1."""
+    topic = string(TOPIC) + int32(-1) + int16(-1) + array([int32(0) + array([int32(1)])]) + array([])
+    with WireClient(controller, PATIENCE_SECONDS) as client:
+        response = client.call(request(CREATE_TOPICS, 2, array([topic]) + int32(60_000) + int8(0)))
+    return response[8 + len(string(TOPIC)):][:2] in (int16(0), int16(TOPIC_ALREADY_EXISTS))
+
+
+class WithKafkaTest(TableTestCase):
+    @classmethod
+    def set_up_class(cls):
+        target = KafkaCluster(cls.work / "target", 1, PROPERTIES, SHORT_LIVED_JVM)
+        cls.addClassCleanup(target.close)
+        target.start()
+        cls.make_link = staticmethod(functools.partial(Link, controller=f"127.0.0.1:{target.port}"))
+
+    def test_link_does_what_its_cells_say(self):
+        self.check_columns({"link": self.make_link}, at_a_time=24)
+
+    def test_kafka_1_1(self):
+        self.check_release("1.1.1", brokers=1)
+
+    def test_kafka_2_4(self):
+        self.check_release("2.4.1", brokers=1)
+
+    def test_kafka_2_8(self):
+        self.check_release("2.8.2", brokers=2)
+
+    def check_release(self, version, brokers):
+        kafka = KafkaCluster(self.work / version, brokers, PROPERTIES, SHORT_LIVED_JVM, version=version)
+        self.addCleanup(kafka.close)
+        kafka.start()
+        wait_until(lambda: create_topic(kafka.address(1)), "the topic", PATIENCE_SECONDS)
+        wait_until(lambda: produce(kafka.address(1), "abcde") == 0, "a leader", PATIENCE_SECONDS)
+        wait_until(lambda: self.start("doctor", "--bootstrap-server", kafka.address(1), "--topic", TOPIC).wait(PATIENCE_SECONDS) == EXIT_DONE,
+                   lambda: f"the topic in the metadata: {self.runs[-1]}", PATIENCE_SECONDS, step=1)
+        with self.subTest("as a source"):
+            self.check_source(kafka)
+        with self.subTest("as a mirror's target"):
+            self.check_target(kafka)
+
+    def check_source(self, kafka):
+        """Each command copies the topic, and resumes after a restart."""
+        source = kafka.address(1)
+        makers = {"follow": Follow, "mirror": Mirror, "link": self.make_link, "backup": Backup, "consume": Consume}
+        commands = {name: make(self.enterContext(Workspace(kafka.directory / name)), source) for name, make in makers.items()}
+        self.copy_with(commands.values(), "abcde")
+        self.assertEqual(produce(source, "fg"), 0)
+        self.copy_with(commands.values(), "abcdefg")
+        for other_side in ([commands["follow"].directory], [f"kafka://{commands['mirror'].target.address}/{TOPIC}", "--records"]):
+            run = self.check(EXIT_DONE, "verify", f"kafka://{source}/{TOPIC}", *other_side)
+            self.assertRegex(run.stdout, " 7 records.*identical")
+
+    def copy_with(self, commands, letters):
+        for command, run in [(command, command.start(*command.until)) for command in commands]:
+            if not command.until:
+                command.workspace.wait_for(run, lambda: command.copied() == letters, f"a copy in {command.directory}")
+                run.process.terminate()
+            self.assertEqual(run.wait(PATIENCE_SECONDS), EXIT_DONE, str(run))
+            self.assertEqual(command.copied(), letters, str(run))
+
+    def check_target(self, kafka):
+        """Only the controller, broker 1, creates topics. The mirror gets the address of the last broker."""
+        source = Cluster(self.enterContext(Workspace(kafka.directory / "to-kafka")), "source")
+        source.serve(log("abc"))
+        for letters in ("de", "fg"):
+            source.append(letters)
+            self.check(EXIT_DONE, "mirror", "--source", source.address, "--target", kafka.address(kafka.brokers), "--topic", TOPIC,
+                       "--topic-prefix", "copy.", *UNTIL_CAUGHT_UP, seconds=PATIENCE_SECONDS)
+        self.assertEqual([letters_in(replica) for replica in kafka.directory.glob(f"data*/copy.{TOPIC}-0")], ["abcdefg"])
