@@ -3,8 +3,6 @@
 import contextlib
 import http.client
 import json
-import os
-import pathlib
 import shutil
 from collections.abc import Sequence
 from typing import Any
@@ -20,6 +18,7 @@ UNTIL_CAUGHT_UP = ("--until", "caught-up")
 class Command:
     until: Sequence[str] = UNTIL_CAUGHT_UP  # the flags that end a run, if it has such
     has_status = True
+    file_of_marks = "slipstream-key-marks"
 
     def __init__(self, workspace: Workspace, source: str) -> None:
         self.workspace, self.source = workspace, source
@@ -63,14 +62,10 @@ class Command:
     def partition_in_status(self) -> str:
         return f"{TOPIC}-0"
 
-    def has_stored(self, word: bytes) -> bool:
-        """Returns True if a small file of the copy has the word."""
-        for folder, _, names in os.walk(self.directory):
-            for path in (pathlib.Path(folder, name) for name in names):
-                with contextlib.suppress(OSError):  # renamed meanwhile, or a socket
-                    if "index" not in path.suffix and word in path.read_bytes():
-                        return True
-        return False
+    def stores_mark(self) -> bool:
+        """Returns True if the last stored word about the keys is that they are in doubt."""
+        path = self.directory / self.file_of_marks
+        return path.exists() and b" doubt" in path.read_bytes().rpartition(b"whole=")[2]
 
 
 class Follow(Command):
@@ -80,6 +75,8 @@ class Follow(Command):
 
 
 class Mirror(Command):
+    file_of_marks = "slipstream-group-offsets"  # of its target
+
     def __init__(self, workspace: Workspace, source: str) -> None:
         super().__init__(workspace, source)
         self.target = Cluster(workspace, "target")

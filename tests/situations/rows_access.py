@@ -1,10 +1,11 @@
 """What the source refuses or lacks. Rows 11, 12, 13 and 17."""
 
+import re
 from dataclasses import replace
 
 from messages import FETCH
 from rows_waiting import all_wait, interrupt
-from table import COLUMNS, HEALTHY, Cell, NotApplicable, only, row, slow
+from table import COLUMNS, HEALTHY, Cell, NotApplicable, all_continue, only, row, slow
 from troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
 
 
@@ -46,7 +47,7 @@ def permission_to_read_is_revoked(scene):
 
 
 @slow
-@row(12, FAILS_AND_RESUMES)
+@row(12, FAILS_AND_RESUMES, verify=Cell("reports the topic as missing", says="shows this client none", exit=4, ends=True))
 def all_permissions_are_revoked(scene):
     interrupt(scene, hide_topics(TOPIC_AUTHORIZATION_FAILED))
 
@@ -76,16 +77,28 @@ def one_pattern_matches_nothing(scene):
 CANNOT_START = Cell("ends", says="did you mean 'orders'", exit=3, ends=True)
 
 
-@row(13, dict.fromkeys(COLUMNS, CANNOT_START))
+@row(13, dict.fromkeys(COLUMNS, CANNOT_START),
+     link=Cell("says so, and waits for topics", says=CANNOT_START.says, status={"partitions": 0}),
+     consume=Cell("refuses the name", says="only letters, digits", exit=2, ends=True))
 def pattern_cannot_match_any_name(scene):
     scene.command.topics = "orders;"
     scene.serve()
     scene.start_until_caught_up()
 
 
+def ask_doctor(scene, exit_code, says):
+    doctor = scene.workspace.start("doctor", "--bootstrap-server", scene.source.address)
+    assert scene.workspace.wait_for_end(doctor) == exit_code and re.search(says, doctor.output), str(doctor)
+
+
+@row(17, all_continue("abcde"))
+def optional_request_is_missing(scene):
+    scene.serve(release="1.1")
+    ask_doctor(scene, 0, "lacks OffsetForLeaderEpoch.*follow, mirror, link and backup")
+
+
 @row(17, dict.fromkeys(COLUMNS, Cell("ends, as doctor has said", says="Kafka 0.11", exit=3, ends=True)))
 def fetch_versions_are_too_old(scene):
     scene.serve(release="0.10")
-    doctor = scene.workspace.start("doctor", "--bootstrap-server", scene.source.address)
-    assert scene.workspace.wait_for_end(doctor) == 3 and "Kafka 0.11" in doctor.output, str(doctor)
+    ask_doctor(scene, 3, "Kafka 0.11")
     scene.start_until_caught_up()

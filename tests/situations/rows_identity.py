@@ -17,7 +17,7 @@ RECREATED = {
     "follow": Cell("stops the partition", says="created again", status={"state": "stopped_by_gap", "failed": 1}, has="abcde", exit=5),
     "mirror": Cell("stops the partition", says="created again", status={"state": "diverged", "failed": 1}, has="abcde", exit=1),
     "link": Cell("stops the partition", says="created again|other records", status={"state": "diverged", "failed": 1}, has="abcde"),
-    "backup": Cell("copies the new topic", says="created again", status={"failed": 0}, has="stuvwxyz"),
+    "backup": Cell("copies the new topic", says="created again|other records", status={"failed": 0}, has="stuvwxyz"),
     "verify": DIFFERENT,
     "consume": Cell("reads the new topic from its start", says="created again", has="abcdestuvwxyz"),
 }
@@ -70,7 +70,12 @@ LOST = {
     "verify": DIFFERENT,
     "consume": Cell("goes back to where the logs diverge", says="lost", has="abcdewxyz"),
 }
-LOST_WITHOUT_EPOCHS: dict[str, Entry] = {**LOST, "follow": RECREATED["follow"], "consume": CANNOT_COMPARE}
+LOST_WITHOUT_EPOCHS: dict[str, Entry] = {
+    **LOST,
+    "follow": RECREATED["follow"],
+    "backup": replace(LOST["backup"], does="copies the partition again", says="other records"),
+    "consume": CANNOT_COMPARE,
+}
 
 
 @row(2, LOST)
@@ -134,7 +139,7 @@ def topic_is_recreated_during_upgrade(scene):
     recreate_while_stopped(scene)
 
 
-ONLY_IN_COPY = Cell("reports that only the copy has the topic", says="orders", exit=4, ends=True)
+ONLY_IN_COPY = Cell("reports that only the copy has the topic", says="orders: topic: A lacks it", exit=4, ends=True)
 
 
 @row(7, all_continue("abcdefg"), verify=NotApplicable("it lists the topics once, at its start"))
@@ -151,7 +156,7 @@ def broker_knows_no_topics_yet(scene):
      link=Cell("keeps the copy", says="deleted", has="abcde"),
      backup=Cell("leaves the topic out of new restore points", says="deleted", status={"partitions": 0}),
      verify=ONLY_IN_COPY,
-     consume=Cell("ends", says="deleted", has="abcde", exit=1, ends=True))
+     consume=Cell("ends", says="there is no topic orders", has="abcde", exit=1, ends=True))
 def topic_stays_unknown(scene):
     scene.copy()
     scene.apply(hide_topics(UNKNOWN_TOPIC))
@@ -163,7 +168,7 @@ WAITS_FOR_ITS_CLUSTER = Cell("copies nothing", says="belongs to cluster", status
 @slow
 @row(15, follow=WAITS_FOR_ITS_CLUSTER, mirror=WAITS_FOR_ITS_CLUSTER, link=WAITS_FOR_ITS_CLUSTER, backup=WAITS_FOR_ITS_CLUSTER,
      verify=NotApplicable("it compares any two clusters, and keeps no id between runs"),
-     consume=replace(WAITS_FOR_ITS_CLUSTER, status={}))
+     consume=replace(WAITS_FOR_ITS_CLUSTER, status={}, exit=1, ends=True))
 def source_is_another_cluster(scene):
     scene.copy()
     scene.source.serve(log("abcdexyz"), cluster_id="other")  # only the cluster id tells

@@ -38,7 +38,7 @@ def miss_a_tombstone(scene):
 
 
 @row(4, follow=IN_DOUBT, mirror=IN_DOUBT, link=IN_DOUBT,
-     backup=Cell("copies the partition again", says="again", status=HEALTHY, has="acdeg"),
+     backup=Cell("copies the partition again", says="tombstones|compact.*again", status=HEALTHY, has="acdeg"),
      verify=Cell("reports a difference", says="orders-0", exit=4, ends=True),
      consume=NotApplicable("it has no copy that could keep a deleted key"))
 def tombstone_is_compacted_unread(scene):
@@ -50,14 +50,14 @@ def tombstone_is_compacted_unread(scene):
 def mark_stays_until_keys_are_accepted(scene):
     miss_a_tombstone(scene)
     scene.wait_for_copy("abcdeg")
-    scene.wait_for(lambda: scene.command.has_stored(b" doubt"), "a stored mark")
+    scene.wait_for(scene.command.stores_mark, "a stored mark")
     scene.stop()
     scene.start()
     scene.wait_for_status({"keys_in_doubt": 1})
     scene.stop()
     scene.start("--accept-keys", "orders")
     scene.append("h")
-    scene.wait_for(lambda: not scene.command.has_stored(b" doubt"), "the removal of the stored mark")
+    scene.wait_for(lambda: not scene.command.stores_mark(), "the removal of the stored mark")
 
 
 @row(4, all_continue("acdeg"))

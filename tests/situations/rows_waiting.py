@@ -7,6 +7,7 @@ from table import FALSE_ALARM, Cell, all_continue, row, slow
 from troubles import (
     OFFSET_OUT_OF_RANGE,
     POLICY_VIOLATION,
+    act_as_replica,
     enforce_quota,
     for_requests,
     have_no_leader,
@@ -21,7 +22,7 @@ def serve_with_replica(scene, rules_of_leader, rules_of_replica):
     scene.command.configure("client.rack=near")
     scene.serve()
     replica = scene.workspace.start_proxy()
-    replica.rules = list_replica(replica.port) | rules_of_replica
+    replica.rules = act_as_replica(replica.port) | rules_of_replica
     replica.connect_to(scene.source.broker_port)
     scene.apply(list_replica(replica.port) | rules_of_leader)
 
@@ -51,7 +52,7 @@ def interrupt(scene, rules):
 
 
 @slow
-@row(10, all_wait("throttles.*quota", {"failed": 0}), verify=Cell("gives up", exit=1, ends=True))
+@row(10, all_wait("throttles.*quota", {"failed": 0}), verify=Cell("says so, and waits until SIGTERM", says="throttles.*quota", exit=1))
 def quota_lasts(scene):
     interrupt(scene, enforce_quota())
 

@@ -67,7 +67,7 @@ def slow(waiting: Row) -> Row:
 
 
 # Cells that many rows have.
-FALSE_ALARM = r"created again|deleted|lost records|: truncated|gap|corrupt|damaged|tombstones"
+FALSE_ALARM = r"created again|deleted|lost records|: truncated|\bgap\b|corrupt|damaged|tombstones"
 HEALTHY = {"failed": 0, "lag": 0, "lag_unknown": 0}
 IDENTICAL = Cell("compares all records", says=r" 5 records.*identical", ends=True)
 

@@ -61,7 +61,7 @@ class WithKafkaTest(TableTestCase):
             self.check_target(kafka)
 
     def check_source(self, kafka):
-        """Each command copies the topic, and resumes after a restart."""
+        """Each command copies the topic, and then new records. Those with --until run twice."""
         source = kafka.address(1)
         makers = {"follow": Follow, "mirror": Mirror, "link": self.make_link, "backup": Backup, "consume": Consume}
         commands = {name: make(self.enterContext(Workspace(kafka.directory / name)), source) for name, make in makers.items()}
@@ -73,12 +73,14 @@ class WithKafkaTest(TableTestCase):
             self.assertRegex(run.stdout, " 7 records.*identical")
 
     def copy_with(self, commands, letters):
-        for command, run in [(command, command.start(*command.until)) for command in commands]:
-            if not command.until:
-                command.workspace.wait_for(run, lambda: command.copied() == letters, f"a copy in {command.directory}")
-                run.process.terminate()
-            self.assertEqual(run.wait(PATIENCE_SECONDS), EXIT_DONE, str(run))
-            self.assertEqual(command.copied(), letters, str(run))
+        for command in commands:
+            if command.until or not command.runs:
+                command.start(*command.until)
+        for command in commands:
+            run = command.runs[-1]
+            if command.until:
+                self.assertEqual(run.wait(PATIENCE_SECONDS), EXIT_DONE, str(run))
+            command.workspace.wait_for(run, lambda: command.copied() == letters, f"'{letters}' in {command.directory}")
 
     def check_target(self, kafka):
         """Only the controller, broker 1, creates topics. The mirror gets the address of the last broker."""

@@ -107,6 +107,10 @@ def list_replica(port: int) -> Rules:
     return {METADATA: rule}
 
 
+def act_as_replica(port: int) -> Rules:
+    return list_replica(port) | refuse(NOT_LEADER, LIST_OFFSETS, EPOCH_END)
+
+
 def prefer_replica() -> Rules:
     redirect = change_partitions(FETCH, lambda _: {"read_replica": REPLICA, "records": b""})[FETCH]
     return {FETCH: lambda call: redirect(call) if call.request["rack"] else call.forward()}
@@ -127,6 +131,6 @@ def require_password(password: str) -> Rules:
 
 
 def limit_connects() -> Rules:
-    """Refuses the first login, and then each third one, as Amazon MSK does when they come too fast."""
+    """Refuses three of the first five logins, as Amazon MSK does when they come too fast."""
     numbers = itertools.count()
-    return check_logins(lambda _: None if next(numbers) % 3 else "[1]: Too many connects")
+    return check_logins(lambda _: "[1]: Too many connects" if next(numbers) in (0, 2, 4) else None)
