@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import re
 import shutil
 from collections.abc import Sequence
 from typing import Any
@@ -62,6 +63,9 @@ class Command:
     def partition_in_status(self) -> str:
         return f"{TOPIC}-0"
 
+    def has_stored_position(self) -> bool:
+        return True
+
     def stores_mark(self) -> bool:
         """Returns True if the last stored word about the keys is that they are in doubt."""
         path = self.directory / self.file_of_marks
@@ -89,6 +93,11 @@ class Mirror(Command):
 
     def copied(self) -> str | None:
         return letters_in(self.target.log_dir / f"{TOPIC}-0")
+
+    def has_stored_position(self) -> bool:
+        """A note has two topic ids, and then the offsets of source and target."""
+        note = rf"\S{{22}} \d+ {len(self.copied() or '')} "
+        return bool(re.search(note.encode(), (self.directory / self.file_of_marks).read_bytes()))
 
 
 class Link(Command):

@@ -30,7 +30,7 @@ def password_is_changed(scene):
     scene.source.reconnect()
     scene.check()
     use_password(scene, "new-secret")
-    scene.append("fg")
+    scene.resume()
 
 
 FORBIDDEN = "TOPIC_AUTHORIZATION_FAILED"
@@ -60,6 +60,7 @@ def target_revokes_permission_to_write(scene):
     scene.append("fg")
     scene.check()
     scene.command.target.proxy.rules = {}
+    scene.wait_for_copy("abcdefg")
 
 
 MISSPELLED = r"'ordres'.*did you mean 'orders'"

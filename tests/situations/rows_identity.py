@@ -163,10 +163,11 @@ def topic_stays_unknown(scene):
 
 
 WAITS_FOR_ITS_CLUSTER = Cell("copies nothing", says="belongs to cluster", status={"caught_up": 0}, has="abcde")
+MIRROR_FAILS = replace(WAITS_FOR_ITS_CLUSTER, says="belongs to cluster.*nothing is mirrored", status={"caught_up": 0, "failed": 1}, exit=1)
 
 
 @slow
-@row(15, follow=WAITS_FOR_ITS_CLUSTER, mirror=WAITS_FOR_ITS_CLUSTER, link=WAITS_FOR_ITS_CLUSTER, backup=WAITS_FOR_ITS_CLUSTER,
+@row(15, follow=WAITS_FOR_ITS_CLUSTER, mirror=MIRROR_FAILS, link=WAITS_FOR_ITS_CLUSTER, backup=WAITS_FOR_ITS_CLUSTER,
      verify=NotApplicable("it compares any two clusters, and keeps no id between runs"),
      consume=replace(WAITS_FOR_ITS_CLUSTER, status={}, exit=1, ends=True))
 def source_is_another_cluster(scene):
@@ -174,7 +175,7 @@ def source_is_another_cluster(scene):
     scene.source.serve(log("abcdexyz"), cluster_id="other")  # only the cluster id tells
 
 
-@row(15, only("it writes to no cluster as a client", mirror=WAITS_FOR_ITS_CLUSTER))
+@row(15, only("it writes to no cluster as a client", mirror=MIRROR_FAILS))
 def target_is_another_cluster(scene):
     scene.copy()
     scene.command.target.serve(log("abcde"), cluster_id="other")

@@ -43,22 +43,24 @@ def all_wait(says, status):
 
 
 def interrupt(scene, rules):
-    """Applies the rules until the command has reacted, then appends "fg"."""
+    """Applies the rules until the command has reacted."""
     scene.copy()
     scene.apply(rules)
     scene.check()
     scene.apply({})
-    scene.append("fg")
+    scene.resume()
 
 
 @slow
-@row(10, all_wait("throttles.*quota", {"failed": 0}), verify=Cell("says so, and waits until SIGTERM", says="throttles.*quota", exit=1))
+@row(10, all_wait("throttles.*quota", {"failed": 0}), verify=Cell("says so, and waits", says="throttles.*quota", ends=True))
 def quota_lasts(scene):
     interrupt(scene, enforce_quota())
 
 
 @slow
-@row(10, all_wait("POLICY_VIOLATION", {"failed": 0}), verify=Cell("gives up", says="POLICY_VIOLATION", exit=1, ends=True))
+@row(10, all_wait("POLICY_VIOLATION", {"failed": 0}),
+     link=all_wait("POLICY_VIOLATION", {"state": "leading"})["link"],  # without a good fetch, it soon counts the partition as failed
+     verify=Cell("gives up", says="POLICY_VIOLATION", exit=1, ends=True))
 def policy_violation_lasts(scene):
     interrupt(scene, refuse(POLICY_VIOLATION, FETCH))
 
@@ -92,7 +94,7 @@ def source_does_not_respond(scene):
     scene.source.proxy.connect_to(None)
     scene.check()
     scene.source.reconnect()
-    scene.append("fg")
+    scene.resume()
 
 
 @slow

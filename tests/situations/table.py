@@ -115,6 +115,7 @@ class Scene:
 
     def stop(self) -> None:
         if self.command.runs:
+            self.wait_for(self.command.has_stored_position, "a stored position")  # at SIGTERM it has only 2 seconds for that
             self.run.process.terminate()
             code = self.workspace.wait_for_end(self.run)
             assert code == 0, f"exit code {code} at SIGTERM"
@@ -157,8 +158,14 @@ class Scene:
         self.wait_for(lambda: re.search(self.cell.says, self.run.output), f"the output '{self.cell.says}'")
         if self.cell.status:
             self.wait_for_status(self.cell.status)
-        if self.cell.ends:
+        if self.cell.ends and self.cell.exit != 0:
             self.workspace.wait_for_end(self.run)
+
+    def resume(self) -> None:
+        """Appends "fg" after the situation has ended, and waits until the command has recovered."""
+        if not self.cell.ends:
+            self.append("fg")
+            self.wait_for_copy("abcdefg")
 
     def finish(self) -> None:
         """Checks the rest of the cell, after the story."""
