@@ -98,8 +98,12 @@ def optional_request_is_missing(scene):
     ask_doctor(scene, 0, "lacks OffsetForLeaderEpoch.*follow, mirror, link and backup")
 
 
-@row(17, dict.fromkeys(COLUMNS, Cell("ends, as doctor has said", says="Kafka 0.11", exit=3, ends=True)))
+TOO_OLD = "no common version of"
+WAITS_FOR_UPGRADE = Cell("names the request, and tries again", says=TOO_OLD, status={"caught_up": 0})
+GIVES_UP = Cell("names the request, and ends", says=TOO_OLD, exit=1, ends=True)
+
+
+@row(17, follow=WAITS_FOR_UPGRADE, mirror=WAITS_FOR_UPGRADE, link=WAITS_FOR_UPGRADE, backup=WAITS_FOR_UPGRADE, verify=GIVES_UP, consume=GIVES_UP)
 def fetch_versions_are_too_old(scene):
     scene.serve(release="0.10")
     ask_doctor(scene, 3, "Kafka 0.11")
-    scene.start_until_caught_up()
