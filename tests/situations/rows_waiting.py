@@ -58,9 +58,7 @@ def quota_lasts(scene):
 
 
 @slow
-@row(10, all_wait("POLICY_VIOLATION", {"failed": 0}),
-     link=all_wait("POLICY_VIOLATION", {"state": "leading"})["link"],  # without a good fetch, it soon counts the partition as failed
-     verify=Cell("gives up", says="POLICY_VIOLATION", exit=1, ends=True))
+@row(10, all_wait("POLICY_VIOLATION", {"failed": 0}), verify=Cell("gives up", says="POLICY_VIOLATION", exit=1, ends=True))
 def policy_violation_lasts(scene):
     interrupt(scene, refuse(POLICY_VIOLATION, FETCH))
 

@@ -13,7 +13,7 @@ import rows_waiting
 from clusters import Cluster, Workspace
 from commands import Command
 from program_runs import ProgramTestCase
-from table import Cell, KnownFault, Row, Scene
+from table import Cell, Row, Scene
 
 ROWS = [value for module in (rows_identity, rows_records, rows_waiting, rows_access) for value in vars(module).values() if isinstance(value, Row)]
 MakeCommand = Callable[[Workspace, str], Command]
@@ -30,12 +30,9 @@ class TableTestCase(ProgramTestCase):
             try:
                 results = {name: pool.submit(self.check_cell, name, row, cell, columns[column])
                            for name, row, column in cells if isinstance(cell := row.cells[column], Cell)}
-                for name, row, column in cells:
+                for name, result in results.items():
                     with self.subTest(name):
-                        if isinstance(fault := row.cells[column], KnownFault):
-                            self.skipTest(f"known fault: {fault.what}")
-                        if name in results:
-                            results[name].result()
+                        result.result()
             except KeyboardInterrupt:
                 Workspace.interrupted.set()
                 pool.shutdown(cancel_futures=True)

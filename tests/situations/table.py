@@ -32,15 +32,7 @@ class NotApplicable:
     why: str
 
 
-@dataclass(frozen=True)
-class KnownFault:
-    """The program does not do yet what `cell` says. The test reports the cell as skipped."""
-
-    what: str
-    cell: Cell
-
-
-Entry = Cell | NotApplicable | KnownFault
+Entry = Cell | NotApplicable
 Story = Callable[["Scene"], None]
 
 
