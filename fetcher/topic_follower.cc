@@ -221,7 +221,10 @@ asio::awaitable<void> TopicFollower::Follow() {
     }
     fetchers_.Tend();
     const std::chrono::nanoseconds pause = refreshes_.End(refreshed.ok(), ended);
-    reporter_.ReportIfAny(leaders_.OnMetadata(refreshes_.failures(), refreshed));
+    std::optional<FollowNotice> notice = leaders_.OnMetadata(refreshes_.failures(), refreshed);
+    if (notice && notice->severity == NoticeSeverity::kError)  // another cluster holds up every partition
+      for (const auto& [partition, copy] : copies_) notice->partitions.push_back(partition);
+    reporter_.ReportIfAny(notice);
     co_await Pause(pause);
     refreshes_.EndPause();
   }

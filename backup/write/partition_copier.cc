@@ -123,7 +123,7 @@ void PartitionCopier::Fork(SourcePartition& partition, EpochEndOffset diverging)
   reporter_.Report(partition.name,
                    {NoticeKind::kTruncation, NoticeSeverity::kWarning,
                     "the source has lost records, as after an unclean leader election",
-                    "the backup keeps them for the moments before"},
+                    "moments that were taken while the source had them keep them"},
                    DescribeOffsets(*fork, partition.tail.end), OffsetRange{*fork, partition.tail.end});
   spool_.BeforeJump(partition);
   ForkTail(partition.tail, *fork, spool_.NewBranch());

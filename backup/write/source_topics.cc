@@ -171,8 +171,9 @@ void SourceTopics::Remove(std::string topic, const std::string& why) {
   described_.erase(topic);
   ++changes_;
   if (!IsInternalTopic(topic))
-    reporter_.Report({.kind = NoticeKind::kPartition,
-                      .text = absl::StrCat("topic ", topic, " ", why, "; the moments before keep its records")});
+    reporter_.Report(
+        {.kind = NoticeKind::kPartition,
+         .text = absl::StrCat("topic ", topic, " ", why, "; moments that have the topic keep its records")});
 }
 
 void SourceTopics::LeaveOutUnreadable() {

@@ -49,6 +49,7 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
   };
   SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(flags.at, is_chosen));
   SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses, topics.ExplainMisses({{all.begin(), all.end()}, {}}));
+  if (all.empty() && !misses.empty()) misses = {"the source had no topics; choose an earlier moment with --at"};
   for (const int32_t number : flags.partitions)
     if (misses.empty() &&
         std::ranges::none_of(plan.source.topics, [&](const auto& topic) { return number < topic.second.partitions; }))

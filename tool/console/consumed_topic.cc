@@ -95,6 +95,7 @@ asio::awaitable<absl::Status> ConsumedTopic::FindTopic() {
     if (found.ok() || closed_ || absl::IsPermissionDenied(found) || std::chrono::steady_clock::now() > give_up_at)
       co_return found;
     co_await pause_.For(kLookAgain);
+    if (closed_) sink_.trouble(std::string(found.message()));  // a short --timeout-ms must not hide a misspelt topic
   }
 }
 
