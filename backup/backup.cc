@@ -179,7 +179,8 @@ void Backup::ReportTroubles() {
   for (const auto& [name, partition] : partitions()) {
     const absl::Status& trouble = partition->trouble;
     any_has_trouble |= !trouble.ok();
-    const bool is_due = !trouble.ok() && Steady::now() - partition->trouble_since >= kQuietTrouble;
+    const bool is_due = !trouble.ok() && Steady::now() - partition->trouble_since >= kQuietTrouble &&
+                        !partition->MayBeDeleted(Steady::now());
     if (is_due && !std::exchange(partition->trouble_is_reported, true))
       reporter_.Report(name,
                        {NoticeKind::kLeader, IsRetriable(trouble) ? NoticeSeverity::kWarning : NoticeSeverity::kError,
