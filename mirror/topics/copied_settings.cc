@@ -34,7 +34,6 @@ constexpr std::array<absl::string_view, 7> kNeverCopied = {"follower.replication
 constexpr std::array<absl::string_view, 3> kLimits = {"max.message.bytes", "message.timestamp.after.max.ms",
                                                       "message.timestamp.before.max.ms"};
 
-
 // DescribeConfigsResourceResult::config_source of values that were set with kafka-configs for the topic, for a broker
 // and for all brokers.
 constexpr int8_t kOfTopic = 1, kOfAllBrokers = 3;

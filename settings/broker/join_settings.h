@@ -37,7 +37,7 @@ struct JoinSettings {
 };
 
 std::string JoinPropertiesHelp();
-std::vector<SettingDescription> DescribeJoinSettings();  // for docs/reference/settings.md
+std::vector<SettingDescription> DescribeJoinSettings();                          // for docs/reference/settings.md
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const JoinFlags& flags);  // for `slipstream config`
 // kInvalidArgument names what is wrong, and where.
 absl::StatusOr<JoinSettings> ReadJoinSettings(const JoinFlags& flags);

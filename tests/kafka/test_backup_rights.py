@@ -33,7 +33,7 @@ class BackupRightsTest(KafkaTestCase):
     def test_a_topic_that_may_not_be_read_is_no_silent_gap(self):
         location, log_dir = self.work / "without a topic", self.work / "in part"
         run = self.back_up(EXIT_RUNTIME, location)
-        self.assertEqual(run.stderr.count("allow this client to READ the topic"), 1, str(run))
+        self.assertEqual(run.stderr.count("allow this client to READ topic secret"), 1, str(run))
         self.assertIn("lacks records of 1 partitions", run.stderr)
         self.assertRegex(self.check(EXIT_GAP, "restore", location, "--log-dir", log_dir).stderr, r"(?s)secret-0: .*--accept-gaps")
         self.check(EXIT_DONE, "restore", location, "--check", "--topic", "open")
