@@ -39,7 +39,7 @@ void CopyControl::Close() {
 }
 
 CopyControl::Controlled& CopyControl::Of(const MirroredPartition& partition) {
-  return partitions_.try_emplace(partition.source, Controlled{partition}).first->second;
+  return partitions_.try_emplace(partition.source, Controlled{.partition = partition}).first->second;
 }
 
 void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition lost) {
@@ -59,7 +59,7 @@ void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition los
 
 void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) {
   if (IsRetriable(position.status())) {
-    LookForPosition(partition, {position.status()});
+    LookForPosition(partition, {.why = position.status()});
     return clusters_.WantRefresh();  // there may be a new leader
   }
   if (!position.ok()) return StopPartition(partition, MirrorState::kFailed, position.status());
@@ -98,7 +98,7 @@ void CopyControl::OnNoted(MirroredPartition& partition) {
   if (pump_.is_drained()) return;
   if (!IsHeardByGroup()) {
     searches_.NoteFailure();
-    return LookForPosition(partition, {absl::UnavailableError("the group's coordinator does not respond")});
+    return LookForPosition(partition, {.why = absl::UnavailableError("the group's coordinator does not respond")});
   }
   pump_.Attach(partition, notes_.Find(partition)->producer);
   partition.BecomeRunning();

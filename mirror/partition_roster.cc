@@ -107,7 +107,7 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
     control_.LookForPosition(partition, {});
   } else if (partition.state() == MirrorState::kFailed &&
              std::chrono::system_clock::now() - partition.since() > config_.failed_partition_backoff) {
-    control_.LookForPosition(partition, {partition.reason()});
+    control_.LookForPosition(partition, {.why = partition.reason()});
   }
 }
 

@@ -28,7 +28,7 @@ PositionNotes::PositionNotes(asio::io_context& io, const MirrorConfig& config, M
       last_stores_(io) {}
 
 PositionNotes::Noted& PositionNotes::Of(MirroredPartition& partition) {
-  return partitions_.try_emplace(partition.source, Noted{partition}).first->second;
+  return partitions_.try_emplace(partition.source, Noted{.partition = partition}).first->second;
 }
 
 void PositionNotes::NoteAvailable(bool are_available) {

@@ -39,7 +39,7 @@ PositionSearches::PositionSearches(asio::io_context& io, PositionDecider& decide
       pause_(io.get_executor()) {}
 
 SearchedPartition& PositionSearches::Of(MirroredPartition& partition) {
-  return partitions_.try_emplace(partition.source, SearchedPartition{partition}).first->second;
+  return partitions_.try_emplace(partition.source, SearchedPartition{.partition = partition}).first->second;
 }
 
 void PositionSearches::KeepReason(MirroredPartition& partition, const LostPosition& lost) {

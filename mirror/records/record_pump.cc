@@ -45,7 +45,7 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, MirrorC
       pause_(io.get_executor()) {}
 
 void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& position) {
-  Flow& flow = flows_.try_emplace(partition.source, Flow{partition}).first->second;
+  Flow& flow = flows_.try_emplace(partition.source, Flow{.partition = partition}).first->second;
   // Counts the batches that did arrive. After a jump the position does not tell which ones.
   for (const Unconfirmed& batch : std::exchange(flow.in_doubt, {})) {
     if (position.is_jump || batch.source_next > position.source_next) break;
@@ -106,7 +106,7 @@ asio::awaitable<void> RecordPump::Run() {
     if (!IsFull()) continue;
     for (auto& [name, flow] : flows_)
       if (flow.partition.IsStuck())
-        owner_.LookForPosition(flow.partition, {BatchSender::LastFailure(*flow.partition.sender)});
+        owner_.LookForPosition(flow.partition, {.why = BatchSender::LastFailure(*flow.partition.sender)});
   }
   co_await consumer_.WaitForEnd();
 }
@@ -214,8 +214,8 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
   MirroredPartition& partition = flow.partition;
   if (base_offset.value >= 0 && base_offset != partition.target_end)
     return owner_.LookForPosition(
-        partition, {absl::AbortedError(absl::StrCat("the target appended a batch at offset ", base_offset.value,
-                                                    " instead of ", partition.target_end.value))});
+        partition, {.why = absl::AbortedError(absl::StrCat("the target appended a batch at offset ", base_offset.value,
+                                                           " instead of ", partition.target_end.value))});
   const Unconfirmed sent = std::move(flow.unconfirmed.front());
   flow.unconfirmed.pop_front();
   Offset target = partition.target_end;
@@ -245,7 +245,8 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
   const std::string text = absl::StrCat("the target responds ", KafkaErrorName(error), why.empty() ? "" : ": ", why);
   switch (error) {
     // A request of an earlier mirror arrived late, or two mirrors write to the partition.
-    case KafkaError::kOutOfOrderSequenceNumber: return owner_.LookForPosition(partition, {absl::AbortedError(text)});
+    case KafkaError::kOutOfOrderSequenceNumber:
+      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
     case KafkaError::kInvalidProducerEpoch:
       return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .is_fenced = true});
     case KafkaError::kUnknownProducerId:  // from brokers before Kafka 2.5, once its records have expired
@@ -256,7 +257,7 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
       if (const size_t refused = flow.unconfirmed.empty() ? 0 : flow.unconfirmed.front().bytes;
           refused <= flow.limits.joined_bytes_max && flow.limits.joined_bytes_max > 0) {
         flow.limits.joined_bytes_max = refused > kJoinedBytesNext ? kJoinedBytesNext : 0;
-        return owner_.LookForPosition(partition, {absl::ResourceExhaustedError(text)});
+        return owner_.LookForPosition(partition, {.why = absl::ResourceExhaustedError(text)});
       }
       flow.limits.joined_bytes_max = kJoinedBytesMax;
       return owner_.StopPartition(
@@ -272,7 +273,7 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
         Warn(partition,
              absl::StrCat(
                  text, "; records without a key are left out, because the cleaner of a compacted topic removes them"));
-      return owner_.LookForPosition(partition, {absl::AbortedError(text)});
+      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
     case KafkaError::kInvalidTimestamp:
       return owner_.StopPartition(
           partition, MirrorState::kFailed,
@@ -286,7 +287,7 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
               absl::StrCat(text, "; allow the mirror's user to WRITE to topic ", partition.target.topic, " there")));
     default:
       // The target may have the batch, and have forgotten who wrote it: see section 3 of the README.
-      if (IsRetriable(error)) return owner_.LookForPosition(partition, {absl::UnavailableError(text)});
+      if (IsRetriable(error)) return owner_.LookForPosition(partition, {.why = absl::UnavailableError(text)});
   }
   owner_.StopPartition(partition, MirrorState::kFailed, absl::FailedPreconditionError(text));
 }

@@ -7,7 +7,10 @@ namespace slipstream {
 namespace {
 
 TEST(DivideAmongRequests, NoRequestCreatesMoreThanAThousand) {
-  const std::vector<CreatableTopic> topics = {{"a", 600}, {"b", 300}, {"c", 200}, {"d", 5000}};
+  const std::vector<CreatableTopic> topics = {{.name = "a", .num_partitions = 600},
+                                              {.name = "b", .num_partitions = 300},
+                                              {.name = "c", .num_partitions = 200},
+                                              {.name = "d", .num_partitions = 5000}};
   std::vector<std::string> requests;
   for (const std::vector<CreatableTopic>& request : DivideAmongRequests(topics)) {
     requests.emplace_back();
