@@ -94,6 +94,26 @@ MirrorPosition AtNote(const PositionNote& note) {
           .producer = note.producer};
 }
 
+// Returns up to where the source's batches prove that it has the history that the note knows: to its last batch of a
+// noted leader epoch. For sources that do not tell where epochs end. Stops reading once the result reaches `enough`.
+asio::awaitable<absl::StatusOr<Offset>> ReadToEndOfNotedEpochs(PartitionReader& source, TopicPartition partition,
+                                                               const PositionNote& note, Offset start, Offset enough) {
+  const LeaderEpoch newest = std::max(note.last_epoch, note.read_epoch);
+  if (newest < LeaderEpoch{0}) co_return start;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset log_start, co_await source.StartOf(partition));
+  CommittedBatches batches(source, std::move(partition), std::max(start, log_start));
+  Offset proved = start;
+  while (proved < enough) {
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
+    if (batch == nullptr) break;
+    const LeaderEpoch epoch = batch->view.partition_leader_epoch();
+    if (epoch > newest) break;
+    if (epoch >= LeaderEpoch{0} && (epoch == note.last_epoch || epoch == note.read_epoch))
+      proved = batch->view.next_offset();
+  }
+  co_return proved;
+}
+
 }  // namespace
 
 CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next) {
@@ -149,7 +169,6 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
     else
       place.next = batch.next_offset();
     place.last_epoch = batch.partition_leader_epoch();
-    place.epoch_ends[place.last_epoch] = place.next;
   }
   co_return place;
 }
@@ -223,6 +242,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
   const absl::StatusOr<Offset> source_end = co_await source.EndOf(from, counted_from.source + since.count);
   if (!source_end.ok()) co_return source_end.status();
   Offset alike_to = counted_from.source;  // if the source has lost records that were copied
+  bool tells_epoch_ends = false;
   if (since.count > 0 && note.last_epoch >= LeaderEpoch{0}) {
     const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.last_epoch);
     if (!end.ok()) co_return end.status();
@@ -231,11 +251,13 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
       position.source_next = (*end)->end_offset;
       co_return position;
     }
+    tells_epoch_ends = end->has_value();
     if (*end) alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
   }
   if (since.count > 0 && note.read_epoch > note.last_epoch) {
     const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await source.EndOfEpoch(from, note.read_epoch);
     if (!end.ok()) co_return end.status();
+    tells_epoch_ends = end->has_value();
     if (*end && (*end)->leader_epoch == note.read_epoch)
       alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
   }
@@ -247,15 +269,14 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
       co_return position;
     }
     if (!place.ok()) co_return place.status();
+    if (!tells_epoch_ends && !place->is_exact) {
+      SLIP_CO_ASSIGN_OR_RETURN(alike_to, co_await ReadToEndOfNotedEpochs(source, from, note, alike_to, place->next));
+    }
     position.source_next = place->next;
     position.last_epoch = place->last_epoch;
     position.is_jump = position.is_jump || !place->is_exact;
     position.breaks_pairs = position.breaks_pairs || !place->is_exact;
     position.may_double = place->is_expired;
-    // An old source does not tell where its epochs end, but its batches do.
-    for (const auto& [epoch, end] : place->epoch_ends)
-      if (epoch >= LeaderEpoch{0} && (epoch == note.last_epoch || epoch == note.read_epoch))
-        alike_to = std::max(alike_to, end);
     // A later election may have replaced copied records. The replacements must not count as copied.
     if (place->next > alike_to && !place->is_exact) {
       // Where the place is not exact, equal records prove nothing. So what the last epoch lacks is copied again.

@@ -4,7 +4,6 @@
 
 #include <absl/status/statusor.h>
 
-#include <map>
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
@@ -44,7 +43,6 @@ struct CountedPlace {
   LeaderEpoch last_epoch;   // of the batch before it; -1: unknown
   bool is_exact = true;     // false: records are missing there by now; the place may be too early, but not too late
   bool is_expired = false;  // they were at the log's start, so that no later ones replace them
-  std::map<LeaderEpoch, Offset> epoch_ends = {};  // of the batches that were counted
 };
 // Counts `count` records from `start` on that a mirror copies. Missing ones count too. kOutOfRange: the source has
 // fewer.

@@ -45,6 +45,10 @@ size_t CopyCheck::SourceOf(const ModelRecord& copy) const {
 
 void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
   SLIP_CHECK_EQ(appended.base_offset.value, static_cast<int64_t>(copies_.size()));
+  // A dead mirror's late batch continues its own records, whatever a later mirror has noted for another epoch.
+  const std::pair<int64_t, int16_t> producer(RecordBatchView(batch).producer_id(),
+                                             RecordBatchView(batch).producer_epoch());
+  if (std::exchange(last_producer_, producer) == producer) next_ = after_last_batch_;
   for (const ModelRecord& copy : RecordsOf(batch)) {
     const size_t source = SourceOf(copy);
     const auto at = static_cast<int64_t>(copies_.size());
@@ -63,7 +67,7 @@ void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
     for (size_t skipped = next_; skipped < source; ++skipped)
       if (IsMissing(written_[skipped]))
         trace_.Report("ALL", absl::StrCat(of, ", but ", written_[skipped].record.offset.value, " was skipped"));
-    next_ = source + 1;
+    after_last_batch_ = next_ = source + 1;
   }
 }
 

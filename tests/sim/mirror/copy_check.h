@@ -61,6 +61,8 @@ class CopyCheck {
   sim::Trace& trace_;
   const std::string name_;
   const bool rows_repeat_;
+  std::pair<int64_t, int16_t> last_producer_;  // id and epoch of the target's last batch
+  size_t after_last_batch_ = 0;                // next_, without the notes since that batch
   std::vector<Written> written_;
   std::map<Offset, size_t> by_offset_;
   std::vector<size_t> copies_;  // by their offsets: of which record
