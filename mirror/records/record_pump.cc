@@ -245,8 +245,11 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
   const std::string text = absl::StrCat("the target responds ", KafkaErrorName(error), why.empty() ? "" : ": ", why);
   switch (error) {
     // A request of an earlier mirror arrived late, or two mirrors write to the partition.
-    case KafkaError::kOutOfOrderSequenceNumber:
-      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
+    case KafkaError::kOutOfOrderSequenceNumber: {
+      // Twice at one offset: the target remembers this epoch from records that have expired.
+      const bool is_again = std::exchange(flow.out_of_order_at, partition.target_end) == partition.target_end;
+      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .must_jump = is_again});
+    }
     case KafkaError::kInvalidProducerEpoch:
       return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .is_fenced = true});
     case KafkaError::kUnknownProducerId:  // from brokers before Kafka 2.5, once its records have expired

@@ -70,6 +70,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     std::vector<OutgoingRecords> waiting;  // sent together, once fewer are unconfirmed
     OutgoingLimits limits;                 // narrower once the target has refused a batch
     Offset keyless_to;                     // the target has refused records without a key below this source offset
+    Offset out_of_order_at;                // the target's end when it last refused a sequence number
     LeaderEpoch allowed_epoch;             // by MaySendEpoch
     bool awaits_note = false;
     bool MayBeFetched() const { return partition.state() == MirrorState::kRunning && !awaits_note; }
