@@ -144,7 +144,7 @@ bool CopyControl::StopCircle(MirroredPartition& partition) {
         partition, MirrorState::kDiverged,
         absl::FailedPreconditionError(
             "its records come from the target through other mirrors, and would go round in a circle; leave the "
-            "topic out of one mirror, or stop the others: about two minutes later this one goes on"));
+            "topic out of one mirror, or stop the others: this mirror resumes about two minutes later"));
   } else {
     Detach(partition);
     partition.BecomeFindingPosition(absl::UnavailableError(

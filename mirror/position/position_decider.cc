@@ -158,7 +158,7 @@ std::string PositionDecider::DescribeQuestionOf(const MirroredPartition& partiti
   std::string text = DescribeQuestion(position, partition.source, partition.target, clusters_.target());
   if (failback_.lacks_notes())
     text +=
-        "; if this is the way back after a failover, first allow the mirror's user to DESCRIBE groups that begin "
+        "; if this is a failback, first allow the mirror's user to DESCRIBE groups that begin "
         "with slipstream-mirror- in the source, and start again";
   return text;
 }
