@@ -31,6 +31,7 @@ class FollowerFixture : public LeaderTest {
     // Only what the test does may end a wait.
     follow_.client.socket_connection_setup_timeout = follow_.client.request_timeout = std::chrono::hours(1);
     follow_.topics = {"t"};
+    log_config_.retention_ms = std::chrono::milliseconds(-1);  // the records are of the year 1970
   }
   ~FollowerFixture() override {
     if (follower_ != nullptr && !ended_) StopFollowing();
