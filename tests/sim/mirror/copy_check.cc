@@ -100,7 +100,9 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
   const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
   const auto later = std::next(producer);
   const bool is_new = is_unknown && (later == producers_.end() || later->first != producer->first);
-  if (!is_new || note.next.source >= copied_to()) return;
+  // The same holds once a newer producer id has written. Such a note permits no duplicate.
+  const bool is_outdated = is_late && note.producer.producer_id < last_producer_.first;
+  if (!is_new || is_outdated || note.next.source >= copied_to()) return;
   const auto next =
       std::ranges::find_if(written_, [&](const Written& written) { return written.record.offset >= note.next.source; });
   const int64_t doubled = std::count_if(next, written_.begin() + static_cast<ptrdiff_t>(next_),
