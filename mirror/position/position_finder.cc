@@ -193,7 +193,8 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
                                                          std::optional<Offset> lowest) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
-  if (lowest) lowest = std::max(*lowest, target_start);
+  const bool may_be_deleted = lowest && *lowest < target_start;  // the place, at the target
+  if (may_be_deleted) lowest = target_start;
   // Before the source is read: records that come later are new to the consumer.
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.EndOf(to));
   if (target_start == target_end) co_return target_end;  // the copy begins later, or its records have expired
@@ -202,7 +203,7 @@ asio::awaitable<absl::StatusOr<Offset>> FindTargetOffset(PartitionReader& source
   // Rows may repeat. The first place that has them is not too late only if none was removed from the place itself, or
   // if the target begins with them.
   const auto must_have = [&](const Search& search, size_t records) {
-    if (has_holes || search.has_holes || search.after_row.empty()) return false;
+    if (may_be_deleted || has_holes || search.has_holes || search.after_row.empty()) return false;
     const auto count = static_cast<int64_t>(records);
     const bool is_at_beginning = target_start == Offset{0} && search.after_row.front() == Offset{count};
     return is_at_beginning || *lowest + -count >= target_start;
