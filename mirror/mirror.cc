@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "mirror/topics/kept_names.h"
 
 namespace slipstream {
 namespace {
@@ -48,8 +49,15 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
 
 Mirror::~Mirror() = default;
 
-asio::awaitable<absl::Status> Mirror::Begin() {
+asio::awaitable<absl::Status> Mirror::FindClusters() {
   SLIP_CO_RETURN_IF_ERROR(co_await clusters_.Find());
+  if (const std::optional<std::string> kept = KeepNamesOfCopies(clusters_.source(), clusters_.target(), config_))
+    notice_({.severity = NoticeSeverity::kWarning, .text = *kept});
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> Mirror::Begin() {
+  SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
   for (;;) {
     const absl::Status given = co_await control_.notes().GetProducerId(BrokerId());
     if (!absl::IsAborted(given) || is_ending()) co_return given;
@@ -193,7 +201,7 @@ void Mirror::Close() {
 }
 
 asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan() {
-  SLIP_CO_RETURN_IF_ERROR(co_await clusters_.Find());
+  SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics topics, SelectTopics(clusters_.source(), config_));
   SLIP_CO_RETURN_IF_ERROR(CheckPatterns(topics));
   if (topics.empty()) notice_({.severity = NoticeSeverity::kWarning, .text = why_no_topics_});

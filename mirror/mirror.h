@@ -64,6 +64,8 @@ class Mirror {
     kClosed,
   };
 
+  // Finds both clusters, and decides the names of the copies.
+  asio::awaitable<absl::Status> FindClusters();
   asio::awaitable<absl::Status> Begin();
   asio::awaitable<absl::Status> RefreshUntilEnd(bool until_caught_up);
   asio::awaitable<absl::Status> Refresh();

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,11 @@ struct MirrorMakerCompatibility {
   bool heartbeats = false;
 };
 
+// What a mirror calls its topics at the target.
+struct CopyNames {
+  std::string topic_prefix, checkpoint_topic;
+};
+
 struct MirrorConfig {
   MirroredCluster source, target;
   TopicPatterns topics, exclude;
@@ -47,6 +53,8 @@ struct MirrorConfig {
   std::string group_id;      // mirrors that have the same one share the partitions
   bool may_share = false;    // without a group_id: with others between the same clusters, if the target allows it
   std::string topic_prefix;  // of the target's topics
+  // Set if source.cluster.alias changes the names. Earlier releases ignored it, so copies with these may exist.
+  std::optional<CopyNames> names_without_alias = std::nullopt;
   MirrorGapPolicy gap_policy = MirrorGapPolicy::kStop;
   TopicPatterns accepted_keys;  // topics whose copies may keep keys that the source has deleted
   std::vector<StartAt> start_at;

@@ -51,7 +51,7 @@ class KeyMarkGroup final : public KeyMarkStore {
   static constexpr char kGroup[] = "slipstream-mirror-state";
   static constexpr size_t kMarksPerRequest = 1'000;  // the coordinator writes a request as one batch
 
-  const std::string prefix_;
+  const std::string& prefix_;  // KeepNamesOfCopies may change it at the start
   Admin target_;
 };
 

@@ -297,7 +297,7 @@ class FlowReader {
     SLIP_RETURN_IF_ERROR(ReadSettingsOfTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadStart(written, config));
     const CopyNames names = NamesOfCopies(written, written.source_alias);
-    if (written.source_alias != from) flow.names_without_alias = NamesOfCopies(written, from);
+    if (written.source_alias != from) config.names_without_alias = NamesOfCopies(written, from);
     config.topic_prefix = names.topic_prefix;
     config.mirror_maker.checkpoint_topic = names.checkpoint_topic;
     config.mirror_maker.source = written.source_alias.empty() ? from : written.source_alias;

@@ -4,7 +4,6 @@
 #include <absl/status/statusor.h>
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,19 +12,12 @@
 
 namespace slipstream {
 
-// What a flow calls its topics at the target.
-struct CopyNames {
-  std::string topic_prefix, checkpoint_topic;
-};
-
 // One direction between two clusters, as in "east->west.enabled = true".
 struct MirrorFlow {
   std::string name;  // "east->west"
   MirrorConfig config;
   // Hashes of the values of the flow's settings and its clusters'. They show what changed without keeping passwords.
   std::map<std::string, size_t> fingerprints;
-  // Set if source.cluster.alias changes the names. Earlier releases ignored it, so copies with these may exist.
-  std::optional<CopyNames> names_without_alias = std::nullopt;
 };
 
 struct MirrorFlows {

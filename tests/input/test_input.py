@@ -48,6 +48,21 @@ class InputTest(ProgramTestCase):
         kept = mirror("source.cluster.alias=north")
         self.assertIn("copies keep their names without source.cluster.alias, because the target has a.orders", kept)
         self.assertNotIn("north.orders", kept)
+        for command in ("doctor",), ("mirror", "--dry-run"):
+            self.assertIn("because the target has a.orders", self.check(EXIT_DONE, *command, "--config", self.work / "flow").output)
+
+    def test_a_flow_with_an_alias_waits_while_the_others_copy(self):
+        late = f"127.0.0.1:{free_port_range(1)}"
+        config = self.write("flows", "clusters=a,b,c", f"a.bootstrap.servers={self.source}", f"b.bootstrap.servers={self.lead('early')}",
+                            f"c.bootstrap.servers={late}", "a->b.enabled=true", "a->c.enabled=true", "a->c.source.cluster.alias=east")
+        mirror = self.start("mirror", "--config", config)
+        mirror.wait_for_output("created topic a.orders")
+        self.start("lead", "--log-dir", self.work / "late", "--listen", late)
+        mirror.wait_for_output("created topic east.orders")
+
+    def test_join_warns_of_a_lag_time_of_zero(self):
+        config = self.write("lag", "replica.lag.time.max.ms=0")
+        self.assert_one_line(EXIT_DONE, ["replica.lag.time.max.ms", "1ms"], "config", "join", "--config", config)
 
     def test_a_line_that_is_too_long_is_skipped(self):
         address = self.lead("lines", "--auto-create")

@@ -18,7 +18,6 @@
 #include "tool/doctor/system_checks.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
-#include "tool/mirror/kept_names.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
@@ -81,10 +80,8 @@ absl::Status CheckMirrors(const FollowOptions& options, const std::string& path)
   if (const WipeFreedMemory wipe; true) flows = ReadMirrorProperties(path);
   if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
   for (const std::string& notice : flows->notices) PrintTrouble(notice);
-  KeepNamesOfCopies(*flows).IgnoreError();  // the checks explain why a cluster does not respond
   DoctorReport report(options.format == "json");
-  for (const MirrorFlow& flow : flows->flows)
-    CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
+  for (MirrorFlow& flow : flows->flows) CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
   return report.Finish();
 }
 

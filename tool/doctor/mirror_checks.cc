@@ -10,6 +10,7 @@
 
 #include "log/status.h"
 #include "mirror/position/position_store.h"
+#include "mirror/topics/kept_names.h"
 #include "mirror/topics/topic_origins.h"
 #include "tool/doctor/advice.h"
 #include "tool/doctor/cluster_checks.h"
@@ -39,7 +40,7 @@ const char* NameOf(AclOperation operation) {
 
 class MirrorCheckup {
  public:
-  MirrorCheckup(const MirrorConfig& config, const ReportFinding& of_source, const ReportFinding& of_target)
+  MirrorCheckup(MirrorConfig& config, const ReportFinding& of_source, const ReportFinding& of_target)
       : config_(config),
         way_to_source_(WayTo(config.source)),
         way_to_target_(WayTo(config.target)),
@@ -57,6 +58,8 @@ class MirrorCheckup {
       CheckSourceRights(topics);
     }
     if (!target_.Find()) return;
+    if (const std::optional<std::string> kept = KeepNamesOfCopies(source_.metadata(), target_.metadata(), config_))
+      target_.Report({.check = "topics", .health = Health::kWarning, .text = *kept});
     std::vector<std::string> copies;
     for (const std::string& topic : topics) copies.push_back(config_.topic_prefix + topic);
     std::vector<std::string> existing;
@@ -190,14 +193,14 @@ class MirrorCheckup {
         {.names = prefix.empty() ? copies : std::vector<std::string>{prefix}, .are_prefixes = !prefix.empty()});
   }
 
-  const MirrorConfig& config_;
+  MirrorConfig& config_;
   const FollowConfig way_to_source_, way_to_target_;
   ClusterCheckup source_, target_;
 };
 
 }  // namespace
 
-void CheckMirror(const MirrorFlow& flow, const ReportFinding& report) {
+void CheckMirror(MirrorFlow& flow, const ReportFinding& report) {
   const auto about = [&](const std::string& cluster) -> ReportFinding {
     return [&report, &flow, cluster](Finding finding) {
       finding.flow = flow.name;

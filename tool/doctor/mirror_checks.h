@@ -7,6 +7,7 @@
 namespace slipstream {
 
 // Blocks until everything is checked. Each finding names the flow and the cluster.
-void CheckMirror(const MirrorFlow& flow, const ReportFinding& report);
+// Changes the names of the flow's copies as a mirror would at its start.
+void CheckMirror(MirrorFlow& flow, const ReportFinding& report);
 
 }  // namespace slipstream

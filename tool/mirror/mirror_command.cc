@@ -20,7 +20,6 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
-#include "tool/mirror/kept_names.h"
 #include "tool/mirror/link_command.h"
 #include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
@@ -312,7 +311,6 @@ absl::Status RunMirror(const MirrorFlags& flags) {
   for (const std::string& notice : flows->notices) PrintTrouble(notice);
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   if (!flows->other_defaults.empty()) PrintLogLine({.text = flows->other_defaults, .level = LogLevel::kInfo});
-  SLIP_RETURN_IF_ERROR(KeepNamesOfCopies(*flows));
   MirrorRun run(flags, *std::move(flows));
   return flags.dry_run ? run.PrintPlan() : run.Run();
 }
