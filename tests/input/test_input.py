@@ -61,7 +61,8 @@ class InputTest(ProgramTestCase):
         mirror.wait_for_output("created topic east.orders")
 
     def test_join_warns_of_a_lag_time_of_zero(self):
-        config = self.write("lag", "replica.lag.time.max.ms=0")
+        config = self.write("lag", "node.id=4", "controller.quorum.bootstrap.servers=127.0.0.1:1", "listeners=PLAINTEXT://127.0.0.1:9092",
+                            "controller.listener.names=CONTROLLER", f"log.dirs={self.work / 'joined'}", "replica.lag.time.max.ms=0")
         self.assert_one_line(EXIT_DONE, ["replica.lag.time.max.ms", "1ms"], "config", "join", "--config", config)
 
     def test_a_line_that_is_too_long_is_skipped(self):
