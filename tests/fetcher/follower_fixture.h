@@ -21,6 +21,7 @@
 #include "fetcher/topic_follower.h"
 #include "tests/broker/leader_fixture.h"
 #include "tests/support/failing_io.h"
+#include "tests/support/log_configs.h"
 #include "tests/support/run.h"
 
 namespace slipstream {
@@ -31,7 +32,6 @@ class FollowerFixture : public LeaderTest {
     // Only what the test does may end a wait.
     follow_.client.socket_connection_setup_timeout = follow_.client.request_timeout = std::chrono::hours(1);
     follow_.topics = {"t"};
-    log_config_.retention_ms = std::chrono::milliseconds(-1);  // the records are of the year 1970
   }
   ~FollowerFixture() override {
     if (follower_ != nullptr && !ended_) StopFollowing();
@@ -89,7 +89,7 @@ class FollowerFixture : public LeaderTest {
   TempDir copy_;
   std::vector<std::filesystem::path> copy_dirs_ = {copy_.path()};
   FailingIo copy_io_;
-  LogConfig log_config_;  // of the copy
+  LogConfig log_config_ = KeepsAll();  // of the copy
   std::unique_ptr<LogManager> copies_;
   FollowConfig follow_;
   std::unique_ptr<TopicFollower> follower_;
