@@ -24,7 +24,8 @@ struct ClientConfig {
   // After this time without metadata the bootstrap servers are tried first again; 0 .. 24 h.
   std::chrono::milliseconds metadata_recovery_rebootstrap_trigger{300'000};
   std::chrono::milliseconds bootstrap_timeout{10'000};  // for the first metadata
-  int32_t socket_receive_buffer_bytes = 4 << 20;        // SO_RCVBUF; -1: the system's own tuning
+  // SO_RCVBUF; -1: the kernel tunes it. A fixed size is limited to net.core.rmem_max, which is 208 KiB on most systems.
+  int32_t socket_receive_buffer_bytes = -1;
   int32_t response_bytes_max = 128 << 20;               // >= 1 MiB; a longer frame closes the connection (BAD-01)
   SecurityConfig security;                              // TLS and SASL; see ParseSecurityConfig
   Network* network = nullptr;                           // replaces TCP, and outlives all connections; nullptr: TCP

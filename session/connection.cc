@@ -31,6 +31,7 @@ struct ReadAll {
 
 // No quota window is longer. A larger throttle time would keep a dead connection open.
 constexpr std::chrono::hours kThrottleTimeMax{1};
+constexpr std::chrono::milliseconds kBusyBrokerDelay{25};  // a busy broker's quickest response takes less
 constexpr auto kNoTime = std::chrono::steady_clock::time_point::max();
 
 bool BelongsToSasl(ApiKey key) { return key == ApiKey::kSaslHandshake || key == ApiKey::kSaslAuthenticate; }
@@ -86,6 +87,12 @@ absl::StatusOr<int16_t> Connection::VersionFor(ApiKey key, int16_t version_min, 
         "broker ", endpoint_.ToString(), ": no common version of ", ApiKeyName(key), " (it offers ",
         VersionsText(offered.min, offered.max), ", we know ", VersionsText(version_min, version_max), ")"));
   return version;
+}
+
+// The kernel's figure is exact, however busy both ends are. But it ends at a proxy, which only the responses reveal.
+std::chrono::nanoseconds Connection::round_trip() const {
+  const std::chrono::nanoseconds quickest = quickest_response_.value_or(handshake_time_);
+  return quickest >= handshake_time_ + kBusyBrokerDelay ? quickest : handshake_time_;
 }
 
 asio::awaitable<absl::Status> Connection::Perform(Exchange exchange, BufferPool& pool, ReceivedFrame& frame) {
@@ -162,6 +169,7 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFram
   if (closed_) co_return failure_;
   if (one_way && PeerHasClosed()) co_return Fail(absl::UnavailableError("the broker has closed the connection"));
   if (read_turn_ == ticket) ArmDeadline(timeout_);
+  const auto sent_at = std::chrono::steady_clock::now();
   ByteStream::IoResult sent;
   if (stream_ == nullptr) {
     sent = co_await asio::async_write(socket_, PiecesOf(encoded), kAwait);
@@ -179,7 +187,7 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFram
   if (closed_) co_return failure_;
   ArmDeadline(timeout_);
   absl::StatusOr<ReceivedFrame> frame = ReceivedFrame{};
-  if (!one_way) frame = co_await ReadFrame(pool, landing);
+  if (!one_way) frame = co_await ReadFrame(pool, landing, sent_at);
   if (!frame.ok()) co_return frame.status();
   ++read_turn_;
   if (read_turn_ < next_ticket_) {
@@ -199,7 +207,7 @@ bool Connection::PeerHasClosed() {
   return ::poll(&socket, 1, 0) > 0;
 }
 
-asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool& pool, Landing landing) {
+asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool& pool, Landing landing, std::chrono::steady_clock::time_point sent_at) {
   std::array<std::byte, 4> prefix;
   ByteStream::IoResult prefix_read;
   if (stream_ == nullptr) {
@@ -209,6 +217,8 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool&
   }
   if (closed_) co_return failure_;
   if (const auto& error = std::get<0>(prefix_read)) co_return Lost("connection lost", error);
+  const std::chrono::nanoseconds waited = std::chrono::steady_clock::now() - sent_at;
+  quickest_response_ = std::min(quickest_response_.value_or(waited), waited);
   const auto size = ReadBigEndian<int32_t>(prefix, 0);
   if (size < 4 || size > config_.response_bytes_max)
     co_return Fail(absl::DataLossError(DescribeWrongPort(prefix, config_.response_bytes_max)));

@@ -1,6 +1,7 @@
 // How a Connection is opened: TCP, TLS, the broker's API versions, and whose broker it is. The login is in
 // connection_login.cc.
 #include <absl/strings/str_cat.h>
+#include <netinet/tcp.h>
 
 #include <random>
 
@@ -26,6 +27,14 @@ ApiVersionsRequest OurApiVersionsRequest() {
   request.client_software_name = "slipstream";
   request.client_software_version = SLIPSTREAM_VERSION;
   return request;
+}
+
+// Returns 0 if the kernel does not tell.
+std::chrono::microseconds HandshakeTime(tcp::socket& socket) {
+  tcp_info info{};
+  socklen_t size = sizeof(info);
+  (void)::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size);
+  return std::chrono::microseconds(info.tcpi_rtt);
 }
 
 }  // namespace
@@ -87,6 +96,7 @@ asio::awaitable<absl::Status> Connection::Connect() {
     if (closed_) co_return failure_;
     if (!error) {
       socket_.set_option(tcp::no_delay(true), ignored);
+      handshake_time_ = HandshakeTime(socket_);
       co_return absl::OkStatus();
     }
     last = absl::UnavailableError(absl::StrCat("cannot connect: ", error.message()));

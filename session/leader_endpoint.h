@@ -4,6 +4,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -60,6 +61,8 @@ class LeaderEndpoint {
 
   virtual BrokerId broker_id() const = 0;
   virtual const Endpoint& endpoint() const = 0;
+  // Returns Connection::round_trip of the connection for fetches; 0: unknown.
+  virtual std::chrono::nanoseconds round_trip() const { return {}; }
   // Returns true if fetches can use topic ids (Fetch 13). Connects if needed.
   virtual asio::awaitable<absl::StatusOr<bool>> SupportsTopicIds() = 0;
   // Returns true if a fetch response reports a diverging epoch (Fetch 12); else look the epoch up before fetching.

@@ -26,6 +26,9 @@ class RemoteLeaderEndpoint final : public LeaderEndpoint {
 
   BrokerId broker_id() const override { return broker_id_; }
   const Endpoint& endpoint() const override { return endpoint_; }
+  std::chrono::nanoseconds round_trip() const override {
+    return fetching_.connection == nullptr ? std::chrono::nanoseconds(0) : fetching_.connection->round_trip();
+  }
   asio::awaitable<absl::StatusOr<bool>> SupportsTopicIds() override;
   asio::awaitable<absl::StatusOr<bool>> SupportsTruncationOnFetch() override;
   asio::awaitable<absl::Status> Fetch(FetchExchange& exchange, int16_t version_max) override;

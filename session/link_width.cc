@@ -1,0 +1,79 @@
+#include "session/link_width.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kLongRoundTrip{5};
+constexpr size_t kClusterConnectionsMax = 24, kBrokerConnectionsLeast = 4;
+constexpr size_t kStepConnections = 2;  // 8 logins per second: hosted brokers throttle or refuse bursts
+// More connections do not help if the bandwidth is the limit. Each one must then still get a response of 4 MiB well
+// within request.timeout.ms.
+constexpr double kConnectionRateMin = 256 << 10;
+constexpr std::chrono::milliseconds kWindowMin{250};
+constexpr std::chrono::seconds kEmptyWindowMax{5};  // bytes count only when their response ends
+constexpr std::chrono::seconds kUnusedMax{10};
+constexpr std::chrono::seconds kPauseAfterRefusal{60};
+
+}  // namespace
+
+bool LinkWidth::IsLong(std::chrono::nanoseconds round_trip) { return round_trip >= kLongRoundTrip; }
+
+size_t LinkWidth::ConnectionsMax(size_t brokers) {
+  return std::clamp(kClusterConnectionsMax / std::max<size_t>(brokers, 1), kBrokerConnectionsLeast, kConnectionsMax);
+}
+
+size_t LinkWidth::Decide(const LinkLoad& load, TimePoint now) {
+  Measure(load, now);
+  if (load.is_refused && is_widened()) {
+    widens_from_ = now + kPauseAfterRefusal;
+    Become(connections_ - std::min(connections_, kStepConnections), now + kStepPause);
+  }
+  const bool is_long = IsLong(load.round_trip);
+  // Twice what the rate needs, so that a steady stream keeps its connections without falling behind first.
+  const auto needed =
+      static_cast<size_t>(is_long && rate_per_connection_ > 0 ? std::ceil(2 * rate_ / rate_per_connection_) : 0);
+  if (needed >= connections_) needed_at_ = now;
+  if (now < next_step_at_) return connections_;
+  const size_t useful = std::min({load.partitions, ConnectionsMax(load.brokers), connections_ + kStepConnections,
+                                  static_cast<size_t>(rate_ / kConnectionRateMin)});
+  if (is_long && is_limit_ && useful > connections_ && now >= widens_from_) {
+    needed_at_ = now;
+    Become(useful, now + kStepPause);
+  } else if (now - needed_at_ >= kUnusedMax) {
+    needed_at_ = now;
+    Become(needed, now);
+  }
+  return connections_;
+}
+
+void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
+  if (!window_) window_ = Window{.began = now - load.waited};
+  window_->bytes += load.bytes;
+  window_->waited += load.waited;
+  const std::chrono::duration<double> passed = now - window_->began;
+  if (passed < (window_->bytes > 0 ? kWindowMin : kEmptyWindowMax)) return;
+  rate_ = static_cast<double>(window_->bytes) / passed.count();
+  // Connections that are still being opened do not wait, so a quarter of their time is enough.
+  const double waiting_connections = window_->waited / passed;
+  is_limit_ = waiting_connections >= std::max(0.5, static_cast<double>(connections_) / 4);
+  if (is_limit_) rate_per_connection_ = rate_ / waiting_connections;
+  window_ = Window{.began = now};
+}
+
+void LinkWidth::Become(size_t connections, TimePoint next_step_at) {
+  connections_ = std::max(connections, connections_min_);
+  next_step_at_ = next_step_at;
+}
+
+std::optional<size_t> LighterConnection(std::span<const std::optional<size_t>> loads, size_t from) {
+  std::optional<size_t> lightest;
+  for (size_t number = 0; number < loads.size(); ++number)
+    if (loads[number] && (!lightest || *loads[number] < *loads[*lightest])) lightest = number;
+  if (!lightest || from >= loads.size()) return lightest;
+  return loads[from].value_or(0) >= *loads[*lightest] + 2 ? lightest : std::nullopt;
+}
+
+}  // namespace slipstream
