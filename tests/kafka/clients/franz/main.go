@@ -117,7 +117,7 @@ func main() {
 	case "group":
 		readInGroup(ctx, address, arguments[0], count(arguments[1]))
 	case "mirror":
-		mirror(address, arguments[1], arguments[0], arguments[2])
+		mirror(address, arguments[1], arguments[0], arguments[2], arguments[3:])
 	case "transaction":
 		check(connect(address, kgo.TransactionalID("franz")).BeginTransaction())
 	}
