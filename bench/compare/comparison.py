@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import importlib
 import mmap
 import os
 import pathlib
@@ -12,6 +13,7 @@ import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from types import ModuleType
 from typing import NamedTuple
 
 from program_runs import program
@@ -19,6 +21,11 @@ from program_runs import program
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TICKS = os.sysconf("SC_CLK_TCK")
 THIS, OTHER = "this program", "the other program"
+
+
+def module_of(kind: str) -> ModuleType:
+    """Returns the module with a kind's add_arguments() and main()."""
+    return importlib.import_module({"link": "far", "codecs": "compressed"}.get(kind, kind))  # Python has a module `codecs`
 
 
 def build(target: str, *packages: str) -> None:
@@ -149,4 +156,6 @@ def report(what: str, head: Sequence[str], rows: Sequence[Sequence[str]]) -> Non
     """Prints what was measured on which system, and the table."""
     system = os.uname()
     reports.append(Report(f"{what}, {system.sysname} {system.release.split('-')[0]}", head, rows))
+    if len(reports) > 1:
+        print()
     print(f"{reports[-1].what}\n\n{table(head, rows)}", flush=True)

@@ -1,0 +1,200 @@
+"""Measures copies between regions: a Kafka broker is 80 ms away, behind a line that delays IP packets. Needs root.
+
+There are two Kafka 4.4 brokers. One has the default socket buffers of 100 KiB. The other is tuned: it leaves them to the kernel, with
+socket.send.buffer.bytes and socket.receive.buffer.bytes at -1. The data is JSON in uncompressed batches of 100 KB. Slipstream runs without
+settings, beside a franz-go client, a warm MirrorMaker 2 with a task for each partition, and a bare TCP stream. If the far broker is tuned,
+MirrorMaker 2 gets large buffers and batches too.
+
+  source        8 partitions from the default broker; also with buffers as where net.core.rmem_max is 208 KiB, which is emulated
+  target        8 partitions to the default broker
+  busy          one partition to the tuned broker
+  tuned-source  8 partitions from the tuned broker; runs only if --only names it
+  verify        1,000 partitions of 10 KB at the default broker: copying them, and verifying the copy
+  memory        peak memory for 1,000 topics of 10 partitions, from a near and a far `lead`; one run
+  link          8 partitions to the default broker, with `mirror --mode link`
+
+--beside applies to all cases but memory and link.
+
+A rate is the bytes that a program exchanges with the far broker, after a warm-up that begins with its first records. The line has no limit
+on its rate, so programs that together leave the cores idle enough run at the same time. "machine busy" shows the load of all cores meanwhile.
+"""
+
+import argparse
+import contextlib
+import functools
+import os
+import pathlib
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from brokers import Broker, KafkaSetup, Topic, kafka_brokers, use_kafka_version
+from comparison import build_program, machine_cpu, note
+from copies import FRANZ_GO, MB, add_common_arguments, franz_go, measure, programs
+from delay_line import DelayLine, delay_line, far_address, small_buffers_environment, what_is_missing
+from far_copiers import KERNEL_TUNED, Contender, Route, contender
+from far_partitions import measure_memory, measure_verify, memory_figures, verify_figures
+from figures import Figures, in_turn
+from json_batches import json_batches
+from kafka_cluster import kafka_script
+from mirror_maker import mirror_maker_classpath
+from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
+
+DEFAULT_HOST, TUNED_HOST, LEAD_HOST = 2, 3, 4
+DEFAULT_BUFFER = 102_400
+TUNED_BROKER = (f"socket.send.buffer.bytes={KERNEL_TUNED}", f"socket.receive.buffer.bytes={KERNEL_TUNED}")
+TUNED_CONSUMER = {"receive.buffer.bytes": 4 << 20, "max.partition.fetch.bytes": 4 << 20}
+TUNED_PRODUCER = {"send.buffer.bytes": 4 << 20, "batch.size": 900_000}
+BATCH_BYTES = 100_000
+READERS = ("follow", "mirror", "backup")
+CASES = ("source", "target", "busy", "tuned-source", "verify", "memory", "link")  # links come last: the cluster keeps their registrations
+
+Turns = list[list[Contender]]  # the contenders of one turn run at the same time
+
+
+def copier(route: Route, command: str, label: str, *arguments: object) -> Contender:
+    start = route.mirror if command == "mirror" else functools.partial(route.to_files, command)
+    return contender(f"slipstream {command}{label}", start, *arguments)
+
+
+def source_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
+    this, (label, reference) = slipstreams[""], list(slipstreams.items())[-1]
+    turns = [[copier(route, command, "", this), copier(route, command, ", rmem_max 208 KiB", this, small_buffers_environment())]
+             for command in READERS]
+    eight = copier(route, "follow", f", 8 fetchers{label}", [*reference, "--property", "num.replica.fetchers=8"])
+    return [*turns, [eight, *(copier(route, command, label, reference) for command in READERS if label)]]
+
+
+def tuned_source_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
+    return [*([copier(route, command, label, slipstream) for label, slipstream in slipstreams.items()] for command in READERS), []]
+
+
+def target_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
+    return [[copier(route, "mirror", label, slipstream) for label, slipstream in slipstreams.items()]]
+
+
+def busy_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
+    return [*target_turns(route, slipstreams), []]  # a tuned MirrorMaker 2 takes a whole core
+
+
+def link_turns(route: Route, slipstreams: dict[str, list[object]]) -> Turns:
+    return [[contender("slipstream mirror --mode link", route.link, slipstreams[""])]]
+
+
+def limits(route: Route, tuned: bool) -> list[Contender]:
+    buffers = {"tuned buffers": KERNEL_TUNED} | ({} if tuned else {"the broker's buffer": DEFAULT_BUFFER})
+    return [contender(f"one bare TCP stream, {name}", route.bare_stream, size) for name, size in buffers.items()]
+
+
+class RateCase(NamedTuple):
+    title: str
+    turns: Callable[[Route, dict[str, list[object]]], Turns]  # the peers join the last one
+    far_source: bool
+    tuned: bool = False  # the far broker
+    partitions: int = 8
+    has_peers: bool = True
+
+
+RATE_CASES = {
+    "source": RateCase("far source", source_turns, far_source=True),
+    "target": RateCase("far target", target_turns, far_source=False),
+    "busy": RateCase("far tuned target, one partition", busy_turns, far_source=False, tuned=True, partitions=1),
+    "tuned-source": RateCase("far tuned source", tuned_source_turns, far_source=True, tuned=True),
+    "link": RateCase("far target", link_turns, far_source=False, has_peers=False),
+}
+
+
+class Regions:
+    """Both brokers, their topics and MirrorMaker 2. Each is set up when a case first needs it, and ends with `stack`."""
+
+    def __init__(self, options: argparse.Namespace, directory: pathlib.Path, line: DelayLine, stack: contextlib.ExitStack) -> None:
+        self._options, self._directory, self._line, self._stack = options, directory, line, stack
+        self._topics: dict[tuple[Broker, int], Topic] = {}
+        self.rates = Figures(["case", "program"], {"MB/s": ".1f", "% machine busy": ".0f"})
+
+    @functools.cached_property
+    def brokers(self) -> list[Broker]:
+        """The default broker and the tuned one."""
+        note("starting Kafka")
+        setups = KafkaSetup(far_address(DEFAULT_HOST)), KafkaSetup(far_address(TUNED_HOST), TUNED_BROKER)
+        return self._stack.enter_context(kafka_brokers(self._directory, *setups))
+
+    @functools.cached_property
+    def _mirror_maker(self) -> WarmMirrorMaker:
+        return self._stack.enter_context(contextlib.closing(WarmMirrorMaker(self._directory)))
+
+    def measure_rates(self, case: RateCase) -> None:
+        route, host = self._route(case), TUNED_HOST if case.tuned else DEFAULT_HOST
+        flow = Flow(route.source, route.target, route.topic, *((TUNED_CONSUMER, TUNED_PRODUCER) if case.tuned else ()))
+        turns = case.turns(route, programs(self._options))
+        if case.has_peers and not self._options.no_peers:
+            turns[-1] += [contender(FRANZ_GO, route.franz_go), Contender(MIRROR_MAKER, lambda: route.mirror_maker(self._mirror_maker))]
+            turns[-1 if case.far_source else 0] += limits(route, case.tuned)  # where the cores have time left
+        turns = [chosen for turn in turns if (chosen := [each for each in turn if self._options.who in each.name])]
+        has_mirror_maker = any(each.name == MIRROR_MAKER for turn in turns for each in turn)
+        if self._options.alone:
+            turns = [[each] for turn in turns for each in turn]
+        for number in range(self._options.rounds):
+            if has_mirror_maker:
+                self._mirror_maker.prepare(flow)  # without the delay: its start takes hundreds of round trips
+            self._line.set_round_trip(host, self._options.round_trip)
+            for turn in in_turn(turns, number):
+                self._measure_turn(case.title, turn)
+            self._line.set_round_trip(host, 0)
+        if has_mirror_maker:
+            self._mirror_maker.finish()
+
+    def _route(self, case: RateCase) -> Route:
+        far, near = self.brokers[::-1] if case.tuned else self.brokers
+        source, target = (far, near) if case.far_source else (near, far)
+        if (key := (source, case.partitions)) not in self._topics:
+            note(f"writing {self._options.mb:g} MB")
+            self._topics[key] = source.fill(case.partitions, self._options.mb * MB, json_batches(BATCH_BYTES))
+        return Route(self._directory, self._line, source, target, self._topics[key], far)
+
+    def _measure_turn(self, title: str, turn: Sequence[Contender]) -> None:
+        with contextlib.ExitStack() as stack:
+            copies = [stack.enter_context(each.start()) for each in turn]
+            began, cpu_before = time.monotonic(), machine_cpu()
+            rates = measure(copies, self._options.warm_up, self._options.seconds)
+            busy = 100 * (machine_cpu() - cpu_before) / (time.monotonic() - began) / (os.cpu_count() or 1)
+        for each, rate in zip(turn, rates):
+            self.rates.add([title, each.name], rate.mb_per_second, busy)
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    add_common_arguments(parser, CASES)
+    parser.add_argument("--who", default="", metavar="TEXT", help="measure only the rates of programs whose name has this text")
+    parser.add_argument("--alone", action="store_true", help="run one program at a time; takes three times as long")
+    parser.add_argument("--round-trip", type=float, default=80, metavar="MS", help="to the far broker (default: %(default)s)")
+    parser.add_argument("--warm-up", type=float, default=3, metavar="SECONDS", help="before a rate is measured (default: %(default)s)")
+    parser.add_argument("--seconds", type=float, default=2, help="how long a rate is measured (default: %(default)s)")
+    parser.add_argument("--mb", type=float, default=800, help="size of a topic; a copy that reaches its end is measured until then (default: 800)")
+
+
+def main(options: argparse.Namespace) -> None:
+    if missing := what_is_missing():
+        raise SystemExit(f"scripts/compare far: {missing}; run it as root, after scripts/setup compare")
+    build_program("kafka" if options.no_peers else "test", "compare")
+    use_kafka_version()
+    kafka_script("install")  # nothing can be fetched inside the namespace
+    if not options.no_peers:
+        franz_go()
+        mirror_maker_classpath()
+    verify, memory = verify_figures(), memory_figures()
+    with contextlib.ExitStack() as stack:
+        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir)))
+        line = stack.enter_context(delay_line(directory))
+        regions = Regions(options, directory, line, stack)
+        for case in (case for case in CASES if (case in options.only if options.only else case != "tuned-source")):
+            if case == "verify":
+                measure_verify(options, directory, line, DEFAULT_HOST, regions.brokers[0], verify)
+            elif case == "memory":
+                measure_memory(options, directory, line, LEAD_HOST, memory)
+            else:
+                regions.measure_rates(RATE_CASES[case])
+    system = f"round trip of {options.round_trip:g} ms, {os.cpu_count()} cores shared by all"
+    regions.rates.report(f"8 partitions, JSON in batches of 100 KB, {system}, median of {options.rounds}")
+    verify.report(f"1,000 far partitions of 10 KB, {system}, median of {options.rounds}")
+    memory.report(f"1,000 topics of 10 partitions, 400 MB, {system}, one run")

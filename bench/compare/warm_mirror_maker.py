@@ -1,0 +1,147 @@
+"""MirrorMaker 2 in one JVM that is warm before it is measured. Between its turns the process is stopped, so it disturbs nobody."""
+
+import collections
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+import time
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from brokers import Broker, Topic, unique
+from comparison import note, process_cpu
+from copies import Copy, bytes_at
+from mirror_maker import HERE, VERSION, MirrorMaker, java_command
+from program_runs import wait_until
+
+MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
+JAVA_OPTIONS = ("-Xmx2g", "-Dkafka.log.level=WARN", "-XX:-UseDynamicNumberOfCompilerThreads")  # the last: compiler threads never end
+JVM_WARM_UP_CPU_SECONDS, FLOW_WARM_UP_CPU_SECONDS = 45, 6  # at most
+COMPILER_SAMPLES, COMPILER_BUSY_MAX = 20, 5  # a JVM is warm if its compilers work in at most 5 of the last 20 samples
+SAMPLE_SECONDS = 0.05
+STOPPED_MS_MAX = 600_000
+INTERNAL_TOPICS = ("offset-syncs.topic", "checkpoints.topic", "heartbeats.topic", "offset.storage", "status.storage", "config.storage")
+
+
+@dataclass(frozen=True)
+class Flow:
+    source: Broker
+    target: Broker
+    topic: Topic
+    consumer: Mapping[str, object] = field(default_factory=dict)
+    producer: Mapping[str, object] = field(default_factory=dict)
+
+
+def client_settings(broker: Broker) -> dict[str, object]:
+    settings: dict[str, object] = {"bootstrap.servers": broker.address}
+    if login := broker.login:
+        jaas = f'org.apache.kafka.common.security.plain.PlainLoginModule required username="{login.user}" password="{login.password}";'
+        settings |= {"security.protocol": "SASL_SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": login.ca_file,
+                     "sasl.mechanism": "PLAIN", "sasl.jaas.config": jaas}
+    return settings
+
+
+def flow_file(flow: Flow, source: str, target: str) -> str:
+    """Returns the file for one flow with a task for each partition. `source` and `target` are the aliases of the clusters."""
+    patient = {"request.timeout.ms": STOPPED_MS_MAX}
+    groups: dict[str, Mapping[str, object]] = {
+        "": {"clusters": f"{source}, {target}", "tasks.max": flow.topic.partitions, "emit.heartbeats.enabled": "false",
+             "emit.checkpoints.enabled": "false", "replication.factor": 1, "offset.storage.partitions": 1, "status.storage.partitions": 1,
+             **{f"{topic}.replication.factor": 1 for topic in INTERNAL_TOPICS}},
+        f"{source}->{target}.": {"enabled": "true", "topics": flow.topic.name},
+        f"{source}.": client_settings(flow.source),
+        f"{target}.": client_settings(flow.target) | {"session.timeout.ms": STOPPED_MS_MAX, "rebalance.timeout.ms": STOPPED_MS_MAX},
+        f"{source}.consumer.": {**patient, **flow.consumer},
+        f"{target}.producer.": {**patient, **flow.producer},
+    }
+    return "".join(f"{prefix}{key} = {value}\n" for prefix, settings in groups.items() for key, value in settings.items())
+
+
+def compiler_threads(pid: int) -> list[pathlib.Path]:
+    """Returns the directories in /proc of a JVM's just-in-time compilers."""
+    found = []
+    for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            found += [thread] if " Compiler" in (thread / "comm").read_text() else []
+    return found
+
+
+def is_runnable(thread: pathlib.Path) -> bool:
+    return (thread / "stat").read_text().rpartition(") ")[2].startswith("R")
+
+
+class WarmMirrorMaker(MirrorMaker):
+    """Runs one flow at a time, and each turn resumes it. Call prepare() before each turn, and finish() while the flow's brokers run."""
+
+    def __init__(self, directory: pathlib.Path) -> None:
+        # The base class starts a JVM for tests, which has no optimizing compiler.
+        self._log = open(directory / "mirror-maker.log", "ab")
+        self._process = subprocess.Popen(java_command(*JAVA_OPTIONS, str(HERE / "MirrorMakerDriver.java")),
+                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, bufsize=1)
+        self._directory = directory
+        self._flow: Flow | None = None
+        self._warm_up_left = float(JVM_WARM_UP_CPU_SECONDS)
+        self._turn_bytes = 0.0  # copied in the flow's last turn
+        self.prefix = ""  # of the copy's name
+
+    def prepare(self, flow: Flow) -> None:
+        """Starts the flow and lets it warm up, unless it runs already and has enough left to copy."""
+        while flow != self._flow or self._left(flow) < max(1.3 * self._turn_bytes, 0.1 * flow.topic.size):
+            self.finish()
+            self._start(flow)
+
+    @contextlib.contextmanager
+    def turn(self) -> Iterator[Copy]:
+        flow = self._flow
+        assert flow
+        left = self._left(flow)
+        self._process.send_signal(signal.SIGCONT)
+        yield Copy(self._process.pid, lambda: bytes_at(flow.target, self.prefix, flow.topic), left)
+        self._process.send_signal(signal.SIGSTOP)
+        self._turn_bytes = left - self._left(flow)
+
+    def finish(self) -> None:
+        """Ends the flow, if there is one, and deletes its copy."""
+        if flow := self._flow:
+            self._process.send_signal(signal.SIGCONT)
+            self.stop()
+            self._process.send_signal(signal.SIGSTOP)
+            flow.target.delete_topic(self.prefix + flow.topic.name)
+            self._flow = None
+
+    def _left(self, flow: Flow) -> float:
+        return flow.topic.size - bytes_at(flow.target, self.prefix, flow.topic)
+
+    def _start(self, flow: Flow) -> None:
+        note(f"starting a flow of {MIRROR_MAKER}")
+        source, target = unique("from"), unique("to")  # new aliases have no offsets of earlier flows
+        file = self._directory / f"{source}.properties"
+        file.write_text(flow_file(flow, source, target))
+        self._flow, self.prefix, self._turn_bytes = flow, f"{source}.", 0
+        self._process.send_signal(signal.SIGCONT)
+        self.start(file)
+        wait_until(lambda: self._left(flow) < flow.topic.size,
+                   lambda: f"records from {MIRROR_MAKER}; its log ends:\n{pathlib.Path(self._log.name).read_text()[-2000:]}", 120)
+        self._warm_up(flow)
+        self._process.send_signal(signal.SIGSTOP)
+
+    def _warm_up(self, flow: Flow) -> None:
+        """Lets the flow copy until the compilers are idle. A cold JVM may use up the topic; prepare() then starts the flow again."""
+        pid, is_cold = self._process.pid, self._warm_up_left > 0
+        cpu_max, left_min = (self._warm_up_left, 0.05 * flow.topic.size) if is_cold else (FLOW_WARM_UP_CPU_SECONDS, 0.8 * flow.topic.size)
+        compilers, before = compiler_threads(pid), process_cpu(pid)
+        for thread in compilers:
+            with contextlib.suppress(PermissionError):
+                os.setpriority(os.PRIO_PROCESS, int(thread.name), -10)  # beside eight tasks they would get a fifth of a core
+        busy = collections.deque([True] * COMPILER_SAMPLES, COMPILER_SAMPLES)
+        while sum(busy) > COMPILER_BUSY_MAX and process_cpu(pid) - before < cpu_max and self._left(flow) > left_min:
+            time.sleep(SAMPLE_SECONDS)
+            busy.append(any(map(is_runnable, compilers)))
+        used = process_cpu(pid) - before
+        self._warm_up_left = self._warm_up_left - used if sum(busy) > COMPILER_BUSY_MAX else 0
+        for thread in compilers:
+            with contextlib.suppress(PermissionError):
+                os.setpriority(os.PRIO_PROCESS, int(thread.name), os.getpriority(os.PRIO_PROCESS, pid))
+        note(f"warmed up for {used:.0f} CPU-seconds; at the end its compilers were busy {sum(busy) / COMPILER_SAMPLES:.0%} of the time")
