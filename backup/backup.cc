@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "backup/write/moment_taker.h"
-#include "backup/write/on_pool.h"
 #include "backup/write/take_over.h"
 #include "fetcher/client/topic_filter.h"
+#include "log/on_pool.h"
 
 namespace slipstream {
 namespace {

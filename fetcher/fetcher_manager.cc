@@ -60,7 +60,7 @@ asio::awaitable<void> FetcherManager::Add(BrokerId leader, Endpoint endpoint,
 void FetcherManager::Assign(const Key& key, const Endpoint& endpoint, std::vector<InitialFetchState> partitions) {
   Slot& slot = threads_[key];
   for (const InitialFetchState& initial : partitions) {
-    slot.partitions[initial.partition] = initial;
+    (slot.partitions[initial.partition] = initial).is_behind = false;
     owner_[initial.partition] = key;
   }
   if (slot.thread == nullptr) {
@@ -107,6 +107,8 @@ asio::awaitable<void> FetcherManager::Remove(std::vector<TopicPartition> partiti
 bool FetcherManager::LookAt(const TopicPartition& partition, LogOwner::Look& look) {
   if (const auto owner = owner_.find(partition); owner != owner_.end()) {
     threads_[owner->second].thread->LookAt(partition, std::move(look));
+  } else if (const auto reassigned = reassigned_.find(partition); reassigned != reassigned_.end()) {
+    reassigned->second.push_back(std::move(look));
   } else if (leaving_.contains(partition)) {
     look(nullptr);
   } else {
@@ -117,6 +119,7 @@ bool FetcherManager::LookAt(const TopicPartition& partition, LogOwner::Look& loo
 
 asio::awaitable<void> FetcherManager::Resize(int32_t num_replica_fetchers) {
   config_.num_replica_fetchers = num_replica_fetchers;
+  long_links_.clear();
   std::vector<TopicPartition> names;
   std::map<std::pair<BrokerId, Endpoint>, std::vector<InitialFetchState>> moved;
   for (const auto& [key, slot] : threads_) {
@@ -132,6 +135,7 @@ asio::awaitable<void> FetcherManager::Resize(int32_t num_replica_fetchers) {
 }
 
 void FetcherManager::Tend() {
+  if (!reassigned_.empty()) return;  // their next thread is empty until they arrive
   StopEmptyThreads();
   for (auto& [key, slot] : threads_) {
     if (!slot.thread->dead()) continue;
@@ -157,6 +161,9 @@ void FetcherManager::StopEmptyThreads() {
 void FetcherManager::Close() {
   for (auto& [key, slot] : threads_) slot.thread->Stop();
   threads_.clear();
+  closed_ = true;
+  for (const auto& [partition, looks] : std::exchange(reassigned_, {}))
+    for (const LogOwner::Look& look : looks) look(nullptr);
   owner_.clear();
 }
 

@@ -8,12 +8,14 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "fetcher/threads/fetcher_scaling.h"
 #include "fetcher/threads/fetcher_thread.h"
 #include "fetcher/threads/one_minute_rate.h"
 #include "log/async_event.h"
+#include "session/link_width.h"
 
 namespace slipstream {
 
@@ -42,6 +44,11 @@ class FetcherManager {
 
   // Returns what each leader's threads have done since the last call. REQUIRES: num_replica_fetchers is 1.
   std::map<BrokerId, LeaderLoad> TakeLoads();
+  // Gives each leader at the end of a long link as many threads as LinkWidth says, and spreads the partitions that are
+  // behind over them. TakeLoads leaves these leaders out. Call it every LinkWidth::kStepPause.
+  // REQUIRES: num_replica_fetchers is 1; no Add or Remove is running.
+  asio::awaitable<void> TendLongLinks();
+  bool has_long_links() const { return !long_links_.empty(); }
   // Do what ScalingStep says. If a thread cannot start, a notice says so and the partitions stay where they are.
   // REQUIRES: num_replica_fetchers is 1; no Add or Remove is running.
   asio::awaitable<void> ShareBulkPartitions(BrokerId leader);
@@ -67,13 +74,24 @@ class FetcherManager {
     std::map<TopicPartition, InitialFetchState> partitions;
     OneMinuteRate requests, bytes;  // of this thread
     Taken taken;
+    bool has_backlog = false;  // at the last TendLongLinks
   };
+
+  struct LongLink {
+    LinkWidth width;
+    bool thread_was_refused = false;  // by the system
+  };
+  using Backlogs = std::vector<std::vector<TopicPartition>>;  // the partitions that are behind, by fetcher id
+  using Transfers = std::map<std::pair<Key, Key>, std::vector<TopicPartition>>;  // from one thread to another
 
   void Start(const Key& key, Slot& slot, const Endpoint& endpoint);
   // Starts the thread if there is none for this endpoint. REQUIRES: no other thread has the partitions.
   void Assign(const Key& key, const Endpoint& endpoint, std::vector<InitialFetchState> partitions);
   asio::awaitable<void> Reassign(std::vector<TopicPartition> partitions, Key from, Key to);
-  std::vector<TopicPartition> BulkPartitionsByLag(const Key& key) const;  // the largest lag first
+  std::vector<TopicPartition> BulkPartitionsByLag(const Key& key, int64_t lag_min = 0) const;  // the largest lag first
+  static BulkLoad TakeLoad(Slot& slot);
+  LinkLoad TakeLinkLoad(BrokerId leader, Backlogs& backlogs);
+  Transfers PlanThreads(BrokerId leader, Backlogs backlogs, size_t threads) const;
   void StopEmptyThreads();
   FetcherThreadMetrics MetricsOf(Slot& slot) const;
 
@@ -83,9 +101,13 @@ class FetcherManager {
   const std::string name_;
   FetchEvents& events_;
   FetchCounters& counters_;
-  std::map<Key, Slot> threads_;                     // invariant: those of one leader have the same endpoint
+  std::map<Key, Slot> threads_;  // invariant: those of one leader have the same endpoint
+  std::map<BrokerId, LongLink> long_links_;
+  // The partitions that Reassign is taking from their thread, with the looks that wait for that.
+  absl::flat_hash_map<TopicPartition, std::vector<LogOwner::Look>> reassigned_;
   absl::flat_hash_set<TopicPartition> leaving_;     // removed, but their thread may still use them
   absl::flat_hash_map<TopicPartition, Key> owner_;  // invariant: owner_[p] == k iff threads_[k].partitions has p
+  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -1,29 +1,109 @@
-// FetcherManager: shares the partitions that catch up between a leader's first and second thread.
+// FetcherManager: shares the partitions that catch up between the threads of a leader.
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <exception>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "fetcher/fetcher_manager.h"
 
 namespace slipstream {
+namespace {
+
+const LaneCounters& BulkCountersOf(const FetcherThread& thread) {
+  return thread.lane_counters()[static_cast<size_t>(LaneKind::kBulk)];
+}
+
+std::chrono::nanoseconds RoundTripOf(const FetcherThread& thread) {
+  return std::chrono::nanoseconds(BulkCountersOf(thread).round_trip_ns);
+}
+
+int64_t LagOf(const InitialFetchState& partition) { return partition.progress->LastKnownLag().value_or(0); }
+
+}  // namespace
+
+BulkLoad FetcherManager::TakeLoad(Slot& slot) {
+  const LaneCounters& bulk = BulkCountersOf(*slot.thread);
+  Taken now{.bytes = bulk.bytes, .fetching = std::chrono::nanoseconds(bulk.fetching_ns)};
+  for (const LaneCounters& lane : slot.thread->lane_counters()) now.leader_losses += lane.leader_losses;
+  const Taken before = std::exchange(slot.taken, now);
+  return {.partitions = bulk.partitions,
+          .bytes = now.bytes - before.bytes,
+          .fetching = now.fetching - before.fetching,
+          .is_running = !slot.thread->dead(),
+          .has_lost_leader = now.leader_losses > before.leader_losses};
+}
 
 std::map<BrokerId, LeaderLoad> FetcherManager::TakeLoads() {
   std::map<BrokerId, LeaderLoad> loads;
-  for (auto& [key, slot] : threads_) {
-    const LaneCounters& bulk = slot.thread->lane_counters()[static_cast<size_t>(LaneKind::kBulk)];
-    Taken now{.bytes = bulk.bytes, .fetching = std::chrono::nanoseconds(bulk.fetching_ns)};
-    for (const LaneCounters& lane : slot.thread->lane_counters()) now.leader_losses += lane.leader_losses;
-    const Taken before = std::exchange(slot.taken, now);
-    loads[key.leader].at(static_cast<size_t>(key.fetcher_id)) = {
-        .partitions = bulk.partitions,
-        .bytes = now.bytes - before.bytes,
-        .fetching = now.fetching - before.fetching,
-        .is_running = !slot.thread->dead(),
-        .has_lost_leader = now.leader_losses > before.leader_losses};
-  }
+  for (auto& [key, slot] : threads_)
+    if (!long_links_.contains(key.leader)) loads[key.leader].at(static_cast<size_t>(key.fetcher_id)) = TakeLoad(slot);
   return loads;
+}
+
+asio::awaitable<void> FetcherManager::TendLongLinks() {
+  std::set<BrokerId> leaders, kept;
+  for (const auto& [key, slot] : threads_) {
+    leaders.insert(key.leader);
+    const bool is_long = LinkWidth::IsLong(RoundTripOf(*slot.thread));
+    if (is_long) long_links_.try_emplace(key.leader);
+    if (is_long || key.fetcher_id > 0) kept.insert(key.leader);
+  }
+  std::erase_if(long_links_, [&](const auto& link) { return !kept.contains(link.first); });
+  for (auto& [leader, link] : long_links_) {
+    Backlogs backlogs;
+    LinkLoad load = TakeLinkLoad(leader, backlogs);
+    load.brokers = leaders.size();
+    load.is_refused = std::exchange(link.thread_was_refused, false) || load.is_refused;
+    const Transfers transfers = PlanThreads(leader, std::move(backlogs), link.width.Decide(load, config_.clock->Now()));
+    for (const auto& [keys, partitions] : transfers) {
+      if (closed_) co_return;
+      co_await Reassign(partitions, keys.first, keys.second);
+      link.thread_was_refused = link.thread_was_refused || !threads_.contains(keys.second);
+    }
+    if (!transfers.empty()) Tend();
+  }
+}
+
+LinkLoad FetcherManager::TakeLinkLoad(BrokerId leader, Backlogs& backlogs) {
+  LinkLoad link;
+  bool first_has_failed = false;
+  for (auto& [key, slot] : threads_) {
+    if (key.leader != leader) continue;
+    const BulkLoad load = TakeLoad(slot);
+    link.round_trip = std::max(link.round_trip, RoundTripOf(*slot.thread));
+    link.bytes += load.bytes;
+    if (load.has_lost_leader || !load.is_running) (key.fetcher_id == 0 ? first_has_failed : link.is_refused) = true;
+    backlogs.resize(static_cast<size_t>(key.fetcher_id) + 1);
+    if (load.bytes > 0 || slot.has_backlog) backlogs.back() = BulkPartitionsByLag(key, /*lag_min=*/1);
+    slot.has_backlog = !backlogs.back().empty();
+    link.partitions += backlogs.back().size();
+    if (slot.has_backlog) link.waited += load.fetching;
+  }
+  link.is_refused = link.is_refused && !first_has_failed;
+  return link;
+}
+
+FetcherManager::Transfers FetcherManager::PlanThreads(BrokerId leader, Backlogs backlogs, size_t threads) const {
+  const auto key_of = [leader](size_t id) { return Key{leader, static_cast<int32_t>(id)}; };
+  backlogs.resize(std::max(backlogs.size(), threads));
+  std::vector<ConnectionLoad> loads;
+  for (size_t id = 0, started = 0; id < backlogs.size(); ++id) {
+    const auto slot = threads_.find(key_of(id));
+    if (slot != threads_.end() && id >= threads) {
+      backlogs[id].clear();
+      for (const auto& [partition, initial] : slot->second.partitions) backlogs[id].push_back(partition);
+    }
+    loads.push_back({backlogs[id].size(), slot != threads_.end() || ++started <= LinkWidth::kStepConnections});
+  }
+  Transfers transfers;
+  for (const auto& [from, to] : PlanTransfers(loads, threads)) {
+    transfers[{key_of(from), key_of(to)}].push_back(std::move(backlogs[from].back()));
+    backlogs[from].pop_back();
+  }
+  return transfers;
 }
 
 asio::awaitable<void> FetcherManager::ShareBulkPartitions(BrokerId leader) {
@@ -49,12 +129,13 @@ asio::awaitable<void> FetcherManager::EndSecondThread(BrokerId leader) {
   Tend();
 }
 
-std::vector<TopicPartition> FetcherManager::BulkPartitionsByLag(const Key& key) const {
+std::vector<TopicPartition> FetcherManager::BulkPartitionsByLag(const Key& key, int64_t lag_min) const {
   const auto found = threads_.find(key);
   if (found == threads_.end()) return {};
   std::multimap<int64_t, TopicPartition, std::greater<>> by_lag;
   for (const auto& [partition, initial] : found->second.partitions)
-    if (initial.progress->is_in_bulk_lane) by_lag.emplace(initial.progress->Lag(), partition);
+    if (const int64_t lag = LagOf(initial); initial.progress->is_in_bulk_lane && lag >= lag_min)
+      by_lag.emplace(lag, partition);
   std::vector<TopicPartition> partitions;
   for (auto& [lag, partition] : by_lag) partitions.push_back(std::move(partition));
   return partitions;
@@ -74,9 +155,20 @@ asio::awaitable<void> FetcherManager::Reassign(std::vector<TopicPartition> parti
   }
   std::vector<InitialFetchState> states;
   states.reserve(partitions.size());
-  for (const TopicPartition& partition : partitions) states.push_back(source.partitions.at(partition));
+  for (const TopicPartition& partition : partitions) {
+    InitialFetchState& state = states.emplace_back(source.partitions.at(partition));
+    state.is_behind = state.progress->is_in_bulk_lane && LagOf(state) > 0;
+    reassigned_.try_emplace(partition);
+  }
   co_await Remove(std::move(partitions));
+  if (closed_) co_return;
+  // No thread has the logs now. A look may change a log's settings, so it must not get nullptr.
+  for (const InitialFetchState& state : states) {
+    const auto looks = reassigned_.extract(state.partition);
+    for (const LogOwner::Look& look : looks.mapped()) look(state.log);
+  }
   Assign(to, endpoint, std::move(states));
+  threads_.at(to).has_backlog = true;
 }
 
 }  // namespace slipstream

@@ -20,6 +20,7 @@ struct LaneCounters {
   std::atomic<size_t> partitions{0};
   std::atomic<size_t> left_out{0};         // how many of them wait for their replication quota
   std::atomic<int64_t> fetching_ns{0};     // see BulkLoad; only the bulk lane counts it
+  std::atomic<int64_t> round_trip_ns{0};   // to the leader, at the last response; only the bulk lane sets it
   std::atomic<uint64_t> leader_losses{0};  // calls of FetchEvents::OnLeaderLost
 };
 using ThreadCounters = std::array<LaneCounters, kLaneKinds>;  // in the order of LaneKind

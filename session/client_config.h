@@ -26,9 +26,9 @@ struct ClientConfig {
   std::chrono::milliseconds bootstrap_timeout{10'000};  // for the first metadata
   // SO_RCVBUF; -1: the kernel tunes it. A fixed size is limited to net.core.rmem_max, which is 208 KiB on most systems.
   int32_t socket_receive_buffer_bytes = -1;
-  int32_t response_bytes_max = 128 << 20;               // >= 1 MiB; a longer frame closes the connection (BAD-01)
-  SecurityConfig security;                              // TLS and SASL; see ParseSecurityConfig
-  Network* network = nullptr;                           // replaces TCP, and outlives all connections; nullptr: TCP
+  int32_t response_bytes_max = 128 << 20;  // >= 1 MiB; a longer frame closes the connection (BAD-01)
+  SecurityConfig security;                 // TLS and SASL; see ParseSecurityConfig
+  Network* network = nullptr;              // replaces TCP, and outlives all connections; nullptr: TCP
 
   absl::Status Validate() const;  // names field, value and bound
 };

@@ -207,7 +207,8 @@ bool Connection::PeerHasClosed() {
   return ::poll(&socket, 1, 0) > 0;
 }
 
-asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool& pool, Landing landing, std::chrono::steady_clock::time_point sent_at) {
+asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool& pool, Landing landing,
+                                                                     std::chrono::steady_clock::time_point sent_at) {
   std::array<std::byte, 4> prefix;
   ByteStream::IoResult prefix_read;
   if (stream_ == nullptr) {

@@ -179,7 +179,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
                                                            bool one_way);
   bool PeerHasClosed();
   asio::awaitable<absl::StatusOr<ReceivedFrame>> ReadFrame(BufferPool& pool, Landing landing,
-      std::chrono::steady_clock::time_point sent_at);
+                                                           std::chrono::steady_clock::time_point sent_at);
   asio::awaitable<absl::Status> ReadInto(std::span<std::byte> bytes, size_t frame_bytes, size_t done_before);
   absl::Status Lost(absl::string_view doing, const boost::system::error_code& error);
   absl::Status Fail(const absl::Status& status);  // closes; returns the first cause, which names the endpoint
@@ -204,9 +204,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::chrono::steady_clock::time_point not_after_ = std::chrono::steady_clock::time_point::max();
   std::chrono::milliseconds timeout_;  // of a request; during Open the connection setup timeout
   std::chrono::steady_clock::time_point muted_until_;
-  std::chrono::nanoseconds handshake_time_{};                    // of TCP, as the kernel measured it
+  std::chrono::nanoseconds handshake_time_{};                  // of TCP, as the kernel measured it
   std::optional<std::chrono::nanoseconds> quickest_response_;  // from a request's first byte to its response's
-  std::string expected_cluster_;  // empty: any
+  std::string expected_cluster_;                               // empty: any
   BrokerId expected_node_;
   std::chrono::steady_clock::time_point authenticate_at_ = std::chrono::steady_clock::time_point::max();
   bool authenticating_ = false;

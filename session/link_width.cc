@@ -8,7 +8,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kLongRoundTrip{5};
 constexpr size_t kClusterConnectionsMax = 24, kBrokerConnectionsLeast = 4;
-constexpr size_t kStepConnections = 2;  // 8 logins per second: hosted brokers throttle or refuse bursts
 // More connections do not help if the bandwidth is the limit. Each one must then still get a response of 4 MiB well
 // within request.timeout.ms.
 constexpr double kConnectionRateMin = 256 << 10;
@@ -68,12 +67,27 @@ void LinkWidth::Become(size_t connections, TimePoint next_step_at) {
   next_step_at_ = next_step_at;
 }
 
-std::optional<size_t> LighterConnection(std::span<const std::optional<size_t>> loads, size_t from) {
-  std::optional<size_t> lightest;
-  for (size_t number = 0; number < loads.size(); ++number)
-    if (loads[number] && (!lightest || *loads[number] < *loads[*lightest])) lightest = number;
-  if (!lightest || from >= loads.size()) return lightest;
-  return loads[from].value_or(0) >= *loads[*lightest] + 2 ? lightest : std::nullopt;
+std::vector<PartitionTransfer> PlanTransfers(std::span<const ConnectionLoad> loads, size_t width) {
+  std::vector<size_t> counts, open;
+  for (const ConnectionLoad& load : loads) {
+    if (counts.empty() || (counts.size() < width && load.is_open)) open.push_back(counts.size());
+    counts.push_back(load.partitions);
+  }
+  const auto count_of = [&](size_t number) { return counts[number]; };
+  std::vector<PartitionTransfer> transfers;
+  const auto transfer = [&](size_t from) {
+    transfers.push_back({from, std::ranges::min(open, {}, count_of)});
+    --counts[from];
+    ++counts[transfers.back().to];
+  };
+  for (size_t from = width; from < counts.size(); ++from)
+    while (counts[from] > 0) transfer(from);
+  while (!open.empty()) {
+    const size_t heaviest = std::ranges::max(open, {}, count_of);
+    if (counts[heaviest] < counts[std::ranges::min(open, {}, count_of)] + 2) break;
+    transfer(heaviest);
+  }
+  return transfers;
 }
 
 }  // namespace slipstream

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 namespace slipstream {
 
@@ -28,14 +29,17 @@ class LinkWidth {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
   static constexpr size_t kConnectionsMax = 16;
-  static constexpr std::chrono::milliseconds kStepPause{250};  // at least, between two changes
+  // A step adds this many connections, so 8 logins per second: hosted brokers throttle or refuse bursts.
+  static constexpr size_t kStepConnections = 2;
+  static constexpr std::chrono::milliseconds kStepPause{250};
 
   // Returns true if the round trip is long enough for socket buffers to limit a connection: 5 ms.
   static bool IsLong(std::chrono::nanoseconds round_trip);
   // Returns the most connections to each broker of a cluster: kConnectionsMax for one, 8 for three, and at least 4.
   static size_t ConnectionsMax(size_t brokers);
 
-  explicit LinkWidth(size_t connections_min = 1) : connections_min_(connections_min), connections_(connections_min) {}
+  LinkWidth() : LinkWidth(1) {}
+  explicit LinkWidth(size_t connections_min) : connections_min_(connections_min), connections_(connections_min) {}
 
   // Returns how many connections there should be now. Call it at any pace, also while nothing is copied.
   size_t Decide(const LinkLoad& load, TimePoint now);
@@ -60,9 +64,16 @@ class LinkWidth {
   TimePoint next_step_at_, widens_from_, needed_at_;
 };
 
-// Returns the connection that should take one partition of connection `from`; nullopt: none should. `loads` has the
-// number of partitions with more to carry for each connection that is wanted; nullopt for one that is not open yet. A
-// connection beyond `loads` gives away all its partitions.
-std::optional<size_t> LighterConnection(std::span<const std::optional<size_t>> loads, size_t from);
+struct ConnectionLoad {
+  size_t partitions = 0;  // that have more to carry; all of them if the connection is not wanted any more
+  bool is_open = true;
+};
+struct PartitionTransfer {
+  size_t from = 0, to = 0;  // numbers of connections
+};
+
+// Returns the fewest transfers, one per partition, that empty the connections beyond `width` and even out the open
+// ones among the others. The first connection counts as open. No connection both gives and takes.
+std::vector<PartitionTransfer> PlanTransfers(std::span<const ConnectionLoad> loads, size_t width);
 
 }  // namespace slipstream

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "backup/catalog.h"
-#include "backup/write/on_pool.h"
 #include "log/crc32c.h"
+#include "log/on_pool.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -21,6 +21,7 @@ ConsumerConfig ConsumerOfBackup(const BackupConfig& config) {
           .responses_bytes = config.spool_bytes / 4,
           .response_bytes_min = 256 << 10,
           .response_bytes_max = 4 << 20,  // larger ones outgrow the processor's caches
+          .far_response_bytes_max = 16 << 20,
           .kept_bytes = config.spool_bytes};
 }
 

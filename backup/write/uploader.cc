@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "backup/write/on_pool.h"
 #include "log/crc32c.h"
+#include "log/on_pool.h"
 
 namespace slipstream {
 namespace {

@@ -8,43 +8,10 @@
 #include <set>
 #include <utility>
 
-#include "fetcher/fetcher_manager.h"
-#include "session/remote_leader_endpoint.h"
+#include "broker/replicas/fetcher_threads.h"
 
 namespace slipstream {
 namespace {
-
-class FetcherThreads final : public PartitionFetchers {
- public:
-  FetcherThreads(asio::io_context& io, const FetcherConfig& config, ClientConfig client, LogManager& logs,
-                 FetchEvents& events)
-      : manager_(
-            io, config,
-            [&logs, self = config.replica_id, epoch = config.replica_epoch, client = std::move(client)](
-                asio::io_context& thread_io, BrokerId leader, const Endpoint& endpoint) {
-              auto remote = std::make_unique<RemoteLeaderEndpoint>(thread_io, leader, endpoint, self, client,
-                                                                   FetchRequest::kVersionMax, logs.cluster_id());
-              remote->NameEpoch(epoch);
-              return remote;
-            },
-            events, counters_) {}
-
-  asio::awaitable<void> Add(BrokerId leader, Endpoint endpoint, std::vector<InitialFetchState> partitions) override {
-    return manager_.Add(leader, std::move(endpoint), std::move(partitions));
-  }
-  asio::awaitable<void> Remove(std::vector<TopicPartition> partitions) override {
-    return manager_.Remove(std::move(partitions));
-  }
-  bool LookAt(const TopicPartition& partition, LogOwner::Look& look) override {
-    return manager_.LookAt(partition, look);
-  }
-  void Tend() override { manager_.Tend(); }
-  void Close() override { manager_.Close(); }
-
- private:
-  FetchCounters counters_;
-  FetcherManager manager_;
-};
 
 // Returns true if the partition has failed because the leader sent this error.
 bool LeaderSent(const absl::Status& why, KafkaError error) {
@@ -131,8 +98,8 @@ class FollowedReplicas::Events final : public FetchEvents {
 FollowedReplicas::FollowedReplicas(asio::io_context& io, const FetcherConfig& config, ClientConfig client,
                                    LogManager& logs, Notice notice, const MakePartitionFetchers& make_fetchers)
     : io_(io), logs_(logs), notice_(std::move(notice)), events_(std::make_unique<Events>(*this)) {
-  fetchers_ = make_fetchers ? make_fetchers(*events_)
-                            : std::make_unique<FetcherThreads>(io, config, std::move(client), logs, *events_);
+  fetchers_ =
+      make_fetchers ? make_fetchers(*events_) : MakeFetcherThreads(io, config, std::move(client), logs, *events_);
 }
 
 FollowedReplicas::~FollowedReplicas() = default;

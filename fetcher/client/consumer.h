@@ -19,18 +19,21 @@
 
 namespace slipstream {
 
+class BrokerChannels;
+
 struct ConsumerConfig {
   ClientConfig client;
   std::string cluster = "source";  // for messages
   ReadMode mode = ReadMode::kCommittedRecords;
   bool follows_rack = false;  // false: client.rack is not sent, so that leaders send the records
-  int32_t connections_per_broker = 1;
   int64_t bytes_per_second = kUnlimitedRate;
   // One response of each connection fits into `responses_bytes`, within the two bounds.
   int64_t responses_bytes = 48 << 20;
   int32_t response_bytes_min = 1 << 20, response_bytes_max = 8 << 20;
-  int32_t partition_bytes_max = 0;  // 0: a whole response
-  int64_t kept_bytes = 0;           // of responses that the command keeps; that much memory is reused
+  int32_t far_response_bytes_max = 0;  // over a long link responses grow up to this, if it is more
+  int32_t partition_bytes_max = 0;     // 0: a whole response
+  bool shares_responses = false;       // between the partitions that are behind, instead of serving them in turn
+  int64_t kept_bytes = 0;              // of responses that the command keeps; that much memory is reused
   int32_t fetch_bytes_min = 1;
   std::chrono::milliseconds fetch_wait_max{500};
   // Stands in for the brokers, such as in tests; nullptr: they are reached over the network.
@@ -77,9 +80,10 @@ class Consumer {
   asio::awaitable<void> WaitForEnd() { return tasks_.WaitForAll(); }
 
  private:
+  friend class BrokerChannels;
   friend class FetchChannel;
 
-  FetchChannel& ChannelTo(BrokerId broker, int32_t number);
+  BrokerChannels& ChannelsTo(BrokerId broker);
 
   asio::io_context& io_;
   const ConsumerConfig config_;
@@ -87,7 +91,7 @@ class Consumer {
   Events& events_;
   ByteRateLimit rate_limit_;
   std::atomic<bool> names_rack_;  // false once a replica has failed
-  std::map<std::pair<BrokerId, int32_t>, std::shared_ptr<FetchChannel>> channels_;
+  std::map<BrokerId, std::shared_ptr<BrokerChannels>> channels_;
   TaskGroup tasks_;
   bool closed_ = false;
 };

@@ -54,6 +54,8 @@ class Cursor {
   BrokerId broker_;   // it was last fetched from; -1: none since Seek
   BrokerId replica_;  // that the leader has named for client.rack; -1: none
   std::optional<std::chrono::steady_clock::time_point> withdrawn_at_;
+  int32_t batch_bytes_ = 0;   // of the first batch in its last response
+  bool is_behind_ = false;    // the broker has more records, or has not responded yet; counted by its channel
   bool is_checked_ = false;   // by its channel, before the next fetch
   bool is_in_doubt_ = false;  // the topic may have been replaced unnoticed
 };

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/broker_channels.h"
 #include "fetcher/client/same_topic.h"
 #include "fetcher/lane/fetch_error.h"
 #include "log/check.h"
+#include "log/record_batch.h"
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
 
@@ -17,6 +19,16 @@ namespace {
 constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 5;
+// Small, so that the first responses soon show whether the link needs more connections.
+constexpr int32_t kFarResponseBytesFirst = 1 << 20;
+// A partition's share of a response ends with a part of a batch, which is fetched again: at most a 32nd of it.
+constexpr int64_t kBatchesPerShareMin = 32;
+constexpr int64_t kShareBytesMin = 256 << 10;
+constexpr std::chrono::seconds kQuotaWindow{10};  // a broker measures a quota over so long, by default
+
+int32_t LargestResponseOf(const ConsumerConfig& config) {
+  return std::max(config.response_bytes_max, config.far_response_bytes_max);
+}
 
 // Returns true for errors of a whole response that only call for a new session, or for a pause.
 bool IsRoutine(KafkaError error) {
@@ -27,15 +39,17 @@ bool IsRoutine(KafkaError error) {
 
 }  // namespace
 
-FetchChannel::FetchChannel(Consumer& consumer, ReadConnection connection, int32_t response_bytes)
+FetchChannel::FetchChannel(Consumer& consumer, BrokerChannels& siblings, ReadConnection connection, Role role)
     : consumer_(consumer),
       events_(consumer.events_),
+      siblings_(siblings),
       connection_(std::move(connection)),
-      response_bytes_(response_bytes),
+      role_(role),
       work_(consumer.io_.get_executor()),
       pause_(consumer.io_.get_executor()),
       requests_since_doubt_(kRequestsBetweenDoubts) {
   exchange_.landing = [this](const FetchableTopicResponse& topic, int32_t index) {
+    if (far_size_) far_size_->OnFirstBytes(std::chrono::steady_clock::now());
     const FetchSession::Asked* const asked = session_.Resolve(topic, index);
     const Cursor* const cursor = asked == nullptr ? nullptr : Find(asked->partition);
     return cursor == nullptr ? std::nullopt : events_.PlaceOfRecords(*cursor);
@@ -51,16 +65,27 @@ void FetchChannel::Add(Cursor& cursor) {
   if (has_moved || now - cursor.withdrawn_at_.value_or(now) > kTimeToReplaceTopic) cursor.is_in_doubt_ = true;
   cursor.channel_ = this;
   cursors_.emplace(cursor.partition(), &cursor);
+  SetBehind(cursor, true);
   Restart(cursor);
   work_.NotifyAll();
 }
 
 void FetchChannel::Withdraw(Cursor& cursor) {
   SLIP_CHECK(cursor.channel_ == this);
+  SetBehind(cursor, false);
   cursor.channel_ = nullptr;
   cursor.withdrawn_at_ = requested_at_;
   cursors_.erase(cursor.partition());
   session_.Remove(cursor.partition());
+}
+
+void FetchChannel::HandOver(Cursor& cursor, FetchChannel& other) {
+  Withdraw(cursor);
+  other.Add(cursor);
+}
+
+void FetchChannel::SetBehind(Cursor& cursor, bool is_behind) {
+  if (std::exchange(cursor.is_behind_, is_behind) != is_behind) behind_ = is_behind ? behind_ + 1 : behind_ - 1;
 }
 
 void FetchChannel::Restart(Cursor& cursor) {
@@ -70,12 +95,24 @@ void FetchChannel::Restart(Cursor& cursor) {
 }
 
 void FetchChannel::Request(const Cursor& cursor) {
-  const int32_t bytes_max = consumer_.config_.partition_bytes_max;
   session_.Set(cursor.partition(), {.topic_id = cursor.topic_id(),
                                     .fetch_offset = cursor.offset(),
-                                    .partition_max_bytes = bytes_max > 0 ? bytes_max : response_bytes_,
+                                    .partition_max_bytes = PartitionBytesOf(cursor),
                                     .current_leader_epoch = cursor.leader_epoch_,
                                     .last_fetched_epoch = cursor.last_epoch()});
+}
+
+int32_t FetchChannel::PartitionBytesOf(const Cursor& cursor) const {
+  const ConsumerConfig& config = consumer_.config_;
+  if (config.partition_bytes_max > 0) return config.partition_bytes_max;
+  if (!config.shares_responses || !cursor.is_behind_ || behind_ < 2) return LargestResponseOf(config);
+  const int64_t share = std::max(
+      {ResponseBytes() / static_cast<int64_t>(behind_), kBatchesPerShareMin * cursor.batch_bytes_, kShareBytesMin});
+  return static_cast<int32_t>(std::min<int64_t>(share, LargestResponseOf(config)));
+}
+
+int32_t FetchChannel::ResponseBytes() const {
+  return siblings_.ResponseBytes(far_size_ ? far_size_->bytes() : consumer_.config_.response_bytes_max);
 }
 
 Cursor* FetchChannel::Find(const TopicPartition& partition) const {
@@ -96,6 +133,14 @@ std::vector<TopicPartition> FetchChannel::SortedPartitions() const {
   return partitions;
 }
 
+std::vector<Cursor*> FetchChannel::Cursors(bool only_behind) const {
+  std::vector<Cursor*> cursors;
+  for (const auto& [partition, cursor] : cursors_)
+    if (cursor->is_behind_ || !only_behind) cursors.push_back(cursor);
+  std::ranges::sort(cursors, {}, &Cursor::partition);
+  return cursors;
+}
+
 void FetchChannel::DoubtAll() {
   for (const auto& [partition, cursor] : cursors_) {
     cursor->is_in_doubt_ = true;
@@ -105,16 +150,22 @@ void FetchChannel::DoubtAll() {
 }
 
 asio::awaitable<void> FetchChannel::Run() {
+  if (role_ == Role::kAdded && !closed_) {
+    const absl::Status connected = co_await Connect();
+    if (!connected.ok() && !closed_) ReportFailure(connected);
+  }
   while (!closed_) {
     if (cursors_.empty()) {
       co_await work_.Wait();
       continue;
     }
     co_await WaitForRate();
-    co_await events_.WaitForRoom(static_cast<size_t>(response_bytes_));
+    if (closed_) break;
+    const int32_t response_bytes = ResponseBytes();
+    co_await events_.WaitForRoom(static_cast<size_t>(response_bytes));
     absl::Status fetched;
-    if (!closed_) fetched = co_await FetchOnce();
-    events_.OnResponseEnd(static_cast<size_t>(response_bytes_));
+    if (!closed_) fetched = co_await FetchOnce(response_bytes);
+    events_.OnResponseEnd(static_cast<size_t>(response_bytes));
     if (!fetched.ok() && !closed_) ReportFailure(fetched);
     if (std::exchange(wants_pause_, false) && !closed_) co_await pause_.For(kPauseAfterError);
   }
@@ -137,21 +188,34 @@ void FetchChannel::DoubtAfterPause() {
   DoubtAll();
 }
 
-asio::awaitable<absl::Status> FetchChannel::FetchOnce() {
-  SLIP_CO_ASSIGN_OR_RETURN(const bool has_topic_ids, co_await connection_.broker().SupportsTopicIds());
+asio::awaitable<absl::Status> FetchChannel::Connect() {
+  SLIP_CO_ASSIGN_OR_RETURN(has_topic_ids_, co_await connection_.broker().SupportsTopicIds());
+  is_open_ = true;
+  const int32_t bytes_max = LargestResponseOf(consumer_.config_);
+  if (!LinkWidth::IsLong(round_trip()))
+    far_size_.reset();
+  else if (!far_size_)
+    far_size_.emplace(std::min(kFarResponseBytesFirst, bytes_max), bytes_max);
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
+  SLIP_CO_RETURN_IF_ERROR(co_await Connect());
+  if (far_size_) response_bytes = std::min(response_bytes, far_size_->bytes());
   DoubtAfterPause();
   requested_at_ = std::chrono::steady_clock::now();
   requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);
   const bool wants_ends = has_unchecked_;
-  while (has_unchecked_ && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors(has_topic_ids));
+  while (has_unchecked_ && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors());
   if (cursors_.empty()) co_return absl::OkStatus();
   if (wants_ends) session_.StartOver();
   FetchRequest& request = exchange_.request;
-  session_.Build(request, has_topic_ids);
+  session_.Build(request, has_topic_ids_);
   request.max_wait_ms = wants_ends ? 0 : static_cast<int32_t>(consumer_.config_.fetch_wait_max.count());
   request.min_bytes = consumer_.config_.fetch_bytes_min;
   request.max_bytes =
-      static_cast<int32_t>(std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, response_bytes_));
+      static_cast<int32_t>(std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, response_bytes));
+  if (far_size_) far_size_->OnWaiting(requested_at_);
   SLIP_CO_RETURN_IF_ERROR(co_await connection_.Fetch(exchange_, session_.built_with_topic_ids()));
   const FetchResponse& response = exchange_.response;
   if (response.throttle_time_ms > 0) NoteHeldBack("a quota");
@@ -163,19 +227,24 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce() {
         absl::StrCat("broker ", endpoint().ToString(), " responds ", KafkaErrorName(response.error_code)));
   }
   DoubtAfterPause();  // the request may have reached a new topic
-  std::vector<OffsetQuery> out_of_range = TakeResponse();
+  ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes)};
+  for (const FetchableTopicResponse& topic : response.responses)
+    for (const PartitionData& data : topic.partitions) memory.record_bytes += data.records.bytes.size();
+  CountResponse(memory.record_bytes);
+  std::vector<OffsetQuery> out_of_range = TakeResponse(memory);
+  memory.frame.reset();
   if (out_of_range.empty() || closed_) co_return absl::OkStatus();
   co_return co_await ReportOutOfRange(std::move(out_of_range));
 }
 
-asio::awaitable<absl::Status> FetchChannel::CheckCursors(bool has_topic_ids) {
+asio::awaitable<absl::Status> FetchChannel::CheckCursors() {
   SLIP_CO_ASSIGN_OR_RETURN(const bool reports_divergence, co_await connection_.broker().SupportsTruncationOnFetch());
   has_unchecked_ = false;
   std::vector<EpochQuery> queries;
   for (const TopicPartition& partition : SortedPartitions()) {
     Cursor* const cursor = Find(partition);
     if (cursor == nullptr || cursor->is_checked_) continue;
-    if (cursor->is_in_doubt_ && (!has_topic_ids || cursor->topic_id().IsZero()))
+    if (cursor->is_in_doubt_ && (!has_topic_ids_ || cursor->topic_id().IsZero()))
       events_.OnEvent(*cursor, {ReadEvent::Kind::kUnverified});
     if (cursor->channel_ != this) continue;
     cursor->is_in_doubt_ = false;
@@ -201,11 +270,18 @@ void FetchChannel::TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer) {
   }
 }
 
-std::vector<OffsetQuery> FetchChannel::TakeResponse() {
-  ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes_)};
-  for (const FetchableTopicResponse& topic : exchange_.response.responses)
-    for (const PartitionData& data : topic.partitions) memory.record_bytes += data.records.bytes.size();
-  consumer_.rate_limit_.Take(static_cast<int64_t>(memory.record_bytes), std::chrono::steady_clock::now());
+void FetchChannel::CountResponse(size_t record_bytes) {
+  const TimePoint now = std::chrono::steady_clock::now();
+  consumer_.rate_limit_.Take(static_cast<int64_t>(record_bytes), now);
+  if (far_size_) far_size_->OnResponse(static_cast<int64_t>(record_bytes), now);
+  const bool waited_for_link = behind_ > 0 && record_bytes > 0 && now >= throttled_until_;
+  if (const int32_t throttle_time_ms = exchange_.response.throttle_time_ms; throttle_time_ms > 0)
+    throttled_until_ = now + std::chrono::milliseconds(throttle_time_ms) + kQuotaWindow;
+  if (!closed_)
+    siblings_.OnResponse(*this, record_bytes, waited_for_link ? now - requested_at_ : TimePoint::duration());
+}
+
+std::vector<OffsetQuery> FetchChannel::TakeResponse(const ResponseMemory& memory) {
   std::vector<OffsetQuery> out_of_range;
   for (const FetchableTopicResponse& topic : exchange_.response.responses) {
     for (const PartitionData& data : topic.partitions) {
@@ -237,8 +313,14 @@ void FetchChannel::TakePartition(Cursor& cursor, const PartitionData& data, cons
     consumer_.Assign(cursor);
     wants_pause_ = wants_pause_ || cursor.channel_ == this;
   } else {
+    if (data.records.bytes.size() >= kBatchOverheadBytes)
+      cursor.batch_bytes_ = ReadBigEndian<int32_t>(data.records.bytes, BatchField::kLength);
     events_.OnRecords(cursor, data, memory);
-    if (cursor.channel_ == this) Request(cursor);
+    if (cursor.channel_ != this) return;
+    const bool ends_early =
+        consumer_.config_.mode == ReadMode::kCommittedRecords && data.last_stable_offset >= Offset{0};
+    SetBehind(cursor, cursor.offset() < (ends_early ? data.last_stable_offset : data.high_watermark));
+    Request(cursor);
   }
 }
 
@@ -280,6 +362,9 @@ void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
 void FetchChannel::ReportFailure(const absl::Status& why) {
   session_.OnSendError();
   DoubtAll();
+  if (role_ == Role::kAdded) return siblings_.OnFailure(*this);
+  is_open_ = false;
+  if (far_size_) far_size_->OnFailure();
   wants_pause_ = true;
   const ReadEvent event{ReadEvent::Kind::kInterrupted, Annotate(AsOutage(why), consumer_.config_.cluster)};
   for (const TopicPartition& partition : SortedPartitions()) {
@@ -300,7 +385,10 @@ void FetchChannel::NoteHeldBack(absl::string_view how) {
 void FetchChannel::Close() {
   closed_ = true;
   DoubtAll();
-  for (const auto& [partition, cursor] : std::exchange(cursors_, {})) cursor->channel_ = nullptr;
+  for (const auto& [partition, cursor] : std::exchange(cursors_, {})) {
+    SetBehind(*cursor, false);
+    cursor->channel_ = nullptr;
+  }
   connection_.broker().Close();
   work_.NotifyAll();
   pause_.Interrupt();

@@ -4,10 +4,12 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <chrono>
+#include <optional>
 #include <vector>
 
 #include "fetcher/client/consumer.h"
 #include "fetcher/lane/held_back.h"
+#include "fetcher/lane/response_size.h"
 #include "log/async_event.h"
 #include "session/fetch_session.h"
 
@@ -16,12 +18,26 @@ namespace slipstream {
 // Used on the thread of its Consumer, which outlives it.
 class FetchChannel {
  public:
-  FetchChannel(Consumer& consumer, ReadConnection connection, int32_t response_bytes);
+  enum class Role {
+    kFirst,
+    kAdded,  // connects before it gets cursors, and ends at its first failure
+  };
+
+  // `siblings` outlives this, or closes it.
+  FetchChannel(Consumer& consumer, BrokerChannels& siblings, ReadConnection connection, Role role);
 
   void Add(Cursor& cursor);
   void Withdraw(Cursor& cursor);
   void Restart(Cursor& cursor);  // at another place
   const Endpoint& endpoint() const { return connection_.broker().endpoint(); }
+
+  // Gives the cursor to another channel to the same broker. Its part of a response that is under way is dropped.
+  void HandOver(Cursor& cursor, FetchChannel& other);
+  std::vector<Cursor*> Cursors(bool only_behind) const;  // sorted
+  size_t size() const { return cursors_.size(); }
+  size_t behind() const { return behind_; }  // cursors
+  bool is_open() const { return is_open_; }
+  std::chrono::nanoseconds round_trip() const { return connection_.broker().round_trip(); }
 
   // Runs until Close.
   asio::awaitable<void> Run();
@@ -35,16 +51,21 @@ class FetchChannel {
   Cursor* FindUnmoved(const TopicPartition& partition) const;
   std::vector<TopicPartition> SortedPartitions() const;
   void Request(const Cursor& cursor);
+  int32_t PartitionBytesOf(const Cursor& cursor) const;
+  int32_t ResponseBytes() const;
+  void SetBehind(Cursor& cursor, bool is_behind);
   void DoubtAll();
 
   asio::awaitable<void> WaitForRate();
-  asio::awaitable<absl::Status> FetchOnce();
+  asio::awaitable<absl::Status> Connect();
+  asio::awaitable<absl::Status> FetchOnce(int32_t response_bytes);
   void DoubtAfterPause();
   // Does for old brokers what newer ones do in each fetch: notices another topic, and lost records.
-  asio::awaitable<absl::Status> CheckCursors(bool has_topic_ids);
+  asio::awaitable<absl::Status> CheckCursors();
   void TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer);
+  void CountResponse(size_t record_bytes);
   // Returns the partitions whose offset is out of range.
-  std::vector<OffsetQuery> TakeResponse();
+  std::vector<OffsetQuery> TakeResponse(const ResponseMemory& memory);
   void TakePartition(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory);
   asio::awaitable<absl::Status> ReportOutOfRange(std::vector<OffsetQuery> queries);
   void ReportError(Cursor& cursor, KafkaError error);
@@ -53,18 +74,22 @@ class FetchChannel {
 
   Consumer& consumer_;
   Consumer::Events& events_;
+  BrokerChannels& siblings_;
   ReadConnection connection_;
-  const int32_t response_bytes_;
+  const Role role_;
+  std::optional<ResponseSize> far_size_;  // nullopt: the link is short, and responses have one size
   AsyncEvent work_;
   InterruptibleSleep pause_;
   FetchSession session_;
   FetchExchange exchange_;
   absl::flat_hash_map<TopicPartition, Cursor*> cursors_;
-  TimePoint requested_at_;
+  size_t behind_ = 0;
+  TimePoint requested_at_, throttled_until_;
   int requests_since_doubt_ = 0;
   HeldBack held_back_;
   bool has_unchecked_ = false;  // cursors; the next response then has to name all, without waiting for records
   bool wants_pause_ = false;
+  bool is_open_ = false, has_topic_ids_ = false;
   bool closed_ = false;
 };
 

@@ -5,6 +5,7 @@
 namespace slipstream {
 
 asio::awaitable<void> SecondFetchers::Tend() {
+  co_await fetchers_.TendLongLinks();
   const std::map<BrokerId, LeaderLoad> loads = fetchers_.TakeLoads();
   const Clock::TimePoint now = clock_.Now();
   std::erase_if(scalings_, [&](const auto& entry) { return !loads.contains(entry.first); });
@@ -16,7 +17,7 @@ asio::awaitable<void> SecondFetchers::Tend() {
 }
 
 std::chrono::milliseconds SecondFetchers::pause() const {
-  std::chrono::milliseconds pause = FetcherScaling::kPauseMax;
+  std::chrono::milliseconds pause = fetchers_.has_long_links() ? LinkWidth::kStepPause : FetcherScaling::kPauseMax;
   for (const auto& [leader, scaling] : scalings_) pause = std::min(pause, scaling.pause());
   return pause;
 }

@@ -1,5 +1,5 @@
-// Starts and ends a second fetcher thread for each leader, as that leader's FetcherScaling decides. Used on the control
-// thread.
+// Starts and ends a second fetcher thread for each leader, as that leader's FetcherScaling decides. Leaders at the end
+// of a long link get more: see FetcherManager::TendLongLinks. Used on the control thread.
 #pragma once
 
 #include <chrono>

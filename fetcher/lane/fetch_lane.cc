@@ -159,9 +159,11 @@ asio::awaitable<void> FetchLane::FinishFetch() {
   const bool undisturbed = !partitions_.queues().HasLocalWork() && !CommandsWait() && !transfers_.AwaitsArrivals();
   if (MayFetchAhead() && undisturbed) StartFetch();
   for (const FetchedRecords& records : *fetched) StartWrite(records);
-  if (kind_ == LaneKind::kBulk)
+  if (kind_ == LaneKind::kBulk) {
+    reports_.lane.round_trip_ns.store(leader_.round_trip().count(), std::memory_order_relaxed);
     reports_.lane.fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - began).count(),
                                         std::memory_order_relaxed);
+  }
   while (writes_ > 0) co_await run_.progress.Wait();
   fetch.exchange.frame.reset();
 }

@@ -32,8 +32,9 @@ void FetchLane::Adopt(std::unique_ptr<FollowedPartition> partition) {
 }
 
 PartitionLog* FetchLane::LogOf(const TopicPartition& partition) {
-  FollowedPartition* const held = partitions_.Find(partition);
-  return held == nullptr ? nullptr : &held->log();
+  if (FollowedPartition* const held = partitions_.Find(partition)) return &held->log();
+  const auto added = std::ranges::find(to_add_, partition, &InitialFetchState::partition);
+  return added == to_add_.end() ? nullptr : added->log;
 }
 
 void FetchLane::ApplyCommands() {

@@ -16,6 +16,7 @@ struct InitialFetchState {
   LeaderEpoch leader_epoch;
   PartitionLog* log = nullptr;  // used by the fetcher's thread alone until the partition is removed again
   std::shared_ptr<PartitionProgress> progress;
+  bool is_behind = false;  // it comes from the bulk lane of another thread, and begins in this one's
 };
 
 }  // namespace slipstream
