@@ -24,6 +24,13 @@ constexpr int kZstdLevel = 3;
 constexpr int kLz4FastLevel = 9;       // Kafka's default, for which it takes the fast compressor
 constexpr int kZstdWindowLogMax = 27;  // 128 MiB, which the highest ordinary level needs
 
+constexpr size_t kKeptZstdBytesMax = 4 << 20;
+
+struct FreeZstdDecoder {
+  void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
+};
+using ZstdDecoder = std::unique_ptr<ZSTD_DCtx, FreeZstdDecoder>;
+
 // The memory that a decoder writes to.
 class Output {
  public:
@@ -153,8 +160,14 @@ absl::Status DecompressLz4(ByteSpan input, Output& output) {
 }
 
 absl::Status DecompressZstd(ByteSpan input, Output& output) {
-  const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(ZSTD_createDCtx(), &ZSTD_freeDCtx);
+  // A new context costs more than a small batch, so each thread keeps one, unless a large window has made it grow.
+  thread_local ZstdDecoder kept;
+  ZstdDecoder context = kept != nullptr ? std::move(kept) : ZstdDecoder(ZSTD_createDCtx());
   SLIP_CHECK(context != nullptr);
+  const absl::Cleanup keep = [&context] {
+    if (ZSTD_sizeof_DCtx(context.get()) <= kKeptZstdBytesMax) kept = std::move(context);
+  };
+  SLIP_CHECK(!ZSTD_isError(ZSTD_DCtx_reset(context.get(), ZSTD_reset_session_only)));
   SLIP_CHECK(!ZSTD_isError(ZSTD_DCtx_setParameter(context.get(), ZSTD_d_windowLogMax, kZstdWindowLogMax)));
   ZSTD_inBuffer in{input.data(), input.size(), 0};
   for (;;) {

@@ -20,7 +20,7 @@ struct PlannedTopic {
   size_t target_partitions = 0;  // now; 0: the topic is not there yet
 };
 
-// Used on one thread, which does all the work: one core copies faster than a network delivers.
+// Used on one thread, which does all the work but compressing: one core copies faster than a network delivers.
 class Mirror {
  public:
   using NoticeSink = MirrorNotices;

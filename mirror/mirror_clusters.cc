@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/task_group.h"
 
 namespace slipstream {
 
 MirrorClusters::MirrorClusters(asio::io_context& io, const MirrorConfig& config, const MirrorNotices& notice,
                                std::function<void()> want_refresh)
-    : notice_(notice),
+    : io_(io),
+      notice_(notice),
       want_refresh_(std::move(want_refresh)),
       source_login_(io, config.source.client.security, notice),
       target_login_(io, config.target.client.security, notice),
@@ -19,11 +21,24 @@ MirrorClusters::MirrorClusters(asio::io_context& io, const MirrorConfig& config,
       source_admin_(io, config.source.client, source_, "source"),
       target_admin_(io, config.target.client, target_, "target") {}
 
+asio::awaitable<void> MirrorClusters::Bootstrap(ClusterClient& cluster, absl::Status& found) {
+  const bool is_source = &cluster == &source_;
+  // One trouble at a time is enough to read, and the source's error is the one that Find returns.
+  const ClusterClient::TroubleSink report = [this, is_source](const absl::Status& why) {
+    if (is_source || !source_.metadata().brokers.empty()) ReportRetry(why);
+  };
+  found = co_await cluster.Bootstrap(report);
+  if (is_source && !found.ok() && !IsRetriable(found)) target_.Close();  // the run ends
+}
+
 asio::awaitable<absl::Status> MirrorClusters::Find() {
-  for (const auto& [cluster, name] : {std::pair(&source_, "source"), std::pair(&target_, "target")}) {
-    const absl::Status found = co_await cluster->Bootstrap([this](const absl::Status& why) { ReportRetry(why); });
-    if (!found.ok()) co_return Annotate(found, name);
-  }
+  absl::Status source_found, target_found;
+  TaskGroup both(io_);
+  both.Spawn(Bootstrap(source_, source_found));
+  both.Spawn(Bootstrap(target_, target_found));
+  co_await both.WaitForAll();
+  SLIP_CO_RETURN_IF_ERROR(Annotate(source_found, "source"));
+  SLIP_CO_RETURN_IF_ERROR(Annotate(target_found, "target"));
   const std::string& id = source_.metadata().cluster_id;
   if (!id.empty() && id == target_.metadata().cluster_id)
     co_return absl::InvalidArgumentError(

@@ -40,8 +40,10 @@ class MirrorClusters {
   std::optional<Uuid> TopicIdAtTarget(const TopicPartition& partition) const;  // nullopt: it is not there
 
  private:
+  asio::awaitable<void> Bootstrap(ClusterClient& cluster, absl::Status& found);
   void ReportRetry(const absl::Status& why);
 
+  asio::io_context& io_;
   const MirrorNotices& notice_;
   const std::function<void()> want_refresh_;
   LoginWatch source_login_, target_login_;

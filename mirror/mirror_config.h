@@ -40,6 +40,8 @@ struct CopyNames {
   std::string topic_prefix, checkpoint_topic;
 };
 
+inline constexpr int32_t kProduceBytesMax = 8 << 20;
+
 struct MirrorConfig {
   MirroredCluster source, target;
   TopicPatterns topics, exclude;
@@ -68,7 +70,8 @@ struct MirrorConfig {
   int64_t bytes_per_second = kUnlimitedRate;  // fetched from the source
   int64_t buffer_bytes = 48 << 20;            // fetched, but not yet confirmed by the target
   int32_t fetch_bytes = 8 << 20;              // per response
-  int32_t produce_bytes = 8 << 20;            // per request
+  int32_t produce_bytes = kProduceBytesMax;   // max.request.size; more counts as kProduceBytesMax
+  size_t join_threads_max = 4;                // that compress batches again; 0: the mirror's own thread does
 };
 
 }  // namespace slipstream

@@ -82,7 +82,7 @@ void AddClient(PropertyTable& table, FollowSettings& settings) {
   table.AddDuration(bounded::kMetadataMaxAgeMs,
                     "longest time between two requests for metadata, which show new topics and leaders",
                     client.metadata_max_age);
-  table.AddBytes(bounded::kReplicaSocketReceiveBufferBytes, "receive buffer of a connection; -1: the system's default",
+  table.AddBytes(bounded::kReplicaSocketReceiveBufferBytes, "receive buffer of a connection; -1: the kernel tunes it",
                  client.socket_receive_buffer_bytes);
   table.AddAlias("replica.socket.timeout.ms", "request.timeout.ms");
   table.AddAlias("socket.timeout.ms", "request.timeout.ms");
@@ -300,10 +300,10 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
 
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
   table
-      .AddInt32(
-          bounded::kNumReplicaFetchers,
-          "fetcher threads per leader; if it is not set, follow uses a second one while that speeds up a catch-up",
-          fetcher.num_replica_fetchers)
+      .AddInt32(bounded::kNumReplicaFetchers,
+                "fetcher threads per leader; by default more are added while they speed up a catch-up, in join only "
+                "over a long link",
+                fetcher.num_replica_fetchers)
       .Live();
   table.AddBytes(bounded::kReplicaFetchMinBytes, "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);
   table.AddDuration(bounded::kReplicaFetchWaitMaxMs, "how long the leader waits for replica.fetch.min.bytes",
@@ -321,6 +321,18 @@ FollowSettings::FollowSettings() { logs.log.retention_ms = std::chrono::millisec
 
 namespace {
 
+constexpr char kMaxRequestSize[] = "max.request.size";
+
+std::optional<int64_t> ParseRequestSize(absl::string_view text) {
+  const absl::StatusOr<int64_t> bytes = ParseBytes(text);
+  return bytes.ok() && *bytes > 0 ? std::optional(*bytes) : std::nullopt;
+}
+
+std::optional<Doubt> DoubtAboutRequestSize(absl::string_view text) {
+  if (ParseRequestSize(text)) return DoubtAboutBytes(text);
+  return Doubt{.read = "the default", .other = "a size", .remedy = "write a number of bytes above 0"};
+}
+
 // Reads how to connect from a file that may have other settings too. `table`: that of `settings`.
 absl::Status ReadClientFile(const std::string& config_file, FollowSettings& settings, PropertyTable& table) {
   table.AcceptDoubtfulLimits();
@@ -331,9 +343,24 @@ absl::Status ReadClientFile(const std::string& config_file, FollowSettings& sett
 
 }  // namespace
 
-absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, std::string& notice) {
+// A value that is no size only gets a warning: files with one were accepted while the setting had no effect.
+void AddRequestSizeProperty(PropertyTable& table, const char* name, int32_t& bytes) {
+  const auto set = [&bytes, largest = bytes](absl::string_view text) {
+    bytes = static_cast<int32_t>(std::min<int64_t>(ParseRequestSize(text).value_or(largest), largest));
+    return absl::OkStatus();
+  };
+  table
+      .Add(name, "maximum size of a request to the target; larger batches are split", set,
+           [&bytes] { return FormatBytes(bytes); })
+      .Accepts("1 to 8MiB; more counts as 8MiB")
+      .find_doubt = DoubtAboutRequestSize;
+}
+
+absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, std::string& notice,
+                                              int32_t* request_bytes) {
   FollowSettings settings;
   PropertyTable table = FollowProperties(settings);
+  if (request_bytes != nullptr) AddRequestSizeProperty(table, kMaxRequestSize, *request_bytes);
   const absl::Status read = ReadClientFile(config_file, settings, table);
   WipeSecurity(settings.written_security);
   if (!read.ok()) return read;
@@ -413,9 +440,10 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const FollowOptions& opti
   return list;
 }
 
-absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& config_file) {
+absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& config_file, int32_t* request_bytes) {
   FollowSettings settings;
   PropertyTable table = FollowProperties(settings);
+  if (request_bytes != nullptr) AddRequestSizeProperty(table, kMaxRequestSize, *request_bytes);
   const absl::Status read = ReadClientFile(config_file, settings, table);
   std::vector<SettingInUse> list = table.SettingsInUse();
   WipeSecurity(settings.written_security);
@@ -425,6 +453,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& 
   PropertyTable of_clients;
   AddConnectionProperties(of_clients, client);
   AddSecurityProperties(of_clients, written);
+  if (request_bytes != nullptr) AddRequestSizeProperty(of_clients, kMaxRequestSize, *request_bytes);
   std::erase_if(
       list, [&](const SettingInUse& setting) { return setting.origin == "default" && !of_clients.Has(setting.name); });
   for (SettingInUse& setting : list) {

@@ -51,9 +51,14 @@ absl::Status ReadSomeSettings(const FollowOptions& options, FollowSettings& sett
 // Returns what ReadSomeSettings reads, and where from.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const FollowOptions& options);
 // Reads from the same file only how to connect to its cluster; "": the defaults. `notice` gets a line about settings
-// without effect, or "".
-absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, std::string& notice);
-absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& config_file);  // and where from
+// without effect, or "". `request_bytes`: gets max.request.size, for a cluster that is written to.
+absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, std::string& notice,
+                                              int32_t* request_bytes = nullptr);
+// Returns what ReadClientConfig reads, and where from.
+absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& config_file,
+                                                             int32_t* request_bytes = nullptr);
+// Adds max.request.size of a mirror under this name. REQUIRES: `bytes` outlives the table.
+void AddRequestSizeProperty(PropertyTable& table, const char* name, int32_t& bytes);
 // Returns the changed properties that apply only after a restart.
 std::vector<std::string> HeldUntilRestart(const FollowSettings& running, const FollowSettings& read);
 // Adds the settings of connections that every client has. REQUIRES: `client` outlives the table.

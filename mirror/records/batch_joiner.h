@@ -21,8 +21,8 @@ inline bool CanBeProduced(const RecordBatchView& batch) {
 class BatchJoiner {
  public:
   // Takes over the batch's records from offset `from` on. kDataLoss: they cannot be read.
-  // REQUIRES: the batch is not compressed and has the right CRC; all batches lie in one piece of memory, which nobody
-  // else reads, in the order of their offsets.
+  // REQUIRES: its records are not compressed; all batches lie in one piece of memory, which nobody else reads, in the
+  // order of their offsets. The result's CRC is right if that of the first batch is.
   absl::Status Add(const RecordBatchView& batch, Offset from);
 
   // The bytes of the batches so far.

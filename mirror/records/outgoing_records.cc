@@ -14,20 +14,21 @@
 #include "log/record_batch_writer.h"
 #include "log/status.h"
 #include "mirror/records/batch_joiner.h"
+#include "mirror/records/joined_batches.h"
 
 namespace slipstream {
 namespace {
 
-constexpr size_t kSmallBatchBytes = 16 << 10;    // batches below this size are joined,
-constexpr size_t kSmallWaitingBytes = 64 << 10;  // and these if they wait, which costs less than a round trip
+constexpr size_t kSmallBatchBytes = 16 << 10;
+constexpr size_t kPreparedBytesMax = 512 << 10;  // of the batches to join; more outgrow the processor's cache
 
 // A Kafka broker needs a fifth less CPU time for batches of 500 KB than for the same records in batches of 100 KB. But
 // joining costs time for each record, and lengthens it by about 3 bytes. For a few records the header makes that room.
 bool IsWorthJoining(const RecordBatchView& batch) {
   constexpr int32_t kFewRecords = 16;
   const size_t bytes = batch.bytes().size();
-  if (bytes < kSmallBatchBytes) return true;
-  return batch.compression_code() == 0 && batch.record_count() <= kFewRecords && bytes <= kJoinedBytesMax / 2;
+  if (batch.compression_code() != 0) return false;
+  return bytes < kSmallBatchBytes || (batch.record_count() <= kFewRecords && bytes <= kPreparedBytesMax / 2);
 }
 
 // Calls `visit` for each batch with records to copy. `visit` returns a Status.
@@ -52,9 +53,11 @@ absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, 
   return CheckFetched(data.records.bytes, walker);
 }
 
-// Writes the records from offset `from` on again, as one batch. Its record count is 0 if there are none.
-absl::StatusOr<OutgoingRecords> WriteTogether(const std::vector<RecordBatchView>& batches, Compression compression,
-                                              Offset from, bool only_with_key = false) {
+// Writes some records again, as one batch: those from offset `from` to before `to`. Its record count is 0 if there are
+// none.
+absl::StatusOr<OutgoingRecords> WriteSome(std::span<const RecordBatchView> batches, Offset from, Offset to,
+                                          bool only_with_key) {
+  const auto compression = static_cast<Compression>(batches.front().compression_code());
   size_t bytes = 0;
   for (const RecordBatchView& batch : batches) bytes += batch.bytes().size();
   std::vector<std::byte> joined_memory;
@@ -65,7 +68,7 @@ absl::StatusOr<OutgoingRecords> WriteTogether(const std::vector<RecordBatchView>
   SourceRuns runs;
   for (const RecordBatchView& batch : batches) {
     SLIP_RETURN_IF_ERROR(ForEachRecord(batch, from, storage, [&](const Record& record) {
-      if (only_with_key && !record.key) return;
+      if (record.offset >= to || (only_with_key && !record.key)) return;
       headers.clear();
       for (RecordHeaders left = record.headers; std::optional<RecordHeader> header = left.Next();)
         headers.push_back(*header);
@@ -78,7 +81,7 @@ absl::StatusOr<OutgoingRecords> WriteTogether(const std::vector<RecordBatchView>
     return absl::StatusOr<OutgoingRecords>(absl::in_place);  // a temporary makes g++ 12 warn wrongly
   SLIP_ASSIGN_OR_RETURN(std::vector<std::byte> joined, std::move(writer).Finish());
   const auto memory = std::make_shared<std::vector<std::byte>>(std::move(joined));
-  return OutgoingRecords{*memory, memory, std::move(runs), batches.back().next_offset(), record_count, {}};
+  return OutgoingRecords{*memory, memory, std::move(runs), to, record_count, {}};
 }
 
 class Preparation {
@@ -87,8 +90,11 @@ class Preparation {
       : fetch_offset_(fetch_offset), frame_(frame), limits_(limits) {}
 
   absl::Status Add(const RecordBatchView& batch) {
-    const bool can_pass = CanPass(batch);
-    const bool joins = IsWorthJoining(batch) || !can_pass;
+    if (batch.bytes().size() > limits_.batch_bytes_max && batch.record_count() > 1) {
+      SLIP_RETURN_IF_ERROR(Join());
+      return AddPieces(batch, std::max(batch.base_offset(), fetch_offset_), batch.next_offset());
+    }
+    const bool joins = IsWorthJoining(batch) || !CanPass(batch);
     if (!joins || !FitsBehindOthers(batch)) SLIP_RETURN_IF_ERROR(Join());
     if (joins && batch.compression_code() == 0 && !limits_.only_with_key) return joiner_.Add(batch, fetch_offset_);
     if (joins) {
@@ -109,14 +115,14 @@ class Preparation {
     const std::vector<RecordBatchView> batches = std::exchange(rewritten_, {});
     rewritten_bytes_ = 0;
     if (batches.empty()) return absl::OkStatus();
-    if (batches.size() == 1 && CanPass(batches.front())) {
-      Pass(batches.front());
+    if (limits_.only_with_key) {
+      SLIP_ASSIGN_OR_RETURN(OutgoingRecords keyed,
+                            WriteSome(batches, fetch_offset_, batches.back().next_offset(), true));
+      if (keyed.record_count > 0) result_.push_back(std::move(keyed));
       return absl::OkStatus();
     }
-    const auto compression = static_cast<Compression>(batches.front().compression_code());
-    SLIP_ASSIGN_OR_RETURN(OutgoingRecords joined,
-                          WriteTogether(batches, compression, fetch_offset_, limits_.only_with_key));
-    if (joined.record_count > 0) result_.push_back(std::move(joined));
+    SLIP_ASSIGN_OR_RETURN(std::vector<OutgoingRecords> joined, WriteJoined(batches, fetch_offset_));
+    std::ranges::move(joined, std::back_inserter(result_));
     return absl::OkStatus();
   }
 
@@ -127,11 +133,25 @@ class Preparation {
     return batch.base_offset() >= fetch_offset_ && CanBeProduced(batch) && !limits_.only_with_key;
   }
 
+  // Halves the records from offset `from` to before `to` until each piece fits.
+  absl::Status AddPieces(const RecordBatchView& batch, Offset from, Offset to) {
+    SLIP_ASSIGN_OR_RETURN(OutgoingRecords piece, WriteSome({&batch, 1}, from, to, limits_.only_with_key));
+    if (piece.batch.size() > limits_.batch_bytes_max && piece.record_count > 1) {
+      const Offset middle = from + (to - from) / 2;
+      piece.memory = nullptr;
+      SLIP_RETURN_IF_ERROR(AddPieces(batch, from, middle));
+      return AddPieces(batch, middle, to);
+    }
+    if (piece.record_count > 0) result_.push_back(std::move(piece));
+    return absl::OkStatus();
+  }
+
   bool FitsBehindOthers(const RecordBatchView& batch) const {
     const size_t others_bytes = joiner_.added_bytes() + rewritten_bytes_;
     const int8_t others_code = rewritten_.empty() ? int8_t{0} : rewritten_.front().compression_code();
-    return others_bytes == 0 ||
-           (others_code == batch.compression_code() && others_bytes + batch.bytes().size() <= limits_.joined_bytes_max);
+    return others_bytes == 0 || (others_code == batch.compression_code() &&
+                                 others_bytes + batch.bytes().size() <=
+                                     std::min(JoinableBytesOf(limits_.joined_bytes_max), kPreparedBytesMax));
   }
 
   void Pass(const RecordBatchView& batch) {
@@ -153,36 +173,6 @@ class Preparation {
   std::vector<OutgoingRecords> result_;
 };
 
-// Makes one batch of several. They may lie anywhere, so they are copied.
-absl::StatusOr<OutgoingRecords> JoinCopies(std::span<const OutgoingRecords> batches) {
-  const auto memory = std::make_shared<std::vector<std::byte>>();
-  size_t bytes = 0;
-  for (const OutgoingRecords& each : batches) bytes += each.batch.size();
-  memory->reserve(bytes);
-  std::vector<RecordBatchView> copies;
-  auto compression = Compression::kNone;
-  for (const OutgoingRecords& each : batches) {
-    const size_t at = memory->size();
-    memory->insert(memory->end(), each.batch.begin(), each.batch.end());
-    copies.emplace_back(ByteSpan(*memory).subspan(at));
-    if (const int8_t code = copies.back().compression_code(); code != 0) compression = static_cast<Compression>(code);
-  }
-  OutgoingRecords joined;
-  if (compression != Compression::kNone) {
-    SLIP_ASSIGN_OR_RETURN(joined, WriteTogether(copies, compression, Offset{0}));
-  } else {
-    BatchJoiner joiner;
-    for (const RecordBatchView& copy : copies) SLIP_RETURN_IF_ERROR(joiner.Add(copy, Offset{0}));
-    joined = joiner.Finish(memory);
-  }
-  joined.source_runs.clear();  // the headers do not show where there were holes
-  for (const OutgoingRecords& each : batches)
-    for (const SourceRun& run : each.source_runs) AddToRuns(joined.source_runs, run.first, run.count);
-  joined.source_next = batches.back().source_next;
-  joined.source_epoch = batches.back().source_epoch;
-  return joined;
-}
-
 }  // namespace
 
 absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offset fetch_offset,
@@ -200,35 +190,6 @@ absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offse
     if (response.last_epoch == previous_epoch || records.source_next == response.next_offset)
       records.source_epoch = response.last_epoch;
   return response;
-}
-
-std::vector<OutgoingRecords> JoinWaiting(std::vector<OutgoingRecords> batches, size_t joined_bytes_max) {
-  std::vector<OutgoingRecords> result;
-  for (size_t begin = 0, end = 0; begin < batches.size(); begin = end) {
-    size_t bytes = 0;
-    int8_t code = 0;  // batches that are not compressed may join those that are
-    for (end = begin; end < batches.size(); ++end) {
-      const std::span<const std::byte> next = batches[end].batch;
-      const int8_t next_code = RecordBatchView(next).compression_code();
-      if (next.size() >= kSmallWaitingBytes || bytes + next.size() > joined_bytes_max ||
-          (code != 0 && next_code != 0 && next_code != code))
-        break;
-      bytes += next.size();
-      code = std::max(code, next_code);
-    }
-    end = std::max(end, begin + 1);
-    const std::span<OutgoingRecords> group(&batches[begin], end - begin);
-    if (group.size() > 1) {
-      absl::StatusOr<OutgoingRecords> joined = JoinCopies(group);
-      if (joined.ok() && joined->batch.size() <= joined_bytes_max) {
-        result.push_back(*std::move(joined));
-        continue;
-      }
-    }
-    // Alone, too large together, or unreadable: that is for the consumers to find out, as at the source.
-    std::ranges::move(group, std::back_inserter(result));
-  }
-  return result;
 }
 
 absl::Status ForEachCopiedRecord(const PartitionData& data, Offset fetch_offset,

@@ -4,6 +4,7 @@
 #include <absl/container/inlined_vector.h>
 #include <absl/status/statusor.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <span>
@@ -38,14 +39,16 @@ struct OutgoingRecords {
   Offset source_next;            // after its last record at the source
   int32_t record_count = 0;
   LeaderEpoch source_epoch;  // of the batch that ends at source_next; -1: unknown
+  bool is_final = false;     // it came from JoinWaiting, and is not joined again
 };
 
-inline constexpr size_t kJoinedBytesMax = 512 << 10;  // of the batches to join; every broker accepts this by default
+inline constexpr size_t kJoinedBytesMax = 1'000'000;  // every broker accepts this by default
 
 // What the target takes.
 struct OutgoingLimits {
   size_t joined_bytes_max = kJoinedBytesMax;  // 0 joins nothing
-  bool only_with_key = false;                 // leaves out records without a key, which compacted topics refuse
+  size_t batch_bytes_max = SIZE_MAX;  // a larger one fits into no request, and is split if it has several records
+  bool only_with_key = false;         // leaves out records without a key, which compacted topics refuse
 };
 
 struct OutgoingResponse {
@@ -55,11 +58,10 @@ struct OutgoingResponse {
   bool has_holes = false;  // compaction has removed offsets below next_offset
 };
 
-// Leaves out control batches, aborted transactions and records below `fetch_offset`. Large batches pass unopened: only
-// their header changes. A batch is written again if it has offset gaps or log-append times, or begins below
-// `fetch_offset`. Small batches are joined, because a Produce request holds one batch per partition. So are
-// uncompressed ones of up to 256 KiB and 16 records. All this happens in the memory of the response, except with
-// compressed batches.
+// Leaves out control batches, aborted transactions and records below `fetch_offset`. Batches pass unopened: only their
+// header changes. One is written again if it has offset gaps or log-append times, or begins below `fetch_offset`.
+// Uncompressed batches are joined, because a Produce request holds one batch per partition: those below 16 KiB, and
+// those of up to 256 KiB and 16 records. That happens in the memory of the response.
 //
 // `frame` is the memory that data.records points into; it is written to. `previous_epoch`: of the batch before
 // `fetch_offset`.
@@ -67,10 +69,6 @@ struct OutgoingResponse {
 absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offset fetch_offset,
                                                 LeaderEpoch previous_epoch, const std::shared_ptr<void>& frame,
                                                 const OutgoingLimits& limits = {});
-
-// Joins small neighbours among batches that PrepareRecords has returned, of the same partition and in order: batches
-// that wait for a distant target are then sent together.
-std::vector<OutgoingRecords> JoinWaiting(std::vector<OutgoingRecords> batches, size_t joined_bytes_max);
 
 // Calls `visit` for each record that PrepareRecords would copy, in order. Errors are the same.
 absl::Status ForEachCopiedRecord(const PartitionData& data, Offset fetch_offset,

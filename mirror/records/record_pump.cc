@@ -5,6 +5,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "mirror/records/source_consumer.h"
@@ -20,15 +21,21 @@ constexpr std::chrono::milliseconds kFollowersTimeout{5'000};
 // A response stays in memory until the target has confirmed its last record. All of them may take this many times the
 // buffer.
 constexpr int64_t kHeldBuffersMax = 4;
-constexpr size_t kUnderWayMax = 5;             // batches of a partition that are sent before others wait to be joined
-constexpr size_t kJoinedBytesNext = 64 << 10;  // after kJoinedBytesMax was too much for the target
+constexpr size_t kJoinedBytesLast = 64 << 10;  // if the target refuses even that, nothing is joined
+constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the client's id and the topic's name
+
+size_t JoinThreadsOf(const MirrorConfig& config) {
+  const size_t spare_cores = std::max(std::thread::hardware_concurrency(), 2u) - 1;
+  return std::min(config.join_threads_max, spare_cores);
+}
 
 BatchSenderConfig SenderConfig(const MirrorConfig& config) {
-  return {.max_request_size = config.produce_bytes,
+  return {.max_request_size = std::min(config.produce_bytes, kProduceBytesMax),
           .request_timeout = std::min(config.target.client.request_timeout, kFollowersTimeout),
           .keeps_timestamps = true,
           .owner_finds_position = true,
-          .connections_per_broker = 2};
+          .connections_per_broker = 2,
+          .adapts_to_link = true};
 }
 
 }  // namespace
@@ -39,13 +46,14 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, MirrorC
       clusters_(clusters),
       notice_(notice),
       owner_(owner),
+      workers_(io, JoinThreadsOf(config)),
       consumer_(io, SourceConsumerOf(config, ReadMode::kCommittedRecords), clusters.source(), *this),
       sender_(io, config.target.client, SenderConfig(config), *this),
       in_memory_(std::make_shared<HeldBytes>(io)),
       pause_(io.get_executor()) {}
 
 void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& position) {
-  Flow& flow = flows_.try_emplace(partition.source, Flow{.partition = partition}).first->second;
+  Flow& flow = flows_.try_emplace(partition.source, *this, partition).first->second;
   // Counts the batches that did arrive. After a jump the position does not tell which ones.
   for (const Unconfirmed& batch : std::exchange(flow.in_doubt, {})) {
     if (position.is_jump || batch.source_next > position.source_next) break;
@@ -71,9 +79,9 @@ void RecordPump::Detach(MirroredPartition& partition) {
   Flow& flow = flows_.at(partition.source);
   sender_.Remove(*std::exchange(partition.sender, nullptr));
   flow.in_doubt = std::exchange(flow.unconfirmed, {});
-  flow.waiting.clear();
+  flow.waiting.Clear();
   flow.awaits_note = false;
-  CountUnconfirmed(partition, -static_cast<int64_t>(partition.unconfirmed_bytes));
+  CountUnconfirmed(flow);
   in_memory_->released.NotifyAll();
 }
 
@@ -94,8 +102,13 @@ asio::awaitable<void> RecordPump::Drain() {
   is_drained_ = true;
   for (auto& [name, flow] : flows_) {
     flow.partition.cursor.Withdraw();
-    if (TakeWaiting(flow).empty()) continue;
-    flow.partition.cursor.Advance(flow.unconfirmed.back().source_next, flow.unconfirmed.back().source_epoch);
+    if (flow.waiting.empty()) continue;
+    flow.waiting.Clear();
+    CountUnconfirmed(flow);
+    if (flow.unconfirmed.empty())
+      flow.partition.cursor.Advance(flow.partition.copied_to, flow.partition.copied_epoch);
+    else
+      flow.partition.cursor.Advance(flow.unconfirmed.back().source_next, flow.unconfirmed.back().source_epoch);
   }
   co_await sender_.AwaitResponses(kLastBatchesMax);
 }
@@ -109,6 +122,7 @@ asio::awaitable<void> RecordPump::Run() {
         owner_.LookForPosition(flow.partition, {.why = BatchSender::LastFailure(*flow.partition.sender)});
   }
   co_await consumer_.WaitForEnd();
+  co_await workers_.WaitForAll();
 }
 
 void RecordPump::Close() {
@@ -129,20 +143,17 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
     held = {HeldResponse::Hold(in_memory_, memory.frame, bytes), memory.frame.get()};
   flow.limits.only_with_key = cursor.offset() < flow.keyless_to;
   absl::StatusOr<OutgoingResponse> prepared =
-      PrepareRecords(data, cursor.offset(), cursor.last_epoch(), held, flow.limits);
+      PrepareRecords(data, cursor.offset(), cursor.last_epoch(), held, LimitsOf(flow));
   if (!prepared.ok()) return owner_.StopPartition(partition, MirrorState::kFailed, prepared.status());
   flow.awaits_note = prepared->last_epoch > flow.allowed_epoch && !owner_.MaySendEpoch(partition, prepared->last_epoch);
   if (flow.awaits_note) return partition.StopFetching();  // these records are fetched again
   flow.allowed_epoch = prepared->last_epoch;
   if (prepared->has_holes) owner_.OnHole(partition);
   cursor.Advance(prepared->next_offset, prepared->last_epoch);
-  for (OutgoingRecords& records : prepared->batches) {
-    CountUnconfirmed(partition, static_cast<int64_t>(records.batch.size()));
-    flow.waiting.push_back(std::move(records));
-  }
+  for (OutgoingRecords& records : prepared->batches) flow.waiting.Add(std::move(records));
   SendWaiting(flow);
   partition.open_transaction.Note(data, cursor.offset());
-  if (flow.unconfirmed.empty()) {
+  if (flow.IsAllConfirmed()) {
     partition.copied_to = cursor.offset();
     partition.copied_epoch = cursor.last_epoch();
   }
@@ -161,7 +172,7 @@ void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {
     case ReadEvent::Kind::kOutOfRange:
     case ReadEvent::Kind::kUnverified:
       // The source may no longer have what waits for the target here. The event comes again once that has arrived.
-      if (!flow.unconfirmed.empty()) return partition.StopFetching();
+      if (!flow.IsAllConfirmed()) return partition.StopFetching();
       return owner_.LookForPosition(partition,
                                     {.why = event.why, .must_compare = event.kind == ReadEvent::Kind::kUnverified});
   }
@@ -178,27 +189,32 @@ void RecordPump::Warn(const MirroredPartition& partition, absl::string_view what
            .partitions = {partition.source}});
 }
 
-void RecordPump::CountUnconfirmed(MirroredPartition& partition, int64_t bytes) {
-  partition.unconfirmed_bytes += static_cast<size_t>(bytes);
-  unconfirmed_bytes_ += bytes;
+void RecordPump::CountUnconfirmed(Flow& flow) {
+  size_t bytes = flow.waiting.bytes();
+  for (const Unconfirmed& batch : flow.unconfirmed) bytes += batch.bytes;
+  unconfirmed_bytes_ +=
+      static_cast<int64_t>(bytes) - static_cast<int64_t>(std::exchange(flow.partition.unconfirmed_bytes, bytes));
 }
 
-std::vector<OutgoingRecords> RecordPump::TakeWaiting(Flow& flow) {
-  for (const OutgoingRecords& records : flow.waiting)
-    CountUnconfirmed(flow.partition, -static_cast<int64_t>(records.batch.size()));
-  return std::exchange(flow.waiting, {});
+OutgoingLimits RecordPump::LimitsOf(const Flow& flow) const {
+  OutgoingLimits limits = flow.limits;
+  const size_t request_bytes = sender_.request_bytes_max();
+  // Without a smaller limit a batch of any size goes alone.
+  if (request_bytes < kProduceBytesMax)
+    limits.batch_bytes_max = request_bytes - std::min(kAroundBatchBytes, request_bytes / 2);
+  limits.joined_bytes_max = std::min(limits.joined_bytes_max, limits.batch_bytes_max);
+  return limits;
 }
 
-// A Produce request takes one batch of a partition, and few requests are in flight. So small batches that came while
-// enough were under way are joined: else a distant target would get fewer records than the source.
 void RecordPump::SendWaiting(Flow& flow) {
-  if (flow.waiting.empty() || flow.unconfirmed.size() >= kUnderWayMax) return;
-  for (OutgoingRecords& records : JoinWaiting(TakeWaiting(flow), flow.limits.joined_bytes_max)) {
-    CountUnconfirmed(flow.partition, static_cast<int64_t>(records.batch.size()));
-    flow.unconfirmed.push_back({std::move(records.source_runs), records.source_next, records.source_epoch,
-                                records.record_count, records.batch.size()});
-    sender_.Send(*flow.partition.sender, {.bytes = records.batch, .memory = std::move(records.memory)});
+  while (!closed_ && !flow.waiting.empty() && flow.unconfirmed.size() < kUnderWayMax) {
+    std::optional<OutgoingRecords> next = flow.waiting.Next(LimitsOf(flow).joined_bytes_max);
+    if (!next) break;
+    flow.unconfirmed.push_back({std::move(next->source_runs), next->source_next, next->source_epoch, next->record_count,
+                                next->batch.size(), next->is_final});
+    sender_.Send(*flow.partition.sender, {.bytes = next->batch, .memory = std::move(next->memory)});
   }
+  CountUnconfirmed(flow);
 }
 
 bool RecordPump::IsFull() const {
@@ -223,13 +239,16 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
     partition.offsets.Add({run.first, target, run.count});
     target = target + run.count;
   }
-  CountUnconfirmed(partition, -static_cast<int64_t>(sent.bytes));
+  const RecordBatchView header(batch.bytes);
+  if (!sent.is_final && !flow.waiting.empty())
+    workers_.choice.OnConfirmed(static_cast<Compression>(header.compression_code()), sent.bytes,
+                                std::chrono::steady_clock::now());
   SendWaiting(flow);
   partition.target_end = partition.target_end + sent.records;
-  const bool has_all = flow.unconfirmed.empty();
+  const bool has_all = flow.IsAllConfirmed();
   partition.copied_to = has_all ? partition.cursor.offset() : sent.source_next;
   partition.copied_epoch = has_all ? partition.cursor.last_epoch() : sent.source_epoch;
-  partition.NoteCopied(sent.bytes, static_cast<uint64_t>(sent.records), RecordBatchView(batch.bytes).max_timestamp());
+  partition.NoteCopied(sent.bytes, static_cast<uint64_t>(sent.records), header.max_timestamp());
   in_memory_->released.NotifyAll();
   if (!partition.cursor.is_fetched() && flow.MayBeFetched()) clusters_.WantRefresh();  // it was stuck
   if (!partition.IsNewsToUser(absl::OkStatus())) return;
@@ -237,6 +256,14 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
            .text = absl::StrCat(partition.source.ToString(), " is mirrored again"),
            .partitions = {partition.source},
            .ends_trouble = true});
+}
+
+void RecordPump::OnRequestsTooLarge() {
+  const std::string why = absl::StrCat("the target closes connections at large requests, so the mirror sends at most ",
+                                       sender_.request_bytes_max(), " bytes; max.request.size avoids these tries");
+  notice_({.kind = NoticeKind::kLeader, .text = why});
+  for (auto& [name, flow] : flows_)  // their batches were made for larger requests
+    if (!flow.IsAllConfirmed()) owner_.LookForPosition(flow.partition, {.why = absl::ResourceExhaustedError(why)});
 }
 
 void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, const std::string& why) {
@@ -259,7 +286,7 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
       // The source's own batches may be smaller than those that were made of them.
       if (const size_t refused = flow.unconfirmed.empty() ? 0 : flow.unconfirmed.front().bytes;
           refused <= flow.limits.joined_bytes_max && flow.limits.joined_bytes_max > 0) {
-        flow.limits.joined_bytes_max = refused > kJoinedBytesNext ? kJoinedBytesNext : 0;
+        flow.limits.joined_bytes_max = refused > kJoinedBytesLast ? std::max(refused / 2, kJoinedBytesLast) : 0;
         return owner_.LookForPosition(partition, {.why = absl::ResourceExhaustedError(text)});
       }
       flow.limits.joined_bytes_max = kJoinedBytesMax;

@@ -13,6 +13,7 @@
 #include "mirror/position/mirror_position.h"
 #include "mirror/records/held_response.h"
 #include "mirror/records/outgoing_records.h"
+#include "mirror/records/waiting_batches.h"
 
 namespace slipstream {
 
@@ -62,17 +63,22 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     LeaderEpoch source_epoch;  // of the last batch; -1: unknown
     int32_t records = 0;
     size_t bytes = 0;
+    bool is_final = false;  // as in OutgoingRecords
   };
   struct Flow {
+    Flow(RecordPump& pump, MirroredPartition& copied)
+        : partition(copied), waiting(pump.workers_, [&pump, this] { pump.SendWaiting(*this); }) {}
+
     MirroredPartition& partition;
-    std::deque<Unconfirmed> unconfirmed;   // batches that were sent, in order
-    std::deque<Unconfirmed> in_doubt;      // those of before the last Detach: the target may have them
-    std::vector<OutgoingRecords> waiting;  // sent together, once fewer are unconfirmed
-    OutgoingLimits limits;                 // narrower once the target has refused a batch
-    Offset keyless_to;                     // the target has refused records without a key below this source offset
-    Offset out_of_order_at;                // the target's end when it last refused a sequence number
-    LeaderEpoch allowed_epoch;             // by MaySendEpoch
+    std::deque<Unconfirmed> unconfirmed;  // batches that were sent, in order
+    std::deque<Unconfirmed> in_doubt;     // those of before the last Detach: the target may have them
+    WaitingBatches waiting;
+    OutgoingLimits limits;      // narrower once the target has refused a batch
+    Offset keyless_to;          // the target has refused records without a key below this source offset
+    Offset out_of_order_at;     // the target's end when it last refused a sequence number
+    LeaderEpoch allowed_epoch;  // by MaySendEpoch
     bool awaits_note = false;
+    bool IsAllConfirmed() const { return unconfirmed.empty() && waiting.empty(); }
     bool MayBeFetched() const { return partition.state() == MirrorState::kRunning && !awaits_note; }
   };
 
@@ -83,10 +89,11 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   asio::awaitable<void> WaitForRoom(size_t bytes) override;
   void OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset base_offset) override;
   void OnRefused(BatchSender::Partition& sender, KafkaError error, const std::string& why) override;
+  void OnRequestsTooLarge() override;
 
   void SendWaiting(Flow& flow);
-  std::vector<OutgoingRecords> TakeWaiting(Flow& flow);  // they count as unconfirmed no more
-  void CountUnconfirmed(MirroredPartition& partition, int64_t bytes);
+  OutgoingLimits LimitsOf(const Flow& flow) const;
+  void CountUnconfirmed(Flow& flow);  // after each change of its batches
   bool IsFull() const;
   void Warn(const MirroredPartition& partition, absl::string_view what);
 
@@ -94,6 +101,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   MirrorClusters& clusters_;
   const MirrorNotices& notice_;
   Owner& owner_;
+  JoinWorkers workers_;
   std::map<TopicPartition, Flow> flows_;
   Consumer consumer_;
   BatchSender sender_;

@@ -36,12 +36,14 @@ BatchSender::BatchSender(asio::io_context& io, ClientConfig client, BatchSenderC
       client_(PatientFor(std::move(client), config.request_timeout)),
       config_(std::move(config)),
       events_(events),
+      request_size_(static_cast<uint64_t>(config_.max_request_size)),
       response_wait_(io.get_executor()),
       closed_(std::make_shared<bool>(false)) {}
 
 BatchSender::~BatchSender() {
   Close();
-  for (const auto& [id, broker] : brokers_) broker->ready.clear();  // a ready partition and its leader own each other
+  for (const std::weak_ptr<Broker>& each : opened_)
+    if (const auto broker = each.lock()) broker->ready.clear();  // a ready partition and its leader own each other
 }
 
 BatchSender::Partition& BatchSender::Add(const TopicPartition& name, const ProducerStamp& producer, void* owner) {
@@ -62,6 +64,7 @@ void BatchSender::Remove(Partition& partition) {
   SLIP_CHECK(found != partitions_.end() && found->second.get() == &partition);
   const std::shared_ptr<Partition> kept = found->second;
   kept->removed = true;
+  SetBusy(*kept, false);
   kept->ready_at = nullptr;
   partitions_.erase(found);
   constexpr int64_t kOwners = 2;  // this partition and topics_
@@ -76,6 +79,7 @@ void BatchSender::Send(Partition& partition, OutgoingBatch batch) {
   StampProducer(batch.bytes, producer);
   producer.base_sequence =
       AdvanceSequence(producer.base_sequence, RecordBatchView(batch.bytes).last_offset_delta() + 1);
+  if (partition.batches.empty()) SetBusy(partition, true);
   partition.batches.push_back({.batch = std::move(batch)});
   if (partition.ready_at == nullptr) MarkReady(partition.shared_from_this());
 }
@@ -96,6 +100,7 @@ std::vector<OutgoingBatch> BatchSender::TakeBack(Partition& partition, size_t* i
   if (in_flight != nullptr) *in_flight = uncertain;
   partition.first_number += partition.batches.size();  // responses to batches in flight find none
   partition.batches.clear();
+  SetBusy(partition, false);
   partition.in_flight_taken_back += std::exchange(partition.in_flight, 0);
   partition.next = 0;
   for (Partition::Batch& each : appended) events_.OnSent(partition, std::move(each.batch), each.base_offset);
@@ -118,12 +123,14 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   metadata_needed_ = false;
   cluster_id_ = metadata.cluster_id;
   for (const auto& [id, endpoint] : metadata.brokers) {
-    for (size_t number = 0; number < config_.connections_per_broker; ++number) {
-      std::shared_ptr<Broker>& broker = brokers_[{id, number}];
-      if (broker != nullptr && broker->endpoint == endpoint) continue;
-      if (broker != nullptr && broker->connection != nullptr) broker->connection->Close();
-      broker = std::make_shared<Broker>(io_, id, endpoint);
+    std::shared_ptr<Link>& link = links_[id];
+    if (link != nullptr && link->connections.front()->endpoint == endpoint) continue;
+    if (link != nullptr) {
+      for (const std::shared_ptr<Broker>& broker : std::exchange(link->connections, {})) broker->Close();
+      link->pause.Interrupt();
     }
+    link = std::make_shared<Link>(io_, config_.connections_per_broker);
+    while (link->connections.size() < config_.connections_per_broker) AddConnection(*link, id, endpoint);
   }
   for (auto& [name, topic] : topics_) {
     const auto found = metadata.topics.find(name);
@@ -135,6 +142,9 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   for (const auto& [name, partition] : sorted) {
     const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
     std::shared_ptr<Broker> broker = leader ? ConnectionTo(leader->leader, *partition) : nullptr;
+    if (broker != nullptr && partition->connection() == broker) continue;
+    SetBusy(*partition, false);
+    partition->next_leader = nullptr;
     if (broker == nullptr) {
       without_leader = true;
       partition->leader = nullptr;
@@ -142,8 +152,8 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
       partition->last_failure = absl::UnavailableError(absl::StrCat(name.ToString(), " has no leader"));
       continue;
     }
-    if (partition->leader == broker) continue;
     partition->leader = std::move(broker);
+    SetBusy(*partition, !partition->batches.empty());
     partition->ready_at = nullptr;
     // A leader that has forgotten the producer would take a batch whose predecessor is still at the old leader.
     if (partition->in_flight > 0 && partition->producer.producer_id >= 0) partition->retrying = true;
@@ -153,17 +163,27 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
 }
 
 std::shared_ptr<BatchSender::Broker> BatchSender::ConnectionTo(BrokerId leader, const Partition& partition) {
-  if (!brokers_.contains({leader, 0})) return nullptr;
-  for (size_t number = 0; number < config_.connections_per_broker; ++number)
-    if (partition.leader == brokers_.at({leader, number})) return partition.leader;
-  return brokers_.at({leader, assigned_[leader]++ % config_.connections_per_broker});
+  const auto link = links_.find(leader);
+  if (link == links_.end()) return nullptr;
+  const bool has_one = std::ranges::count(link->second->connections, partition.connection()) > 0;
+  return has_one ? partition.connection() : NextConnection(*link->second);
+}
+
+std::shared_ptr<BatchSender::Broker> BatchSender::NextConnection(Link& link) const {
+  return link.connections[link.assigned++ % config_.connections_per_broker];
+}
+
+const std::shared_ptr<BatchSender::Broker>& BatchSender::AddConnection(Link& link, BrokerId id,
+                                                                       const Endpoint& endpoint) {
+  std::erase_if(opened_, [](const std::weak_ptr<Broker>& broker) { return broker.expired(); });
+  opened_.push_back(link.connections.emplace_back(std::make_shared<Broker>(io_, id, endpoint)));
+  return link.connections.back();
 }
 
 asio::awaitable<void> BatchSender::AwaitResponses(std::chrono::milliseconds at_most) {
-  const auto is_busy = [](const auto& broker) { return broker.second->in_flight > 0; };
   const auto has_more = [](const auto& partition) { return !partition.second->batches.empty(); };
   const auto end = std::chrono::steady_clock::now() + at_most;
-  while (!*closed_ && (std::ranges::any_of(brokers_, is_busy) || std::ranges::any_of(partitions_, has_more))) {
+  while (!*closed_ && (in_flight_ > 0 || std::ranges::any_of(partitions_, has_more))) {
     const auto left = end - std::chrono::steady_clock::now();
     if (left.count() <= 0) break;
     co_await response_wait_.For(left);
@@ -181,10 +201,9 @@ const absl::Status& BatchSender::LastFailure(const Partition& partition) { retur
 void BatchSender::Close() {
   *closed_ = true;
   response_wait_.Interrupt();
-  for (const auto& [id, broker] : brokers_) {
-    broker->backoff.cancel();
-    if (broker->connection != nullptr) broker->connection->Close();
-  }
+  for (const auto& [id, link] : links_) link->pause.Interrupt();
+  for (const std::weak_ptr<Broker>& each : opened_)
+    if (const auto broker = each.lock()) broker->Close();
   for (const auto& [name, partition] : partitions_)
     if (partition->backoff != nullptr) partition->backoff->cancel();
 }
@@ -194,6 +213,10 @@ void BatchSender::NeedMetadata() {
 }
 
 void BatchSender::MarkReady(const std::shared_ptr<Partition>& partition) {
+  if (partition->next_leader != nullptr) {
+    if (InFlight(*partition) > 0) return;  // a batch on the other connection could overtake them
+    partition->leader = std::exchange(partition->next_leader, nullptr);
+  }
   // After a failure the first batch goes alone too: the leader recognises only the last five batches of a producer.
   const bool alone = partition->producer.producer_id >= 0 && (!partition->producer_known || partition->failures > 0);
   if (partition->ready_at != nullptr || partition->leader == nullptr || partition->retrying || partition->refusal ||
@@ -207,7 +230,8 @@ void BatchSender::MarkReady(const std::shared_ptr<Partition>& partition) {
 
 void BatchSender::SettleBatch(const std::shared_ptr<Partition>& partition, uint64_t number, const Outcome& outcome) {
   if (number < partition->first_number) --partition->in_flight_taken_back;
-  if (partition->removed || number < partition->first_number) return;
+  if (partition->removed) return;
+  if (number < partition->first_number) return MarkReady(partition);
   const std::shared_ptr<bool> closed = closed_;
   --partition->in_flight;
   if (outcome.error == KafkaError::kNone || outcome.error == KafkaError::kDuplicateSequenceNumber)
@@ -263,6 +287,7 @@ void BatchSender::ReportSent(const std::shared_ptr<Partition>& partition) {
   while (!partition->batches.empty() && partition->batches.front().state == Partition::State::kAppended) {
     Partition::Batch done = std::move(partition->batches.front());
     partition->batches.pop_front();
+    if (partition->batches.empty()) SetBusy(*partition, false);
     ++partition->first_number;
     if (partition->next > 0) --partition->next;
     if (!done.reported) events_.OnSent(*partition, std::move(done.batch), done.base_offset);

@@ -20,6 +20,7 @@
 #include "session/client_config.h"
 #include "session/cluster_metadata.h"
 #include "session/connection.h"
+#include "session/producer/request_size.h"
 #include "session/wire/messages/produce.h"
 
 namespace slipstream {
@@ -41,8 +42,11 @@ struct BatchSenderConfig {
   // where it recognises a batch that was never sent, because an earlier process with this producer id has sent others.
   bool owner_finds_position = false;
   // A Kafka broker reads a connection's next request only after it has appended the one before. Over two connections it
-  // does both at once. The batches of a partition always take the same connection.
+  // does both at once. The batches that a partition has in flight all take the same connection.
   size_t connections_per_broker = 1;
+  // Adds connections while a long link is the limit (LinkWidth), and sends smaller requests if the cluster closes
+  // connections at large ones (RequestSize).
+  bool adapts_to_link = false;
 };
 
 // One whole batch of magic 2. The sender changes its header: base offset, producer and CRC.
@@ -74,6 +78,8 @@ class BatchSender {
     virtual void OnRefused(Partition& partition, KafkaError error, const std::string& why) = 0;
     // A partition's leader is unknown or has changed: call UpdateMetadata soon. Called once until then.
     virtual void OnMetadataNeeded() = 0;
+    // request_bytes_max() is lower now. A larger batch is still sent, alone, until the owner takes it back.
+    virtual void OnRequestsTooLarge() {}
   };
 
   // `events` outlives this.
@@ -97,6 +103,8 @@ class BatchSender {
   // only; or after `at_most`, or Close.
   asio::awaitable<void> AwaitResponses(std::chrono::milliseconds at_most);
 
+  uint64_t request_bytes_max() const { return request_size_.bytes(std::chrono::steady_clock::now()); }
+
   static void* Owner(const Partition& partition);
   static size_t Unfinished(const Partition& partition);                // batches queued or in flight
   static size_t InFlight(const Partition& partition);                  // batches in flight, also those taken back
@@ -109,16 +117,19 @@ class BatchSender {
  private:
   struct Topic;
   struct Broker;  // one connection to a broker
+  struct Link;    // all connections to a broker
   struct Request;
 
   // Returns the connection that the partition has to this leader, or else chooses one. nullptr: the broker is unknown.
   std::shared_ptr<Broker> ConnectionTo(BrokerId leader, const Partition& partition);
+  std::shared_ptr<Broker> NextConnection(Link& link) const;  // of those that are always there, in turn
+  const std::shared_ptr<Broker>& AddConnection(Link& link, BrokerId id, const Endpoint& endpoint);
   void MarkReady(const std::shared_ptr<Partition>& partition);
   void SchedulePump(const std::shared_ptr<Broker>& broker);
   void Pump(const std::shared_ptr<Broker>& broker);
-  asio::awaitable<void> Connect(std::shared_ptr<Broker> broker);
+  asio::awaitable<void> Connect(std::shared_ptr<Broker> broker, std::shared_ptr<bool> closed);
   // Takes at most one batch of each partition that is ready. nullptr: there is nothing to send.
-  std::unique_ptr<Request> Build(Broker& broker);
+  std::unique_ptr<Request> Build(Broker& broker, uint64_t bytes_max);
   asio::awaitable<void> Exchange(std::shared_ptr<Broker> broker, std::unique_ptr<Request> request);
   void Settle(Request& request);
   // What became of one batch in flight.
@@ -134,6 +145,16 @@ class BatchSender {
   void RetryLater(const std::shared_ptr<Partition>& partition);
   void NeedMetadata();
 
+  // --- long links: batch_sender_links.cc
+  bool IsFar(const Broker& broker) const;
+  uint64_t BytesForRequest(const Broker& broker) const;  // 0: enough are in flight
+  void CountResponse(Broker& broker, const Request& request);
+  asio::awaitable<void> Tend(std::shared_ptr<Link> link, std::shared_ptr<bool> closed);
+  void Spread(Link& link);  // adds and retires connections, and evens out their partitions
+  void Retire(Broker& broker);
+  void Transfer(Partition& partition, const std::shared_ptr<Broker>& to);  // once it has nothing in flight
+  void SetBusy(Partition& partition, bool is_busy) const;
+
   asio::io_context& io_;
   ClientConfig client_;
   BatchSenderConfig config_;
@@ -141,10 +162,12 @@ class BatchSender {
   std::string cluster_id_;
   absl::flat_hash_map<TopicPartition, std::shared_ptr<Partition>> partitions_;
   absl::flat_hash_map<std::string, std::shared_ptr<Topic>> topics_;
-  std::map<std::pair<BrokerId, size_t>, std::shared_ptr<Broker>> brokers_;  // by id and number of the connection
-  std::map<BrokerId, size_t> assigned_;  // partitions so far: they take a broker's connections in turn
-  uint64_t requests_ = 0;                // built so far
-  InterruptibleSleep response_wait_;     // ended by each response
+  std::map<BrokerId, std::shared_ptr<Link>> links_;
+  std::vector<std::weak_ptr<Broker>> opened_;  // all connections, also those that have left their link
+  RequestSize request_size_;
+  int in_flight_ = 0;                 // requests
+  uint64_t requests_ = 0;             // built so far
+  InterruptibleSleep response_wait_;  // ended by each response
   bool metadata_needed_ = false;
   std::shared_ptr<bool> closed_;  // shared with coroutines that may outlive this
 };

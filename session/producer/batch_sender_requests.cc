@@ -17,6 +17,7 @@ constexpr int16_t kProduceVersionWithNames = 12;
 // From the next version on the leader itself adds the partition to the transaction, which our coordinator's requests
 // do.
 constexpr int16_t kProduceVersionInTransactions = 11;
+constexpr size_t kRequestHeaderBytes = 32, kPartHeaderBytes = 10;  // at most, without names; a part: a topic or a batch
 
 // A leader names an append time in two cases: it has written that time over the records' timestamps, or it had the
 // batch already. Then the time is the batch's own largest timestamp.
@@ -39,21 +40,24 @@ void BatchSender::Pump(const std::shared_ptr<Broker>& broker) {
   // A dead broker is not connected to for partitions that have moved.
   while (!broker->ready.empty() && broker->ready.front()->ready_at != broker.get()) broker->ready.pop_front();
   if (broker->ready.empty() || broker->connecting) return;
-  if (broker->connection == nullptr || broker->connection->closed()) {
+  if (!broker->is_open()) {
+    if (broker->is_added) return Retire(*broker);
     broker->connecting = true;
-    asio::co_spawn(io_, Connect(broker), RethrowException{});
+    asio::co_spawn(io_, Connect(broker, closed_), RethrowException{});
     return;
   }
-  while (broker->in_flight < config_.max_in_flight_requests) {
-    std::unique_ptr<Request> request = Build(*broker);
+  while (std::ssize(broker->request_bytes) < config_.max_in_flight_requests) {
+    const uint64_t bytes_max = BytesForRequest(*broker);
+    std::unique_ptr<Request> request = bytes_max > 0 ? Build(*broker, bytes_max) : nullptr;
     if (request == nullptr) return;
-    ++broker->in_flight;
+    ++in_flight_;
+    broker->request_bytes.push_back(request->bytes);
     asio::co_spawn(io_, Exchange(broker, std::move(request)), RethrowException{});
   }
 }
 
-asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker) {
-  const std::shared_ptr<bool> closed = closed_;
+asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker, std::shared_ptr<bool> closed) {
+  if (*closed) co_return;
   const auto wait =
       BackoffAfter(broker->failures, client_.reconnect_backoff, client_.reconnect_backoff_max, std::random_device()());
   if (wait.count() > 0) {
@@ -67,6 +71,12 @@ asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker) {
   if (*closed) co_return;
   broker->connecting = false;
   broker->failures = opened.ok() ? 0 : broker->failures + 1;
+  if (broker->is_added && (!opened.ok() || broker->is_retired)) {
+    Link& link = *links_.at(broker->id);
+    link.load.is_refused = link.load.is_refused || (!broker->is_retired && link.connections.front()->is_open());
+    broker->Close();
+    co_return Retire(*broker);
+  }
   if (!opened.ok()) {
     for (const std::shared_ptr<Partition>& partition : broker->ready) partition->last_failure = opened;
     NeedMetadata();
@@ -74,8 +84,11 @@ asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker) {
   SchedulePump(broker);
 }
 
-std::unique_ptr<BatchSender::Request> BatchSender::Build(Broker& broker) {
+std::unique_ptr<BatchSender::Request> BatchSender::Build(Broker& broker, uint64_t bytes_max) {
   auto request = std::make_unique<Request>();
+  request->bytes = kRequestHeaderBytes + client_.client_id.size();
+  request->sent_at = std::chrono::steady_clock::now();
+  request->confirmed_before = broker.confirmed_bytes;
   ++requests_;
   std::vector<std::shared_ptr<Partition>> with_more;
   while (!broker.ready.empty()) {
@@ -86,11 +99,13 @@ std::unique_ptr<BatchSender::Request> BatchSender::Build(Broker& broker) {
       continue;
     }
     Partition::Batch& batch = partition->batches[partition->next];
-    const size_t bytes = batch.batch.bytes.size();
-    if (request->bytes > 0 && request->bytes + bytes > static_cast<uint64_t>(config_.max_request_size)) break;
+    Topic& topic = *partition->topic;
+    const size_t bytes =
+        batch.batch.bytes.size() + kPartHeaderBytes +
+        (topic.in_request == requests_ ? 0 : kPartHeaderBytes + std::max(topic.name.size(), sizeof(Uuid)));
+    if (!request->topics.empty() && request->bytes + bytes > bytes_max) break;
     broker.ready.pop_front();
     partition->ready_at = nullptr;
-    Topic& topic = *partition->topic;
     if (std::exchange(topic.in_request, requests_) != requests_) {
       topic.at = request->topics.size();
       request->topics.emplace_back();
@@ -132,7 +147,18 @@ asio::awaitable<void> BatchSender::Exchange(std::shared_ptr<Broker> broker, std:
   else
     called = co_await connection->Call(request->message, request->response, broker->frames, frame, version_max);
   if (*closed) co_return;
-  --broker->in_flight;
+  --in_flight_;
+  const uint64_t largest_bytes = std::ranges::max(broker->request_bytes);
+  broker->request_bytes.erase(std::ranges::find(broker->request_bytes, request->bytes));
+  broker->CloseIfRetired();
+  bool is_too_large = false;
+  if (called.ok()) {
+    request_size_.OnResponse(request->bytes);
+    CountResponse(*broker, *request);
+  } else if (config_.adapts_to_link && absl::IsUnavailable(called) && broker->lost.lock() != connection) {
+    broker->lost = connection;
+    is_too_large = request_size_.OnClosed(largest_bytes, std::chrono::steady_clock::now());
+  }
   response_wait_.Interrupt();
   if (!called.ok() || config_.acks == 0) {
     const KafkaError error = called.ok() ? KafkaError::kNone : KafkaError::kNetworkException;
@@ -140,6 +166,7 @@ asio::awaitable<void> BatchSender::Exchange(std::shared_ptr<Broker> broker, std:
       for (Request::Part& part : topic) part.outcome = {error, Offset{-1}, std::string(called.message())};
   }
   Settle(*request);
+  if (!*closed && is_too_large) events_.OnRequestsTooLarge();
   if (!*closed) SchedulePump(broker);
 }
 

@@ -1,6 +1,8 @@
 // What a BatchSender keeps about topics, brokers, partitions and requests in flight. Only its own files include this.
 #pragma once
 
+#include <absl/container/flat_hash_set.h>
+
 #include <boost/asio/steady_timer.hpp>
 
 #include <deque>
@@ -9,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "session/link_width.h"
 #include "session/producer/batch_sender.h"
 
 namespace slipstream {
@@ -23,16 +26,46 @@ struct BatchSender::Topic {
 struct BatchSender::Broker {
   Broker(asio::io_context& io, BrokerId broker_id, Endpoint at) : id(broker_id), endpoint(std::move(at)), backoff(io) {}
 
+  static constexpr uint64_t kWindowBytesMin = 1 << 20;
+
+  bool is_open() const { return !connecting && connection != nullptr && !connection->closed(); }
+  void Close() {
+    backoff.cancel();
+    if (connection != nullptr) connection->Close();
+  }
+  void CloseIfRetired() {
+    if (is_retired && request_bytes.empty()) Close();
+  }
+
   BrokerId id;
   Endpoint endpoint;
   std::shared_ptr<Connection> connection;
   BufferPool frames{8};  // for responses
   asio::steady_timer backoff;
   std::deque<std::shared_ptr<Partition>> ready;
-  int in_flight = 0;  // requests
-  int failures = 0;   // of connecting, in a row
+  std::vector<uint64_t> request_bytes;  // of each request in flight
+  int failures = 0;                     // of connecting, in a row
   bool connecting = false;
   bool pump_scheduled = false;
+  bool is_added = false;    // for a long link; it is retired at its first failure
+  bool is_retired = false;  // it gets no more batches
+
+  absl::flat_hash_set<Partition*> busy;  // those with batches that use it, or will
+  uint64_t confirmed_bytes = 0;
+  uint64_t window_bytes = kWindowBytesMin;  // that may be in flight over a long link
+  std::chrono::steady_clock::time_point responded_at;
+  std::weak_ptr<Connection> lost;  // the last connection whose end RequestSize has heard of
+};
+
+struct BatchSender::Link {
+  Link(asio::io_context& io, size_t connections_min) : width(connections_min), pause(io.get_executor()) {}
+
+  std::vector<std::shared_ptr<Broker>> connections;  // empty: the broker has another address now
+  size_t assigned = 0;                               // partitions so far
+  LinkWidth width;
+  LinkLoad load;  // since the last decision
+  InterruptibleSleep pause;
+  bool is_tended = false;
 };
 
 struct BatchSender::Partition : std::enable_shared_from_this<Partition> {
@@ -55,6 +88,8 @@ struct BatchSender::Partition : std::enable_shared_from_this<Partition> {
   size_t in_flight = 0;
   size_t in_flight_taken_back = 0;
   std::shared_ptr<Broker> leader;
+  std::shared_ptr<Broker> next_leader;  // another connection to it, for when nothing is in flight; nullptr: none
+  const std::shared_ptr<Broker>& connection() const { return next_leader != nullptr ? next_leader : leader; }
   const Broker* ready_at = nullptr;  // in this broker's list
   std::unique_ptr<asio::steady_timer> backoff;
   uint64_t backoffs = 0;  // so far; a timer of an earlier one does nothing
@@ -81,7 +116,9 @@ struct BatchSender::Request {
   ProduceResponse response;
   std::vector<std::vector<Part>> topics;  // as in the message
   bool with_ids = true;
-  uint64_t bytes = 0;
+  uint64_t bytes = 0;  // at most, as it is sent
+  std::chrono::steady_clock::time_point sent_at;
+  uint64_t confirmed_before = 0;  // of its connection, at that time
 };
 
 }  // namespace slipstream

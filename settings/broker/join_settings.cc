@@ -109,7 +109,7 @@ PropertyTable Table(JoinSettings& settings, Written& written) {
   table.AddAlias("request.timeout.ms", "replica.socket.timeout.ms");
   table.AddDuration("socket.connection.setup.timeout.ms", "how long to wait for a connection to another broker",
                     member.replicas.client.socket_connection_setup_timeout);
-  table.AddBytes("replica.socket.receive.buffer.bytes", "receive buffer of a connection; -1: the system's default",
+  table.AddBytes("replica.socket.receive.buffer.bytes", "receive buffer of a connection; -1: the kernel tunes it",
                  member.replicas.client.socket_receive_buffer_bytes);
   for (const char* const name : kWithoutEffect) table.AddText(name, "accepted, without effect", written.without_effect);
   table.AddInt32("num.recovery.threads.per.data.dir", "threads per log dir that load partitions at the start",

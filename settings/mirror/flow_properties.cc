@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "settings/follow_settings.h"
+
 namespace slipstream {
 namespace {
 
@@ -129,6 +131,7 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
                 config.mirror_maker.checkpoints);
   AddFlowSwitch(table, "emit.heartbeats.enabled", "write MirrorMaker's topic of heartbeats",
                 config.mirror_maker.heartbeats);
+  AddRequestSizeProperty(table, "producer.max.request.size", config.produce_bytes);
   table
       .AddByteRate("throttle", "average rate limit of the flow, such as 50MB/s; --throttle wins",
                    config.bytes_per_second)

@@ -66,6 +66,9 @@ std::string OwnTopics(absl::string_view separator) {
 }
 
 bool IsOfConsumers(const Setting& setting) { return absl::StartsWith(setting.name, "consumer."); }
+bool IsOfClients(const Setting& setting) {
+  return IsOfConsumers(setting) || absl::StartsWith(setting.name, "producer.");
+}
 
 // Reads a duration as Java writes it: "P7D", "PT1H30M".
 std::optional<std::chrono::milliseconds> ParseIsoDuration(absl::string_view text) {
@@ -94,8 +97,17 @@ CopyNames NamesOfCopies(const WrittenFlow& flow, const std::string& source) {
 // Returns the keys under which a file may have a setting. Earlier ones win, as in MirrorMaker 2.
 std::vector<std::string> KeysOf(const WrittenFlow& flow, const PropertyTable& table, const Setting& setting) {
   const std::string own = absl::StrCat(flow.name(), ".", setting.name);
+  absl::string_view of_producers = setting.name;
   if (IsOfConsumers(setting))
     return {absl::StrCat(flow.name(), ".source.", setting.name), absl::StrCat(flow.from, ".", setting.name), own};
+  if (absl::ConsumePrefix(&of_producers, "producer."))
+    return {absl::StrCat(flow.name(), ".producer.override.", of_producers),
+            absl::StrCat(flow.name(), ".target.", setting.name),
+            absl::StrCat(flow.to, ".", setting.name),
+            own,
+            absl::StrCat(flow.to, ".", of_producers),
+            setting.name,
+            std::string(of_producers)};
   if (setting.name == "source.cluster.alias") return {own, flow.from + ".alias", setting.name};
   if (setting.name == "target.cluster.alias") return {own, flow.to + ".alias", setting.name};
   std::vector<std::string> keys = {own, setting.name};
@@ -225,7 +237,7 @@ class FlowReader {
   absl::Status ReadValues(WrittenFlow& written, MirrorFlow& flow) {
     const PropertyTable table = FlowProperties(written, flow.config);
     for (const Setting& setting : table.settings()) {
-      if (IsOfConsumers(setting) && !written.enabled) continue;  // they may belong to another flow
+      if (IsOfClients(setting) && !written.enabled) continue;  // they may belong to another flow
       SettingInUse found =
           file_.Find(absl::StrCat(flow.name, ".", setting.name), KeysOf(written, table, setting), setting.by_default);
       if (found.value.empty() && !setting.may_be_empty) found.value = setting.by_default;

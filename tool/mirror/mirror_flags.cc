@@ -29,10 +29,10 @@ absl::Status Take(absl::string_view flag, absl::StatusOr<T> parsed, T& field) {
   return absl::OkStatus();
 }
 
-absl::Status ReadClient(const std::string& config_file, ClientConfig& client) {
+absl::Status ReadClient(const std::string& config_file, ClientConfig& client, int32_t* request_bytes = nullptr) {
   if (config_file.empty()) return absl::OkStatus();
   std::string notice;
-  SLIP_ASSIGN_OR_RETURN(client, ReadClientConfig(config_file, notice));
+  SLIP_ASSIGN_OR_RETURN(client, ReadClientConfig(config_file, notice, request_bytes));
   if (!notice.empty()) PrintTrouble(notice);
   client.client_rack.clear();  // leaders would name a replica to read from, and send nothing
   return absl::OkStatus();
@@ -84,7 +84,7 @@ absl::Status ReadMirrorFlags(const MirrorFlags& flags, MirrorConfig& config) {
   SLIP_RETURN_IF_ERROR(Take("--target", ParseEndpoints(flags.target), config.target.bootstrap));
   SLIP_RETURN_IF_ERROR(Take("--topic-config", ParseTopicConfigs(absl::StrJoin(flags.topic_configs, ",")),
                             config.setting_rules.of_target));
-  return ReadClient(flags.target_config, config.target.client);
+  return ReadClient(flags.target_config, config.target.client, &config.produce_bytes);
 }
 
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {

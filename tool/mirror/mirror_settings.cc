@@ -36,7 +36,8 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const MirrorFlags& flags)
   std::vector<SettingInUse> settings;
   SLIP_RETURN_IF_ERROR(AppendFile("source", ListClientSettings(flags.source_config), settings));
   if (flags.mode != "link") {
-    SLIP_RETURN_IF_ERROR(AppendFile("target", ListClientSettings(flags.target_config), settings));
+    SLIP_RETURN_IF_ERROR(
+        AppendFile("target", ListClientSettings(flags.target_config, &checked.produce_bytes), settings));
     return settings;
   }
   if (flags.target_config.empty())

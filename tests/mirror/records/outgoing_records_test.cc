@@ -11,6 +11,9 @@
 
 #include "log/compression.h"
 #include "log/record_batch_writer.h"
+#include "mirror/records/joined_batches.h"
+#include "mirror/records/waiting_batches.h"
+#include "tests/support/run.h"
 
 namespace slipstream {
 namespace {
@@ -65,8 +68,9 @@ struct Prepared {
     for (const std::vector<std::byte>& batch : batches) frame->insert(frame->end(), batch.begin(), batch.end());
     data.records.bytes = *frame;
   }
-  OutgoingResponse At(int64_t fetch_offset) {
-    absl::StatusOr<OutgoingResponse> response = PrepareRecords(data, Offset{fetch_offset}, LeaderEpoch{-1}, frame);
+  OutgoingResponse At(int64_t fetch_offset, const OutgoingLimits& limits = {}) {
+    absl::StatusOr<OutgoingResponse> response =
+        PrepareRecords(data, Offset{fetch_offset}, LeaderEpoch{-1}, frame, limits);
     EXPECT_EQ(response.status(), absl::OkStatus());
     return *std::move(response);
   }
@@ -80,7 +84,7 @@ std::vector<int64_t> TimesOf(const OutgoingRecords& records) {
   EXPECT_EQ(batch.record_count(), records.record_count);
   EXPECT_FALSE(batch.is_transactional() || batch.has_log_append_time());
   std::vector<std::byte> storage;
-  const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, 1 << 20, storage);
+  const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, 1 << 30, storage);
   std::vector<int64_t> times;
   for (RecordCursor cursor(batch, *plain); cursor.Next();) times.push_back(cursor.record().timestamp.value);
   return times;
@@ -119,51 +123,147 @@ TEST(OutgoingRecords, BatchesOfManyRecordsAreNotJoined) {
   EXPECT_THAT(prepared.At(0).batches, SizeIs(2));
 }
 
-TEST(OutgoingRecords, SmallBatchesAreJoined) {
-  for (const Compression compression : {Compression::kNone, Compression::kZstd}) {
-    Prepared prepared({Build({.base_offset = 0, .deltas = {0}, .compression = compression}),
-                       Build({.base_offset = 1, .deltas = {0, 1}, .compression = compression}),
-                       Build({.base_offset = 3, .deltas = {0}, .compression = compression})});
+TEST(OutgoingRecords, SmallUncompressedBatchesAreJoined) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0}}), Build({.base_offset = 1, .deltas = {0, 1}}),
+                     Build({.base_offset = 3, .deltas = {0}})});
+  const OutgoingResponse response = prepared.At(0);
+  ASSERT_THAT(response.batches, SizeIs(1));
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1001, 1002, 1003));
+  EXPECT_EQ(RecordBatchView(response.batches[0].batch).compression_code(), 0);
+  ASSERT_THAT(response.batches[0].source_runs, SizeIs(1));
+}
+
+TEST(OutgoingRecords, CompressedBatchesStayClosedUntilTheyAreJoined) {
+  for (const auto codec : {Compression::kGzip, Compression::kSnappy, Compression::kLz4, Compression::kZstd}) {
+    Prepared prepared({Build({.base_offset = 0, .deltas = {0}, .compression = codec}),
+                       Build({.base_offset = 1, .deltas = {0, 1}, .compression = codec}),
+                       Build({.base_offset = 3, .deltas = {0}, .compression = codec})});
+    const std::vector<std::byte> received = *prepared.frame;
     const OutgoingResponse response = prepared.At(0);
+    ASSERT_THAT(response.batches, SizeIs(3));
+    EXPECT_EQ(response.batches[0].batch.data(), prepared.frame->data());
+    const std::vector<OutgoingRecords> joined = JoinWaiting(response.batches, kJoinedBytesMax);
+    EXPECT_EQ(*prepared.frame, received);
+    ASSERT_THAT(joined, SizeIs(1));
+    EXPECT_THAT(TimesOf(joined[0]), ElementsAre(1000, 1001, 1002, 1003));
+    EXPECT_EQ(RecordBatchView(joined[0].batch).compression_code(), static_cast<int8_t>(codec));
+    ASSERT_THAT(joined[0].source_runs, SizeIs(1));
+  }
+}
+
+TEST(OutgoingRecords, ABatchThatFitsNoRequestIsSplit) {
+  Prepared prepared({Build({.base_offset = 0, .deltas = {0, 1, 2, 3}, .value_bytes = 20'000}),
+                     Build({.base_offset = 4, .deltas = {0}, .value_bytes = 60'000})});
+  const OutgoingResponse response = prepared.At(0, {.joined_bytes_max = 50'000, .batch_bytes_max = 50'000});
+  ASSERT_THAT(response.batches, SizeIs(3));
+  EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1001));
+  EXPECT_EQ(response.batches[0].source_next, Offset{2});
+  EXPECT_THAT(TimesOf(response.batches[1]), ElementsAre(1002, 1003));
+  EXPECT_THAT(TimesOf(response.batches[2]), ElementsAre(1004));
+}
+
+// Each batch comes in a response of its own.
+class WaitingBatchesTest : public testing::Test {
+ protected:
+  void Add(const Given& given) {
+    OutgoingResponse response = Prepared({Build(given)}).At(given.base_offset);
     ASSERT_THAT(response.batches, SizeIs(1));
-    EXPECT_THAT(TimesOf(response.batches[0]), ElementsAre(1000, 1001, 1002, 1003));
-    EXPECT_EQ(RecordBatchView(response.batches[0].batch).compression_code(), static_cast<int8_t>(compression));
-    ASSERT_THAT(response.batches[0].source_runs, SizeIs(1));
+    waiting_.Add(std::move(response.batches[0]));
   }
-}
-
-TEST(OutgoingRecords, BatchesOfSeveralResponsesAreJoinedWhileTheyWait) {
-  for (const Compression second : {Compression::kNone, Compression::kZstd}) {
-    std::vector<OutgoingRecords> waiting;
-    for (const Given& given :
-         {Given{.base_offset = 0, .deltas = {0, 3}}, Given{.base_offset = 4, .deltas = {0}, .compression = second},
-          Given{.base_offset = 6, .deltas = {0}, .value_bytes = 70'000}, Given{.base_offset = 7, .deltas = {0}},
-          Given{.base_offset = 8, .deltas = {0}}}) {
-      OutgoingResponse response = Prepared({Build(given)}).At(given.base_offset);
-      ASSERT_THAT(response.batches, SizeIs(1));
-      waiting.push_back(std::move(response.batches[0]));
+  void AddCompressed(int64_t count, size_t value_bytes = 1) {
+    for (int64_t offset = 0; offset < count; ++offset)
+      Add({.base_offset = offset, .deltas = {0}, .value_bytes = value_bytes, .compression = Compression::kZstd});
+  }
+  void LetRequestsBeTheLimit() {
+    const auto later = std::chrono::steady_clock::now() + std::chrono::hours(1);
+    for (const auto now : {later, later + std::chrono::seconds(1)})
+      workers_.choice.OnConfirmed(Compression::kZstd, 1, now);
+  }
+  std::vector<OutgoingRecords> TakeAll(size_t joined_bytes_max = kJoinedBytesMax) {
+    std::vector<OutgoingRecords> all;
+    while (!waiting_.empty()) {
+      const int before = joins_;
+      if (std::optional<OutgoingRecords> next = waiting_.Next(joined_bytes_max))
+        all.push_back(*std::move(next));
+      else
+        RunUntil(io_, [&] { return joins_ > before; });
     }
-    const std::vector<OutgoingRecords> joined = JoinWaiting(std::move(waiting), kJoinedBytesMax);
-    ASSERT_THAT(joined, SizeIs(3));
-    EXPECT_THAT(TimesOf(joined[0]), ElementsAre(1000, 1003, 1004));
-    EXPECT_THAT(TimesOf(joined[1]), ElementsAre(1006));
-    EXPECT_THAT(TimesOf(joined[2]), ElementsAre(1007, 1008));
-    EXPECT_EQ(joined[0].source_next, Offset{5});
-    ASSERT_THAT(joined[0].source_runs, SizeIs(2));
-    EXPECT_EQ(joined[0].source_runs[1].first, Offset{3});
-    EXPECT_EQ(joined[0].source_runs[1].count, 2);
+    EXPECT_EQ(waiting_.bytes(), 0u);
+    return all;
+  }
+
+  asio::io_context io_;
+  JoinWorkers workers_{io_, 1};
+  int joins_ = 0;
+  WaitingBatches waiting_{workers_, [this] { ++joins_; }};
+};
+
+TEST_F(WaitingBatchesTest, SmallUncompressedOnesAreAlwaysJoined) {
+  for (const Given& given : {Given{.base_offset = 0, .deltas = {0, 3}}, Given{.base_offset = 4, .deltas = {0}},
+                             Given{.base_offset = 6, .deltas = {0}, .value_bytes = 70'000},
+                             Given{.base_offset = 7, .deltas = {0}}, Given{.base_offset = 8, .deltas = {0}}})
+    Add(given);
+  const std::vector<OutgoingRecords> joined = TakeAll();
+  ASSERT_THAT(joined, SizeIs(3));
+  EXPECT_THAT(TimesOf(joined[0]), ElementsAre(1000, 1003, 1004));
+  EXPECT_THAT(TimesOf(joined[1]), ElementsAre(1006));
+  EXPECT_THAT(TimesOf(joined[2]), ElementsAre(1007, 1008));
+  EXPECT_EQ(joined[0].source_next, Offset{5});
+  ASSERT_THAT(joined[0].source_runs, SizeIs(2));
+  EXPECT_EQ(joined[0].source_runs[1].first, Offset{3});
+  EXPECT_EQ(joined[0].source_runs[1].count, 2);
+}
+
+TEST_F(WaitingBatchesTest, TheyStayAloneIfJoinedOnesAreTooLarge) {
+  for (const size_t joined_bytes_max : {160u, 0u}) {  // a batch has 69 bytes
+    for (const int64_t offset : {0, 1, 2}) Add({.base_offset = offset, .deltas = {0}});
+    EXPECT_THAT(TakeAll(joined_bytes_max), SizeIs(joined_bytes_max == 0 ? 3 : 2));
   }
 }
 
-TEST(OutgoingRecords, WaitingBatchesStayAloneIfJoinedOnesAreTooLarge) {
-  std::vector<OutgoingRecords> waiting;
-  for (const int64_t offset : {0, 1, 2}) {
-    OutgoingResponse response = Prepared({Build({.base_offset = offset, .deltas = {0}})}).At(offset);
-    waiting.push_back(std::move(response.batches[0]));
-  }
-  const size_t two = 2 * waiting[0].batch.size();
-  EXPECT_THAT(JoinWaiting(waiting, two), SizeIs(2));
-  EXPECT_THAT(JoinWaiting(waiting, 0), SizeIs(3));
+TEST_F(WaitingBatchesTest, CompressedOnesWaitAsTheyAre) {
+  AddCompressed(20);
+  EXPECT_THAT(TakeAll(), SizeIs(20));
+}
+
+TEST_F(WaitingBatchesTest, AllKindsAreJoinedIfRequestsAreTheLimit) {
+  AddCompressed(5);
+  Add({.base_offset = 5, .deltas = {0}, .value_bytes = 70'000});
+  Add({.base_offset = 6, .deltas = {0}, .compression = Compression::kLz4});
+  LetRequestsBeTheLimit();
+  const std::vector<OutgoingRecords> joined = TakeAll();
+  ASSERT_THAT(joined, SizeIs(2));
+  EXPECT_THAT(TimesOf(joined[0]), ElementsAre(1000, 1001, 1002, 1003, 1004, 1005));
+  EXPECT_EQ(RecordBatchView(joined[0].batch).compression_code(), static_cast<int8_t>(Compression::kZstd));
+  EXPECT_THAT(TimesOf(joined[1]), ElementsAre(1006));
+}
+
+TEST_F(WaitingBatchesTest, ThoseOfOneRoundTripStayClosed) {
+  AddCompressed(kUnderWayMax);
+  LetRequestsBeTheLimit();
+  EXPECT_THAT(TakeAll(), SizeIs(kUnderWayMax));
+}
+
+TEST_F(WaitingBatchesTest, AJoinedBatchUnpacksToAboutEightMegabytes) {
+  AddCompressed(12, 1 << 20);
+  LetRequestsBeTheLimit();
+  const std::vector<OutgoingRecords> joined = TakeAll();
+  ASSERT_THAT(joined, SizeIs(2));
+  EXPECT_THAT(TimesOf(joined[0]), SizeIs(8));
+  EXPECT_EQ(joined[0].source_next, Offset{8});
+}
+
+TEST_F(WaitingBatchesTest, AWorkersResultIsDroppedAfterClear) {
+  AddCompressed(10);
+  LetRequestsBeTheLimit();
+  EXPECT_FALSE(waiting_.Next(kJoinedBytesMax));
+  waiting_.Clear();
+  Add({.base_offset = 50, .deltas = {0}});
+  io_.run();
+  EXPECT_EQ(joins_, 0);
+  const std::vector<OutgoingRecords> left = TakeAll();
+  ASSERT_THAT(left, SizeIs(1));
+  EXPECT_THAT(TimesOf(left[0]), ElementsAre(1050));
 }
 
 TEST(OutgoingRecords, HolesAreClosedAndRemembered) {
@@ -250,7 +350,8 @@ TEST(OutgoingRecords, EveryRecordArrivesOnceAndUnchanged) {
                   expected.push_back(Describe(record));
                   expected_offsets.push_back(record.offset.value);
                 }).ok());
-    const OutgoingResponse response = prepared.At(fetch_offset.value);
+    OutgoingResponse response = prepared.At(fetch_offset.value, {.batch_bytes_max = seed % 3 == 0 ? 20'000 : SIZE_MAX});
+    if (seed % 2 == 0) response.batches = JoinWaiting(response.batches, 100'000);
     for (const OutgoingRecords& records : response.batches) {
       EXPECT_THAT(TimesOf(records), SizeIs(static_cast<size_t>(records.record_count)));
       const RecordBatchView batch(records.batch);

@@ -126,6 +126,7 @@ class Simulation {
     config.copy_settings = false;
     config.gap_policy = MirrorGapPolicy::kContinue;
     config.waits_for_clusters = true;
+    config.join_threads_max = 0;
     return config;
   }
 
