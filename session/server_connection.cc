@@ -31,6 +31,11 @@ constexpr size_t kTlsWriteBytes = 256 << 10;
 // A connection without a request for so long frees its memory.
 constexpr std::chrono::seconds kMemoryKept{10};
 
+bool IsProduce(ByteSpan request_begin) {
+  return request_begin.size() >= sizeof(ApiKey) &&
+         ReadBigEndian<int16_t>(request_begin, 0) == static_cast<int16_t>(ApiKey::kProduce);
+}
+
 absl::Status Lost(absl::string_view doing, absl::string_view why) {
   return absl::UnavailableError(absl::StrCat("connection lost while ", doing, ": ", why));
 }
@@ -177,7 +182,10 @@ asio::awaitable<absl::StatusOr<bool>> ServerConnection::ReadRequest() {
     if (tls_ == nullptr) {
       result = co_await socket_.async_read_some(asio::buffer(free.data(), free.size()), kAwait);
     } else {
+      // Records hold no password of a client, and wiping them costs 6 % of the CPU time.
+      tls_->WipeWhatIsRead(!IsProduce(std::span(buffer_).first(have)));
       result = co_await tls_->ReadSome(free);
+      tls_->WipeWhatIsRead(true);
     }
     const auto& [error, read] = result;
     if (error) co_return Lost(absl::StrCat("reading byte ", have, " of a request of ", claimed), error.message());
@@ -248,7 +256,7 @@ asio::awaitable<absl::Status> ServerConnection::SendBytes(ByteSpan bytes, bool m
     while (!bytes.empty()) {
       const size_t size = std::min(bytes.size(), kTlsWriteBytes);
       const std::array<asio::const_buffer, 1> piece = {asio::buffer(bytes.data(), size)};
-      const TlsStream::IoResult sent = co_await tls_->Write(piece);
+      const TlsStream::IoResult sent = co_await tls_->Write(piece, more_follows || size < bytes.size());
       if (const auto& error = std::get<0>(sent)) co_return LostWhileSending(error);
       bytes = bytes.subspan(size);
       last_progress_ = std::chrono::steady_clock::now();
@@ -308,7 +316,6 @@ void ServerConnection::KeepMemory(size_t bytes_max) {
   if (place_->Keep(may_keep ? bytes : 0) && may_keep) return;
   buffer_ = std::vector<std::byte>();  // `= {}` would keep the memory
   response_.frame = EncodedFrame();
-  if (tls_ != nullptr) tls_->FreeMemory();
 }
 
 }  // namespace slipstream

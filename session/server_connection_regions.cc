@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <vector>
+#include <memory>
 
 #include "log/io/disk_threads.h"
 #include "log/status.h"
@@ -15,7 +15,7 @@ namespace {
 
 // The most that one call sends. Other connections get their turn between two calls.
 constexpr size_t kSendFileBytes = 1 << 20;
-constexpr size_t kCopyBytes = 64 << 10;
+constexpr size_t kCopyBytes = 128 << 10;
 
 // Reads a part of a file into the page cache on another thread: here a read from the disk would hold up all clients.
 asio::awaitable<absl::Status> Cache(File& file, FilePosition at, uint64_t bytes) {
@@ -51,9 +51,10 @@ asio::awaitable<absl::Status> ServerConnection::SendRegion(const FileRegion& reg
 
 // For files without a descriptor, such as those of a simulated disk, and for TLS.
 asio::awaitable<absl::Status> ServerConnection::SendCopied(const FileRegion& region, bool more_follows) {
-  std::vector<std::byte> copy(std::min<uint64_t>(region.bytes, kCopyBytes));
+  const size_t copy_bytes = std::min<uint64_t>(region.bytes, kCopyBytes);
+  const auto copy = std::make_unique_for_overwrite<std::byte[]>(copy_bytes);
   for (uint64_t done = 0; done < region.bytes;) {
-    const std::span<std::byte> part = std::span(copy).first(std::min<uint64_t>(region.bytes - done, copy.size()));
+    const std::span<std::byte> part = {copy.get(), std::min<uint64_t>(region.bytes - done, copy_bytes)};
     const FilePosition next = region.position + done;
     if (!region.file->IsCached(next, part.size())) {
       const uint64_t ahead = std::min<uint64_t>(region.bytes - done, kSendFileBytes);

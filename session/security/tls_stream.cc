@@ -4,15 +4,14 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <sys/socket.h>
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <bit>
+#include <array>
 #include <cerrno>
-#include <cstdint>
+#include <cstring>
 
 #include "log/check.h"
 #include "session/security/distinguished_name.h"
@@ -21,6 +20,10 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kTlsRecordBytes = 16 << 10;
+// The records of one send. A connection keeps at most these while its socket is full.
+constexpr int kRecordsPerSend = 8;
+// A client reads this much from the socket at once. A server reads less: it wipes its buffer after each request.
+constexpr size_t kClientReadBytes = 256 << 10;
 
 // Boost's base class has no virtual destructor, and needs none: the only object is static.
 #pragma GCC diagnostic push
@@ -41,45 +44,57 @@ const TlsErrorCategory& TlsCategory() {
   return category;
 }
 
-int SocketOf(BIO* bio) { return static_cast<int>(reinterpret_cast<intptr_t>(BIO_get_data(bio))); }
-
-bool MayPass(ssize_t result) { return result < 0 && (errno == EAGAIN || errno == EINTR); }
-
-int Receive(BIO* bio, char* bytes, int size) {
-  BIO_clear_flags(bio, BIO_FLAGS_RWS | BIO_FLAGS_SHOULD_RETRY | BIO_FLAGS_IN_EOF);
-  const ssize_t received = ::recv(SocketOf(bio), bytes, static_cast<size_t>(size), 0);
-  if (MayPass(received)) BIO_set_retry_read(bio);
-  if (received == 0) BIO_set_flags(bio, BIO_FLAGS_IN_EOF);
-  return static_cast<int>(received);
+// Returns why a call failed that had no reason to wait for the socket.
+boost::system::error_code TakeErrorCode() {
+  const unsigned long error = ERR_peek_last_error();
+  ERR_clear_error();
+  if (error == 0) return asio::error::eof;
+  return {static_cast<int>(error), TlsCategory()};
 }
 
-int SendWithoutSignal(BIO* bio, const char* bytes, int size) {
-  BIO_clear_retry_flags(bio);
-  const ssize_t sent = ::send(SocketOf(bio), bytes, static_cast<size_t>(size), MSG_NOSIGNAL);
-  if (MayPass(sent)) BIO_set_retry_write(bio);
-  return static_cast<int>(sent);
-}
+// The bytes of a write that are not encrypted yet.
+class Plaintext {
+ public:
+  explicit Plaintext(std::span<const asio::const_buffer> pieces) : pieces_(pieces) { Skip(0); }
 
-long Control(BIO* bio, int command, long, void*) {
-  if (command == BIO_CTRL_EOF) return BIO_test_flags(bio, BIO_FLAGS_IN_EOF) != 0 ? 1 : 0;
-  return command == BIO_CTRL_FLUSH ? 1 : 0;
-}
+  bool empty() const { return piece_.size() == 0; }
 
-// A BIO for a socket, as OpenSSL's own, except that writing to a lost connection does not raise SIGPIPE.
-BIO* NewSocketBio(int socket) {
-  static const BIO_METHOD* const method = [] {
-    BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket without SIGPIPE");
-    BIO_meth_set_read(made, Receive);
-    BIO_meth_set_write(made, SendWithoutSignal);
-    BIO_meth_set_ctrl(made, Control);
-    return made;
-  }();
-  BIO* const bio = BIO_new(method);
-  SLIP_CHECK(bio != nullptr);
-  BIO_set_data(bio, std::bit_cast<void*>(static_cast<intptr_t>(socket)));
-  BIO_set_init(bio, 1);
-  return bio;
-}
+  // Encrypts the next TLS record; small pieces share one. Returns false if OpenSSL fails.
+  bool EncryptRecord(SSL* ssl) {
+    if (piece_.size() >= kTlsRecordBytes || pieces_.empty()) {
+      const size_t size = std::min(piece_.size(), kTlsRecordBytes);
+      const bool encrypted = Encrypt(ssl, asio::buffer(piece_, size));
+      Skip(size);
+      return encrypted;
+    }
+    std::array<std::byte, kTlsRecordBytes> record;
+    size_t size = 0;
+    while (size < record.size() && !empty()) {
+      const size_t copied = asio::buffer_copy(asio::buffer(record) + size, piece_);
+      size += copied;
+      Skip(copied);
+    }
+    const bool encrypted = Encrypt(ssl, asio::buffer(record, size));
+    explicit_bzero(record.data(), size);  // may hold a password
+    return encrypted;
+  }
+
+ private:
+  static bool Encrypt(SSL* ssl, asio::const_buffer bytes) {
+    // The peer may have agreed on smaller records, and each call writes one.
+    for (size_t written = 0; bytes.size() > 0; bytes += written)
+      if (SSL_write_ex(ssl, bytes.data(), bytes.size(), &written) != 1) return false;
+    return true;
+  }
+
+  void Skip(size_t bytes) {
+    piece_ += bytes;
+    for (; empty() && !pieces_.empty(); pieces_ = pieces_.subspan(1)) piece_ = pieces_.front();
+  }
+
+  asio::const_buffer piece_;                    // the rest of the present piece
+  std::span<const asio::const_buffer> pieces_;  // after it
+};
 
 // Returns the names in a certificate, for an error: "broker1, *.example.org".
 std::string NamesInCertificate(X509* certificate) {
@@ -152,12 +167,15 @@ asio::awaitable<void> WaitForTurn(asio::any_io_executor executor) {
 }  // namespace
 
 TlsStream::TlsStream(asio::ip::tcp::socket& socket, TlsContext context)
-    : socket_(socket), context_(std::move(context)), ssl_(SSL_new(context_.get()), SSL_free) {
+    : socket_(socket),
+      below_(socket.native_handle()),
+      context_(std::move(context)),
+      ssl_(SSL_new(context_.get()), SSL_free) {
   SLIP_CHECK(ssl_ != nullptr);
   SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);  // 34 KB that an idle connection does not need
   boost::system::error_code ignored;
   socket_.native_non_blocking(true, ignored);
-  BIO* const bio = NewSocketBio(socket_.native_handle());
+  BIO* const bio = below_.NewBio();
   SSL_set_bio(ssl_.get(), bio, bio);
 }
 
@@ -168,6 +186,13 @@ void TlsStream::Close() {
   socket_.close(ignored);
 }
 
+asio::awaitable<boost::system::error_code> TlsStream::WaitFor(asio::ip::tcp::socket::wait_type direction) {
+  auto [error] = co_await socket_.async_wait(direction, kAwait);
+  // Closed while the end of the wait was queued: the descriptor may belong to another socket by now.
+  if (!error && !socket_.is_open()) error = asio::error::operation_aborted;
+  co_return error;
+}
+
 // Waits until the call that returned `result` can go on. Returns the reason if it never can.
 asio::awaitable<boost::system::error_code> TlsStream::WaitAfter(int result) {
   const int system_error = errno;
@@ -175,10 +200,7 @@ asio::awaitable<boost::system::error_code> TlsStream::WaitAfter(int result) {
   if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
     const auto direction =
         why == SSL_ERROR_WANT_READ ? asio::ip::tcp::socket::wait_read : asio::ip::tcp::socket::wait_write;
-    auto [error] = co_await socket_.async_wait(direction, kAwait);
-    // Closed while the end of the wait was queued: the descriptor may belong to another socket by now.
-    if (!error && !socket_.is_open()) error = asio::error::operation_aborted;
-    co_return error;
+    co_return co_await WaitFor(direction);
   }
   const unsigned long error = ERR_peek_last_error();
   ERR_clear_error();
@@ -200,6 +222,7 @@ asio::awaitable<absl::Status> TlsStream::HandshakeWith(const std::string& host, 
   }
   SSL_set_app_data(ssl, &refused_names_);
   SSL_set_verify(ssl, SSL_VERIFY_PEER, KeepRefusedNames);
+  SSL_set_default_read_buffer_len(ssl, kClientReadBytes);
   SSL_set_connect_state(ssl);
   const absl::Status agreed = co_await Handshake();
   if (agreed.ok()) co_return agreed;
@@ -228,7 +251,7 @@ asio::awaitable<absl::Status> TlsStream::Handshake() {
     boost::system::error_code error = co_await WaitAfter(result);
     if (!error && SSL_is_server(ssl_.get()) == 1) {
       co_await WaitForTurn(socket_.get_executor());
-      if (!socket_.is_open()) error = asio::error::operation_aborted;  // as in WaitAfter
+      if (!socket_.is_open()) error = asio::error::operation_aborted;  // as in WaitFor
     }
     if (!error) continue;
     if (std::string refused = ExplainTlsRefusal(error); !refused.empty()) co_return absl::UnauthenticatedError(refused);
@@ -240,72 +263,60 @@ asio::awaitable<absl::Status> TlsStream::Handshake() {
   }
 }
 
-asio::awaitable<TlsStream::IoResult> TlsStream::ReadSome(std::span<std::byte> bytes) {
-  for (;;) {
-    ERR_clear_error();
-    errno = 0;
-    size_t read = 0;
-    const int result = SSL_read_ex(ssl_.get(), bytes.data(), bytes.size(), &read);
-    if (result == 1) co_return IoResult{boost::system::error_code(), read};
-    const boost::system::error_code error = co_await WaitAfter(result);
-    if (error) co_return IoResult{error, 0};
-  }
-}
+asio::awaitable<TlsStream::IoResult> TlsStream::ReadSome(std::span<std::byte> bytes) { return ReadAtLeast(1, bytes); }
 
 asio::awaitable<TlsStream::IoResult> TlsStream::Read(std::span<std::byte> bytes) {
-  for (size_t done = 0; done < bytes.size();) {
+  return ReadAtLeast(bytes.size(), bytes);
+}
+
+asio::awaitable<TlsStream::IoResult> TlsStream::ReadAtLeast(size_t bytes_min, std::span<std::byte> bytes) {
+  size_t done = 0;
+  while (done < bytes_min) {
     ERR_clear_error();
     errno = 0;
-    size_t read = 0;
-    const int result = SSL_read_ex(ssl_.get(), bytes.data() + done, bytes.size() - done, &read);
-    done += read;
-    if (result == 1) continue;
+    int result = 1;
+    // Each call returns one record. Those that OpenSSL has read ahead need no system call.
+    while (result == 1 && done < bytes.size() && (done < bytes_min || SSL_has_pending(ssl_.get()) == 1)) {
+      size_t read = 0;
+      result = SSL_read_ex(ssl_.get(), bytes.data() + done, bytes.size() - done, &read);
+      done += read;
+    }
+    if (result == 1 || (done >= bytes_min && SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ)) break;
     const boost::system::error_code error = co_await WaitAfter(result);
     if (error) co_return IoResult{error, done};
   }
-  co_return IoResult{boost::system::error_code(), bytes.size()};
-}
-
-asio::awaitable<boost::system::error_code> TlsStream::WriteAll(std::span<const std::byte> bytes) {
-  while (!bytes.empty()) {
-    ERR_clear_error();
-    errno = 0;
-    size_t written = 0;
-    const int result = SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written);
-    bytes = bytes.subspan(written);
-    if (result == 1) continue;
-    const boost::system::error_code error = co_await WaitAfter(result);
-    if (error) co_return error;
-  }
-  co_return boost::system::error_code{};
+  co_return IoResult{boost::system::error_code(), done};
 }
 
 asio::awaitable<TlsStream::IoResult> TlsStream::Write(std::span<const asio::const_buffer> pieces) {
-  size_t total = 0;
-  gathered_.reserve(kTlsRecordBytes);  // never moved, so that a password in it can be wiped
-  for (const asio::const_buffer& piece : pieces) {
-    std::span<const std::byte> bytes(static_cast<const std::byte*>(piece.data()), piece.size());
-    total += bytes.size();
-    while (!bytes.empty()) {
-      if (gathered_.empty() && bytes.size() >= kTlsRecordBytes) {
-        const std::span<const std::byte> whole_records = bytes.first(bytes.size() / kTlsRecordBytes * kTlsRecordBytes);
-        const boost::system::error_code error = co_await WriteAll(whole_records);
-        if (error) co_return IoResult{error, 0};
-        bytes = bytes.subspan(whole_records.size());
-        continue;
-      }
-      const size_t taken = std::min(bytes.size(), kTlsRecordBytes - gathered_.size());
-      gathered_.insert(gathered_.end(), bytes.begin(), bytes.begin() + static_cast<ptrdiff_t>(taken));
-      bytes = bytes.subspan(taken);
-      if (gathered_.size() < kTlsRecordBytes) continue;
-      const boost::system::error_code error = co_await WriteAll(gathered_);
-      if (error) co_return IoResult{error, 0};
-      gathered_.clear();
+  return Write(pieces, /*more_follows=*/false);
+}
+
+asio::awaitable<TlsStream::IoResult> TlsStream::Write(std::span<const asio::const_buffer> pieces, bool more_follows) {
+  Plaintext plaintext(pieces);
+  while (!plaintext.empty()) {
+    below_.BeginCollecting();
+    ERR_clear_error();
+    bool encrypted = true;
+    for (int i = 0; i < kRecordsPerSend && encrypted && !plaintext.empty(); ++i)
+      encrypted = plaintext.EncryptRecord(ssl_.get());
+    boost::system::error_code error = below_.SendCollected(encrypted && (more_follows || !plaintext.empty()));
+    if (!encrypted) error = TakeErrorCode();
+    while (!error && below_.has_unsent()) {
+      error = co_await WaitFor(asio::ip::tcp::socket::wait_write);
+      if (!error) error = below_.SendUnsent();
     }
+    if (error) co_return IoResult{error, 0};
   }
-  const boost::system::error_code error = co_await WriteAll(gathered_);
-  Wipe(gathered_);
-  co_return IoResult{error, total};
+  co_return IoResult{boost::system::error_code(), asio::buffer_size(pieces)};
+}
+
+void TlsStream::WipeWhatIsRead(bool wipe) {
+  if (wipe) {
+    SSL_set_options(ssl_.get(), SSL_OP_CLEANSE_PLAINTEXT);
+  } else {
+    SSL_clear_options(ssl_.get(), SSL_OP_CLEANSE_PLAINTEXT);
+  }
 }
 
 TlsStream::Peek TlsStream::LookAhead() {

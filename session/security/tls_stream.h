@@ -1,4 +1,4 @@
-// TLS over a connected socket. Bytes are decrypted straight into the caller's buffer.
+// TLS over a connected socket.
 #pragma once
 
 #include <absl/status/status.h>
@@ -10,11 +10,11 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <vector>
 
 #include "log/asio.h"
 #include "session/network.h"
 #include "session/security/tls_context.h"
+#include "session/security/tls_socket.h"
 
 struct ssl_st;  // SSL
 
@@ -36,30 +36,33 @@ class TlsStream final : public ByteStream {
   asio::awaitable<IoResult> Read(std::span<std::byte> bytes) override;
   // Returns as soon as there is something.
   asio::awaitable<IoResult> ReadSome(std::span<std::byte> bytes);
-  // Sends small pieces together in one TLS record.
+  // Sends small pieces together in one TLS record, and several records with one system call. One write at a time.
   asio::awaitable<IoResult> Write(std::span<const asio::const_buffer> pieces) override;
+  // The same. `more_follows`: the kernel may hold back the last bytes until the next write.
+  asio::awaitable<IoResult> Write(std::span<const asio::const_buffer> pieces, bool more_follows);
   void Close() override;
 
   // Returns whose certificate the other side has sent ("CN=writer,O=Example"); nullopt: it has sent none.
   std::optional<std::string> PeerSubject() const;
 
-  // Frees what the next write would use again.
-  void FreeMemory() { gathered_ = std::vector<std::byte>(); }
+  // Sets whether OpenSSL overwrites its own copy of the bytes that are read. A server starts with true.
+  void WipeWhatIsRead(bool wipe);
 
   enum class Peek { kNothing, kBytes, kEnd };
   // Looks what has arrived, without waiting.
   Peek LookAhead();
 
  private:
+  asio::awaitable<boost::system::error_code> WaitFor(asio::ip::tcp::socket::wait_type direction);
   asio::awaitable<boost::system::error_code> WaitAfter(int result);
   asio::awaitable<absl::Status> Handshake();
-  asio::awaitable<boost::system::error_code> WriteAll(std::span<const std::byte> bytes);
+  asio::awaitable<IoResult> ReadAtLeast(size_t bytes_min, std::span<std::byte> bytes);
 
   asio::ip::tcp::socket& socket_;
+  TlsSocket below_;
   TlsContext context_;
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;
-  std::vector<std::byte> gathered_;  // small pieces of a write
-  std::string refused_names_;        // in the certificate that was refused
+  std::string refused_names_;  // in the certificate that was refused
 };
 
 // Returns true for an error code that stands for a message of TLS, not of the system.
