@@ -21,6 +21,11 @@ class PrefixedSource final : public BatchSource {
 
   const std::string& name() const override { return source_->name(); }
   const std::vector<TopicPartition>& partitions() const override { return partitions_; }
+  void Expect(const std::vector<TopicPartition>& partitions, bool reads_all) override {
+    std::vector<TopicPartition> prefixed = partitions;
+    for (TopicPartition& each : prefixed) each.topic.insert(0, prefix_);
+    source_->Expect(prefixed, reads_all);
+  }
   absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) override {
     return source_->Open({prefix_ + partition.topic, partition.partition});
   }

@@ -3,6 +3,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@ namespace slipstream {
 // One partition, read once from start to end. Blocking. REQUIRES: its source outlives it.
 class BatchStream {
  public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
   virtual ~BatchStream() = default;
 
   // Returns the log start offset when the stream was opened, or a higher one if Next() has found deleted records.
@@ -27,8 +30,11 @@ class BatchStream {
   virtual absl::StatusOr<bool> Next() = 0;
   // Returns where the partition ends. No Next() may follow.
   virtual absl::StatusOr<Offset> EndOffset() = 0;
-  // Returns where it ends now, since more may have been written after the stream was opened.
-  virtual absl::StatusOr<Offset> LaterEndOffset() { return EndOffset(); }
+  // Returns a time at which the result of EndOffset was known.
+  virtual TimePoint end_known_at() const { return std::chrono::steady_clock::now(); }
+  // Returns where it has ended at `not_before` or later, since more may have been written after the stream was opened.
+  // May return an older end that has reached `enough`.
+  virtual absl::StatusOr<Offset> LaterEndOffset(TimePoint /*not_before*/, Offset /*enough*/) { return EndOffset(); }
 
   // The following are for backups.
   // Returns false if only its start and its end are to be compared. Next() then finds no batch.
@@ -59,6 +65,9 @@ class BatchSource {
 
   virtual const std::string& name() const = 0;                        // for messages
   virtual const std::vector<TopicPartition>& partitions() const = 0;  // sorted
+  // Names the partitions that will be opened, in this order, so that a cluster can fetch ahead; it REQUIRES this call.
+  // `reads_all`: their batches will be read. REQUIRES: they are sorted.
+  virtual void Expect(const std::vector<TopicPartition>& /*partitions*/, bool /*reads_all*/) {}
   // Opens a partition. REQUIRES: it is one of partitions(); no other stream is open.
   virtual absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) = 0;
   virtual bool is_cluster() const { return false; }

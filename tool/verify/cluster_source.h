@@ -3,7 +3,6 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 
-#include <array>
 #include <future>
 #include <thread>
 
@@ -12,16 +11,19 @@
 
 namespace slipstream {
 
-// Network coroutines run on a thread of their own, so that the next response arrives while the caller reads this one.
+// Network coroutines run on a thread of their own, so that the next responses arrive while the caller reads this one.
 class ClusterSource final : public BatchSource {
  public:
-  // Fetches the cluster's metadata. Errors carry ExitCode::kCannotStart.
-  static absl::StatusOr<std::unique_ptr<BatchSource>> Open(std::vector<Endpoint> bootstrap, const ClientConfig& config,
-                                                           std::string name);
+  // Begins to fetch the cluster's metadata.
+  ClusterSource(std::vector<Endpoint> bootstrap, const ClientConfig& config, std::string name);
   ~ClusterSource() override;
+
+  // Waits for the metadata. Call it once, before all others. Errors carry ExitCode::kCannotStart.
+  absl::Status WaitUntilOpen();
 
   const std::string& name() const override { return name_; }
   const std::vector<TopicPartition>& partitions() const override { return partitions_; }
+  void Expect(const std::vector<TopicPartition>& partitions, bool reads_all) override;
   absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) override;
   bool is_cluster() const override { return true; }
   bool live() const override { return true; }
@@ -31,10 +33,6 @@ class ClusterSource final : public BatchSource {
  private:
   class Stream;
 
-  ClusterSource(std::vector<Endpoint> bootstrap, const ClientConfig& config, std::string name);
-
-  // Returns the partition's earliest or latest offset. Blocking. REQUIRES: no fetch is under way.
-  absl::StatusOr<Offset> Ask(const TopicPartition& partition, Timestamp timestamp);
   // Begins a request on the network thread.
   std::future<absl::Status> Start(asio::awaitable<absl::Status> request);
 
@@ -42,7 +40,9 @@ class ClusterSource final : public BatchSource {
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> keep_running_;
   ComparedCluster cluster_;
-  std::array<ComparedCluster::Fetched, 2> fetched_;  // of the open stream: one is read while the other arrives
+  FetchedStretch fetched_;  // of the open stream; only the network thread replaces it
+  std::future<absl::Status> opened_;
+  std::future<void> expected_;
   std::vector<TopicPartition> partitions_;
   std::jthread thread_;  // runs io_
 };

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
+#include "log/check.h"
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
 #include "tool/exit_code.h"
@@ -15,11 +16,12 @@
 namespace slipstream {
 namespace {
 
-constexpr int32_t kComparedBytesAtOnce = 8 << 20;
 constexpr std::chrono::milliseconds kRetryPause{300};
 // After a broker fails, the cluster needs 9 s by default to notice it and elect new leaders. All partitions without a
 // leader share one wait, since thousands of waits would take hours. One that loses its leader much later waits again.
 constexpr std::chrono::seconds kLeaderPatience{15}, kPatientAgainAfter{60};
+
+void IgnoreRange(size_t, Offset, Offset) {}
 
 absl::Status WithoutPartition(const absl::Status& status, const TopicPartition& partition) {
   absl::string_view text = status.message();
@@ -34,6 +36,8 @@ ComparedCluster::ComparedCluster(asio::io_context& io, std::vector<Endpoint> boo
     : mode_(mode),
       cluster_(io, std::move(bootstrap), config),
       reader_(io, config, cluster_.metadata(), std::move(name), mode),
+      offsets_(io, cluster_.metadata(), reader_, expected_),
+      ahead_(io, config, cluster_.metadata(), reader_, mode, expected_),
       pause_(io.get_executor()) {
   reader_.OnHeldBack([](const std::string& line) { PrintTrouble(line); });
 }
@@ -45,11 +49,70 @@ asio::awaitable<absl::Status> ComparedCluster::Open() {
 }
 
 void ComparedCluster::Close() {
+  ahead_.Close();
   reader_.Close();
   cluster_.Close();
 }
 
-asio::awaitable<absl::Status> ComparedCluster::LookUp(TopicPartition partition, Timestamp which, Offset& offset) {
+asio::awaitable<void> ComparedCluster::Expect(std::vector<TopicPartition> partitions, bool reads_all) {
+  expected_ = std::move(partitions);
+  fetch_range_ = IgnoreRange;
+  if (reads_all) fetch_range_ = std::bind_front(&ReadAhead::SetRange, &ahead_);
+  co_await offsets_.LookUp(0, fetch_range_);
+  ahead_.Begin(0);
+}
+
+asio::awaitable<absl::Status> ComparedCluster::Begin(TopicPartition partition, TimePoint not_before,
+                                                     PartitionBounds& bounds) {
+  const auto expected = std::ranges::lower_bound(expected_, partition);
+  SLIP_CHECK(expected != expected_.end() && *expected == partition);
+  present_ = static_cast<size_t>(expected - expected_.begin());
+  SLIP_CO_RETURN_IF_ERROR(CheckTopicId(partition.topic));
+  const std::optional<PartitionBounds> known = co_await offsets_.BoundsOf(present_, not_before, fetch_range_);
+  if (known) {
+    bounds = *known;
+  } else {
+    bounds.asked_at = std::chrono::steady_clock::now();
+    SLIP_CO_RETURN_IF_ERROR(co_await LookUpAlone(kLatestTimestamp, bounds.end));
+    bounds.received_at = std::chrono::steady_clock::now();
+    SLIP_CO_RETURN_IF_ERROR(co_await LookUpAlone(kEarliestTimestamp, bounds.start));
+    offsets_.ResumeLeaderOf(present_);
+    fetch_range_(present_, bounds.start, bounds.end);
+  }
+  ahead_.Begin(present_);
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ComparedCluster::LookUpStart(Offset& start) {
+  return LookUpAlone(kEarliestTimestamp, start);
+}
+
+asio::awaitable<absl::Status> ComparedCluster::LookUpLaterEnd(TimePoint not_before, Offset enough, Offset& end) {
+  SLIP_CO_RETURN_IF_ERROR(CheckTopicId(expected_[present_].topic));
+  // Only a comparison of records reads on to the later end.
+  const OffsetWindow::OnRange on_range = mode_ == ReadMode::kCommittedRecords ? fetch_range_ : IgnoreRange;
+  const std::optional<Offset> known = co_await offsets_.LaterEndOf(present_, not_before, enough, on_range);
+  if (!known) co_return co_await LookUpAlone(kLatestTimestamp, end);
+  end = *known;
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ComparedCluster::Read(Offset from, FetchedStretch& fetched) {
+  fetched = FetchedStretch();  // frees its memory for the next fetch
+  SLIP_CO_RETURN_IF_ERROR(CheckTopicId(expected_[present_].topic));
+  offsets_.StartUsing();
+  std::optional<FetchedStretch> ready = co_await ahead_.Take(from);
+  if (ready) {
+    fetched = *std::move(ready);
+    co_return absl::OkStatus();
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadAlone(from, fetched));
+  if (fetched.next > from) ahead_.Resume(present_);
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ComparedCluster::LookUpAlone(Timestamp which, Offset& offset) {
+  const TopicPartition& partition = expected_[present_];
   const Attempt look_up = [&]() -> asio::awaitable<absl::Status> {
     SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> found, co_await reader_.OffsetAt(partition, which));
     offset = found.value_or(Offset{0});
@@ -58,9 +121,13 @@ asio::awaitable<absl::Status> ComparedCluster::LookUp(TopicPartition partition, 
   co_return co_await Retry(partition, look_up);
 }
 
-asio::awaitable<absl::Status> ComparedCluster::Read(TopicPartition partition, Offset from, Fetched& fetched) {
+asio::awaitable<absl::Status> ComparedCluster::ReadAlone(Offset from, FetchedStretch& fetched) {
+  const TopicPartition& partition = expected_[present_];
+  const auto exchange = std::make_shared<FetchExchange>();
+  fetched.exchange = exchange;
+  fetched.from = from;
   const Attempt read = [&]() -> asio::awaitable<absl::Status> {
-    const auto data = co_await reader_.Read(partition, from, fetched.exchange, kComparedBytesAtOnce);
+    const auto data = co_await reader_.Read(partition, from, *exchange);
     if (absl::IsUnavailable(data.status())) {
       const absl::StatusOr<Offset> start = co_await reader_.StartOf(partition);
       if (start.ok() && *start > from)
@@ -86,6 +153,7 @@ asio::awaitable<absl::Status> ComparedCluster::Retry(const TopicPartition& parti
     const auto now = std::chrono::steady_clock::now();
     if (now > wait_until_ + kPatientAgainAfter) wait_until_ = now + kLeaderPatience;
     if (now > wait_until_) co_return status;
+    ahead_.Disconnect();
     co_await pause_.For(kRetryPause);
     co_await Refresh();
   }

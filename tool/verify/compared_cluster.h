@@ -10,17 +10,16 @@
 
 #include "fetcher/client/partition_reader.h"
 #include "session/cluster_client.h"
+#include "tool/verify/ahead/offset_window.h"
+#include "tool/verify/ahead/read_ahead.h"
 
 namespace slipstream {
 
-// Used on one thread, one call at a time. Errors do not name the partition.
+// OffsetWindow and ReadAhead ask for many partitions at once. What they cannot deliver is asked for alone, with
+// retries. Used on one thread, one call at a time. Errors do not name the partition.
 class ComparedCluster {
  public:
-  struct Fetched {
-    FetchExchange exchange;
-    const PartitionData* data = nullptr;  // in `exchange`
-    Offset next;                          // after the last whole batch
-  };
+  using TimePoint = std::chrono::steady_clock::time_point;
 
   // `name`: such as "first cluster", for messages.
   ComparedCluster(asio::io_context& io, std::vector<Endpoint> bootstrap, const ClientConfig& config, std::string name,
@@ -31,11 +30,21 @@ class ComparedCluster {
   const ClusterMetadata& metadata() const { return cluster_.metadata(); }
   bool online() const { return online_; }  // at the last request for metadata; for any thread
 
-  // `which`: kEarliestTimestamp or kLatestTimestamp.
-  asio::awaitable<absl::Status> LookUp(TopicPartition partition, Timestamp which, Offset& offset);
-  // Brings no records only if an open transaction hides them. kOutOfRange: they were deleted.
-  // REQUIRES: `from` was below the high watermark.
-  asio::awaitable<absl::Status> Read(TopicPartition partition, Offset from, Fetched& fetched);
+  // Names the partitions that will be compared, and looks up the first ones. `reads_all`: their records will be read.
+  // Call it once. REQUIRES: they are sorted.
+  asio::awaitable<void> Expect(std::vector<TopicPartition> partitions, bool reads_all);
+  // Makes it the present partition, and finds bounds that were asked for at `not_before` or later.
+  // REQUIRES: it is expected, and comes after the last one.
+  asio::awaitable<absl::Status> Begin(TopicPartition partition, TimePoint not_before, PartitionBounds& bounds);
+
+  // The following are for the present partition.
+  asio::awaitable<absl::Status> LookUpStart(Offset& start);
+  // Finds an end that was asked for at `not_before` or later, or any that has reached `enough`.
+  asio::awaitable<absl::Status> LookUpLaterEnd(TimePoint not_before, Offset enough, Offset& end);
+  // `fetched` may begin below `from`. It has no records only if an open transaction hides them. kOutOfRange: they were
+  // deleted. REQUIRES: `from` was below the high watermark.
+  asio::awaitable<absl::Status> Read(Offset from, FetchedStretch& fetched);
+
   // Returns kNotFound if the partition's topic is not the one that Open has seen.
   asio::awaitable<absl::Status> CheckTopic(TopicPartition partition);
   void Close();
@@ -43,6 +52,9 @@ class ComparedCluster {
  private:
   using Attempt = std::function<asio::awaitable<absl::Status>()>;
 
+  // `which`: kEarliestTimestamp or kLatestTimestamp.
+  asio::awaitable<absl::Status> LookUpAlone(Timestamp which, Offset& offset);
+  asio::awaitable<absl::Status> ReadAlone(Offset from, FetchedStretch& fetched);
   // Repeats an attempt whose error may pass, after a pause and a refresh of the metadata.
   asio::awaitable<absl::Status> Retry(const TopicPartition& partition, const Attempt& attempt);
   asio::awaitable<void> Refresh();
@@ -51,6 +63,11 @@ class ComparedCluster {
   const ReadMode mode_;
   ClusterClient cluster_;
   PartitionReader reader_;
+  std::vector<TopicPartition> expected_;
+  size_t present_ = 0;  // in expected_
+  OffsetWindow offsets_;
+  ReadAhead ahead_;
+  OffsetWindow::OnRange fetch_range_;  // hands a range to ahead_ if records are read
   InterruptibleSleep pause_;
   std::map<std::string, Uuid> topic_ids_;             // as they were at first
   std::chrono::steady_clock::time_point wait_until_;  // for partitions without a leader

@@ -170,11 +170,11 @@ Comparison::Result Comparison::CompareEnds(const TopicPartition& partition, Batc
   if (!b_end.ok()) return ExplainError(partition, b_end.status(), b_);
   // The side whose end was looked up first may have grown since.
   if (*a_end < *b_end) {
-    a_end = a.LaterEndOffset();
+    a_end = a.LaterEndOffset(b.end_known_at(), *b_end);
     if (!a_end.ok()) return ExplainError(partition, a_end.status(), a_);
     if (*a_end >= *b_end) return std::nullopt;
   } else if (*b_end < *a_end) {
-    b_end = b.LaterEndOffset();
+    b_end = b.LaterEndOffset(a.end_known_at(), *a_end);
     if (!b_end.ok()) return ExplainError(partition, b_end.status(), b_);
     if (*b_end >= *a_end) return std::nullopt;
   } else {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/task_group.h"
 #include "mirror/records/outgoing_records.h"
 #include "session/cluster_client.h"
 #include "tool/exit_code.h"
@@ -38,23 +39,27 @@ class RecordStream {
   RecordStream(ComparedCluster& cluster, TopicPartition partition)
       : cluster_(cluster), partition_(std::move(partition)) {}
 
-  asio::awaitable<absl::Status> Begin() {
-    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUp(partition_, kEarliestTimestamp, start_));
-    at_ = start_;
-    co_return co_await ReadNewer();
+  // Finds the partition's bounds at `not_before` or later.
+  asio::awaitable<absl::Status> Begin(ComparedCluster::TimePoint not_before) {
+    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Begin(partition_, not_before, bounds_));
+    at_ = bounds_.start;
+    end_ = bounds_.end;
+    co_return absl::OkStatus();
   }
-  // Makes the records available that were committed since.
-  asio::awaitable<absl::Status> ReadNewer() {
-    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUp(partition_, kLatestTimestamp, end_));
+  // Makes the records available that were committed until `not_before`.
+  asio::awaitable<absl::Status> ReadNewer(ComparedCluster::TimePoint not_before) {
+    const Offset never_enough{std::numeric_limits<int64_t>::max()};
+    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUpLaterEnd(not_before, never_enough, end_));
     held_back_ = 0;
     co_return co_await Fill(1);
   }
   // Makes at least `count` records available, or as many as there are.
   asio::awaitable<absl::Status> Fill(size_t count) {
     while (records_.size() < count && at_ < end_) {
-      SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Read(partition_, at_, fetched_));
-      const absl::Status visited = ForEachCopiedRecord(*fetched_.data, at_, [&](const Record& record) {
-        if (record.offset < end_) records_.push_back({record.offset, RecordFingerprint::Of(record), BytesOf(record)});
+      SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Read(at_, fetched_));
+      const absl::Status visited = ForEachCopiedRecord(*fetched_.data, fetched_.from, [&](const Record& record) {
+        if (record.offset >= at_ && record.offset < end_)
+          records_.push_back({record.offset, RecordFingerprint::Of(record), BytesOf(record)});
       });
       if (!visited.ok()) co_return Annotate(visited, partition_.ToString());
       const Offset before = at_;
@@ -66,15 +71,17 @@ class RecordStream {
     co_return absl::OkStatus();
   }
   std::deque<ReadRecord>& records() { return records_; }
-  Offset start() const { return start_; }
+  Offset start() const { return bounds_.start; }
+  ComparedCluster::TimePoint end_known_at() const { return bounds_.received_at; }
   Offset end() const { return at_; }
   int64_t held_back() const { return held_back_; }  // offsets after an open transaction
 
  private:
   ComparedCluster& cluster_;
-  ComparedCluster::Fetched fetched_;
+  FetchedStretch fetched_;
   const TopicPartition partition_;
-  Offset start_, at_, end_;
+  PartitionBounds bounds_;
+  Offset at_, end_;
   int64_t held_back_ = 0;
   std::deque<ReadRecord> records_;
 };
@@ -113,11 +120,9 @@ Difference Explain(const TopicPartition& partition, const ReadRecord& a, const R
 asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run(TopicPartition in_a,
                                                                                  TopicPartition in_b) {
   RecordStream a(a_, in_a), b(b_, in_b);
-  for (RecordStream* stream : {&a, &b}) {
-    absl::Status begun = co_await stream->Begin();
-    if (begun.ok()) begun = co_await stream->Fill(kRowLength);
-    if (!begun.ok()) co_return begun;
-  }
+  SLIP_CO_RETURN_IF_ERROR(co_await a.Begin(ComparedCluster::TimePoint()));
+  SLIP_CO_RETURN_IF_ERROR(co_await b.Begin(a.end_known_at()));  // an earlier end of B would look like a lag
+  for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(kRowLength));
   if (!a.records().empty() && !b.records().empty() && a.records().front().print != b.records().front().print) {
     absl::StatusOr<std::optional<int64_t>> skipped = co_await SkipToStartOf(a, b);
     if (skipped.ok() && !*skipped) {
@@ -141,7 +146,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
     // B's end was read later than A's, so B may have copies of newer records. A has these records now.
     if (a.records().empty() && !b.records().empty() && !a_has_expired) {
       a_was_behind = true;
-      const absl::Status read = co_await a.ReadNewer();
+      const absl::Status read = co_await a.ReadNewer(b.end_known_at());
       if (!read.ok()) co_return read;
     }
     const size_t both = std::min(a.records().size(), b.records().size());
@@ -214,19 +219,36 @@ absl::Status NamePartition(const absl::Status& error, const TopicPartition& part
   return absl::StartsWith(error.message(), name) ? error : Annotate(error, name);
 }
 
+// Opens both clusters at the same time. If both fail, the error is A's.
+asio::awaitable<absl::Status> OpenBoth(asio::io_context& io, ComparedCluster& a, ComparedCluster& b) {
+  absl::Status b_opened;
+  const auto open_b = [&]() -> asio::awaitable<void> { b_opened = co_await b.Open(); };
+  TaskGroup beside(io);
+  beside.Spawn(open_b());
+  const absl::Status a_opened = co_await a.Open();
+  if (!a_opened.ok()) b.Close();
+  co_await beside.WaitForAll();
+  co_return a_opened.ok() ? b_opened : a_opened;
+}
+
 // Compares all partitions that both have. Fails if a cluster cannot be reached any more.
-asio::awaitable<absl::Status> Compare(const ComparedClusters& clusters, ComparedCluster& a, ComparedCluster& b,
-                                      RecordComparison& comparison, VerifyReport& report) {
-  for (ComparedCluster* cluster : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await cluster->Open());
+asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedClusters& clusters, ComparedCluster& a,
+                                      ComparedCluster& b, RecordComparison& comparison, VerifyReport& report) {
+  SLIP_CO_RETURN_IF_ERROR(co_await OpenBoth(io, a, b));
   SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(clusters, a.metadata(), b.metadata()));
   std::vector<TopicPartition> common;
   std::ranges::set_intersection(wanted.in_a, wanted.in_b, std::back_inserter(common));
   report.Begin(common.size(), {});
   for (const Difference& difference : FindLacking(wanted.in_a, wanted.in_b, /*side_is_a=*/true))
     report.AddDifference(difference);
-  for (const TopicPartition& partition : common) {
-    // Named, because GCC 12 destroys temporaries with braces in a co_await expression twice.
-    const TopicPartition in_b{absl::StrCat(clusters.prefix_in_b, partition.topic), partition.partition};
+  std::vector<TopicPartition> copies = common;
+  for (TopicPartition& copy : copies) copy.topic.insert(0, clusters.prefix_in_b);
+  TaskGroup both(io);
+  both.Spawn(a.Expect(common, /*reads_all=*/true));
+  both.Spawn(b.Expect(copies, /*reads_all=*/true));
+  co_await both.WaitForAll();
+  for (size_t i = 0; i < common.size(); ++i) {
+    const TopicPartition &partition = common[i], &in_b = copies[i];
     const absl::StatusOr<std::optional<Difference>> compared = co_await comparison.Run(partition, in_b);
     if (compared.ok()) {
       if (*compared) report.AddDifference(**compared);
@@ -248,7 +270,12 @@ absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int6
   ComparedCluster a(io, clusters.a, clusters.client_a, "first cluster", ReadMode::kCommittedRecords);
   ComparedCluster b(io, clusters.b, clusters.client_b, "second cluster", ReadMode::kCommittedRecords);
   RecordComparison comparison(a, b, lag_max, report);
-  return RunMain(io, Compare(clusters, a, b, comparison, report));
+  const absl::Status compared = RunMain(io, Compare(io, clusters, a, b, comparison, report));
+  a.Close();
+  b.Close();
+  io.restart();
+  io.run();  // ends the fetches that are still under way
+  return compared;
 }
 
 }  // namespace slipstream

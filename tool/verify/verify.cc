@@ -86,7 +86,13 @@ absl::StatusOr<Side> ParseSide(const std::string& text, const std::string& confi
   return side;
 }
 
-absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const Side& side, const VerifyOptions& options,
+// Begins to connect, so that two clusters are opened at the same time. nullptr: the side is no cluster.
+std::unique_ptr<ClusterSource> ConnectTo(const Side& side) {
+  return side.brokers.empty() ? nullptr : std::make_unique<ClusterSource>(side.brokers, side.client, side.text);
+}
+
+absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const Side& side, std::unique_ptr<ClusterSource> cluster,
+                                                      const VerifyOptions& options,
                                                       std::vector<const BackupSource*>& backups) {
   if (side.backup) {
     SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BackupSource> backup,
@@ -94,8 +100,9 @@ absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const Side& side, const Ve
     backups.push_back(backup.get());
     return backup;
   }
-  if (side.brokers.empty()) return LogDirSource::Open(SystemFileIo(), side.text);
-  return ClusterSource::Open(side.brokers, side.client, side.text);
+  if (cluster == nullptr) return LogDirSource::Open(SystemFileIo(), side.text);
+  SLIP_RETURN_IF_ERROR(cluster->WaitUntilOpen());
+  return cluster;
 }
 
 // Ends the report of a comparison that has ended with `run`. The exit code is that of a difference if there is any,
@@ -176,8 +183,9 @@ absl::Status RunVerify(const VerifyOptions& options) {
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
   std::vector<const BackupSource*> backups;
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(*side_a, options, backups));
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(*side_b, options, backups));
+  std::unique_ptr<ClusterSource> cluster_b = ConnectTo(*side_b);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(*side_a, ConnectTo(*side_a), options, backups));
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(*side_b, std::move(cluster_b), options, backups));
   if (!options.topic_prefix.empty()) b = std::make_unique<PrefixedSource>(std::move(b), options.topic_prefix);
   SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
   for (const BackupSource* const backup : backups) {
@@ -185,6 +193,7 @@ absl::Status RunVerify(const VerifyOptions& options) {
     std::fflush(stdout);
     SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
   }
+  for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   report.Begin(choice.common.size(), std::move(choice.left_out));
   for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
   const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
