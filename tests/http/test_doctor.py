@@ -60,7 +60,7 @@ class DoctorTest(ProgramTestCase):
     def test_a_healthy_cluster(self):
         _, address = self.lead("healthy", "--generate", "orders:2:10KB", "--generate", "other:1:10KB")
         found = self.examine(EXIT_DONE, address, "--topic", "orders", "--log-dir", self.work)
-        for check in ("port", "versions", "cluster", "brokers", "read", "clock"):
+        for check in ("port", "versions", "cluster", "brokers", "read", "clock", "rate"):
             self.assert_found(found, check, "ok")
         self.assert_found(found, "topics", "ok", "to copy: 1, partitions: 2")
         self.assert_found(self.examine(EXIT_DONE, address, "--topic", "ordres"), "topics", "warning", "did you mean 'orders'?")

@@ -74,13 +74,13 @@ class TopicSearch {
   std::vector<std::string> chosen_;
 };
 
+}  // namespace
+
 size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::string>& topics) {
   size_t partitions = 0;
   for (const std::string& name : topics) partitions += metadata.topics.at(name).partitions.size();
   return partitions;
 }
-
-}  // namespace
 
 std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice& choice) {
   TopicSearch search(checkup, choice);
@@ -105,6 +105,7 @@ void CheckCluster(const FollowConfig& config, const ReportFinding& report) {
   const Finding files = CheckOpenFiles(OpenFilesLimit(), CountPartitions(checkup.metadata(), topics));
   if (files.health != CheckOpenFiles(OpenFilesLimit(), 0).health) report(files);
   checkup.ReadTopics(topics);
+  checkup.ReportRate(CountPartitions(checkup.metadata(), topics));
 }
 
 }  // namespace slipstream

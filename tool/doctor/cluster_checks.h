@@ -18,6 +18,9 @@ struct TopicChoice {
   bool exclude_internal_topics = true;
 };
 
+// REQUIRES: the metadata has these topics.
+size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::string>& topics);
+
 // Returns the topics that are copied. Reports how many there are, patterns that match none, and topics that this client
 // may not describe.
 std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice& choice);

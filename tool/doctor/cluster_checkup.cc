@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/link_width.h"
 #include "tool/doctor/advice.h"
 #include "tool/doctor/broker_address.h"
 #include "tool/doctor/clock_check.h"
@@ -93,7 +94,10 @@ asio::awaitable<absl::Status> ClusterCheckup::FetchMetadata(ClusterClient& clust
 
 void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
   std::map<BrokerId, LeaderCheckup> leaders;
-  for (const auto& [id, endpoint] : metadata_.brokers) leaders[id].endpoint = endpoint;
+  for (const auto& [id, endpoint] : metadata_.brokers) {
+    leaders[id].id = id;
+    leaders[id].endpoint = endpoint;
+  }
   std::vector<std::string> leaderless, partly_leaderless;
   for (const std::string& name : topics) {
     const TopicMetadata& topic = metadata_.topics[name];
@@ -120,6 +124,21 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
                                   ": start their brokers")});
   ReportRights(leaders);
   ReportOldFormats(leaders);
+  for (const auto& [id, leader] : leaders)
+    if (leader.way.round_trip > farthest_.round_trip) farthest_ = leader.way;
+}
+
+void ClusterCheckup::ReportRate(size_t partitions) const {
+  if (!farthest_.round_trip) return;  // ReadTopics has said why
+  const WayToCluster way{.round_trip = *farthest_.round_trip,
+                         .brokers = metadata_.brokers.size(),
+                         .partitions = partitions,
+                         .broker = farthest_.buffers,
+                         .system = ReadSystemBuffers(),
+                         .own_receive_bytes = config_.client.socket_receive_buffer_bytes};
+  report_(CheckRate(way, use_ == ClusterUse::kMirrorTarget ? Transfer::kToTarget : Transfer::kFromSource));
+  if (use_ != ClusterUse::kMirrorSource && LinkWidth::IsLong(way.round_trip))
+    report_(CheckRate(way, Transfer::kToLinkTarget));
 }
 
 void ClusterCheckup::ReportOldFormats(const std::map<BrokerId, LeaderCheckup>& leaders) {

@@ -30,6 +30,8 @@ class ClusterCheckup {
   bool Find();
   // Checks that all brokers can be reached, that the topics have leaders, and that this client may read them.
   void ReadTopics(const std::vector<std::string>& topics);
+  // Says what rate to expect for this many partitions. REQUIRES: ReadTopics has run.
+  void ReportRate(size_t partitions) const;
 
   using Step = std::function<asio::awaitable<absl::Status>(ClusterClient& cluster)>;
   // Runs a step that asks for more.
@@ -55,6 +57,7 @@ class ClusterCheckup {
   asio::io_context io_{1};
   std::vector<Endpoint> working_;  // bootstrap servers
   ClusterMetadata metadata_;
+  WayToBroker farthest_;
 };
 
 }  // namespace slipstream

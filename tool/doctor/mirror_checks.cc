@@ -55,6 +55,7 @@ class MirrorCheckup {
         source_.Report(
             {.check = "topics", .health = Health::kWarning, .text = "none is copied: see topics in the file"});
       source_.ReadTopics(topics);
+      source_.ReportRate(CountPartitions(source_.metadata(), topics));
       CheckSourceRights(topics);
     }
     if (!target_.Find()) return;
@@ -66,6 +67,7 @@ class MirrorCheckup {
     std::ranges::copy_if(copies, std::back_inserter(existing),
                          [this](const std::string& copy) { return target_.metadata().topics.contains(copy); });
     target_.ReadTopics(existing);
+    target_.ReportRate(CountPartitions(source_.metadata(), topics));
     CheckTargetRights(copies);
     std::vector<std::string> groups = {kOriginsGroup};
     if (const std::string& source = source_.metadata().cluster_id; !source.empty())

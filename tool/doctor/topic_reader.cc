@@ -149,6 +149,7 @@ asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& c
       if (checkup.read.ok()) checkup.read = co_await reading.Read(wait);
     if (checkup.read.ok()) checkup.read = co_await reading.FindOldFormats();
   }
+  if (checkup.connected.ok() && checkup.read.ok()) checkup.way = co_await MeasureWay(*connection, checkup.id);
   connection->Close();
 }
 

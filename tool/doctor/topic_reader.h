@@ -14,6 +14,7 @@
 #include "session/endpoint.h"
 #include "session/wire/kafka_error.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/way_measurement.h"
 
 namespace slipstream {
 
@@ -25,17 +26,19 @@ struct TopicToRead {
 };
 
 struct LeaderCheckup {
+  BrokerId id;
   Endpoint endpoint;
   std::map<std::string, TopicToRead> topics;  // by name; may be empty
   absl::Status connected;                     // or why the broker cannot be reached
   absl::Status read;                          // or why it has not responded to a request after that
   std::map<std::string, KafkaError> refused;  // topics that cannot be read
+  WayToBroker way;
   std::vector<ClockSample> clocks;
   std::set<std::string> old_formats;  // topics whose oldest or newest record has message format 0 or 1
 };
 
 // Connects to a leader, reads the newest record of each topic, and then waits for new ones for one second.
-// Reads the oldest record too.
+// Reads the oldest record too, and measures the way to the leader.
 asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, LeaderCheckup& checkup);
 
 }  // namespace slipstream
