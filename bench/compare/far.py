@@ -3,7 +3,7 @@
 There are two Kafka 4.4 brokers. One has the default socket buffers of 100 KiB. The other is tuned: it leaves them to the kernel, with
 socket.send.buffer.bytes and socket.receive.buffer.bytes at -1. The data is JSON in uncompressed batches of 100 KB. Slipstream runs without
 settings, beside a franz-go client, a warm MirrorMaker 2 with a task for each partition, and a bare TCP stream. If the far broker is tuned,
-MirrorMaker 2 gets large buffers and batches too.
+MirrorMaker 2 gets large buffers and batches too, and five requests in flight instead of one.
 
   source        8 partitions from the default broker; also with buffers as where net.core.rmem_max is 208 KiB, which is emulated
   target        8 partitions to the default broker
@@ -45,7 +45,8 @@ DEFAULT_HOST, TUNED_HOST, LEAD_HOST = 2, 3, 4
 DEFAULT_BUFFER = 102_400
 TUNED_BROKER = (f"socket.send.buffer.bytes={KERNEL_TUNED}", f"socket.receive.buffer.bytes={KERNEL_TUNED}")
 TUNED_CONSUMER = {"receive.buffer.bytes": 4 << 20, "max.partition.fetch.bytes": 4 << 20}
-TUNED_PRODUCER = {"send.buffer.bytes": 4 << 20, "batch.size": 900_000}
+TUNED_PRODUCER = {"send.buffer.bytes": 4 << 20, "batch.size": 900_000, "buffer.memory": 16 << 20,
+                  "max.in.flight.requests.per.connection": 5, "enable.idempotence": "true"}
 BATCH_BYTES = 100_000
 READERS = ("follow", "mirror", "backup")
 CASES = ("source", "target", "busy", "tuned-source", "verify", "memory", "link")  # links come last: the cluster keeps their registrations

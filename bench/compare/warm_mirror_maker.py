@@ -22,6 +22,7 @@ JVM_WARM_UP_CPU_SECONDS, FLOW_WARM_UP_CPU_SECONDS = 45, 6  # at most
 COMPILER_SAMPLES, COMPILER_BUSY_MAX = 20, 5  # a JVM is warm if its compilers work in at most 5 of the last 20 samples
 SAMPLE_SECONDS = 0.05
 STOPPED_MS_MAX = 600_000
+BUFFER_BYTES = 2 << 20  # of each task's producer. With the default of 32 MiB, a whole turn would go into reading ahead
 INTERNAL_TOPICS = ("offset-syncs.topic", "checkpoints.topic", "heartbeats.topic", "offset.storage", "status.storage", "config.storage")
 
 
@@ -54,7 +55,7 @@ def flow_file(flow: Flow, source: str, target: str) -> str:
         f"{source}.": client_settings(flow.source),
         f"{target}.": client_settings(flow.target) | {"session.timeout.ms": STOPPED_MS_MAX, "rebalance.timeout.ms": STOPPED_MS_MAX},
         f"{source}.consumer.": {**patient, **flow.consumer},
-        f"{target}.producer.": {**patient, **flow.producer},
+        f"{target}.producer.": {**patient, "buffer.memory": BUFFER_BYTES, **flow.producer},
     }
     return "".join(f"{prefix}{key} = {value}\n" for prefix, settings in groups.items() for key, value in settings.items())
 
