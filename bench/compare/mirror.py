@@ -3,13 +3,14 @@
 `slipstream mirror --mode link` is there too, beside a broker of Kafka that becomes a replica inside the source: both copy batches as they
 are. Two Kafka 4.4 clusters. One topic has batches of 100 KB, the other batches of one record of 1 KB. Each mirror
 copies them into topics of its own, in turns with the others. The table shows the medians of the rate from the first byte at the target, or in
-a link's log, to the last byte at the target, and of the mirror's CPU time per GB over its whole life, the start of its JVM included.
-MirrorMaker 2 copies each topic only once: it takes as long as all rounds of the others.
+a link's log, to the last byte at the target, and of the mirror's CPU time per GB over its whole life.
+MirrorMaker 2 would take as long as all the others together, so it runs in one warm JVM, and is measured for 3 seconds of each round.
 
 With --beside, only the mirrors and links of the two programs run.
 """
 
 import argparse
+import contextlib
 import functools
 import itertools
 import os
@@ -20,20 +21,21 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from comparison import ROOT, add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
+import copies
+from brokers import LOCAL, Broker, Topic, use_kafka_version
+from comparison import add_beside_argument, build_program, in_turns, keep, note, process_cpu, report, settle
 from follow import GB, PARTITIONS, peak_rss_mib
 from harness import program, write_config
 from kafka_cluster import KafkaCluster, wait_until
 from log_files import directory_bytes
-from mirror_maker import VERSION, java_command
+from warm_mirror_maker import MIRROR_MAKER, Flow, WarmMirrorMaker
 
 HEAD = ["mirror", "batches", "MB/s", "CPU-s/GB", "target broker CPU-s/GB", "peak RSS MiB"]
 TOPICS = {"large": "100 KB", "single": "one record"}
-MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
-MIRROR_MAKER_HEAP = "2g"
+MIRROR_MAKER_WARM_UP_SECONDS, MIRROR_MAKER_SECONDS = 0.5, 3
 REPLICATION = "Kafka's replication in one cluster"
 QUICK_DELETION = ("log.segment.delete.delay.ms=200", "file.delete.delay.ms=200")
 WARM_UP_ROUNDS = 8  # after six, the target's JVM still spent a fifth of its time compiling
@@ -81,35 +83,10 @@ class Clusters:
         return sum(self.source.driver.end_offsets(topic))
 
 
-def start_mirror_maker(clusters: Clusters, topic: str) -> subprocess.Popen[bytes]:
-    config = clusters.directory / f"mirror-maker-{topic}.properties"
-    config.write_text(f"""clusters = a, b
-a.bootstrap.servers = {clusters.source.bootstrap}
-b.bootstrap.servers = {clusters.target.bootstrap}
-a->b.enabled = true
-a->b.topics = {topic}
-b->a.enabled = false
-tasks.max = {PARTITIONS}
-replication.factor = 1
-offset-syncs.topic.replication.factor = 1
-checkpoints.topic.replication.factor = 1
-heartbeats.topic.replication.factor = 1
-offset.storage.replication.factor = 1
-status.storage.replication.factor = 1
-config.storage.replication.factor = 1
-emit.heartbeats.enabled = false
-emit.checkpoints.enabled = false
-""")
-    log = open(clusters.directory / f"mirror-maker-{topic}.log", "wb")
-    return subprocess.Popen(java_command(f"-Xmx{MIRROR_MAKER_HEAP}", "-Dkafka.log.level=WARN", "org.apache.kafka.connect.mirror.MirrorMaker",
-                                         str(config)), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-
 def start_plain_client(clusters: Clusters, topic: str) -> subprocess.Popen[bytes]:
-    home = subprocess.run([ROOT / "tests/kafka/clients/install"], check=True, capture_output=True, text=True).stdout.strip()
     clusters.target.driver.create_topic(f"plain.{topic}", [[1]] * PARTITIONS)
     log = open(clusters.directory / f"plain-{topic}.log", "wb")
-    return subprocess.Popen([f"{home}/franz", clusters.source.bootstrap, "mirror", clusters.target.bootstrap, topic, f"plain.{topic}"],
+    return subprocess.Popen([copies.franz_go(), clusters.source.bootstrap, "mirror", clusters.target.bootstrap, topic, f"plain.{topic}"],
                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
@@ -128,8 +105,7 @@ def start_link(clusters: Clusters, topic: str) -> subprocess.Popen[bytes]:
 
 
 MIRRORS: dict[str, tuple[Callable[[Clusters, str], subprocess.Popen[bytes]], str]] = {
-    MIRROR_MAKER: (start_mirror_maker, "a."),
-    "franz-go client": (start_plain_client, "plain."),
+    copies.FRANZ_GO: (start_plain_client, "plain."),
     "slipstream mirror": (start_slipstream, "slipstream."),
     "slipstream mirror --mode link": (start_link, "link."),
 }
@@ -193,17 +169,41 @@ def measure_replica(clusters: Clusters, topic: str) -> Figures:
     return Figures(gigabytes * 1000 / seconds, 0, own / gigabytes, 0)
 
 
+@contextlib.contextmanager
+def mirror_maker_runs(clusters: Clusters, topic: str) -> Iterator[Callable[[], Figures]]:
+    """Yields a function that measures one more turn of a warm MirrorMaker 2."""
+    def measure_turn() -> Figures:
+        mirror_maker.prepare(flow)
+        with mirror_maker.turn() as copy:
+            copied, broker = copy.progress(), process_cpu(target.pid)
+            [rate] = copies.measure([copy], MIRROR_MAKER_WARM_UP_SECONDS, MIRROR_MAKER_SECONDS)
+            broker_per_gb = (process_cpu(target.pid) - broker) * GB / (copy.progress() - copied)
+            return Figures(*rate, broker_per_gb, peak_rss_mib(copy.pid))
+
+    with contextlib.ExitStack() as stack:
+        source, target = (stack.enter_context(contextlib.closing(Broker(LOCAL, cluster.port + 1, cluster.data_dir(1), cluster.pid(1))))
+                          for cluster in (clusters.source, clusters.target))
+        flow = Flow(source, target, Topic(topic, PARTITIONS, clusters.source_bytes(topic), clusters.records(topic)))
+        mirror_maker = stack.enter_context(contextlib.closing(WarmMirrorMaker(clusters.directory)))
+        yield measure_turn
+        mirror_maker.finish()
+
+
 def compare(clusters: Clusters, topic: str, names: list[str], rounds: int, warm_up_rounds: int) -> dict[str, Figures]:
     """Returns the medians of each mirror, and of Kafka's replication."""
-    contenders = {name: functools.partial(measure, clusters, name) for name in names} | {REPLICATION: functools.partial(measure_replica, clusters)}
-    measured: dict[str, list[Figures]] = {name: [] for name in contenders}
-    for number in range(1 - warm_up_rounds, rounds + 1):
-        for name, copy in random.Random(number).sample(list(contenders.items()), len(contenders)):
-            if name == MIRROR_MAKER and number != rounds:
-                continue
-            figures = copy(topic)
-            note(f"{f'round {number}' if number > 0 else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
-            measured[name] += [figures] if number > 0 else []
+    with contextlib.ExitStack() as stack:
+        contenders = {name: stack.enter_context(mirror_maker_runs(clusters, topic)) if name == MIRROR_MAKER
+                      else functools.partial(measure, clusters, name, topic) for name in names}
+        contenders[REPLICATION] = functools.partial(measure_replica, clusters, topic)
+        measured: dict[str, list[Figures]] = {name: [] for name in contenders}
+        for number in range(1 - warm_up_rounds, rounds + 1):
+            for name, copy in random.Random(number).sample(list(contenders.items()), len(contenders)):
+                if name == MIRROR_MAKER and number < 1:  # it has a warm-up of its own
+                    continue
+                figures = copy()
+                when = f"round {number}" if number > 0 else "warming up"
+                note(f"{when}: {name}, {figures.mb_per_second:.0f} MB/s, {figures.cpu_per_gb:.2f} CPU-s/GB")
+                measured[name] += [figures] if number > 0 else []
     return medians_of(measured)
 
 
@@ -234,7 +234,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def main(options: argparse.Namespace) -> None:
     build_program("build", "test")
-    os.environ["SLIPSTREAM_KAFKA_VERSION"] = "4.4.0"
+    use_kafka_version()
     rows: list[list[str]] = []
     with (tempfile.TemporaryDirectory(prefix="slipstream-compare-", dir=options.dir) as directory,
           tempfile.TemporaryDirectory(prefix="slipstream-link-", dir=options.link_dir or directory) as link_dir):
@@ -243,7 +243,7 @@ def main(options: argparse.Namespace) -> None:
             clusters.start()
             gigabytes = {topic: size for topic, size in {"large": options.gb, "single": options.single_gb}.items() if size > 0}
             clusters.write(gigabytes)
-            chosen = [name for name in MIRRORS if not options.only or options.only in name]
+            chosen = [name for name in (MIRROR_MAKER, *MIRRORS) if not options.only or options.only in name]
             for topic in gigabytes:
                 if options.beside:
                     ours = [name for name in chosen if name.startswith("slipstream")]
