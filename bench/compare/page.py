@@ -1,15 +1,15 @@
 """Runs the comparisons that docs/develop/performance.md shows, and writes their tables and charts there.
 
-Run it while nothing else runs. All of them take about an hour. Name some to measure only those; the others stay as they are.
+Run it while nothing else runs. All of them take about 80 minutes. Name some to measure only those; the others stay as they are.
 """
 
 import argparse
-import importlib
+import pathlib
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from comparison import ROOT, Report, reports, table
+from comparison import ROOT, Report, module_of, reports, table
 
 PAGE = ROOT / "docs" / "develop" / "performance.md"
 
@@ -20,6 +20,7 @@ class Section:
     command: str    # behind scripts/compare
     charted: str    # the column of the table that the chart shows; "": no chart
     names: int = 1  # how many columns name a bar
+    takes_beside: bool = False  # the other program adds rows, and the peers stay
 
 
 SECTIONS = {
@@ -31,6 +32,9 @@ SECTIONS = {
     "start": Section("start", "seconds"),
     "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm", "MB/s"),
     "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm", "MB/s"),
+    "far": Section("far", "", takes_beside=True),
+    "codecs": Section("codecs", "", takes_beside=True),
+    "tls": Section("tls", "", takes_beside=True),
     "growth": Section("growth", ""),
 }
 
@@ -61,17 +65,20 @@ def replace_section(page: str, name: str, text: str) -> str:
     return page[:found.start()] + begin + text + "\n" + end + page[found.end():]
 
 
-def measure(section: Section) -> Report:
+def measure(section: Section, beside: pathlib.Path | None) -> list[Report]:
+    """Runs the section's command, and returns all its tables."""
     kind, *flags = section.command.split()
-    comparison = importlib.import_module(kind)
+    comparison = module_of(kind)
     parser = argparse.ArgumentParser()
     comparison.add_arguments(parser)
-    comparison.main(parser.parse_args(flags))
-    return reports[-1]
+    earlier = len(reports)
+    comparison.main(parser.parse_args([*flags, "--beside", str(beside)] if beside and section.takes_beside else flags))
+    return reports[earlier:]
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("sections", nargs="*", metavar="SECTION", help=f"{', '.join(SECTIONS)} (default: all)")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program, for more rows in far, codecs and tls")
 
 
 def main(options: argparse.Namespace) -> None:
@@ -79,5 +86,6 @@ def main(options: argparse.Namespace) -> None:
     if unknown := [name for name in wanted if name not in SECTIONS]:
         raise SystemExit(f"scripts/compare page: no section '{unknown[0]}'; there are {', '.join(SECTIONS)}")
     for name in wanted:
-        text = written(SECTIONS[name], measure(SECTIONS[name]))
+        replace_section(PAGE.read_text(), name, "")  # fails before the measurement if the page lacks the section
+        text = "\n\n".join(written(SECTIONS[name], report) for report in measure(SECTIONS[name], options.beside))
         PAGE.write_text(replace_section(PAGE.read_text(), name, text))  # at once: the next one may fail
