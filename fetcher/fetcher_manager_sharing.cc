@@ -69,20 +69,21 @@ asio::awaitable<void> FetcherManager::TendLongLinks() {
 
 LinkLoad FetcherManager::TakeLinkLoad(BrokerId leader, Backlogs& backlogs) {
   LinkLoad link;
-  bool first_has_failed = false;
+  bool is_down = false;
   for (auto& [key, slot] : threads_) {
     if (key.leader != leader) continue;
     const BulkLoad load = TakeLoad(slot);
     link.round_trip = std::max(link.round_trip, RoundTripOf(*slot.thread));
     link.bytes += load.bytes;
-    if (load.has_lost_leader || !load.is_running) (key.fetcher_id == 0 ? first_has_failed : link.is_refused) = true;
+    if (load.has_lost_leader || !load.is_running) link.is_refused = true;
+    if (key.fetcher_id == 0) is_down = load.has_lost_leader;
     backlogs.resize(static_cast<size_t>(key.fetcher_id) + 1);
     if (load.bytes > 0 || slot.has_backlog) backlogs.back() = BulkPartitionsByLag(key, /*lag_min=*/1);
     slot.has_backlog = !backlogs.back().empty();
     link.partitions += backlogs.back().size();
     if (slot.has_backlog) link.waited += load.fetching;
   }
-  link.is_refused = link.is_refused && !first_has_failed;
+  link.is_refused = link.is_refused && !(is_down && link.bytes == 0);
   return link;
 }
 

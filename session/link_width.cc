@@ -11,8 +11,11 @@ constexpr size_t kClusterConnectionsMax = 24, kBrokerConnectionsLeast = 4;
 // More connections do not help if the bandwidth is the limit. Each one must then still get a response of 4 MiB well
 // within request.timeout.ms.
 constexpr double kConnectionRateMin = 256 << 10;
-constexpr std::chrono::milliseconds kWindowMin{250};
-constexpr std::chrono::seconds kEmptyWindowMax{5};  // bytes count only when their response ends
+// A response counts when it ends. So the responses of several connections need a longer window to give a true rate.
+constexpr std::chrono::milliseconds kWindowMin{250}, kWidenedWindowMin{2'000};
+// Of their time, connections wait this much if the link is the limit. Those that remain after a catch-up wait half.
+constexpr double kWaitingPartMin = 0.7;
+constexpr std::chrono::seconds kEmptyWindowMax{5};
 constexpr std::chrono::seconds kUnusedMax{10};
 constexpr std::chrono::seconds kPauseAfterRefusal{60};
 
@@ -53,11 +56,10 @@ void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
   window_->bytes += load.bytes;
   window_->waited += load.waited;
   const std::chrono::duration<double> passed = now - window_->began;
-  if (passed < (window_->bytes > 0 ? kWindowMin : kEmptyWindowMax)) return;
+  if (passed < (window_->bytes == 0 ? kEmptyWindowMax : is_widened() ? kWidenedWindowMin : kWindowMin)) return;
   rate_ = static_cast<double>(window_->bytes) / passed.count();
-  // Connections that are still being opened do not wait, so a quarter of their time is enough.
   const double waiting_connections = window_->waited / passed;
-  is_limit_ = waiting_connections >= std::max(0.5, static_cast<double>(connections_) / 4);
+  is_limit_ = waiting_connections >= kWaitingPartMin * static_cast<double>(connections_);
   if (is_limit_) rate_per_connection_ = rate_ / waiting_connections;
   window_ = Window{.began = now};
 }

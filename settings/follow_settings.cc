@@ -301,8 +301,8 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
   table
       .AddInt32(bounded::kNumReplicaFetchers,
-                "fetcher threads per leader; by default more are added while they speed up a catch-up, in join only "
-                "over a long link",
+                "fetcher threads per leader; follow adds more during a catch-up unless it is set, and join over a long "
+                "link if it is 1",
                 fetcher.num_replica_fetchers)
       .Live();
   table.AddBytes(bounded::kReplicaFetchMinBytes, "minimum bytes in a fetch response", fetcher.replica_fetch_min_bytes);

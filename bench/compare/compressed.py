@@ -42,7 +42,7 @@ CODEC_AT, CODEC_MASK = 22, 7
 TAIL_BYTES = 24  # with the size, they tell a batch of the source from one that was compressed again
 BARE_CONNECTIONS, BARE_IN_FLIGHT = 2, 5
 STEADY_REQUESTS_PER_SECOND = 50
-JVM_WARM_UP_SECONDS, CASE_WARM_UP_SECONDS = 6, 1  # of the target
+JVM_WARM_UP_SECONDS, CASE_WARM_UP_SECONDS = 25, 4  # of the target
 FINISH_SECONDS_MAX = 2
 
 Row = tuple[float | None, ...]

@@ -51,7 +51,7 @@ void BrokerChannels::OnResponse(const FetchChannel& channel, size_t bytes, std::
 }
 
 void BrokerChannels::OnFailure(FetchChannel& channel) {
-  load_.is_refused = load_.is_refused || (!channel.is_open() && first().is_open());
+  load_.is_refused = true;
   for (Cursor* const cursor : channel.Cursors(/*only_behind=*/false)) channel.HandOver(*cursor, first());
   channel.Close();
   std::erase_if(channels_, [&](const auto& each) { return each.get() == &channel; });
@@ -66,6 +66,7 @@ asio::awaitable<void> BrokerChannels::Tend(std::shared_ptr<BrokerChannels> self)
 
 void BrokerChannels::Spread() {
   LinkLoad load = std::exchange(load_, {});
+  load.is_refused = load.is_refused && first().is_open();  // else the broker is down
   load.round_trip = first().round_trip();
   load.brokers = consumer_.metadata_.brokers.size();
   for (const auto& channel : channels_) load.partitions += channel->behind();

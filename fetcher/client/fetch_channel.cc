@@ -19,12 +19,11 @@ namespace {
 constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 5;
-// Small, so that the first responses soon show whether the link needs more connections.
-constexpr int32_t kFarResponseBytesFirst = 1 << 20;
+constexpr int32_t kFarResponseBytesMin = 4 << 20;  // with default buffers its round trip is a ninth of its time
 // A partition's share of a response ends with a part of a batch, which is fetched again: at most a 32nd of it.
 constexpr int64_t kBatchesPerShareMin = 32;
 constexpr int64_t kShareBytesMin = 256 << 10;
-constexpr std::chrono::seconds kQuotaWindow{10};  // a broker measures a quota over so long, by default
+constexpr std::chrono::seconds kQuotaWindow{10};  // Kafka's default for measuring a quota
 
 int32_t LargestResponseOf(const ConsumerConfig& config) {
   return std::max(config.response_bytes_max, config.far_response_bytes_max);
@@ -195,13 +194,14 @@ asio::awaitable<absl::Status> FetchChannel::Connect() {
   if (!LinkWidth::IsLong(round_trip()))
     far_size_.reset();
   else if (!far_size_)
-    far_size_.emplace(std::min(kFarResponseBytesFirst, bytes_max), bytes_max);
+    far_size_.emplace(std::min(kFarResponseBytesMin, bytes_max), bytes_max);
   co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
+  const bool is_first = !is_open_;
   SLIP_CO_RETURN_IF_ERROR(co_await Connect());
-  if (far_size_) response_bytes = std::min(response_bytes, far_size_->bytes());
+  if (far_size_ && is_first) response_bytes = std::min(response_bytes, kFirstFarResponseBytes);
   DoubtAfterPause();
   requested_at_ = std::chrono::steady_clock::now();
   requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);

@@ -5,6 +5,7 @@
 
 #include "log/check.h"
 #include "session/backoff.h"
+#include "session/link_width.h"
 
 namespace slipstream {
 namespace {
@@ -159,7 +160,7 @@ asio::awaitable<void> FetchLane::FinishFetch() {
   const bool undisturbed = !partitions_.queues().HasLocalWork() && !CommandsWait() && !transfers_.AwaitsArrivals();
   if (MayFetchAhead() && undisturbed) StartFetch();
   for (const FetchedRecords& records : *fetched) StartWrite(records);
-  if (kind_ == LaneKind::kBulk) {
+  if (kind_ == LaneKind::kBulk && fetch.exchange.response.throttle_time_ms == 0) {
     reports_.lane.round_trip_ns.store(leader_.round_trip().count(), std::memory_order_relaxed);
     reports_.lane.fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - began).count(),
                                         std::memory_order_relaxed);
@@ -212,6 +213,8 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
   request.max_wait_ms = session.WantsNone() || transfers_.Acknowledges() ? 0 : static_cast<int32_t>(wait_max_.count());
   request.min_bytes = config_.replica_fetch_min_bytes;
   request.max_bytes = partitions_.response_size().bytes();
+  if (reports_.responses() == 0 && LinkWidth::IsLong(leader_.round_trip()))
+    request.max_bytes = std::min(request.max_bytes, kFirstFarResponseBytes);
   if (config_.rate_limit != nullptr) {
     const int64_t allowed = config_.rate_limit->BytesNow(config_.clock->Now(), Overdraft());
     request.max_bytes = static_cast<int32_t>(std::clamp<int64_t>(allowed, 1, request.max_bytes));

@@ -5,10 +5,12 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kTrialTime{500};
-constexpr double kGainMin = 3;  // a smaller one is not worth the CPU time
+// How many times as fast joining must be. A target that warms up or collects garbage is slow for a moment, so a short
+// trial must show the large gain that a long round trip gives.
+constexpr std::chrono::milliseconds kShortTrial{500}, kLongTrial{3'000};
+constexpr double kShortTrialGain = 20, kLongTrialGain = 4;
 // A pause of the target looks like a limit, so the first hold is short. Trials are slow, so later ones are long.
-constexpr std::chrono::seconds kJoinHoldMin{2}, kJoinHoldMax{60};
+constexpr std::chrono::seconds kJoinHoldMin{4}, kJoinHoldMax{120};
 constexpr int kJoinHoldGrowth = 4;
 
 // Returns the bytes of batches that one thread joins per second, for records that compress as JSON does.
@@ -37,8 +39,11 @@ void JoinChoice::OnConfirmed(Compression compression, size_t bytes, TimePoint no
   const size_t threads =
       compression == Compression::kNone ? 1 : std::max<size_t>(std::min(threads_, waiting_partitions_), 1);
   trial_->joining += std::chrono::duration<double>(static_cast<double>(bytes) / JoinedPerSecond(compression)) / threads;
-  if (now - trial_->began < kTrialTime) return;
-  if (trial_->joining * kGainMin < now - trial_->began) {
+  const auto passed = now - trial_->began;
+  const bool is_over = passed >= kLongTrial;
+  const bool pays = passed >= kShortTrial && trial_->joining * (is_over ? kLongTrialGain : kShortTrialGain) < passed;
+  if (!pays && !is_over) return;
+  if (pays) {
     const bool is_again = now - joins_until_ < kJoinHoldMax;
     hold_ = std::clamp(is_again ? kJoinHoldGrowth * hold_ : kJoinHoldMin, kJoinHoldMin, kJoinHoldMax);
     joins_until_ = now + hold_;

@@ -199,7 +199,7 @@ void RecordPump::CountUnconfirmed(Flow& flow) {
 OutgoingLimits RecordPump::LimitsOf(const Flow& flow) const {
   OutgoingLimits limits = flow.limits;
   const size_t request_bytes = sender_.request_bytes_max();
-  // Without a smaller limit a batch of any size goes alone.
+  // With the default limit no batch is split: a larger one gets a request of its own.
   if (request_bytes < kProduceBytesMax)
     limits.batch_bytes_max = request_bytes - std::min(kAroundBatchBytes, request_bytes / 2);
   limits.joined_bytes_max = std::min(limits.joined_bytes_max, limits.batch_bytes_max);

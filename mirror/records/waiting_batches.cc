@@ -1,5 +1,7 @@
 #include "mirror/records/waiting_batches.h"
 
+#include <boost/asio/post.hpp>
+
 #include <algorithm>
 #include <iterator>
 #include <system_error>
@@ -26,10 +28,13 @@ asio::awaitable<void> JoinWorkers::RunJob(std::vector<OutgoingRecords> batches, 
     joined = JoinWaiting(batches, joined_bytes_max);
     return absl::OkStatus();
   };
-  if (pool_)
+  if (pool_) {
     (co_await OnPool(pool_->get(), join)).IgnoreError();
-  else
+  } else {
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    co_await asio::post(executor, asio::use_awaitable);  // `done` must not run within Join
     join().IgnoreError();
+  }
   done(std::move(joined));
 }
 
@@ -41,7 +46,7 @@ void WaitingBatches::Add(OutgoingRecords records) {
 
 std::optional<OutgoingRecords> WaitingBatches::Next(size_t joined_bytes_max) {
   if (batches_.empty() || job_ != nullptr) return std::nullopt;
-  // Fewer leave with the next round trip as they are.
+  // The next round trip carries up to kUnderWayMax batches without joining them.
   const bool at_any_cost = batches_.size() > kUnderWayMax && workers_.choice.joins(std::chrono::steady_clock::now());
   if (const size_t count = CountJoinable(batches_, joined_bytes_max, at_any_cost); count > 1) {
     std::vector<OutgoingRecords> first(batches_.begin(), batches_.begin() + static_cast<ptrdiff_t>(count));

@@ -64,6 +64,7 @@ void BatchSender::Spread(Link& link) {
   std::vector<std::shared_ptr<Broker>>& connections = link.connections;
   LinkLoad load = std::exchange(link.load, {.round_trip = link.load.round_trip});
   load.brokers = links_.size();
+  load.is_refused = load.is_refused && connections.front()->is_open();  // else the broker is down
   for (const auto& each : connections) load.partitions += each->busy.size();
   const size_t width = link.width.Decide(load, std::chrono::steady_clock::now());
   const bool may_open = load.bytes > 0 || connections.front()->is_open();

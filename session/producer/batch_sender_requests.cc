@@ -72,8 +72,7 @@ asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker, std::
   broker->connecting = false;
   broker->failures = opened.ok() ? 0 : broker->failures + 1;
   if (broker->is_added && (!opened.ok() || broker->is_retired)) {
-    Link& link = *links_.at(broker->id);
-    link.load.is_refused = link.load.is_refused || (!broker->is_retired && link.connections.front()->is_open());
+    if (!broker->is_retired) links_.at(broker->id)->load.is_refused = true;
     broker->Close();
     co_return Retire(*broker);
   }
@@ -155,9 +154,15 @@ asio::awaitable<void> BatchSender::Exchange(std::shared_ptr<Broker> broker, std:
   if (called.ok()) {
     request_size_.OnResponse(request->bytes);
     CountResponse(*broker, *request);
-  } else if (config_.adapts_to_link && absl::IsUnavailable(called) && broker->lost.lock() != connection) {
-    broker->lost = connection;
-    is_too_large = request_size_.OnClosed(largest_bytes, std::chrono::steady_clock::now());
+  } else if (config_.adapts_to_link && absl::IsUnavailable(called)) {
+    Link& link = *links_.at(broker->id);
+    link.load.is_refused = link.load.is_refused || broker->is_added;
+    // A restart or a cut of the network ends many connections at once. That is one loss.
+    const auto is_same_loss = [&](const auto& each) { return each.second->lost_at >= request->sent_at; };
+    if (std::ranges::none_of(links_, is_same_loss)) {
+      link.lost_at = std::chrono::steady_clock::now();
+      is_too_large = request_size_.OnClosed(largest_bytes, link.lost_at);
+    }
   }
   response_wait_.Interrupt();
   if (!called.ok() || config_.acks == 0) {

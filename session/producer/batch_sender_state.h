@@ -54,7 +54,6 @@ struct BatchSender::Broker {
   uint64_t confirmed_bytes = 0;
   uint64_t window_bytes = kWindowBytesMin;  // that may be in flight over a long link
   std::chrono::steady_clock::time_point responded_at;
-  std::weak_ptr<Connection> lost;  // the last connection whose end RequestSize has heard of
 };
 
 struct BatchSender::Link {
@@ -63,7 +62,8 @@ struct BatchSender::Link {
   std::vector<std::shared_ptr<Broker>> connections;  // empty: the broker has another address now
   size_t assigned = 0;                               // partitions so far
   LinkWidth width;
-  LinkLoad load;  // since the last decision
+  LinkLoad load;                                  // since the last decision
+  std::chrono::steady_clock::time_point lost_at;  // when RequestSize last counted a closed connection
   InterruptibleSleep pause;
   bool is_tended = false;
 };

@@ -295,6 +295,8 @@ asio::awaitable<TlsStream::IoResult> TlsStream::Write(std::span<const asio::cons
 asio::awaitable<TlsStream::IoResult> TlsStream::Write(std::span<const asio::const_buffer> pieces, bool more_follows) {
   Plaintext plaintext(pieces);
   while (!plaintext.empty()) {
+    // Another connection may have the descriptor's number by now.
+    if (!socket_.is_open()) co_return IoResult{asio::error::operation_aborted, 0};
     below_.BeginCollecting();
     ERR_clear_error();
     bool encrypted = true;

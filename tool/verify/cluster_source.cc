@@ -54,7 +54,8 @@ class ClusterSource::Stream final : public BatchStream {
 
  private:
   absl::Status TakeResponse() {
-    walker_ = BatchWalker(ByteSpan());
+    records_ = {};
+    walker_ = BatchWalker(records_);
     FetchedStretch& fetched = source_.fetched_;
     SLIP_RETURN_IF_ERROR(source_.Start(source_.cluster_.Read(next_, fetched)).get());
     records_ = fetched.data->records.bytes;

@@ -35,12 +35,12 @@ TEST_F(JoinChoiceTest, BatchesAreJoinedIfRequestsAreTheLimit) {
 }
 
 TEST_F(JoinChoiceTest, ACheapCodecIsJoinedSooner) {
-  EXPECT_GT(JoinedPart(std::chrono::seconds(10), Compression::kLz4, 20'000'000), 0.8);
+  EXPECT_GT(JoinedPart(std::chrono::minutes(2), Compression::kLz4, 20'000'000), 0.8);
 }
 
 TEST_F(JoinChoiceTest, MorePartitionsUseMoreThreads) {
   for (int i = 0; i < 3; ++i) choice_.CountWaiting(true);
-  EXPECT_GT(JoinedPart(std::chrono::seconds(10), Compression::kZstd, 20'000'000), 0.8);
+  EXPECT_GT(JoinedPart(std::chrono::minutes(2), Compression::kZstd, 20'000'000), 0.8);
 }
 
 TEST_F(JoinChoiceTest, BurstsThatTheTargetKeepsUpWithStayClosed) {
@@ -53,7 +53,7 @@ TEST_F(JoinChoiceTest, BurstsThatTheTargetKeepsUpWithStayClosed) {
 
 TEST_F(JoinChoiceTest, JoiningEndsSoonAfterAPauseOfTheTarget) {
   EXPECT_GT(JoinedPart(std::chrono::milliseconds(600), Compression::kZstd, 0), 0);
-  JoinedPart(std::chrono::seconds(2), Compression::kZstd, 50'000'000);
+  JoinedPart(std::chrono::seconds(4), Compression::kZstd, 50'000'000);
   EXPECT_EQ(JoinedPart(std::chrono::seconds(10), Compression::kZstd, 50'000'000), 0);
 }
 

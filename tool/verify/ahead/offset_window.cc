@@ -81,6 +81,11 @@ asio::awaitable<std::optional<Offset>> OffsetWindow::LaterEndOf(size_t partition
   if (const auto known = later_.offsets.find(partition); known != later_.offsets.end()) {
     if (known->second >= enough || (later_.asked_at >= not_before && Now() < later_.used_until))
       co_return known->second;
+    // A running copy is ahead of all ends that were asked for earlier, so asking for the others again would not help.
+    if (Now() < later_.used_until) {
+      const absl::StatusOr<Offset> end = co_await reader_.EndOf(partitions_[partition]);
+      co_return end.ok() ? std::optional(*end) : std::nullopt;
+    }
   }
   later_.asked_at = Now();
   later_.offsets = co_await Ask(partition, kLatestTimestamp);
