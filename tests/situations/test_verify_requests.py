@@ -22,6 +22,7 @@ def write_partitions(directory, logs):
     for index, batches in enumerate(logs):
         (partition := directory / f"orders-{index}").mkdir(parents=True)
         (partition / f"{0:020}.log").write_bytes(batches)
+    (directory / "meta.properties").write_text(f"version=1\ncluster.id={directory.name:x<21}A\nnode.id=0\n")
     return directory
 
 
