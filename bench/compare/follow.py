@@ -45,7 +45,7 @@ OTHER_SETTINGS = (
     "replica.fetch.max.bytes=1MiB",
     "log.write.mode=buffered",
     "log.write.mode=dontcache",
-    "replica.socket.receive.buffer.bytes=-1",
+    "replica.socket.receive.buffer.bytes=4MiB",
 )
 
 

@@ -29,7 +29,7 @@ class BrokerChannels : public std::enable_shared_from_this<BrokerChannels> {
 
  private:
   void Open();
-  // Adds and closes channels, and spreads the cursors that are behind over them. Runs while the link is long.
+  // Adds and closes channels, and spreads the cursors that are behind over them. Ends at Close.
   static asio::awaitable<void> Tend(std::shared_ptr<BrokerChannels> self);
   void Spread();
 

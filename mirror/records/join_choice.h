@@ -2,7 +2,7 @@
 //
 // A Produce request takes one batch of a partition, so with small batches the requests or their round trips may be the
 // limit. Joining lifts that limit, but compressing again costs 10 to 30 CPU-seconds per GB. So batches stay closed,
-// unless some have waited for half a second in which the target took far less than joining would deliver.
+// unless joining would deliver 20 times what the target took in half a second, or 4 times what it took in 3 seconds.
 #pragma once
 
 #include <chrono>

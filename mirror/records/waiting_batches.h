@@ -38,7 +38,7 @@ class JoinWorkers {
   TaskGroup jobs_;
 };
 
-// Those of one partition.
+// The waiting batches of one partition.
 class WaitingBatches {
  public:
   // `workers` outlives this. `on_joined` is called when Next has a batch again.

@@ -30,7 +30,7 @@ class TlsStream final : public ByteStream {
   // Agrees on a key with a server, whose certificate must be valid for `host`, unless that is not to be verified.
   // kUnauthenticated: the certificate is wrong, or the server wants another one of ours; the message says what to do.
   asio::awaitable<absl::Status> HandshakeWith(const std::string& host, bool verify_host_name);
-  // The same, as the server.
+  // Agrees on a key with a client.
   asio::awaitable<absl::Status> Accept();
 
   asio::awaitable<IoResult> Read(std::span<std::byte> bytes) override;
@@ -38,7 +38,7 @@ class TlsStream final : public ByteStream {
   asio::awaitable<IoResult> ReadSome(std::span<std::byte> bytes);
   // Sends small pieces together in one TLS record, and several records with one system call. One write at a time.
   asio::awaitable<IoResult> Write(std::span<const asio::const_buffer> pieces) override;
-  // The same. `more_follows`: the kernel may hold back the last bytes until the next write.
+  // Writes as above. With `more_follows` the kernel may hold back the last bytes until the next write.
   asio::awaitable<IoResult> Write(std::span<const asio::const_buffer> pieces, bool more_follows);
   void Close() override;
 

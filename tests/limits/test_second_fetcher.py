@@ -1,4 +1,5 @@
-"""`follow` starts a second fetcher thread while partitions catch up, and does without it if the leader limits connections."""
+"""`follow` starts a second fetcher thread while partitions catch up, or more for a far leader. It does without them if the leader
+limits connections."""
 
 import pathlib
 import signal
@@ -13,10 +14,10 @@ PARTITIONS = 8
 
 
 class SecondFetcherTest(ProgramTestCase):
-    def follow_slow_leader(self, name, settings="", lead_flags=()):
+    def follow_slow_leader(self, name, settings="", lead_flags=(), is_far=False):
         proxy = TcpProxy(0)
         self.addCleanup(proxy.close)
-        proxy.delay = 0.05
+        proxy.delay, proxy.delays_first = 0.05, is_far
         address = f"127.0.0.1:{proxy.port}"
         self.leader_dir, self.copy, self.config = (self.work / f"{name}-{part}" for part in ("leader", "copy", "config"))
         self.lead = self.start("lead", "--log-dir", self.leader_dir, "--listen", "127.0.0.1:0", "--advertise", address,
@@ -70,3 +71,8 @@ class SecondFetcherTest(ProgramTestCase):
                 self.follow_slow_leader(f"limit-{limit}", lead_flags=("--property", f"max.connections.per.ip={limit}"))
                 self.assert_copies_all()
                 self.assertEqual(max(self.thread_counts()), 2)
+
+    def test_a_far_leader_that_limits_connections_is_copied_whole(self):
+        self.follow_slow_leader("far", lead_flags=("--property", "max.connections.per.ip=6"), is_far=True)
+        self.assert_copies_all()
+        self.assertGreater(max(self.thread_counts()), 2)

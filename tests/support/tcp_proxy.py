@@ -12,6 +12,7 @@ class TcpProxy:
     def __init__(self, port, server_port=None, host="127.0.0.1"):
         self.server_port = server_port
         self.delay = 0  # seconds that each request on a new connection waits
+        self.delays_first = True  # False: a busy server, not a far one, since a client sees one quick response
         self._pairs = set()
         self._lock = threading.Lock()
         self._listener = socket.create_server((host, port), backlog=128)
@@ -49,9 +50,11 @@ class TcpProxy:
                 end.close()
 
     def _pass_on(self, source, target, delay):
+        is_delayed = self.delays_first
         try:
             while data := source.recv(1 << 16):
-                time.sleep(delay)
+                time.sleep(delay if is_delayed else 0)
+                is_delayed = True
                 target.sendall(data)
         except OSError:
             pass
