@@ -60,7 +60,7 @@ std::string S3Address::Location() const {
 
 std::string S3Address::Server(const std::string& in_region) const {
   if (!endpoint.empty()) return endpoint;
-  return absl::StrCat("https://s3.", in_region, ".amazonaws.com", absl::StartsWith(in_region, "cn-") ? ".cn" : "");
+  return absl::StrCat("https://", service, ".", in_region, ".", AwsDomainOf(in_region));
 }
 
 std::string S3Address::Url(const std::string& in_region, const std::string& key) const {
@@ -80,6 +80,13 @@ absl::StatusOr<S3Address> FindS3Address(const std::string& location, const S3Set
   if (address.region.empty()) address.region = address.is_google ? "auto" : "us-east-1";
   if (!IsS3Region(address.region))
     return absl::InvalidArgumentError(absl::StrCat("'", address.region, "' is no region, such as eu-west-1"));
+  const auto is_on = [&](const std::string& name) {
+    const std::string variable = outside.variable("AWS_" + absl::AsciiStrToUpper(name));
+    return absl::EqualsIgnoreCase(variable.empty() ? FindAwsSetting(settings.profile, name, outside) : variable,
+                                  "true");
+  };
+  address.service =
+      absl::StrCat(is_on("use_fips_endpoint") ? "s3-fips" : "s3", is_on("use_dualstack_endpoint") ? ".dualstack" : "");
   const bool fits_host_name =
       IsAlphanumericOr("-", address.bucket) && std::ranges::none_of(address.bucket, absl::ascii_isupper);
   const std::string style = FindAwsSetting(settings.profile, "s3.addressing_style", outside);

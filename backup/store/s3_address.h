@@ -17,6 +17,7 @@ struct S3Address {
   std::string region;    // the first to try
   bool is_path_style = false;
   bool is_google = false;
+  std::string service = "s3";  // the first labels of AWS's host, such as "s3-fips.dualstack"
 
   std::string Location() const;                            // "s3://bucket/east"
   std::string Server(const std::string& in_region) const;  // "https://s3.eu-west-1.amazonaws.com"

@@ -66,14 +66,24 @@ class S3Store final : public ObjectStore {
   absl::Status Create(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
     if (condition_ != Condition::kChecked)
-      if (absl::Status stored = Compare(name, pieces); !absl::IsNotFound(stored)) return stored;
+      if (absl::Status stored = Compare(name, pieces, kind); !absl::IsNotFound(stored)) return stored;
     S3Request put = Put(name, pieces, checks_crc_ ? CrcHeader(Crc32cOfPieces(pieces)) : ContentMd5Header(pieces));
     if (kind == ObjectKind::kRecords && !settings_.storage_class.empty())
       put.headers.emplace_back(is_google() ? "x-goog-storage-class" : "x-amz-storage-class", settings_.storage_class);
+    const bool may_refuse_condition = condition_ != Condition::kRefused;
+    put.expects = [&](const WebTransferResponse& got) {
+      return got.status == 412 || (got.status == 501 && may_refuse_condition);
+    };
     for (int round = 0; round < 3; ++round) {  // the object may be deleted between the two requests
       SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, client_.Send(put));
+      if (response.status == 501) {  // a new backup writes its first object before Probe
+        condition_ = Condition::kRefused;
+        absl::Status created = Create(name, pieces, kind);
+        if (absl::IsUnauthenticated(created)) condition_ = Condition::kChecked;  // the store lacks something else
+        return created;
+      }
       if (response.status != 412) return absl::OkStatus();
-      if (absl::Status stored = Compare(name, pieces); !absl::IsNotFound(stored)) return stored;
+      if (absl::Status stored = Compare(name, pieces, kind); !absl::IsNotFound(stored)) return stored;
     }
     return absl::UnavailableError(
         absl::StrCat("cannot write ", client_.NameOf(name), ": the store says that it exists, but does not find it"));
@@ -195,16 +205,19 @@ class S3Store final : public ObjectStore {
         .expects = [](const WebTransferResponse& got) { return got.status == 416 || IsS3ObjectMissing(got); },
         .is_whole =
             [&](const WebTransferResponse& got) {
-              if (got.status != 206) return true;
               range = ParseS3ContentRange(got.Header("content-range"));
-              return range &&
-                     (range->object_size < end || (range->first == position && got.received_into == into.size()));
+              if (!range) return got.status != 206;
+              const size_t received = got.status == 206 ? got.received_into : got.body.size();
+              return range->object_size < end || (range->first == position && received == into.size()) ||
+                     (got.status != 206 && received == range->object_size);
             }};
     SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, client_.Send(get));
     if (response.status == 404) return Missing(name);
-    const uint64_t size = response.status == 206 ? range->object_size : response.body.size();
+    const uint64_t size = range ? range->object_size : response.body.size();
     if (response.status == 416 || size < end) return ObjectEndsEarly(client_.NameOf(name), end);
-    if (response.status != 206) response.body.copy(into.data(), into.size(), position);  // a store may ignore Range
+    // A store may ignore Range, or send the range with status 200.
+    if (response.status != 206)
+      response.body.copy(into.data(), into.size(), response.body.size() == size ? position : 0);
     return size;
   }
 
@@ -216,13 +229,18 @@ class S3Store final : public ObjectStore {
   }
 
   // OK: the object has this content. Else kAlreadyExists or kNotFound, or the error of a request.
-  absl::Status Compare(const std::string& name, std::span<const absl::string_view> pieces) {
+  absl::Status Compare(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) {
     const uint64_t size = SizeOfPieces(pieces);
     const auto read = [&](uint64_t position, std::span<char> into) -> absl::Status {
       SLIP_ASSIGN_OR_RETURN(const uint64_t stored_size, Fill(name, position, into));
       return stored_size == size ? absl::OkStatus() : ObjectHasOtherContent(client_.NameOf(name));
     };
     const absl::StatusOr<bool> is_same = size == 0 ? IsEmpty(name) : BeginsWithPieces(pieces, read);
+    // An archived object cannot be read. Only one writer uses its name, so its size is proof enough.
+    if (absl::IsUnauthenticated(is_same.status()) && kind == ObjectKind::kRecords && !settings_.storage_class.empty())
+      if (const absl::StatusOr<S3ListPage> page = ListPage(name, {}); page.ok())
+        for (const StoredObject& listed : page->objects)
+          if (listed.name == client_.address().prefix + name && listed.size == size) return absl::OkStatus();
     if (!is_same.ok() && !absl::IsDataLoss(is_same.status())) return is_same.status();
     return is_same.value_or(false) ? absl::OkStatus() : ObjectHasOtherContent(client_.NameOf(name));
   }

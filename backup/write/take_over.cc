@@ -32,7 +32,7 @@ absl::StatusOr<Catalog> TakeOverBackup(ObjectStore& store, const BackupConfig& c
   if (!keeps_conditions && !config.is_only_writer)
     return absl::FailedPreconditionError(
         absl::StrCat(store.location(),
-                     " ignores If-None-Match, so a second backup there could overwrite this one. If you can "
+                     " refuses or ignores If-None-Match, so a second backup there could overwrite this one. If you can "
                      "rule that out, add --only-writer"));
   const EntryHeader& last = catalog.head().header;
   if (last.number == 0 || last.ends_run || IsKnownToBeDead(last.writer)) return catalog;

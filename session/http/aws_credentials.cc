@@ -85,6 +85,19 @@ std::string ChosenProfile(const std::string& profile, const AwsOutside& outside)
   return "default";
 }
 
+bool IgnoresEndpoints(const AwsOutside& outside) {
+  return absl::EqualsIgnoreCase(outside.variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true");
+}
+
+// A profile's endpoint_url holds for all services, so that a token for MinIO or Ceph does not go to Amazon.
+std::string EndpointOfProfile(const AwsFiles& files, const std::string& name, const std::string& service,
+                              const AwsOutside& outside) {
+  if (IgnoresEndpoints(outside)) return "";
+  AwsSection settings = files.Section("profile " + name);
+  const std::string of_service = files.Section("services " + settings["services"])[service + ".endpoint_url"];
+  return of_service.empty() ? settings["endpoint_url"] : of_service;
+}
+
 absl::StatusOr<AwsCredentials> WrittenKeys(const std::string& id, const std::string& secret, const std::string& token,
                                            std::string origin) {
   if (id.empty()) return absl::NotFoundError(absl::StrCat("no keys in ", origin));
@@ -113,7 +126,7 @@ absl::StatusOr<AwsCredentials> KeysOfProfile(const AwsFiles& files, const std::s
   const bool has_keys = !profile["aws_access_key_id"].empty();
   if (!profile["role_arn"].empty() && !(depth > 0 && has_keys)) {
     const AwsRole role{profile["role_arn"], profile["role_session_name"], profile["external_id"],
-                       FindAwsRegion(name, outside)};
+                       FindAwsRegion(name, outside), EndpointOfProfile(files, name, "sts", outside)};
     if (!profile["mfa_serial"].empty())
       return absl::UnauthenticatedError(absl::StrCat(origin, " has mfa_serial, but nobody can type a code here"));
     if (const std::string file = profile["web_identity_token_file"]; !file.empty())
@@ -150,15 +163,16 @@ absl::StatusOr<AwsCredentials> FindAwsCredentials(const std::string& profile, co
     absl::StrAppend(&missing, missing.empty() ? "" : "; ", found.status().message());
     return false;
   };
-  if (profile.empty()) {
+  if (profile.empty())
     if (auto found = KeysOfEnvironment(outside); is_found(found)) return found;
-    if (const std::string file = outside.variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty())
-      return AssumeRoleWithToken(
-          {outside.variable("AWS_ROLE_ARN"), outside.variable("AWS_ROLE_SESSION_NAME"), "", FindAwsRegion("", outside)},
-          file, outside);
-  }
   const AwsFiles files(outside);
   const std::string name = ChosenProfile(profile, outside);
+  // In a pod of EKS, a profile's role is the way into another account. So it wins over the pod's.
+  if (const std::string file = outside.variable("AWS_WEB_IDENTITY_TOKEN_FILE");
+      profile.empty() && !file.empty() && files.Section("profile " + name)["role_arn"].empty())
+    return AssumeRoleWithToken({outside.variable("AWS_ROLE_ARN"), outside.variable("AWS_ROLE_SESSION_NAME"), "",
+                                FindAwsRegion("", outside), EndpointOfProfile(files, name, "sts", outside)},
+                               file, outside);
   if (auto found = KeysOfProfile(files, name, 0, outside); is_found(found)) return found;
   if (!files.unreadable().ok()) absl::StrAppend(&missing, " (", files.unreadable().message(), ")");
   // A profile that was asked for by name must not be replaced by the machine's role, which has other rights.
@@ -180,13 +194,10 @@ std::string FindAwsSetting(const std::string& profile, const std::string& name, 
 }
 
 std::string FindS3Endpoint(const std::string& profile, const AwsOutside& outside) {
-  if (absl::EqualsIgnoreCase(outside.variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true")) return "";
+  if (IgnoresEndpoints(outside)) return "";
   for (const char* name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"})
     if (std::string url = outside.variable(name); !url.empty()) return url;
-  const AwsFiles files(outside);
-  AwsSection settings = files.Section("profile " + ChosenProfile(profile, outside));
-  const std::string of_service = files.Section("services " + settings["services"])["s3.endpoint_url"];
-  return of_service.empty() ? settings["endpoint_url"] : of_service;
+  return EndpointOfProfile(AwsFiles(outside), ChosenProfile(profile, outside), "s3", outside);
 }
 
 AwsOutside SystemAwsOutside(const std::atomic<bool>& stop) {

@@ -17,9 +17,10 @@ absl::StatusOr<AwsCredentials> AwsKeyCache::Get(std::chrono::system_clock::time_
   const std::lock_guard lock(mutex_);
   const auto never = std::chrono::system_clock::time_point::max();
   const bool is_valid = credentials_ && now < credentials_->expires_at.value_or(never);
-  if (is_valid && now < renew_at_) return *credentials_;
+  const bool is_usable = is_valid || (credentials_ && credentials_->outlives_expiry);
+  if (is_usable && now < renew_at_) return *credentials_;
   absl::StatusOr<AwsCredentials> found = FindAwsCredentials(profile_, outside_);
-  if (!found.ok() && !is_valid) return found;
+  if (!found.ok() && !is_usable) return found;
   if (found.ok()) credentials_ = *std::move(found);
   renew_at_ = std::max(credentials_->expires_at.value_or(never) - kAwsRenewalLead, now + kAwsRenewalPause);
   return *credentials_;

@@ -73,11 +73,10 @@ absl::StatusOr<std::string> AskAws(const WebRequest& request, absl::string_view 
 
 // Returns the URL of a service, without a slash at its end. `variable` may name another one.
 std::string AwsEndpoint(const char* variable, absl::string_view host, const std::string& region,
-                        const AwsOutside& outside) {
-  for (const char* name : {variable, "AWS_ENDPOINT_URL"})
-    if (const std::string url = outside.variable(name); !url.empty()) return std::string(absl::StripSuffix(url, "/"));
-  return absl::StrCat("https://", host, region.empty() ? "" : ".", region, ".amazonaws.com",
-                      absl::StartsWith(region, "cn-") ? ".cn" : "");
+                        const AwsOutside& outside, const std::string& of_profile = "") {
+  for (const std::string& url : {outside.variable(variable), outside.variable("AWS_ENDPOINT_URL"), of_profile})
+    if (!url.empty()) return std::string(absl::StripSuffix(url, "/"));
+  return absl::StrCat("https://", host, region.empty() ? "" : ".", region, ".", AwsDomainOf(region));
 }
 
 absl::StatusOr<WebRequest> RequestToAws(WebRequest request, const AwsOutside& outside) {
@@ -97,7 +96,7 @@ absl::StatusOr<WebRequest> RequestToSts(const char* action, const AwsRole& role,
                              {"RoleArn", role.arn},
                              {"RoleSessionName", role.session_name.empty() ? "slipstream" : role.session_name}});
   return RequestToAws({.method = "POST",
-                       .url = AwsEndpoint("AWS_ENDPOINT_URL_STS", "sts", role.region, outside) + "/",
+                       .url = AwsEndpoint("AWS_ENDPOINT_URL_STS", "sts", role.region, outside, role.endpoint) + "/",
                        .headers = {{"Content-Type", "application/x-www-form-urlencoded; charset=utf-8"}},
                        .body = JoinQuery(form)},
                       outside);
@@ -132,6 +131,11 @@ bool IsSafeForContainerToken(absl::string_view url) {
 }
 
 }  // namespace
+
+const char* AwsDomainOf(const std::string& region) {
+  if (absl::StartsWith(region, "cn-")) return "amazonaws.com.cn";
+  return absl::StartsWith(region, "eusc-") ? "amazonaws.eu" : "amazonaws.com";
+}
 
 absl::StatusOr<AwsCredentials> AssumeRole(const AwsRole& role, const AwsCredentials& with, const AwsOutside& outside) {
   NamedValues form;
@@ -244,7 +248,10 @@ absl::StatusOr<AwsCredentials> AskInstanceService(const AwsOutside& outside) {
   SLIP_RETURN_IF_ERROR(listed.status());
   const std::string role = listed->substr(0, listed->find('\n'));
   SLIP_ASSIGN_OR_RETURN(const std::string json, ask("GET", roles + role, with_token));
-  return CredentialsInJson(json, "Token", absl::StrCat("the instance's role ", QuoteServer(role, "")));
+  absl::StatusOr<AwsCredentials> found =
+      CredentialsInJson(json, "Token", absl::StrCat("the instance's role ", QuoteServer(role, "")));
+  if (found.ok()) found->outlives_expiry = true;
+  return found;
 }
 
 }  // namespace slipstream

@@ -17,6 +17,7 @@ struct AwsCredentials {
   AwsKeys keys;
   std::optional<std::chrono::system_clock::time_point> expires_at = {};  // nullopt: never
   std::string origin = {};                                               // "profile 'backup' in ~/.aws/credentials"
+  bool outlives_expiry = false;  // AWS takes the keys of an instance for as long as its metadata service is down
 };
 
 // What the search for keys reads and asks. Tests have one of their own.
@@ -31,8 +32,12 @@ struct AwsRole {
   std::string arn;
   std::string session_name = {};  // "": always the same one, since MSK refuses a connection's new login under another
   std::string external_id = {};
-  std::string region = {};  // of STS; "": its global endpoint
+  std::string region = {};    // of STS; "": its global endpoint
+  std::string endpoint = {};  // of STS, from a profile; the environment's wins
 };
+
+// Returns the domain of a region's hosts, such as "amazonaws.com".
+const char* AwsDomainOf(const std::string& region);
 
 struct AwsSingleSignOn {
   std::string session;  // its name, or the start URL of an older profile

@@ -20,6 +20,7 @@ constexpr long kTransferBufferBytes = 512 << 10;  // few system calls, and it st
 constexpr size_t kTransferBodyBytesMax = size_t{1} << 30, kTransferHeadersMax = 1000;
 constexpr curl_off_t kSlowestBytesPerSecond = 256 << 10;
 constexpr int kPartialContent = 206;
+constexpr long kContinueWaitMs = 1;  // some stores never send "100 Continue", and libcurl would wait a second for it
 
 // One request while it runs. libcurl calls the static functions.
 struct RunningTransfer {
@@ -113,6 +114,7 @@ void SetUpTransfer(RunningTransfer& run, CurlHandle& handle) {
   size_t bytes = 0;
   for (const absl::string_view piece : run.transfer.body) bytes += piece.size();
   handle.Set(CURLOPT_UPLOAD, 1L);
+  handle.Set(CURLOPT_EXPECT_100_TIMEOUT_MS, kContinueWaitMs);
   handle.Set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(bytes));
   handle.Set(CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
 }

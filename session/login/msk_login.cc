@@ -110,7 +110,7 @@ std::string RegionOfMskHost(absl::string_view host) {
 }
 
 std::string MskBearerToken(const AwsKeys& keys, const std::string& region, std::chrono::system_clock::time_point now) {
-  const std::string host = absl::StrCat("kafka.", region, ".amazonaws.com");
+  const std::string host = absl::StrCat("kafka.", region, ".", AwsDomainOf(region));
   return absl::WebSafeBase64Escape(
       absl::StrCat("https://", host, "/?", JoinQuery(SignConnect(keys, region, host, now))));
 }

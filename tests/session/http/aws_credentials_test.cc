@@ -82,6 +82,18 @@ TEST_F(AwsCredentialsTest, AMissingProfileIsNotReplacedByTheMachinesRole) {
   EXPECT_TRUE(requests_.empty());
 }
 
+TEST_F(AwsCredentialsTest, AProfilesRoleAndEndpointWinOverThoseOfThePod) {
+  environment_["AWS_WEB_IDENTITY_TOKEN_FILE"] = "/token";
+  environment_["AWS_ROLE_ARN"] = "pod";
+  files_["/token"] = "token";
+  files_["/home/.aws/config"] =
+      "[default]\nendpoint_url = http://store:9000\nrole_arn = vault\nweb_identity_token_file = /token\n";
+  responses_["http://store:9000/"] = {200, kRoleXml};
+  EXPECT_EQ(Found(), "ROLE");
+  ASSERT_EQ(requests_.size(), 1u);
+  EXPECT_THAT(requests_[0].body, HasSubstr("RoleArn=vault"));
+}
+
 TEST_F(AwsCredentialsTest, AProfileAssumesItsRoleWithTheKeysOfAnother) {
   files_["/home/.aws/credentials"] =
       "\xEF\xBB\xBF[base]\r\n  AWS_Access_Key_Id = BASE\r\n  aws_secret_access_key = s\r\n";
