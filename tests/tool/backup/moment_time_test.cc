@@ -16,6 +16,21 @@ TEST(MomentTime, ATimeWithoutZoneIsLocal) {
   EXPECT_EQ(ParseMomentTime("latest", zone).value(), std::nullopt);
 }
 
+TEST(MomentTime, TimesAreReadAsPeopleTypeThem) {
+  const absl::TimeZone zone = absl::FixedTimeZone(3600);
+  const absl::Time now = absl::FromUnixMillis(kSomeMinute.value) + absl::Hours(26);
+  for (const char* text :
+       {"yesterday 14:29", "Yesterday 13:29 UTC", "26h ago", "1d2h ago", "1 day 120 minutes ago", "1797946140",
+        "@1797946140", "1797946140000", "[2026-12-22 14:29:00,000]", "2026-12-22 05:29 PST"})
+    EXPECT_EQ(ParseMomentTime(text, zone, now).value(), kSomeMinute) << text;
+  for (const char* text : {"2026-12-22", "yesterday", "2026-12-22 00:00"})
+    EXPECT_EQ(FormatMomentTime(*ParseMomentTime(text, zone, now).value(), zone), "2026-12-22 00:00:00.000 +01:00")
+        << text;
+  if (absl::TimeZone tokyo; absl::LoadTimeZone("Asia/Tokyo", &tokyo)) {
+    EXPECT_EQ(ParseMomentTime("2026-12-22 22:29 Asia/Tokyo", zone).value(), kSomeMinute);
+  }
+}
+
 TEST(MomentTime, APrintedMomentIsReadAgain) {
   const Timestamp time{kSomeMinute.value + 13};
   EXPECT_EQ(FormatMomentTime(time, absl::FixedTimeZone(3600)), "2026-12-22 14:29:00.013 +01:00");
@@ -25,8 +40,8 @@ TEST(MomentTime, APrintedMomentIsReadAgain) {
 }
 
 TEST(MomentTime, WhatNamesNoSingleTimeIsRefused) {
-  for (const char* text :
-       {"14:29", "2026-12-22", "22.12.2026 14:29", "2026-02-30 14:29", "infinite-future", "1797946140"})
+  for (const char* text : {"14:29", "22.12.2026 14:29", "2026-02-30 14:29", "infinite-future", "20261222", "6M ago",
+                           "2 ago", "ago", "[]", "2026-12-22 14:29 Europe/Nowhere"})
     EXPECT_THAT(std::string(ParseMomentTime(text).status().message()), testing::HasSubstr("is no time such as"))
         << text;
 }
