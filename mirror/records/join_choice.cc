@@ -18,11 +18,11 @@ double JoinedPerSecond(Compression compression) {
   switch (compression) {
     case Compression::kNone: return 300e6;  // on the mirror's own thread, which has other work too
     case Compression::kSnappy:
-    case Compression::kLz4: return 100e6;
+    case Compression::kLz4: return 50e6;
     case Compression::kGzip:
     case Compression::kZstd: break;
   }
-  return 40e6;
+  return 20e6;
 }
 
 }  // namespace

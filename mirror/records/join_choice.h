@@ -1,7 +1,7 @@
 // Decides whether batches that wait for the target are opened and joined. Pure: times are arguments.
 //
 // A Produce request takes one batch of a partition, so with small batches the requests or their round trips may be the
-// limit. Joining lifts that limit, but compressing again costs 10 to 30 CPU-seconds per GB. So batches stay closed,
+// limit. Joining lifts that limit, but compressing again costs 20 to 50 CPU-seconds per GB. So batches stay closed,
 // unless joining would deliver 20 times what the target took in half a second, or 4 times what it took in 3 seconds.
 #pragma once
 

@@ -25,7 +25,7 @@ class JoinChoiceTest : public ::testing::Test {
 };
 
 TEST_F(JoinChoiceTest, BatchesStayClosedIfJoiningGainsLittle) {
-  EXPECT_EQ(JoinedPart(std::chrono::seconds(10), Compression::kZstd, 20'000'000), 0);
+  EXPECT_EQ(JoinedPart(std::chrono::seconds(10), Compression::kZstd, 10'000'000), 0);
   EXPECT_EQ(JoinedPart(std::chrono::seconds(10), Compression::kNone, 200'000'000), 0);
 }
 
@@ -35,12 +35,12 @@ TEST_F(JoinChoiceTest, BatchesAreJoinedIfRequestsAreTheLimit) {
 }
 
 TEST_F(JoinChoiceTest, ACheapCodecIsJoinedSooner) {
-  EXPECT_GT(JoinedPart(std::chrono::minutes(2), Compression::kLz4, 20'000'000), 0.8);
+  EXPECT_GT(JoinedPart(std::chrono::minutes(2), Compression::kLz4, 10'000'000), 0.8);
 }
 
 TEST_F(JoinChoiceTest, MorePartitionsUseMoreThreads) {
   for (int i = 0; i < 3; ++i) choice_.CountWaiting(true);
-  EXPECT_GT(JoinedPart(std::chrono::minutes(2), Compression::kZstd, 20'000'000), 0.8);
+  EXPECT_GT(JoinedPart(std::chrono::minutes(2), Compression::kZstd, 10'000'000), 0.8);
 }
 
 TEST_F(JoinChoiceTest, BurstsThatTheTargetKeepsUpWithStayClosed) {
