@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/write/lost_ranges.h"
 #include "backup/write/moment_taker.h"
 #include "backup/write/take_over.h"
 #include "fetcher/client/topic_filter.h"
@@ -85,6 +86,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   }
   TaskGroup source_tasks(io_), store_tasks(io_);
   store_tasks.Spawn(parts_->uploader.Run());
+  if (until_caught_up) co_await Heal(config_.rechecks);
   store_tasks.Spawn(PruneRegularly());
   source_tasks.Spawn(parts_->source.Run());
   source_tasks.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
@@ -222,10 +224,34 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   return std::nullopt;
 }
 
+asio::awaitable<void> Backup::Heal(bool reads_records) {
+  std::vector<LostRange> lost;
+  const std::function<absl::Status()> find = [&]() -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(store_, reads_records));
+    return absl::OkStatus();
+  };
+  const absl::Status found = co_await OnPool(pool_.get(), find);
+  if (closed_ || absl::IsCancelled(found)) co_return;
+  if (!found.ok())
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("the stored objects are not checked: ", found.message())});
+  lost_ranges_ += lost.size();
+  for (const LostRange& each : lost) {
+    const auto entry = partitions().find(each.range.partition);
+    if (entry == partitions().end() || !BelongsToTail(each.range, entry->second->tail)) continue;
+    SourcePartition& partition = *entry->second;
+    parts_->copier.CopyLostAgain(partition, {each.range.from, each.range.to}, each.why);
+    if (partition.cursor.is_fetched()) RecordIntake::Seek(partition);
+  }
+  if (!lost.empty()) parts_->moments.TakeSoon();
+}
+
 asio::awaitable<void> Backup::PruneRegularly() {
   std::chrono::milliseconds pause = std::min(kIntervalsBeforeFirstPrune * config_.interval, kFirstPruneMax);
+  if (!until_caught_up_) co_await Heal(config_.rechecks);
   for (; !closed_ && !until_caught_up_; pause = kBetweenPrunes) {
     co_await prune_sleep_.For(pause);
+    if (!closed_) co_await Heal(/*reads_records=*/false);
     if (!closed_) co_await Prune();
     if (!closed_ && config_.keep.count() < 0) co_await WatchOtherPrunes();
   }
@@ -272,6 +298,7 @@ BackupTotals Backup::Totals() const {
           .partitions = count,
           .store_is_stalled = parts_->uploader.is_stalled(),
           .newest = parts_->uploader.newest_moment(),
+          .lost_ranges = lost_ranges_,
           .moments_held = moments_held_};
 }
 

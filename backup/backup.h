@@ -21,6 +21,7 @@ struct BackupTotals {
   size_t partitions = 0;  // without Kafka's internal topics
   bool store_is_stalled = false;
   std::optional<MomentSummary> newest;  // in the store
+  uint64_t lost_ranges = 0;             // that this run has found missing or damaged in the store
   size_t moments_held = 0;              // marked for deletion, if they are more than half; else 0
 };
 
@@ -56,6 +57,7 @@ class Backup {
   asio::awaitable<absl::Status> Watch();
   void ReportTroubles();
   std::optional<absl::Status> OutcomeOfCatchUp();
+  asio::awaitable<void> Heal(bool reads_records);
   asio::awaitable<void> PruneRegularly();
   asio::awaitable<void> Prune();
   asio::awaitable<void> WatchOtherPrunes();
@@ -78,6 +80,7 @@ class Backup {
   std::optional<std::chrono::steady_clock::time_point> stopped_at_;
   bool closed_ = false;
   size_t moments_held_ = 0;
+  uint64_t lost_ranges_ = 0;
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
   bool partitions_explain_ = false;                                // why moments fail: they have their own lines
 };

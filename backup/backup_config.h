@@ -23,6 +23,7 @@ struct BackupConfig {
   std::chrono::milliseconds keep{-1};          // how long a moment can be restored; -1: for ever
   int64_t spool_bytes = 96 << 20;              // memory for records that the store does not have yet
   int64_t bytes_per_second = kUnlimitedRate;
+  bool rechecks = false;        // reads the stored records at the start, to find changed bytes
   bool is_only_writer = false;  // the user's promise, for stores that cannot refuse a second writer
 };
 

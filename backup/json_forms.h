@@ -69,7 +69,19 @@ struct adl_serializer<std::optional<slipstream::TopicSettings>> : null_or_value<
 
 namespace slipstream {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DescribedTopic, id, partitions, settings)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(TopicAcl, principal, host, operation, permission)
+inline void to_json(nlohmann::json& json, const DescribedTopic& topic) {
+  json = {{"id", topic.id}, {"partitions", topic.partitions}, {"settings", topic.settings}};
+  if (topic.replicas > 0) json["replicas"] = topic.replicas;
+  if (topic.acls) json["acls"] = *topic.acls;
+}
+inline void from_json(const nlohmann::json& json, DescribedTopic& topic) {
+  json.at("id").get_to(topic.id);
+  json.at("partitions").get_to(topic.partitions);
+  json.at("settings").get_to(topic.settings);
+  topic.replicas = json.value("replicas", int16_t{-1});
+  if (json.contains("acls")) topic.acls = json.at("acls").get<std::vector<TopicAcl>>();
+}
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(GroupPosition, offset, metadata)
 
 }  // namespace slipstream

@@ -15,19 +15,6 @@ namespace {
 
 bool IsRestored(const TopicPartition& partition) { return !IsInternalTopic(partition.topic); }
 
-// Returns the groups that both the backup and this restore were asked for.
-absl::StatusOr<OffsetsByGroup> ChooseGroups(OffsetsByGroup groups, const RestorePlan& plan,
-                                            const TopicPatterns& wanted) {
-  SLIP_ASSIGN_OR_RETURN(const TopicPatterns backed_up, TopicPatterns::Parse(plan.summary.groups));
-  OffsetsByGroup chosen;
-  for (auto& [group, offsets] : groups) {
-    SLIP_ASSIGN_OR_RETURN(const bool was_wanted, backed_up.Matches(group));
-    SLIP_ASSIGN_OR_RETURN(const bool is_wanted, wanted.Matches(group));
-    if (was_wanted && is_wanted) chosen.emplace(group, std::move(offsets));
-  }
-  return chosen;
-}
-
 absl::Status CheckAndCount(ByteSpan batches, bool checks_crcs, RestoreResult& result) {
   for (BatchWalker walker(batches); walker.Next();) {
     const RecordBatchView batch = walker.batch();
@@ -40,6 +27,18 @@ absl::Status CheckAndCount(ByteSpan batches, bool checks_crcs, RestoreResult& re
 }
 
 }  // namespace
+
+absl::StatusOr<OffsetsByGroup> ChooseGroups(OffsetsByGroup groups, const RestorePlan& plan,
+                                            const TopicPatterns& wanted) {
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns backed_up, TopicPatterns::Parse(plan.summary.groups));
+  OffsetsByGroup chosen;
+  for (auto& [group, offsets] : groups) {
+    SLIP_ASSIGN_OR_RETURN(const bool was_wanted, backed_up.Matches(group));
+    SLIP_ASSIGN_OR_RETURN(const bool is_wanted, wanted.Matches(group));
+    if (was_wanted && is_wanted) chosen.emplace(group, std::move(offsets));
+  }
+  return chosen;
+}
 
 RestoreCosts EstimateCosts(ObjectStore& store, const RestorePlan& plan) {
   RestoreCosts costs;

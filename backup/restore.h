@@ -33,6 +33,10 @@ struct RestoreResult {
   bool transactions_are_unsure = false;  // there are some, but the backup lacks __transaction_state
 };
 
+// Returns the groups that both the backup and a restore were asked for.
+absl::StatusOr<OffsetsByGroup> ChooseGroups(OffsetsByGroup groups, const RestorePlan& plan,
+                                            const TopicPatterns& wanted);
+
 // Returns OK if a restore may write there: the directory is missing, empty, or holds an unfinished restore.
 absl::Status CheckRestoreTarget(FileIo& io, const std::filesystem::path& log_dir);
 

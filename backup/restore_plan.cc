@@ -89,7 +89,8 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, c
     if (plan.objects.empty() || plan.objects.back().name != object.name)
       plan.objects.push_back({object.name, object.size});
     partition.ranges.push_back(plan.ranges.size());
-    plan.ranges.push_back({&found->first, plan.objects.size() - 1, range.position, range.size, range.crc, end});
+    plan.ranges.push_back({&found->first, plan.objects.size() - 1, range.position, range.size, range.crc,
+                           std::max(range.from, partition.mark.start), end});
   };
   SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
     for (const DataObject& object : entry.objects)

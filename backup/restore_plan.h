@@ -34,7 +34,7 @@ struct PlannedRange {
   size_t object = 0;                          // in RestorePlan::objects
   uint64_t position = 0, size = 0;
   uint32_t crc = 0;
-  Offset end;  // its batches from here on are not wanted
+  Offset from, end;  // its batches from `end` on are not wanted
 };
 
 struct PlannedPartition {
@@ -54,6 +54,8 @@ struct RestorePlan {
   std::map<TopicPartition, PlannedPartition> partitions;  // the chosen ones, and Kafka's two internal topics
   std::vector<PlannedRange> ranges;                       // in the order of their objects
   std::vector<StoredObject> objects;
+  // If set, readers pass a damaged range and call this, on any thread, each time they meet it. Otherwise they fail.
+  std::function<void(const PlannedRange& range, const absl::Status& why)> on_damage;
 
   // Returns the ranges of the partitions that `is_wanted`, in the order of their objects.
   std::vector<size_t> RangesOf(const std::function<bool(const TopicPartition&)>& is_wanted) const;

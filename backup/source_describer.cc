@@ -2,10 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <set>
 #include <utility>
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "session/admin/topic_facts.h"
 
 namespace slipstream {
 namespace {
@@ -35,6 +37,22 @@ asio::awaitable<absl::StatusOr<SourceDescriber::SettingsByTopic>> SourceDescribe
   SettingsByTopic settings;
   for (const DescribeConfigsResult& topic : described) settings[topic.resource_name] = SettingsIn(topic);
   co_return settings;
+}
+
+asio::awaitable<void> SourceDescriber::AddReplicasAndAcls(std::map<std::string, DescribedTopic>& topics) {
+  const auto replicas = co_await ReadReplicaCounts(admin_);
+  const auto resources = co_await admin_.DescribeTopicAcls();
+  for (auto& [name, topic] : topics) {
+    if (replicas.ok() && replicas->contains(name)) topic.replicas = replicas->at(name);
+    if (!resources.ok()) continue;
+    std::set<TopicAcl> acls;
+    for (const DescribeAclsResource& resource : *resources)
+      if (AppliesToTopic(resource, name))
+        for (const AclDescription& acl : resource.acls)
+          acls.insert(
+              {acl.principal, acl.host, static_cast<int8_t>(acl.operation), static_cast<int8_t>(acl.permission_type)});
+    topic.acls.emplace(acls.begin(), acls.end());
+  }
 }
 
 asio::awaitable<absl::StatusOr<OffsetsByGroup>> SourceDescriber::Groups(TopicPatterns wanted,

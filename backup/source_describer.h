@@ -25,6 +25,9 @@ class SourceDescriber {
   // Returns DescribedTopic::settings of each topic, or why the source refuses them. An error: no broker responds.
   asio::awaitable<absl::StatusOr<SettingsByTopic>> SettingsOf(std::vector<std::string> topics);
 
+  // Sets the replicas and the ACLs of the topics. What the source does not tell stays as it is.
+  asio::awaitable<void> AddReplicasAndAcls(std::map<std::string, DescribedTopic>& topics);
+
   // Returns the committed offsets of the groups that match. No broker lists a group whose coordinator is changing, so
   // those in `known` are asked for by name too.
   asio::awaitable<absl::StatusOr<OffsetsByGroup>> Groups(TopicPatterns wanted, std::vector<std::string> known);

@@ -3,7 +3,7 @@
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
 
 #include <algorithm>
 #include <array>
@@ -24,25 +24,25 @@ bool BelongsToOldCluster(absl::string_view setting) {
          absl::StartsWith(setting, "local.retention.");
 }
 
-// Returns the lines of a script that undo what SettingsToBeginWith does to the retention. A limit that is not known
-// stays off: the default of the new cluster may delete what the source kept.
-std::string RetentionCommands(const std::string& topic, const TopicSettings& settings) {
-  std::vector<std::string> added;
-  bool knows_time = false;
-  for (const std::string name : kRetentionSettings) {
-    const auto found = settings.find(name);
-    int64_t value = 0;
-    if (found == settings.end() || !absl::SimpleAtoi(found->second, &value)) continue;
-    added.push_back(absl::StrCat(name, "=", value));
-    knows_time |= name == "retention.ms";
-  }
-  std::string lines;
-  if (!added.empty())
-    absl::StrAppend(&lines, "\"$@\" --alter --entity-type topics --entity-name \"${TOPIC_PREFIX}", topic,
-                    "\" --add-config ", absl::StrJoin(added, ","), "\n");
-  if (!knows_time)
+std::string ShellWord(absl::string_view text) {
+  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
+}
+
+// Returns the lines of a script that give a topic its settings. A mirror does not copy all of them.
+std::string SettingCommands(const std::string& name, const DescribedTopic& topic) {
+  TopicSettings settings = SettingsToBeginWith(topic);
+  const TopicSettings retention = RetentionOf(topic);
+  for (const char* limit : kRetentionSettings) settings.erase(limit);
+  settings.insert(retention.begin(), retention.end());
+  std::string lines = absl::StrCat("apply ", name);
+  for (const auto& [setting, value] : settings)
+    absl::StrAppend(&lines, " ",
+                    ShellWord(absl::StrContains(value, ',') ? absl::StrCat(setting, "=[", value, "]")
+                                                            : absl::StrCat(setting, "=", value)));
+  lines = settings.empty() ? "" : lines + "\n";
+  if (!retention.contains("retention.ms"))
     absl::StrAppend(
-        &lines, "echo \"${TOPIC_PREFIX}", topic,
+        &lines, "echo \"${TOPIC_PREFIX}", name,
         " keeps records of any age, because the source's retention.ms is not known; set it yourself\" >&2\n");
   return lines;
 }
@@ -90,19 +90,40 @@ TopicSettings SettingsToBeginWith(const DescribedTopic& topic) {
   return settings;
 }
 
+TopicSettings RetentionOf(const DescribedTopic& topic) {
+  TopicSettings retention;
+  for (const auto& [name, value] : topic.settings.value_or(TopicSettings{}))
+    if (int64_t number = 0; std::ranges::count(kRetentionSettings, name) > 0 && absl::SimpleAtoi(value, &number))
+      retention[name] = absl::StrCat(number);
+  return retention;
+}
+
+std::string RetentionCommandOf(const std::filesystem::path& log_dir) {
+  return absl::StrCat("sh ", ShellWord((log_dir / kRetentionScript).native()),
+                      " kafka-configs --bootstrap-server HOST:PORT");
+}
+
 absl::Status WriteRetentionScript(FileIo& io, const std::filesystem::path& log_dir, const SourceDescription& source) {
   std::string script = absl::StrCat(
-      "# Gives the topics the retention that they had at the source. Kafka then deletes the older records at once.\n"
+      "# Gives the topics the settings that they had at the source. Kafka then deletes the older records at once.\n"
       "# Usage: sh ",
-      kRetentionScript,
-      " kafka-configs --bootstrap-server HOST:PORT\n"
-      "# If the topics have a prefix now, set TOPIC_PREFIX.\n"
-      "set -e\n"
-      ": \"${1:?name kafka-configs and its flags}\"\n");
+      kRetentionScript, R"sh( kafka-configs --bootstrap-server HOST:PORT
+# If the topics have a prefix now, set TOPIC_PREFIX.
+: "${1:?name kafka-configs and its flags}"
+tool=
+for word; do tool="$tool '$(printf %s "$word" | sed "s/'/'\\\\''/g")'"; done
+failed=0
+alter() { eval "$tool" '--alter --entity-type topics --entity-name "$TOPIC_PREFIX$1" --add-config "$2"'; }
+# A setting that the cluster refuses must not hold up the others.
+apply() {
+  topic=$1; shift
+  alter "$topic" "$(IFS=,; echo "$*")" && return
+  for setting; do alter "$topic" "$setting" || failed=1; done
+}
+)sh");
   for (const auto& [name, topic] : source.topics)
-    if (!IsInternalTopic(name) && ValidateTopicName(name).ok())
-      script += RetentionCommands(name, topic.settings.value_or(TopicSettings{}));
-  return ReplaceFile(io, log_dir / kRetentionScript, script);
+    if (!IsInternalTopic(name) && ValidateTopicName(name).ok()) script += SettingCommands(name, topic);
+  return ReplaceFile(io, log_dir / kRetentionScript, script + "exit $failed\n");
 }
 
 }  // namespace slipstream

@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/topic_settings.h"
 #include "log/io/file_io.h"
@@ -18,11 +19,20 @@
 
 namespace slipstream {
 
+struct TopicAcl {
+  std::string principal, host;
+  int8_t operation = 0, permission = 0;  // Kafka's codes
+  auto operator<=>(const TopicAcl&) const = default;
+};
+
 struct DescribedTopic {
   Uuid id;  // zero: the source has no topic ids
   int32_t partitions = 0;
   // The topic's own settings, and those of its brokers that decide what it keeps and accepts. nullopt: not known.
   std::optional<TopicSettings> settings;
+  int16_t replicas = -1;  // -1: not known
+  // The rules that name it, also by a prefix or by "*". nullopt: not known.
+  std::optional<std::vector<TopicAcl>> acls = std::nullopt;
   bool operator==(const DescribedTopic&) const = default;
 };
 
@@ -54,8 +64,13 @@ void LimitOffsets(const std::map<TopicPartition, Offset>& ends, OffsetsByGroup& 
 // the records at once. Settings that name the old cluster's brokers or storage are left out, and unknown ones too.
 TopicSettings SettingsToBeginWith(const DescribedTopic& topic);
 
+// Returns the limits that SettingsToBeginWith turns off, as far as they are known. The others must stay off: the
+// default of the new cluster may delete what the source kept.
+TopicSettings RetentionOf(const DescribedTopic& topic);
+
 inline constexpr char kRetentionScript[] = "slipstream-apply-retention.sh";
-// Writes a shell script into the log dir that gives the topics their old retention, with kafka-configs.
+std::string RetentionCommandOf(const std::filesystem::path& log_dir);  // runs it
+// Writes a shell script into the log dir that gives the topics their old settings, retention too, with kafka-configs.
 absl::Status WriteRetentionScript(FileIo& io, const std::filesystem::path& log_dir, const SourceDescription& source);
 
 }  // namespace slipstream

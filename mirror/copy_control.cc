@@ -14,7 +14,7 @@ CopyControl::CopyControl(asio::io_context& io, const MirrorConfig& config, Mirro
       clusters_(clusters),
       origins_(origins),
       notice_(notice),
-      pump_(io, config, clusters, notice, *this),
+      pump_(io, config, {clusters.source(), clusters.target()}, notice, *this),
       notes_(io, config, clusters, notice, *this),
       decider_(io, config, clusters, notes_, notice),
       searches_(io, decider_, notes_, *this),

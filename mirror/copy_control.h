@@ -73,6 +73,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
     return notes_.MaySendEpoch(partition, epoch);
   }
   void OnHole(const MirroredPartition& partition) override { tombstones_.OnHole(partition.source); }
+  void OnMetadataNeeded() override { clusters_.WantRefresh(); }
   bool IsHeardByGroup() const override { return !is_heard_ || is_heard_(); }
   void OnNoted(MirroredPartition& partition) override;
   bool MaySearch(MirroredPartition& partition) override { return !StopCircle(partition); }

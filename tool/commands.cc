@@ -95,9 +95,10 @@ constexpr char kPruneExamples[] =
     "  slipstream backup prune s3://bucket/east --keep 30d\n";
 constexpr char kRestoreExamples[] =
     "Examples:\n"
-    "  slipstream restore s3://bucket/east --at '2026-12-22 14:29' --log-dir /data/kafka\n"
+    "  slipstream restore s3://bucket/east --at '2026-12-22 14:29' --topic orders --target broker1:9092\n"
+    "  slipstream restore s3://bucket/east --at '2h ago' --log-dir /data/kafka\n"
     "  slipstream restore s3://bucket/east --check\n\n"
-    "docs/guides/restore.md says how the log dir becomes a new cluster, or how its topics get into a live one.\n";
+    "docs/guides/restore.md has the steps for a deleted topic, for bad records and for a hosted cluster.\n";
 constexpr char kLeadExamples[] =
     "Examples:\n"
     "  slipstream lead --log-dir /data/copy\n"
@@ -112,7 +113,7 @@ constexpr char kJoinExamples[] =
 constexpr char kHandOverExamples[] =
     "Example:\n"
     "  slipstream hand-over /data/kafka\n\n"
-    "Run it before the first start of the new cluster. docs/guides/restore.md has all steps.\n";
+    "Run it before the first start of the new cluster. docs/guides/restore-with-offsets.md has all steps.\n";
 constexpr char kProduceExamples[] =
     "Examples:\n"
     "  echo 'hello' | slipstream produce --bootstrap-server broker1:9092 --topic greetings\n"
@@ -122,6 +123,7 @@ constexpr char kProduceExamples[] =
 constexpr char kConsumeExamples[] =
     "Examples:\n"
     "  slipstream consume --bootstrap-server broker1:9092 --topic orders --from-beginning --max-messages 10\n"
+    "  slipstream consume s3://bucket/east --topic orders --offset '2026-12-22 14:00' --max-messages 10 --format json\n"
     "  slipstream consume --bootstrap-server broker1:9092 --topic orders --partition 3 --offset 1700 --property "
     "print.key=true\n\n";
 constexpr char kDoctorExamples[] =
@@ -208,7 +210,8 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
     if (prune->parsed()) chosen.run = [&chosen] { return RunPrune(chosen.prune); };
   });
 
-  CLI::App* const restore = app.add_subcommand("restore", "write a moment of a backup into a log dir");
+  CLI::App* const restore =
+      app.add_subcommand("restore", "write a moment of a backup into a running cluster, or a log dir");
   AddRestoreFlags(*restore, chosen.restore);
   restore->footer(kRestoreExamples);
   restore->callback([&chosen] {
@@ -236,7 +239,7 @@ void AddServingCommands(CLI::App& app, CommandLine& chosen) {
   produce->footer(kProduceExamples + ProducePropertiesHelp());
   produce->callback([&chosen] { chosen.run = [&chosen] { return RunProduce(chosen.produce); }; });
 
-  CLI::App* const consume = app.add_subcommand("consume", "print the records of a topic");
+  CLI::App* const consume = app.add_subcommand("consume", "print the records of a topic, from a cluster or a backup");
   AddConsumeFlags(*consume, chosen.consume);
   consume->footer(kConsumeExamples + ConsumePropertiesHelp());
   consume->callback([&chosen] {

@@ -25,14 +25,14 @@ class MomentReader {
   // Reads the partitions that `is_wanted`. The others outlive this.
   MomentReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
                const std::function<bool(const TopicPartition&)>& is_wanted)
-      : ranges_(store, plan, plan.RangesOf(is_wanted)) {
+      : passes_damage_(plan.on_damage != nullptr), ranges_(store, plan, plan.RangesOf(is_wanted)) {
     for (const auto& [name, partition] : plan.partitions)
       if (is_wanted(name)) partitions_.try_emplace(name, name, partition.mark, ledger, plan.summary.time);
     unfinished_ = partitions_.begin();
   }
   // Reads one partition. REQUIRES: the plan has it.
   MomentReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger, const TopicPartition& name)
-      : ranges_(store, plan, plan.partitions.at(name).ranges) {
+      : passes_damage_(plan.on_damage != nullptr), ranges_(store, plan, plan.partitions.at(name).ranges) {
     const auto& [planned_name, partition] = *plan.partitions.find(name);
     unfinished_ = partitions_.try_emplace(name, planned_name, partition.mark, ledger, plan.summary.time).first;
   }
@@ -42,10 +42,19 @@ class MomentReader {
   // Returns the next batches; nullopt: there are none. kDataLoss names what is missing or damaged.
   absl::StatusOr<std::optional<Batches>> Next() {
     for (;;) {
-      SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, ranges_.Next());
-      if (!read) break;
-      const TopicPartition& partition = *read->range->partition;
-      const absl::StatusOr<ByteSpan> bytes = partitions_.at(partition).Take(read->bytes, read->range->end);
+      if (is_taken_) {
+        read_.reset();  // so that the next download can use its memory
+        SLIP_ASSIGN_OR_RETURN(read_, ranges_.Next());
+        if (!read_) break;
+        if (!passes_damage_) SLIP_RETURN_IF_ERROR(read_->damage);
+        is_taken_ = !read_->damage.ok();
+        markers_ = partitions_.at(*read_->range->partition).PassHole(*read_->range, /*is_lost=*/is_taken_);
+        if (!markers_.empty()) return Batches{read_->range->partition, markers_};
+        continue;
+      }
+      is_taken_ = true;
+      const TopicPartition& partition = *read_->range->partition;
+      const absl::StatusOr<ByteSpan> bytes = partitions_.at(partition).Take(read_->bytes, read_->range->end);
       if (!bytes.ok()) return Annotate(bytes.status(), partition.ToString());
       if (!bytes->empty()) return Batches{&partition, *bytes};
     }
@@ -60,7 +69,10 @@ class MomentReader {
   const std::map<TopicPartition, PartitionAtMoment>& partitions() const { return partitions_; }
 
  private:
+  const bool passes_damage_;
   RangeReader ranges_;
+  std::optional<RangeReader::Read> read_;
+  bool is_taken_ = true;  // false: the markers before read_ were returned, but not its batches
   std::map<TopicPartition, PartitionAtMoment> partitions_;
   std::map<TopicPartition, PartitionAtMoment>::iterator unfinished_;
   std::vector<std::byte> markers_;

@@ -14,6 +14,21 @@ constexpr size_t kMarkersKept = 32;  // of each producer: enough to find out by 
 
 }  // namespace
 
+bool FollowsGap(const PlannedRange& range, const PartitionMark& mark, Offset reached) {
+  return std::ranges::any_of(mark.gaps, [&](const OffsetRange& gap) { return gap.to > reached && gap.to < range.end; });
+}
+
+std::vector<std::byte> PartitionAtMoment::PassHole(const PlannedRange& range, bool is_lost) {
+  std::vector<std::byte> markers;
+  if (!is_lost && !FollowsGap(range, mark_, end_)) return markers;
+  for (auto& [id, producer] : producers_) {
+    if (!producer.open_epoch) continue;
+    producer.must_abort = true;
+    if (end_ < (is_lost ? range.end : range.from)) AddMarker(id, producer, nullptr, markers);
+  }
+  return markers;
+}
+
 absl::StatusOr<ByteSpan> PartitionAtMoment::Take(std::span<std::byte> bytes, Offset range_end) {
   size_t first = 0, end = 0;
   BatchWalker walker(bytes);
@@ -51,7 +66,8 @@ absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, 
                               .commits = marker->type == ControlType::kCommit,
                               .time = batch.max_timestamp(),
                               .may_be_later = batch.base_offset() >= mark_.earlier_end});
-  if (!ledger_.CommitsTooLate(batch.producer_id(), partition_, producer.markers)) return absl::OkStatus();
+  const bool is_cut = std::exchange(producer.must_abort, false) && marker->type == ControlType::kCommit;
+  if (!is_cut && !ledger_.CommitsTooLate(batch.producer_id(), partition_, producer.markers)) return absl::OkStatus();
   const std::vector<std::byte> abort =
       BuildEndTransactionMarker({.base_offset = batch.base_offset(),
                                  .partition_leader_epoch = batch.partition_leader_epoch(),
@@ -68,24 +84,32 @@ absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, 
 std::vector<std::byte> PartitionAtMoment::Finish() {
   std::vector<std::byte> markers;
   const bool ends_early = end_ < mark_.end;
-  for (const auto& [id, producer] : producers_) {
+  for (auto& [id, producer] : producers_) {
     if (!producer.open_epoch) continue;
     const Decision* commit = ledger_.FindCommit(id, partition_, producer.markers);
     // Records of a later epoch belong to a later transaction. After a gap, records of this one may be missing.
-    if (commit != nullptr && (commit->epoch < *producer.open_epoch || ends_early)) commit = nullptr;
-    ++(commit != nullptr ? committed_ : aborted_);
-    const Offset offset = std::exchange(end_, end_ + 1);
-    const std::vector<std::byte> marker = BuildEndTransactionMarker(
-        {.base_offset = offset,
-         .partition_leader_epoch = leader_epoch_,
-         .producer_id = id,
-         .producer_epoch = commit != nullptr ? commit->epoch : *producer.open_epoch},
-        commit != nullptr ? ControlType::kCommit : ControlType::kAbort, producer.coordinator_epoch, time_);
-    markers.insert(markers.end(), marker.begin(), marker.end());
-    own_markers_.push_back(offset);
+    if (commit != nullptr && (commit->epoch < *producer.open_epoch || ends_early || producer.must_abort))
+      commit = nullptr;
+    AddMarker(id, producer, commit, markers);
   }
   producers_.clear();
   return markers;
+}
+
+void PartitionAtMoment::AddMarker(int64_t id, Producer& producer, const Decision* commit,
+                                  std::vector<std::byte>& markers) {
+  ++(commit != nullptr ? committed_ : aborted_);
+  const Offset offset = std::exchange(end_, end_ + 1);
+  const std::vector<std::byte> marker = BuildEndTransactionMarker(
+      {.base_offset = offset,
+       .partition_leader_epoch = leader_epoch_,
+       .producer_id = id,
+       .producer_epoch = commit != nullptr ? commit->epoch : *producer.open_epoch},
+      commit != nullptr ? ControlType::kCommit : ControlType::kAbort, producer.coordinator_epoch, time_);
+  markers.insert(markers.end(), marker.begin(), marker.end());
+  own_markers_.push_back(offset);
+  producer.open_epoch = std::nullopt;
+  producer.must_abort = false;
 }
 
 bool PartitionAtMoment::IsOwnMarker(Offset offset) const { return std::ranges::binary_search(own_markers_, offset); }

@@ -14,6 +14,9 @@
 
 namespace slipstream {
 
+// Returns true if the mark lacks offsets between `reached` and the range.
+bool FollowsGap(const PlannedRange& range, const PartitionMark& mark, Offset reached);
+
 class PartitionAtMoment {
  public:
   // `partition`, `mark` and `ledger` outlive this. `time`: of the moment.
@@ -21,6 +24,9 @@ class PartitionAtMoment {
                     Timestamp time)
       : partition_(partition), mark_(mark), ledger_(ledger), time_(time) {}
 
+  // Call it before Take, or instead of it if the range `is_lost`. Where offsets are missing it returns abort markers
+  // for the open transactions, at those offsets: a producer's next marker may be that of another transaction.
+  std::vector<std::byte> PassHole(const PlannedRange& range, bool is_lost);
   // Takes the bytes of the next range, and returns the batches of the moment among them. A commit marker that came too
   // late becomes an abort marker, in place. kDataLoss: they are no whole batches.
   absl::StatusOr<ByteSpan> Take(std::span<std::byte> bytes, Offset range_end);
@@ -39,7 +45,10 @@ class PartitionAtMoment {
     std::vector<SeenMarker> markers;  // the last ones
     int32_t coordinator_epoch = 0;
     std::optional<int16_t> open_epoch;  // of the records of its open transaction
+    bool must_abort = false;            // a hole cuts that transaction, and had no offset left for a marker
   };
+  // Appends a marker at end(), which ends the producer's open transaction. `commit`: nullptr aborts it.
+  void AddMarker(int64_t id, Producer& producer, const Decision* commit, std::vector<std::byte>& markers);
   absl::Status TakeTransactional(const RecordBatchView& batch, std::span<std::byte> bytes);
 
   const TopicPartition& partition_;

@@ -135,6 +135,24 @@ void PartitionCopier::CopyAgain(SourcePartition& partition, NoticeSeverity sever
   if (severity != NoticeSeverity::kInfo || !IsInternalTopic(partition.name.topic))
     reporter_.Report(partition.name, {NoticeKind::kTruncation, severity, why,
                                       "copying from the start again; the moments before keep their records"});
+  BeginNewCopy(partition);
+}
+
+void PartitionCopier::CopyLostAgain(SourcePartition& partition, OffsetRange lost, const std::string& why) {
+  reporter_.Report(partition.name,
+                   {NoticeKind::kTruncation, NoticeSeverity::kError, "the store has lost records",
+                    "copying them again as far as the source has them; earlier moments need --accept-gaps"},
+                   absl::StrCat(DescribeOffsets(lost.from, lost.to), ": ", why), lost);
+  // Compaction may have removed tombstones from the later records.
+  if (partition.is_compacted || lost.from <= partition.tail.start) return BeginNewCopy(partition);
+  spool_.BeforeJump(partition);
+  ForkTail(partition.tail, lost.from, spool_.NewBranch());
+  std::erase_if(partition.gaps, [&](const OffsetRange& gap) { return gap.from >= lost.from; });
+  partition.step = CopyStep::kCheckingEpochs;
+  ++totals_.forks;
+}
+
+void PartitionCopier::BeginNewCopy(SourcePartition& partition) {
   spool_.BeforeJump(partition);
   partition.tail = {.topic_id = partition.tail.topic_id, .lineage = {.branch = spool_.NewBranch()}};
   partition.gaps.clear();

@@ -36,6 +36,9 @@ class PartitionCopier {
   void Fork(SourcePartition& partition, EpochEndOffset diverging);
   // Ends kReadingLastRecord. nullopt: the store does not have it.
   void OnLastRecord(SourcePartition& partition, const std::optional<LastRecord>& record);
+  // The store lacks these offsets. Begins a branch at the first of them: readers take the order of objects for that of
+  // offsets, so a hole is never filled.
+  void CopyLostAgain(SourcePartition& partition, OffsetRange lost, const std::string& why);
   // Begins a branch without ancestors.
   void CopyAgain(SourcePartition& partition, NoticeSeverity severity, const std::string& why);
 
@@ -48,6 +51,7 @@ class PartitionCopier {
   bool CompareLastRecord(SourcePartition& partition, const PartitionData& data);
   absl::Status Append(SourcePartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame,
                       size_t frame_bytes);
+  void BeginNewCopy(SourcePartition& partition);
   bool HasPausedTooLong(const SourcePartition& partition) const;
 
   Spool& spool_;

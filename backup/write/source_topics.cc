@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/topic_history.h"
 #include "fetcher/client/topic_filter.h"
 #include "session/backoff.h"
 
@@ -51,8 +52,11 @@ SourceTopics::SourceTopics(asio::io_context& io, const BackupConfig& config, Clu
     topic.partitions = name.partition + 1;
     if (!head.moment) continue;
     const auto stored = head.moment->source.topics.find(name.topic);
-    if (stored != head.moment->source.topics.end() && stored->second.id == topic.id)
+    if (stored != head.moment->source.topics.end() && stored->second.id == topic.id) {
       topic.settings = stored->second.settings;
+      topic.replicas = stored->second.replicas;
+      topic.acls = stored->second.acls;
+    }
     ApplySettings(topic, *partition);
   }
 }
@@ -136,10 +140,10 @@ void SourceTopics::RemoveVanished() {
       removed[name] = "is not among the topics to back up any more";
     } else if (found != cluster_.metadata().topics.end()) {
       const Uuid& id = found->second.topic_id;
-      if (AreDifferentTopics(id, topic.id)) removed[name] = "was deleted and created again";
+      if (AreDifferentTopics(id, topic.id)) removed[name] = kWasRecreated;
       if (topic.id.IsZero() && !id.IsZero()) TakeTopicId(name, id);
     } else if (fate == TopicFate::kDeleted || (fate == TopicFate::kForbidden && IsInternalTopic(name))) {
-      removed[name] = "was deleted";
+      removed[name] = kWasDeleted;
     } else {
       missing.insert(name);
     }
@@ -215,6 +219,7 @@ asio::awaitable<absl::Status> SourceTopics::Describe(bool all) {
   for (const auto& [name, topic] : topics_)
     if (all || !described_.contains(name)) names.push_back(name);
   if (names.empty()) co_return absl::OkStatus();
+  if (all) co_await describer_.AddReplicasAndAcls(topics_);
   const absl::StatusOr<SourceDescriber::SettingsByTopic> described = co_await describer_.SettingsOf(std::move(names));
   if (absl::IsUnimplemented(described.status())) co_return absl::OkStatus();
   if (!described.ok()) co_return described.status();

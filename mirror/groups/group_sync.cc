@@ -8,6 +8,7 @@
 
 #include "log/status.h"
 #include "mirror/groups/counted_place.h"
+#include "mirror/groups/group_refusal.h"
 #include "mirror/groups/next_record.h"
 #include "mirror/position/position_finder.h"
 #include "mirror/position/position_store.h"
@@ -239,10 +240,7 @@ asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Store(std::string group, 
       error = co_await StoreSome(group, some);
     }
     if (!error.ok()) co_return error.status();
-    // While a group has members, only they may commit.
-    if (*error == KafkaError::kUnknownMemberId || *error == KafkaError::kIllegalGeneration ||
-        *error == KafkaError::kRebalanceInProgress)
-      co_return GroupState::kActiveAtTarget;
+    if (IsForMembersOnly(*error)) co_return GroupState::kActiveAtTarget;
     if (*error != KafkaError::kNone) co_return target_.GroupRefusal(group, "storing the group's offsets", *error);
     NoteCarried(group, some);
   }

@@ -22,21 +22,6 @@ int64_t SequencesBetween(int32_t first, int32_t last, int64_t near) {
   return near + rest;
 }
 
-// Returns who may write after the log's last batch; nullopt: no batch is left.
-asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(PartitionReader& reader,
-                                                                               TopicPartition partition, Offset end) {
-  const absl::StatusOr<Offset> start = co_await reader.StartOf(partition);
-  if (!start.ok()) co_return start.status();
-  if (*start >= end) co_return std::nullopt;
-  constexpr int32_t kHeaderIsEnough = 1;  // a leader sends the first batch whole, however large it is
-  CommittedBatches batches(reader, std::move(partition), end + -1, kHeaderIsEnough);
-  const absl::StatusOr<const CommittedBatch*> last = co_await batches.Next();
-  if (!last.ok()) co_return last.status();
-  SLIP_CO_RETURN_IF_ERROR(batches.CheckNoneIsOpenBelow(end));
-  if (*last == nullptr || (*last)->view.base_offset() >= end) co_return std::nullopt;
-  co_return ProducerAfter((*last)->view);
-}
-
 // Who has written to a part of the target's log.
 struct Writers {
   bool has_others = false;          // records of another producer, which consumers see
@@ -115,6 +100,20 @@ asio::awaitable<absl::StatusOr<Offset>> ReadToEndOfNotedEpochs(PartitionReader& 
 }
 
 }  // namespace
+
+asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(PartitionReader& reader,
+                                                                               TopicPartition partition, Offset end) {
+  const absl::StatusOr<Offset> start = co_await reader.StartOf(partition);
+  if (!start.ok()) co_return start.status();
+  if (*start >= end) co_return std::nullopt;
+  constexpr int32_t kHeaderIsEnough = 1;  // a leader sends the first batch whole, however large it is
+  CommittedBatches batches(reader, std::move(partition), end + -1, kHeaderIsEnough);
+  const absl::StatusOr<const CommittedBatch*> last = co_await batches.Next();
+  if (!last.ok()) co_return last.status();
+  SLIP_CO_RETURN_IF_ERROR(batches.CheckNoneIsOpenBelow(end));
+  if (*last == nullptr || (*last)->view.base_offset() >= end) co_return std::nullopt;
+  co_return ProducerAfter((*last)->view);
+}
 
 CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next) {
   const int64_t more = end - note.next.target;

@@ -12,6 +12,10 @@
 
 namespace slipstream {
 
+// Returns who may write after the log's last batch; nullopt: no batch is left.
+asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(PartitionReader& reader,
+                                                                               TopicPartition partition, Offset end);
+
 // What the target's log has behind the note.
 enum class SinceNote : uint8_t {
   kCopied,         // `count` records, copied one after the other; 0: none

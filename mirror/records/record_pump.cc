@@ -29,6 +29,12 @@ size_t JoinThreadsOf(const MirrorConfig& config) {
   return std::min(config.join_threads_max, spare_cores);
 }
 
+ConsumerConfig PumpConsumerOf(const MirrorConfig& config, FixedSource* fixed_source) {
+  ConsumerConfig consumer = SourceConsumerOf(config, ReadMode::kCommittedRecords);
+  if (fixed_source != nullptr) consumer.connect = [fixed_source](BrokerId) { return fixed_source->Connect(); };
+  return consumer;
+}
+
 BatchSenderConfig SenderConfig(const MirrorConfig& config) {
   return {.max_request_size = std::min(config.produce_bytes, kProduceBytesMax),
           .request_timeout = std::min(config.target.client.request_timeout, kFollowersTimeout),
@@ -40,14 +46,14 @@ BatchSenderConfig SenderConfig(const MirrorConfig& config) {
 
 }  // namespace
 
-RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const Clusters& clusters,
                        const MirrorNotices& notice, Owner& owner)
     : buffer_bytes_(config.buffer_bytes),
-      clusters_(clusters),
+      target_(clusters.target),
       notice_(notice),
       owner_(owner),
       workers_(io, JoinThreadsOf(config)),
-      consumer_(io, SourceConsumerOf(config, ReadMode::kCommittedRecords), clusters.source(), *this),
+      consumer_(io, PumpConsumerOf(config, clusters.fixed_source), clusters.source, *this),
       sender_(io, config.target.client, SenderConfig(config), *this),
       in_memory_(std::make_shared<HeldBytes>(io)),
       pause_(io.get_executor()) {}
@@ -95,7 +101,7 @@ void RecordPump::UseLeaders() {
     if (partition.knows_lag() && partition.open_transaction.TakeIfLong())
       Warn(partition, partition.open_transaction.Describe(name));
   }
-  sender_.UpdateMetadata(clusters_.target());
+  sender_.UpdateMetadata(target_);
 }
 
 asio::awaitable<void> RecordPump::Drain() {
@@ -237,6 +243,7 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
   Offset target = partition.target_end;
   for (const SourceRun& run : sent.source_runs) {
     partition.offsets.Add({run.first, target, run.count});
+    owner_.OnCopied(partition, {run.first, target, run.count});
     target = target + run.count;
   }
   const RecordBatchView header(batch.bytes);
@@ -250,7 +257,7 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
   partition.copied_epoch = has_all ? partition.cursor.last_epoch() : sent.source_epoch;
   partition.NoteCopied(sent.bytes, static_cast<uint64_t>(sent.records), header.max_timestamp());
   in_memory_->released.NotifyAll();
-  if (!partition.cursor.is_fetched() && flow.MayBeFetched()) clusters_.WantRefresh();  // it was stuck
+  if (!partition.cursor.is_fetched() && flow.MayBeFetched()) owner_.OnMetadataNeeded();  // it was stuck
   if (!partition.IsNewsToUser(absl::OkStatus())) return;
   notice_({.kind = NoticeKind::kPartition,
            .text = absl::StrCat(partition.source.ToString(), " is mirrored again"),
@@ -296,8 +303,7 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
               text, "; raise ", error == KafkaError::kRecordListTooLarge ? "segment.bytes" : "max.message.bytes",
               " of topic ", partition.target.topic, " there")));
     case KafkaError::kInvalidRecord:
-      if (!absl::StrContains(absl::AsciiStrToLower(why), "compacted topic") ||
-          partition.cursor.offset() <= flow.keyless_to)
+      if (!absl::StrContains(absl::AsciiStrToLower(why), "compacted") || partition.cursor.offset() <= flow.keyless_to)
         break;
       if (std::exchange(flow.keyless_to, partition.cursor.offset()) < Offset{0})
         Warn(partition,
@@ -314,7 +320,7 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
       return owner_.StopPartition(
           partition, MirrorState::kFailed,
           absl::PermissionDeniedError(
-              absl::StrCat(text, "; allow the mirror's user to WRITE to topic ", partition.target.topic, " there")));
+              absl::StrCat(text, "; allow this client to WRITE to topic ", partition.target.topic, " there")));
     default:
       // The target may have the batch, and have forgotten who wrote it: see section 3 of the README.
       if (IsRetriable(error)) return owner_.LookForPosition(partition, {.why = absl::UnavailableError(text)});

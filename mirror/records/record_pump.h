@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "fetcher/client/consumer.h"
+#include "fetcher/client/fixed_source.h"
 #include "mirror/mirror_clusters.h"
 #include "mirror/mirrored_partition.h"
 #include "mirror/position/mirror_position.h"
@@ -29,10 +30,18 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     // Returns false if records of this leader epoch must not be sent before OnEpochNoted.
     virtual bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) = 0;
     virtual void OnHole(const MirroredPartition& partition) = 0;
+    virtual void OnMetadataNeeded() = 0;
+    // The target has confirmed these records. Called in the order of their offsets.
+    virtual void OnCopied(const MirroredPartition& /*partition*/, const OffsetRun& /*run*/) {}
+  };
+
+  struct Clusters {
+    const ClusterMetadata &source, &target;  // the owner keeps them fresh
+    FixedSource* fixed_source = nullptr;     // nullptr: the source's brokers are reached over the network
   };
 
   // All outlive this.
-  RecordPump(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, const MirrorNotices& notice,
+  RecordPump(asio::io_context& io, const MirrorConfig& config, const Clusters& clusters, const MirrorNotices& notice,
              Owner& owner);
 
   // Moves a detached partition to its position.
@@ -84,7 +93,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
 
   void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
   void OnEvent(Cursor& cursor, const ReadEvent& event) override;
-  void OnMetadataNeeded() override { clusters_.WantRefresh(); }
+  void OnMetadataNeeded() override { owner_.OnMetadataNeeded(); }
   void OnHeldBack(const std::string& line) override;
   asio::awaitable<void> WaitForRoom(size_t bytes) override;
   void OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset base_offset) override;
@@ -98,7 +107,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   void Warn(const MirroredPartition& partition, absl::string_view what);
 
   const int64_t buffer_bytes_;
-  MirrorClusters& clusters_;
+  const ClusterMetadata& target_;
   const MirrorNotices& notice_;
   Owner& owner_;
   JoinWorkers workers_;

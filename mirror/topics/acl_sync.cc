@@ -1,28 +1,19 @@
 #include "mirror/topics/acl_sync.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <utility>
 
 #include "log/status.h"
-#include "session/reopening_connection.h"
+#include "session/admin/topic_facts.h"
 
 namespace slipstream {
-namespace {
-
-bool Names(const DescribeAclsResource& resource, const std::string& topic) {
-  if (resource.pattern_type == AclPatternType::kPrefixed) return absl::StartsWith(topic, resource.resource_name);
-  return resource.resource_name == "*" || resource.resource_name == topic;
-}
-
-}  // namespace
 
 std::vector<AclCreation> AclsForTarget(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics) {
   std::set<AclCreation> wanted;
   for (const auto& [from, to] : topics) {
     for (const DescribeAclsResource& resource : source) {
-      if (resource.resource_type != AclResourceType::kTopic || !Names(resource, from)) continue;
+      if (!AppliesToTopic(resource, from)) continue;
       for (const AclDescription& acl : resource.acls) {
         const bool allows = acl.permission_type == AclPermission::kAllow;
         if (allows && acl.operation == AclOperation::kWrite) continue;

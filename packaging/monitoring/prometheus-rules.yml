@@ -143,6 +143,15 @@ groups:
           summary: The newest moment of the backup on {{ $labels.instance }} lacks records of {{ $value }} partitions
           runbook: "SlipstreamBackupIncomplete in /usr/share/doc/slipstream/operate/monitoring.md"
 
+      - alert: SlipstreamBackupDamaged
+        expr: slipstream_backup_lost_ranges > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The store of the backup on {{ $labels.instance }} has lost {{ $value }} ranges of records
+          runbook: "SlipstreamBackupDamaged in /usr/share/doc/slipstream/operate/monitoring.md"
+
       - alert: SlipstreamBackupLosesHistory
         expr: slipstream_backup_moments_held > 0
         for: 5m

@@ -89,8 +89,8 @@ class BackupCommandsTest(LeaderBackupTestCase):
         self.back_up()
         self.restore()
         script = self.check(EXIT_DONE, self.restored / "slipstream-apply-retention.sh", "echo", command="sh")
-        self.assertEqual(script.output, "--alter --entity-type topics --entity-name ledger --add-config "
-                                        "retention.ms=31536000000,retention.bytes=5000000000\n")
+        self.assertEqual(script.output, "--alter --entity-type topics --entity-name ledger --add-config cleanup.policy=delete,"
+                                        "delete.retention.ms=86400000,min.compaction.lag.ms=0,retention.bytes=5000000000,retention.ms=31536000000\n")
         settings = json.loads((self.restored / "slipstream-source.json").read_text())["topics"]["ledger"]["settings"]
         self.assertEqual(settings["cleanup.policy"], "delete")
 

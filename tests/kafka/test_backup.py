@@ -129,7 +129,7 @@ class BackupTest(S3BackupTestCase):
         self.assert_one_line(EXIT_CANNOT_START, ["is the backup of cluster", "another --to"],
                              "backup", "--bootstrap-server", new.bootstrap, "--to", LOCATION)
         script = new.data_dir(1) / "slipstream-apply-retention.sh"
-        script.write_text(re.sub(r'(?m)^.*--alter.*}(?!codecs"|plain").*\n', "", script.read_text()))  # each line takes a JVM
+        script.write_text(re.sub(r"(?m)^apply (?!codecs |plain ).*\n", "", script.read_text()))  # each line takes a JVM
         self.apply_retention(new.data_dir(1), new)
         for topic in ("codecs", "plain"):
             self.assertEqual(driver.topic_settings(topic), OF_BROKERS | state["settings"][topic])

@@ -1,6 +1,7 @@
 #include "tool/backup/backup_list.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <optional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "backup/prune.h"
+#include "backup/topic_history.h"
 #include "settings/printable.h"
 #include "settings/units.h"
 #include "tool/backup/moment_time.h"
@@ -21,7 +23,7 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kMomentsListedSingly = 10, kEventsListedMax = 20;
+constexpr size_t kMomentsListedSingly = 10, kEventsListedMax = 20, kTopicsListedMax = 20;
 
 struct ListedMoment {
   const MomentSummary* summary = nullptr;
@@ -97,6 +99,40 @@ void PrintHistory(const BackupHistory& history, Timestamp now, int64_t interval_
     PrintTo(stdout, "{}: {}\n", FormatMomentTime(event.time), Printable(event.text));
 }
 
+// Prints the topics of the newest moment, and the deleted ones that earlier moments have.
+void PrintTopicsOfBackup(const OpenedBackup& backup, bool json, bool all) {
+  const std::optional<Moment>& newest = backup.catalog.head().moment;
+  if (!newest) return;
+  std::vector<std::string> present;
+  for (const auto& [name, topic] : newest->source.topics) {
+    if (IsInternalTopic(name)) continue;
+    if (json) PrintJsonLine({{"type", "topic"}, {"topic", name}, {"partitions", topic.partitions}});
+    present.push_back(Printable(name));
+  }
+  const size_t unlisted = all ? 0 : present.size() - std::min(present.size(), kTopicsListedMax);
+  present.resize(present.size() - unlisted);
+  if (!json)
+    PrintTo(stdout, "\ntopics: {}{}\n", present.empty() ? "none" : absl::StrJoin(present, ", "),
+            unlisted > 0 ? absl::StrCat(", and ", unlisted, " more; --all lists them") : "");
+  size_t listed = 0;
+  for (const auto& [name, deletion] : FindDeletedTopics(backup.history, backup.catalog.head().header.number)) {
+    if (!all && !json && listed == kTopicsListedMax) return PrintTo(stdout, "--all lists more deleted topics\n");
+    const MomentSummary* const last =
+        LastMomentBefore(backup.catalog, backup.history, name, deletion).value_or(nullptr);
+    if (last == nullptr) continue;
+    ++listed;
+    const bool is_back = newest->source.topics.contains(name);
+    if (json)
+      PrintJsonLine({{"type", "deleted_topic"},
+                     {"topic", name},
+                     {"last_moment", JsonMomentTime(last->time)},
+                     {"created_again", is_back}});
+    else
+      PrintTo(stdout, "{}: deleted{}; the old topic is last in --at '{}'\n", Printable(name),
+              is_back ? " and created again" : "", FormatMomentTime(last->time));
+  }
+}
+
 // Refuses "7", which may mean days, and "1M".
 absl::StatusOr<std::chrono::milliseconds> ParseGrace(const std::string& text) {
   absl::StatusOr<std::chrono::milliseconds> grace = ParseDuration(text);
@@ -120,7 +156,7 @@ void PrintPruned(const PruneResult& pruned, const PruneFlags& flags) {
 
 void AddListBackupFlags(CLI::App& command, ListBackupFlags& flags) {
   AddBackupReaderFlags(command, flags.backup);
-  command.add_flag("--all", flags.all, "a line for every moment and every event");
+  command.add_flag("--all", flags.all, "a line for every moment and every event, and all topics");
 }
 
 absl::Status RunListBackup(const ListBackupFlags& flags) {
@@ -147,6 +183,7 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
                    {"keep_ms", last.writer.keep_ms},
                    {"writer_host", last.writer.host}});
     PrintHistoryAsJson(backup.history, now);
+    PrintTopicsOfBackup(backup, /*json=*/true, flags.all);
     return absl::OkStatus();
   }
   PrintTo(stdout, "{}: cluster {}, {}, {} in {}, kept {}; last written by {}\n", backup.store->location(),
@@ -155,6 +192,7 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
           last.writer.keep_ms < 0 ? "for ever" : FormatRetention(std::chrono::milliseconds(last.writer.keep_ms)),
           Printable(last.writer.host));
   PrintHistory(backup.history, now, last.writer.interval_ms, flags.all);
+  PrintTopicsOfBackup(backup, /*json=*/false, flags.all);
   return absl::OkStatus();
 }
 

@@ -68,6 +68,7 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
       .Flag("--spool");
   table.AddByteRate("throttle", "same as --throttle, which wins", backup.bytes_per_second).Flag("--throttle");
   table.AddBool("only.writer", "same as --only-writer", backup.is_only_writer).Flag("--only-writer");
+  table.AddBool("recheck", "same as --recheck", backup.rechecks).Flag("--recheck");
   table.AddText("s3.endpoint", "URL of a store other than Amazon's; by default AWS_ENDPOINT_URL", settings.s3.endpoint)
       .Flag("--endpoint");
   table.AddText("s3.region", "the bucket's region; by default AWS_REGION, or the profile's", settings.s3.region)
@@ -172,12 +173,20 @@ void AddStoreFlags(CLI::App& command, BackupFlags& flags) {
   AddSwitch(command, flags, "--path-style", "name the bucket in the path, not in the host; default with an endpoint");
 }
 
-void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
+void AddLocationAndFormat(CLI::App& command, BackupFlags& flags) {
   AddShortcut(command, flags, kLocationArgument, "s3://BUCKET/PREFIX or a directory, as for `backup --to`");
+  AddBackupFormatFlag(command, flags);
+}
+
+bool NamesLocation(const BackupFlags& flags) {
+  return flags.shortcuts.contains(kLocationArgument) && !flags.shortcuts.at(kLocationArgument).empty();
+}
+
+void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
+  AddLocationAndFormat(command, flags);
   command.add_option("--config", flags.config, "the file of `backup`, for its `to` and s3.* settings")
       ->check(NotEmpty());
   AddStoreFlags(command, flags);
-  AddBackupFormatFlag(command, flags);
 }
 
 void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help) {
@@ -206,6 +215,8 @@ void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
   AddShortcut(command, flags, "--sse", "server-side encryption: AES256, aws:kms or aws:kms:dsse");
   AddSwitch(command, flags, "--only-writer",
             "promise that no other backup writes there; needed for stores that ignore If-None-Match");
+  AddSwitch(command, flags, "--recheck",
+            "at the start, read all records that the newest moment needs, and copy the damaged ones again");
   command.add_option("--property", flags.properties, "KEY=VALUE; see below")->allow_extra_args(false);
   command
       .add_option("--config", flags.config, "file of KEY=VALUE lines; flags win; TLS and SASL settings as for follow")

@@ -42,7 +42,10 @@ struct BackupSettings {
 void AddBackupFlags(CLI::App& command, BackupFlags& flags);
 // Adds the flags that say how to reach a bucket.
 void AddStoreFlags(CLI::App& command, BackupFlags& flags);
-// Adds these, --config, --format and the backup's location as an argument, for a command that reads a backup.
+// Adds the backup's location as an argument, and --format.
+void AddLocationAndFormat(CLI::App& command, BackupFlags& flags);
+bool NamesLocation(const BackupFlags& flags);
+// Adds all these and --config, for a command that reads a backup.
 void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags);
 void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help);
 

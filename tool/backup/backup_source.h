@@ -26,6 +26,9 @@ class BackupSource final : public BatchSource {
   // Returns a line with the moment, and what it costs to compare these partitions.
   std::string DescribeCosts(const std::vector<TopicPartition>& partitions) const;
 
+  const OpenedBackup& backup() const { return backup_; }
+  const RestorePlan& plan() const { return plan_; }
+
   const std::string& name() const override { return backup_.store->location(); }
   const std::vector<TopicPartition>& partitions() const override { return partitions_; }
   absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) override;

@@ -97,21 +97,34 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const Part
                                                "; its oldest is ", FormatMomentTime(history.moments.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
   }
-  if (summary < history.moments.data() + history.marked)
+  return Plan(*summary, is_chosen);
+}
+
+absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const {
+  if (&summary < history.moments.data() + history.marked)
     PrintTrouble("this moment is marked for deletion; to keep it while it is read, prune with a longer --keep first");
-  absl::StatusOr<Moment> moment = ReadMoment(catalog, *summary);
+  absl::StatusOr<Moment> moment = ReadMoment(catalog, summary);
   absl::StatusOr<RestorePlan> plan =
       moment.ok() ? PlanRestore(catalog, *std::move(moment), is_chosen) : absl::StatusOr<RestorePlan>(moment.status());
   if (!plan.ok()) return WithBackupExitCode(plan.status(), ExitCode::kCannotStart);
   return plan;
 }
 
+std::string OpenedBackup::NameOfPoint(const MomentSummary& moment) const {
+  return absl::StrCat(Printable(catalog.head().header.cluster_id), "/", moment.entry, "/", moment.time.value);
+}
+
+const MomentSummary* OpenedBackup::FindPoint(const std::string& name) const {
+  const auto found = std::ranges::find(history.moments, name, [this](const auto& each) { return NameOfPoint(each); });
+  return found == history.moments.end() ? nullptr : &*found;
+}
+
 void AddAtFlag(CLI::App& command, std::string& at) {
   const auto check = [](const std::string& text) { return std::string(ParseMomentTime(text).status().message()); };
   command
       .add_option("--at", at,
-                  "the backup's last moment at or before this time, such as '2026-12-22 14:29', in this machine's time "
-                  "zone unless Z or +01:00 follows (default: latest)")
+                  "the backup's last moment at or before this time, such as '2026-12-22 14:29', 'yesterday 14:00' or "
+                  "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
       ->check(NotEmpty())
       ->check(CLI::Validator(check, ""));
 }

@@ -36,6 +36,12 @@ struct OpenedBackup {
   // Plans the last moment at or before `at`, the text of --at. Warns if times are out of order, or if the
   // moment is marked for deletion.
   absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen) const;
+  // REQUIRES: `summary` is in history.moments.
+  absl::StatusOr<RestorePlan> Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const;
+
+  // Returns a name that no other moment of any backup has, for the notes of a restore.
+  std::string NameOfPoint(const MomentSummary& moment) const;
+  const MomentSummary* FindPoint(const std::string& name) const;  // nullptr: it is not in this backup
 };
 
 void AddAtFlag(CLI::App& command, std::string& at);

@@ -1,4 +1,4 @@
-// `slipstream restore`: writes a moment of a backup into a new log dir.
+// `slipstream restore`: writes a moment of a backup into a running cluster, or into a new log dir.
 #pragma once
 
 #include <absl/status/status.h>
@@ -17,6 +17,10 @@ struct RestoreFlags {
   std::vector<std::string> topics, groups;
   std::vector<int32_t> partitions;
   bool accepts_gaps = false, dry_run = false, check = false;
+  // For a running cluster.
+  std::string target, target_config, topic_prefix;
+  std::vector<std::string> renames;  // OLD=NEW
+  bool no_groups = false, acls = false, applies_retention = false;
 };
 
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags);

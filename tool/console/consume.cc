@@ -14,6 +14,8 @@
 #include <system_error>
 #include <utility>
 
+#include "log/status.h"
+#include "tool/console/consumed_backup.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
@@ -29,15 +31,17 @@ constexpr std::chrono::milliseconds kWatchInterval{100};  // of the clock, the r
 
 class ConsumeRun {
  public:
-  ConsumeRun(const ConsumeFlags& flags, ConsumeSettings settings)
-      : flags_(flags),
-        lines_(std::move(settings.lines)),
-        signals_(io_, [this] { reader_.Close(); }),
-        reader_(io_, std::move(settings.reader),
-                {.visit = [this](int32_t partition, const RecordBatchView& batch,
-                                 const Record& record) { return Add(partition, batch, record); },
-                 .on_response_end = [this] { Write(); },
-                 .trouble = [](const std::string& line) { PrintTrouble(line); }}) {
+  // `backup`: nullptr reads from a cluster.
+  ConsumeRun(const ConsumeFlags& flags, ConsumeSettings settings, const BackedUpTopic* backup)
+      : flags_(flags), lines_(std::move(settings.lines)), signals_(io_, [this] { reader_->Close(); }) {
+    ConsumedRecords::Sink sink{.visit = [this](int32_t partition, const RecordBatchView& batch,
+                                               const Record& record) { return Add(partition, batch, record); },
+                               .on_response_end = [this] { Write(); },
+                               .trouble = [](const std::string& line) { PrintTrouble(line); }};
+    if (backup != nullptr)
+      reader_ = ConsumeBackup(io_, *backup, std::move(settings.reader), std::move(sink));
+    else
+      reader_ = std::make_unique<ConsumedTopic>(io_, std::move(settings.reader), std::move(sink));
     struct stat file {};
     output_is_file_ = ::fstat(STDOUT_FILENO, &file) == 0 && S_ISREG(file.st_mode);
   }
@@ -45,7 +49,7 @@ class ConsumeRun {
   absl::Status Run() {
     if (HasAll()) return absl::OkStatus();
     asio::co_spawn(io_, Watch(), RethrowException{});
-    absl::Status result = RunMain(io_, reader_.Run());
+    absl::Status result = RunMain(io_, reader_->Run());
     result.Update(output_error_);
     if (result.ok()) PrintTo(stderr, "Processed a total of {} messages\n", count_);  // as kafka-console-consumer does
     return result;
@@ -94,7 +98,7 @@ class ConsumeRun {
       const bool is_late = flags_.timeout_ms >= 0 && idle >= std::chrono::milliseconds(flags_.timeout_ms);
       ends_ = ends_ || reader_is_gone || is_late;
     }
-    reader_.Close();
+    reader_->Close();
   }
 
   const ConsumeFlags& flags_;
@@ -106,7 +110,7 @@ class ConsumeRun {
   std::chrono::steady_clock::time_point last_written_ = std::chrono::steady_clock::now();
   asio::io_context io_{1};
   StopSignals signals_;
-  ConsumedTopic reader_;
+  std::unique_ptr<ConsumedRecords> reader_;
 };
 
 }  // namespace
@@ -120,7 +124,11 @@ absl::Status RunConsume(const ConsumeFlags& flags) {
   }
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
   std::signal(SIGPIPE, SIG_IGN);  // a write says when nobody reads our output any more
-  return ConsumeRun(flags, std::move(settings)).Run();
+  if (!flags.reads_backup()) return ConsumeRun(flags, std::move(settings), nullptr).Run();
+  BackupFlags store = flags.backup;
+  store.config = flags.config;
+  SLIP_ASSIGN_OR_RETURN(const BackedUpTopic backup, BackedUpTopic::Open(store, flags.at, settings.reader));
+  return ConsumeRun(flags, std::move(settings), &backup).Run();
 }
 
 }  // namespace slipstream

@@ -17,6 +17,7 @@ struct RecordFormat {
   std::string line_separator = "\n";
   std::string headers_separator = ",";
   std::string null_literal = "null";
+  std::string json_topic;  // not empty: a record is a line of JSON instead, with this topic and all its parts
 };
 
 // Appends the record to `text`, as it is: keys and values may hold any bytes.

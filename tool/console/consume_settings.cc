@@ -1,8 +1,11 @@
 #include "tool/console/consume_settings.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -14,6 +17,8 @@
 #include "settings/paths.h"
 #include "settings/security_properties.h"
 #include "settings/units.h"
+#include "tool/backup/moment_time.h"
+#include "tool/backup/opened_backup.h"
 #include "tool/console/line_flags.h"
 #include "tool/flag_checks.h"
 
@@ -94,6 +99,14 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
   if (flags.offset.empty()) return absl::OkStatus();
   if (flags.from_beginning)
     return absl::InvalidArgumentError("--from-beginning and --offset exclude each other: leave out one of them");
+  // Digits alone are an offset, even if they could be seconds since 1970.
+  const bool may_be_time = !std::ranges::all_of(flags.offset, absl::ascii_isdigit);
+  if (const auto time = ParseMomentTime(flags.offset); may_be_time && time.ok() && *time) {
+    config.start = std::max(**time, Timestamp{0});
+    return absl::OkStatus();
+  }
+  if (may_be_time && absl::StrContains(flags.offset, ':'))
+    return Annotate(ParseMomentTime(flags.offset).status(), "--offset");
   if (!flags.partition)
     return absl::InvalidArgumentError("--offset counts within one partition: name it with --partition");
   int64_t offset = 0;
@@ -105,12 +118,25 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
     config.offset = Offset{offset};
   } else {
     return absl::InvalidArgumentError(
-        absl::StrCat("--offset '", flags.offset, "' is neither a number from 0 on nor earliest or latest"));
+        absl::StrCat("--offset '", flags.offset, "' is neither a number from 0 on nor earliest or latest, nor a time"));
   }
   return absl::OkStatus();
 }
 
+// The --config file is then that of `backup`.
+absl::Status ReadBackupConsumer(ConsumeFlags flags, ConsumeSettings& settings) {
+  if (!flags.bootstrap_server.empty())
+    return absl::InvalidArgumentError("a backup and --bootstrap-server exclude each other: leave out one of them");
+  flags.config.clear();
+  settings.reader.start = kEarliestTimestamp;
+  std::string servers;
+  PropertyTable table = ConsumerProperties(settings.reader, servers);
+  return ApplyConsumerFlags(flags, table);
+}
+
 absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) {
+  if (!flags.at.empty())
+    return absl::InvalidArgumentError("--at chooses the moment of a backup; --offset takes a time too");
   std::string servers;
   WrittenSecurity secured;
   ConsumeReaderConfig& config = settings.reader;
@@ -137,7 +163,10 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
   command.add_flag("--from-beginning", flags.from_beginning,
                    "begin with the oldest record; by default only records are read that are written from now on");
   command.add_option("--partition", flags.partition, "read only this partition")->check(NotNegative());
-  command.add_option("--offset", flags.offset, "begin here in --partition: a number, earliest or latest")
+  command
+      .add_option("--offset", flags.offset,
+                  "begin here in --partition: a number, earliest or latest; or in all partitions at a time, such as "
+                  "'yesterday 14:00'")
       ->check(NotEmpty());
   command.add_option("--max-messages", flags.max_messages, "end after this number of records; -1: no limit")
       ->default_str("-1");
@@ -155,6 +184,9 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
   command.add_option(
       "--config,--consumer.config,--command-config", flags.config,
       "file of KEY=VALUE lines, as for --consumer-property, which wins; TLS and SASL settings as for follow");
+  AddLocationAndFormat(command, flags.backup);
+  AddAtFlag(command, flags.at);
+  AddStoreFlags(command, flags.backup);
 }
 
 std::string ConsumePropertiesHelp() {
@@ -202,7 +234,8 @@ absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings) 
   settings.reader.partition = flags.partition;
   PropertyTable formatter = FormatterProperties(settings.lines);
   SLIP_RETURN_IF_ERROR(ApplyLineFlags(flags.formatter_properties, formatter, kConsumerFlag, SaysHowRecordsAreRead));
-  SLIP_RETURN_IF_ERROR(ReadConsumer(flags, settings));
+  settings.lines.json_topic = flags.backup.format == "json" ? flags.topic : "";
+  SLIP_RETURN_IF_ERROR(flags.reads_backup() ? ReadBackupConsumer(flags, settings) : ReadConsumer(flags, settings));
   return ReadOffset(flags, settings.reader);
 }
 

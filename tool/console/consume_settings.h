@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "settings/properties.h"
+#include "tool/backup/backup_settings.h"
 #include "tool/console/consume_format.h"
 #include "tool/console/consumed_topic.h"
 
@@ -22,6 +23,10 @@ struct ConsumeFlags {
   std::optional<int32_t> partition;
   int64_t max_messages = -1, timeout_ms = -1;  // -1: no limit
   bool from_beginning = false;
+  BackupFlags backup;  // its location is the argument; it also has --format
+  std::string at;
+
+  bool reads_backup() const { return NamesLocation(backup); }
 };
 
 struct ConsumeSettings {

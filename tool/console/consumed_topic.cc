@@ -66,6 +66,7 @@ asio::awaitable<absl::Status> ConsumedTopic::Run() {
   TaskGroup tasks(io_);
   tasks.Spawn(missing_.Run());
   while (!closed_) {
+    if (config_.start >= Timestamp{0}) co_await LookUpOffsets(config_.start);
     co_await LookUpOffsets(kEarliestTimestamp);
     co_await LookUpOffsets(kLatestTimestamp);
     for (auto& [number, partition] : partitions_) {
@@ -145,7 +146,10 @@ asio::awaitable<void> ConsumedTopic::LookUpOffsets(Timestamp which) {
     if (partition.seek_to == which) queries.push_back({partition.cursor.partition(), LeaderEpoch{-1}});
   const PartitionReader::Answers answers = co_await offsets_.ListOffsets(std::move(queries), which);
   for (const auto& [name, answer] : answers) {
-    if (answer.ok()) Seek(partitions_.at(name.partition), answer->offset);
+    if (answer.ok() && which >= Timestamp{0} && answer->offset < Offset{0})
+      partitions_.at(name.partition).seek_to = kLatestTimestamp;  // all its records are older
+    else if (answer.ok())
+      Seek(partitions_.at(name.partition), answer->offset);
     OnFailure(LeaderOf(name), answer.status());
   }
 }

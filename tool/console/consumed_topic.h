@@ -29,7 +29,7 @@ struct ConsumeReaderConfig {
   std::string topic;
   std::optional<int32_t> partition;    // nullopt: all
   std::optional<Offset> offset;        // where to begin; nullopt: at `start`
-  Timestamp start = kLatestTimestamp;  // or kEarliestTimestamp
+  Timestamp start = kLatestTimestamp;  // or kEarliestTimestamp, or a time
   bool read_committed = false;
   int32_t fetch_bytes_min = 1;
   int32_t fetch_bytes_max = 50 << 20;
@@ -37,8 +37,8 @@ struct ConsumeReaderConfig {
   std::chrono::milliseconds fetch_wait_max{500};
 };
 
-// Used on one thread.
-class ConsumedTopic : private Consumer::Events {
+// Where `consume` gets its records. Used on one thread.
+class ConsumedRecords {
  public:
   // Gets each record, in the order of its partition. False: no more, now or later.
   using Visit = std::function<bool(int32_t partition, const RecordBatchView& batch, const Record& record)>;
@@ -48,12 +48,20 @@ class ConsumedTopic : private Consumer::Events {
     std::function<void(const std::string&)> trouble = [](auto&) {};  // that passes, for the user
   };
 
-  ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink);
+  virtual ~ConsumedRecords() = default;
 
   // Runs until Close, or until `visit` returns false. An error says why no record can be read: there is no such topic
   // or partition, the client has no right to it, or a batch is damaged.
-  asio::awaitable<absl::Status> Run();
-  void Close();
+  virtual asio::awaitable<absl::Status> Run() = 0;
+  virtual void Close() = 0;
+};
+
+class ConsumedTopic final : public ConsumedRecords, private Consumer::Events {
+ public:
+  ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink);
+
+  asio::awaitable<absl::Status> Run() override;
+  void Close() override;
 
  private:
   struct Outage {
@@ -63,7 +71,7 @@ class ConsumedTopic : private Consumer::Events {
   struct Partition {
     explicit Partition(TopicPartition name) : cursor(std::move(name)) {}
     Cursor cursor;
-    std::optional<Timestamp> seek_to;  // an end of the log, which has to be looked up first
+    std::optional<Timestamp> seek_to;  // an end of the log or a time, which has to be looked up first
     OpenTransaction transaction;
   };
 

@@ -144,11 +144,14 @@ absl::Status HandOver(FileIo& io, const HandOverOptions& options) {
   }
   SLIP_RETURN_IF_ERROR(ReplaceFile(io, path, AsText(*content)));
   PrintTo(stdout,
+          "If the cluster has further controllers, copy {} over the same file of each, before any of them starts.\n",
+          path.native());
+  PrintTo(stdout,
           "Start broker {}. Its partitions have no leader until you run\n"
           "  kafka-leader-election --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions\n",
           meta->node_id);
   if (io.Exists(log_dir / kRetentionScript))
-    PrintTo(stdout, "The topics keep all records until you run {}\n", (log_dir / kRetentionScript).native());
+    PrintTo(stdout, "The topics keep all records until you run\n  {}\n", RetentionCommandOf(log_dir));
   return absl::OkStatus();
 }
 

@@ -75,8 +75,8 @@ RunStatus BackupStatus::Summary() const {
   const BackupTotals totals = backup_.Totals();
   RunStatus status{.command = "backup", .started = started_, .bytes = totals.bytes, .records = totals.records};
   status.counts = BackupCountsOf(backup_.partitions(), totals);
-  BackupFigures& figures =
-      status.backup.emplace(BackupFigures{.spool_bytes = totals.spool_bytes, .moments_held = totals.moments_held});
+  BackupFigures& figures = status.backup.emplace(BackupFigures{
+      .spool_bytes = totals.spool_bytes, .moments_held = totals.moments_held, .lost_ranges = totals.lost_ranges});
   figures.age_seconds = std::chrono::duration<double>(std::chrono::system_clock::now() - started_).count();
   if (!totals.newest) return status;
   figures.newest_moment = std::chrono::system_clock::time_point(std::chrono::milliseconds(totals.newest->time.value));

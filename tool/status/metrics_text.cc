@@ -156,6 +156,8 @@ void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
   metrics.Single("slipstream_backup_moments_held", "gauge",
                  "Moments that are marked for deletion, if they are more than half of all; else 0.",
                  backup.moments_held);
+  metrics.Single("slipstream_backup_lost_ranges", "gauge",
+                 "Ranges of records that this run has found missing or damaged in the store.", backup.lost_ranges);
   WriteTargetLag(metrics);
 }
 

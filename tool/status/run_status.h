@@ -63,6 +63,7 @@ struct BackupFigures {
   int64_t partitions_lacking = 0;  // in that moment
   uint64_t spool_bytes = 0;
   uint64_t moments_held = 0;  // marked for deletion, if they are more than half; else 0
+  uint64_t lost_ranges = 0;   // that this run has found missing or damaged in the store
 };
 
 // The replicas of a broker in a cluster.

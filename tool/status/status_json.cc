@@ -174,6 +174,7 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("partitions_lacking", status.backup->partitions_lacking);
       object.Value("spool_bytes", status.backup->spool_bytes);
       object.Value("moments_held", status.backup->moments_held);
+      object.Value("lost_ranges", status.backup->lost_ranges);
     }
     if (status.replicas) {
       object.Name("replicas");

@@ -16,21 +16,12 @@
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
 #include "tool/verify/partition_choice.h"
+#include "tool/verify/read_record.h"
 
 namespace slipstream {
 namespace {
 
 constexpr size_t kRowLength = 16;
-
-struct ReadRecord {
-  Offset offset;
-  RecordFingerprint print;
-  int64_t bytes = 0;  // of key and value
-};
-
-int64_t BytesOf(const Record& record) {
-  return static_cast<int64_t>(record.key.value_or(ByteSpan()).size() + record.value.value_or(ByteSpan()).size());
-}
 
 // The committed records of a partition, in order, up to the end that it had when Begin or ReadNewer was called:
 // producers may write faster than a distant cluster is read.
@@ -58,8 +49,7 @@ class RecordStream {
     while (records_.size() < count && at_ < end_) {
       SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Read(at_, fetched_));
       const absl::Status visited = ForEachCopiedRecord(*fetched_.data, fetched_.from, [&](const Record& record) {
-        if (record.offset >= at_ && record.offset < end_)
-          records_.push_back({record.offset, RecordFingerprint::Of(record), BytesOf(record)});
+        if (record.offset >= at_ && record.offset < end_) records_.push_back(ReadRecord::Of(record));
       });
       if (!visited.ok()) co_return Annotate(visited, partition_.ToString());
       const Offset before = at_;
@@ -102,17 +92,6 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> SkipToStartOf(RecordStre
     stream.records().erase(stream.records().begin(), stream.records().begin() + skipped);
     co_return skipped;
   }
-}
-
-Difference Explain(const TopicPartition& partition, const ReadRecord& a, const ReadRecord& b) {
-  const char* field = a.print.key != b.print.key           ? "key"
-                      : a.print.value != b.print.value     ? "value"
-                      : a.print.headers != b.print.headers ? "headers"
-                                                           : "timestamp";
-  const auto where = [&](const ReadRecord& record) {
-    return absl::StrCat("at offset ", record.offset.value, ", timestamp ", record.print.timestamp.value);
-  };
-  return {partition, a.offset, absl::StrCat("record with another ", field), where(a), where(b)};
 }
 
 }  // namespace

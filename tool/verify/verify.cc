@@ -23,6 +23,7 @@
 #include "tool/verify/log_dir_source.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/record_comparison.h"
+#include "tool/verify/restored_comparison.h"
 #include "tool/verify/verify_report.h"
 #include "tool/wipe_freed_memory.h"
 
@@ -152,7 +153,8 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
   CLI::Option* records = command.add_flag("--records", options.records,
                                           "for mirrors: compare keys, values, headers, timestamps and order of the "
                                           "records of two clusters, but not their offsets; A is the source, B the "
-                                          "target. For a backup: download its batches and compare them; otherwise "
+                                          "target. For a backup: download its records and compare them, also with "
+                                          "those of `restore --target` in B; otherwise "
                                           "only names, sizes and offsets are checked");
   command.add_option("--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A")
       ->needs(records)
@@ -193,9 +195,12 @@ absl::Status RunVerify(const VerifyOptions& options) {
     std::fflush(stdout);
     SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
   }
-  for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   report.Begin(choice.common.size(), std::move(choice.left_out));
   for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
+  if (options.records && side_a->backup && !side_b->brokers.empty())
+    CompareRestoredPartitions(*backups.front(), {side_b->brokers, side_b->client}, options.topic_prefix, choice.common,
+                              report);
+  for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
   if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a->brokers.empty() && !side_b->brokers.empty())
     PrintTrouble("if a mirror made one side from the other, add --records: it compares records instead of batches");

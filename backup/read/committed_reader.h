@@ -1,0 +1,73 @@
+// Reads the partitions of a restore point from any offsets on, with the outcomes of their transactions.
+//
+// The partitions advance together, object by object, so each object is downloaded once. If a caller asks for other
+// offsets than the next ones, the downloads begin again at the oldest wanted range.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <chrono>
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "backup/read/range_reader.h"
+#include "backup/read/transaction_outcomes.h"
+
+namespace slipstream {
+
+struct WantedRecords {
+  TopicPartition partition;
+  Offset from;
+
+  // The result.
+  std::vector<ByteSpan> batches = {};  // whole ones, valid until the next Read. The first may begin below `from`
+  std::vector<AbortedTransaction> aborted = {};
+  Offset next = {};  // after them
+  bool is_at_end = false;
+  absl::Status damage = {};  // why no records follow
+};
+
+// Used by one thread at a time. Blocks.
+class CommittedReader {
+ public:
+  // All outlive this.
+  CommittedReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger)
+      : store_(store), plan_(plan), ledger_(ledger) {}
+
+  // Reads about `bytes_max` of these partitions. It returns less after `wait_max`, but always gets on by a range.
+  // Errors are those of the store; call it again after one that may pass. REQUIRES: the plan has the partitions.
+  absl::Status Read(std::span<WantedRecords> wanted, size_t bytes_max, std::chrono::milliseconds wait_max);
+
+ private:
+  struct Partition {
+    const PlannedPartition& planned;
+    TransactionOutcomes outcomes;
+    size_t next_range = 0;            // in planned.ranges
+    Offset next = {};                 // where the downloads under way continue; -1: they lack its next range
+    WantedRecords* wanted = nullptr;  // during Read
+    absl::Status damage = {};
+  };
+
+  Partition& Of(const TopicPartition& name);
+  void BeginDownloads();
+  absl::Status Collect(size_t bytes_max, std::chrono::milliseconds wait_max);
+  absl::StatusOr<bool> DownloadNext();  // into ahead_; false: there is no more
+  absl::Status Deliver(const RangeReader::Read& read, Partition& partition);
+  // Reads on until the transactions of the first range in ahead_ have ended.
+  absl::Status FindOutcomes(const PlannedRange& range, Partition& partition);
+  absl::Status TakeOutcomes(const RangeReader::Read& read, Partition& partition) const;
+
+  ObjectStore& store_;
+  const RestorePlan& plan_;
+  const TransactionLedger& ledger_;
+  std::map<TopicPartition, Partition> partitions_;
+  std::optional<RangeReader> downloads_;
+  std::deque<RangeReader::Read> ahead_;  // downloaded, and not delivered yet
+  uint64_t ahead_bytes_ = 0;
+  std::vector<BufferPool::Buffer> delivered_;  // by the last Read
+};
+
+}  // namespace slipstream

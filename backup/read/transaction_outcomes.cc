@@ -1,0 +1,50 @@
+#include "backup/read/transaction_outcomes.h"
+
+#include <algorithm>
+
+#include "log/control_record.h"
+#include "log/status.h"
+
+namespace slipstream {
+
+absl::Status TransactionOutcomes::Take(const RangeReader::Read& read) {
+  SLIP_RETURN_IF_ERROR(TakeBatches(at_moment_.PassHole(*read.range, /*is_lost=*/!read.damage.ok())));
+  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_moment_.Take(read.bytes, read.range->end));
+  SLIP_RETURN_IF_ERROR(TakeBatches(batches));
+  taken_to_ = read.range->end;
+  if (++taken_ < planned_.ranges.size()) return absl::OkStatus();
+  return TakeBatches(at_moment_.Finish());
+}
+
+absl::Status TransactionOutcomes::TakeBatches(ByteSpan batches) {
+  if (!at_moment_.has_transactions()) return absl::OkStatus();
+  for (BatchWalker walker(batches); walker.Next();) {
+    const RecordBatchView batch = walker.batch();
+    if (!batch.is_transactional()) continue;
+    if (!batch.is_control()) {
+      open_.try_emplace(batch.producer_id(), batch.base_offset());
+      continue;
+    }
+    SLIP_ASSIGN_OR_RETURN(const std::optional<TransactionMarker> marker, ReadTransactionMarker(batch));
+    const auto open = open_.find(batch.producer_id());
+    if (open == open_.end()) continue;
+    // Compaction empties a marker only after it has removed the records of an aborted transaction.
+    if (marker && marker->type != ControlType::kCommit)
+      aborted_.push_back({{open->first, open->second}, batch.base_offset()});
+    open_.erase(open);
+  }
+  return absl::OkStatus();
+}
+
+bool TransactionOutcomes::KnowsAllBelow(Offset end) const {
+  return taken_to_ >= end && std::ranges::all_of(open_, [end](const auto& open) { return open.second >= end; });
+}
+
+std::vector<AbortedTransaction> TransactionOutcomes::AbortedWithin(Offset from, Offset to) const {
+  std::vector<AbortedTransaction> within;
+  for (auto each = std::ranges::lower_bound(aborted_, from, {}, &Aborted::marker); each != aborted_.end(); ++each)
+    if (each->transaction.first_offset < to) within.push_back(each->transaction);
+  return within;
+}
+
+}  // namespace slipstream

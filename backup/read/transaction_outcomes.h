@@ -1,0 +1,45 @@
+// Finds out which transactions of a partition count as aborted at a restore point, from its ranges in their order. Does
+// no I/O.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <vector>
+
+#include "backup/read/partition_at_moment.h"
+#include "backup/read/range_reader.h"
+#include "session/wire/messages/fetch.h"
+
+namespace slipstream {
+
+class TransactionOutcomes {
+ public:
+  // `plan` and `ledger` outlive this. REQUIRES: `partition` is a key in plan.partitions.
+  TransactionOutcomes(const RestorePlan& plan, const TopicPartition& partition, const TransactionLedger& ledger)
+      : planned_(plan.partitions.at(partition)), at_moment_(partition, planned_.mark, ledger, plan.summary.time) {}
+
+  size_t taken() const { return taken_; }  // ranges so far
+  // Takes the partition's next range. A damaged one is a hole. kDataLoss: its bytes are no whole batches.
+  absl::Status Take(const RangeReader::Read& read);
+
+  // Returns true if all transactions with records below `end` have ended in the ranges so far.
+  bool KnowsAllBelow(Offset end) const;
+  // Returns the aborted transactions that overlap these offsets. REQUIRES: KnowsAllBelow(to).
+  std::vector<AbortedTransaction> AbortedWithin(Offset from, Offset to) const;
+
+ private:
+  struct Aborted {
+    AbortedTransaction transaction;
+    Offset marker;
+  };
+  absl::Status TakeBatches(ByteSpan batches);
+
+  const PlannedPartition& planned_;
+  PartitionAtMoment at_moment_;
+  size_t taken_ = 0;
+  Offset taken_to_;
+  absl::flat_hash_map<int64_t, Offset> open_;  // the first offset, by producer
+  std::vector<Aborted> aborted_;               // in the order of their markers
+};
+
+}  // namespace slipstream

@@ -1,0 +1,112 @@
+#include "backup/restore_point_source.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "backup/read/committed_reader.h"
+#include "log/async_event.h"
+#include "log/on_pool.h"
+
+namespace slipstream {
+namespace {
+
+constexpr BrokerId kOnlyBroker{0};
+constexpr size_t kResponsesKept = 8;
+constexpr std::chrono::milliseconds kPauseAtEnd{50};
+
+}  // namespace
+
+class RestorePointSource::Leader final : public LeaderEndpoint {
+ public:
+  explicit Leader(RestorePointSource& source)
+      : source_(source), reader_(source.store_, source.plan_, source.ledger_), pause_(source.io_.get_executor()) {}
+
+  BrokerId broker_id() const override { return kOnlyBroker; }
+  const Endpoint& endpoint() const override { return source_.metadata_.brokers.at(kOnlyBroker); }
+  asio::awaitable<absl::StatusOr<bool>> SupportsTopicIds() override { co_return true; }
+  asio::awaitable<absl::StatusOr<bool>> SupportsTruncationOnFetch() override { co_return true; }
+  asio::awaitable<absl::StatusOr<std::vector<EpochAnswer>>> OffsetsForLeaderEpoch(std::vector<EpochQuery>) override {
+    co_return absl::UnimplementedError("a restore point has no leader epochs");
+  }
+  asio::awaitable<absl::StatusOr<std::optional<OffsetAnswer>>> ListOffset(TopicPartition, LeaderEpoch,
+                                                                          Timestamp) override {
+    co_return absl::UnimplementedError("a restore point has no index");
+  }
+  void Close() override { pause_.Interrupt(); }
+
+  asio::awaitable<absl::Status> Fetch(FetchExchange& exchange, int16_t /*version_max*/) override {
+    const FetchRequest& request = exchange.request;
+    wanted_.clear();
+    for (const FetchTopic& topic : request.topics)
+      for (const FetchPartition& partition : topic.partitions)
+        wanted_.push_back({{source_.names_.at(topic.topic_id), partition.partition}, partition.fetch_offset});
+    const std::chrono::milliseconds wait_max(request.max_wait_ms);
+    const std::function<absl::Status()> work = [&] {
+      return reader_.Read(wanted_, static_cast<size_t>(request.max_bytes), wait_max);
+    };
+    const absl::Status read = co_await OnPool(thread_, work);
+    if (absl::IsUnavailable(read)) co_return read;
+    if (!read.ok())
+      for (WantedRecords& each : wanted_) each = {each.partition, each.from, {}, {}, each.from, false, read};
+    const auto has_ended = [](const WantedRecords& each) {
+      return each.batches.empty() && (each.is_at_end || !each.damage.ok());
+    };
+    if (std::ranges::all_of(wanted_, has_ended)) co_await pause_.For(std::min(wait_max, kPauseAtEnd));
+    Respond(exchange);
+    co_return absl::OkStatus();
+  }
+
+ private:
+  // Copies the batches: a few small ones would otherwise keep whole downloads in memory.
+  void Respond(FetchExchange& exchange) {
+    size_t bytes = 0;
+    for (const WantedRecords& each : wanted_)
+      for (const ByteSpan batches : each.batches) bytes += batches.size();
+    const BufferPool::Buffer memory = responses_.Take(std::max<size_t>(bytes, 1));
+    std::byte* end = memory->data();
+    exchange.frame = memory;
+    exchange.response = {};
+    auto each = wanted_.begin();
+    for (const FetchTopic& topic : exchange.request.topics) {
+      FetchableTopicResponse& of_topic = exchange.response.responses.emplace_back();
+      of_topic.topic_id = topic.topic_id;
+      for (size_t i = 0; i < topic.partitions.size(); ++i, ++each) {
+        const std::byte* const begin = end;
+        for (const ByteSpan batches : each->batches) end = std::ranges::copy(batches, end).out;
+        PartitionData& data = of_topic.partitions.emplace_back();
+        data.partition_index = each->partition.partition;
+        data.records.bytes = ByteSpan(begin, end);
+        data.aborted_transactions = std::move(each->aborted);
+        data.last_stable_offset = data.high_watermark =
+            each->is_at_end ? each->next
+                            : std::max(source_.plan_.partitions.at(each->partition).mark.end, each->next + 1);
+        if (!each->damage.ok() && each->batches.empty()) source_.failures_.try_emplace(each->partition, each->damage);
+      }
+    }
+  }
+
+  RestorePointSource& source_;
+  CommittedReader reader_;
+  std::vector<WantedRecords> wanted_;
+  BufferPool responses_{kResponsesKept};
+  InterruptibleSleep pause_;
+  asio::thread_pool thread_{1};
+};
+
+RestorePointSource::RestorePointSource(asio::io_context& io, ObjectStore& store, const RestorePlan& plan,
+                                       const TransactionLedger& ledger)
+    : io_(io), store_(store), plan_(plan), ledger_(ledger) {
+  metadata_.brokers[kOnlyBroker] = {};
+  for (const auto& [name, partition] : plan.partitions) {
+    if (IsInternalTopic(name.topic)) continue;
+    TopicMetadata& topic = metadata_.topics[name.topic];
+    if (topic.topic_id.IsZero()) topic.topic_id = Uuid::Random();  // the source may have had no ids
+    names_[topic.topic_id] = name.topic;
+    topic.partitions[name.partition] = {.leader = kOnlyBroker, .leader_epoch = LeaderEpoch{0}};
+  }
+}
+
+std::unique_ptr<LeaderEndpoint> RestorePointSource::Connect() { return std::make_unique<Leader>(*this); }
+
+}  // namespace slipstream

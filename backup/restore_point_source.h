@@ -1,0 +1,37 @@
+// A restore point as the source of a Consumer.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "backup/read/transaction_ledger.h"
+#include "backup/restore_plan.h"
+#include "fetcher/client/fixed_source.h"
+
+namespace slipstream {
+
+// Has the plan's partitions, without Kafka's internal topics. Each connection downloads on threads of its own.
+class RestorePointSource final : public FixedSource {
+ public:
+  // All outlive this.
+  RestorePointSource(asio::io_context& io, ObjectStore& store, const RestorePlan& plan,
+                     const TransactionLedger& ledger);
+
+  const ClusterMetadata& metadata() const override { return metadata_; }
+  Offset StartOf(const TopicPartition& partition) const override { return plan_.partitions.at(partition).mark.start; }
+  std::unique_ptr<LeaderEndpoint> Connect() override;
+  const std::map<TopicPartition, absl::Status>& failures() const override { return failures_; }
+
+ private:
+  class Leader;
+
+  asio::io_context& io_;
+  ObjectStore& store_;
+  const RestorePlan& plan_;
+  const TransactionLedger& ledger_;
+  ClusterMetadata metadata_;
+  std::map<Uuid, std::string> names_;  // of the topics, by the ids that they have here
+  std::map<TopicPartition, absl::Status> failures_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,28 @@
+// A source whose records never change, such as a restore point. A Consumer reads it as a cluster of one broker.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <map>
+#include <memory>
+
+#include "session/cluster_metadata.h"
+#include "session/leader_endpoint.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class FixedSource {
+ public:
+  virtual ~FixedSource() = default;
+
+  virtual const ClusterMetadata& metadata() const = 0;
+  virtual Offset StartOf(const TopicPartition& partition) const = 0;
+  // Returns the broker, which this must outlive. It serves fetches only, by topic id, as with read_committed. All
+  // transactions have ended. A partition's high watermark falls to the end of its last batch when that is delivered.
+  virtual std::unique_ptr<LeaderEndpoint> Connect() = 0;
+  // Returns the partitions whose next records cannot be read, and why. Fetches get no more of their records.
+  virtual const std::map<TopicPartition, absl::Status>& failures() const = 0;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,187 @@
+#include "mirror/cluster_restore.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "mirror/restore/record_restore.h"
+#include "mirror/restore/restored_groups.h"
+#include "mirror/restore/restored_topics.h"
+
+namespace slipstream {
+namespace {
+
+absl::Status TopicIsInUse(const std::string& topic, absl::string_view how) {
+  return absl::FailedPreconditionError(absl::StrCat("topic ", topic, " of the target ", how,
+                                                    ", and a restore never appends; choose another name with "
+                                                    "--topic-prefix or --rename OLD=NEW"));
+}
+
+bool IsBegun(const RestoredPartition& partition) { return partition.note.producer.producer_id >= 0; }
+
+}  // namespace
+
+ClusterRestore::ClusterRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target,
+                               const RestoreOrder& order, FixedSource& source)
+    : io_(io), config_(config), target_(target), order_(order), source_(source) {
+  for (const auto& [topic, metadata] : source.metadata().topics) {
+    for (const auto& [number, leader] : metadata.partitions) {
+      const TopicPartition from{topic, number}, to{order.topics.at(topic).target, number};
+      RestoredPartition& partition = partitions_.try_emplace(from, from, to, source.StartOf(from)).first->second;
+      if (order.commits.contains(from)) partition.commits = order.commits.at(from);
+      if (target.notes().contains(to)) partition.note = target.notes().at(to);
+    }
+  }
+}
+
+asio::awaitable<absl::Status> ClusterRestore::Check() {
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckTopics());
+  co_return co_await CheckGroups();
+}
+
+asio::awaitable<absl::Status> ClusterRestore::CheckTopics() {
+  std::vector<TopicPartition> unnoted;
+  for (const auto& [name, topic] : order_.topics) {
+    const auto there = target_.metadata().topics.find(topic.target);
+    if (there == target_.metadata().topics.end()) continue;
+    bool has_notes = false;
+    for (const auto& [number, leader] : there->second.partitions) {
+      const auto note = target_.notes().find({topic.target, number});
+      if (note == target_.notes().end()) continue;
+      has_notes = true;
+      if (note->second.point != order_.point || note->second.source_topic != name)
+        co_return TopicIsInUse(topic.target, "was restored from another moment, backup or topic");
+    }
+    for (const auto& [number, leader] : there->second.partitions)
+      if (!has_notes || (partitions_.contains({name, number}) && !IsBegun(partitions_.at({name, number}))))
+        unnoted.push_back({topic.target, number});
+    if (const auto count = std::ssize(there->second.partitions); !has_notes && count > topic.partitions)
+      co_return TopicIsInUse(topic.target, absl::StrCat("has ", count, " partitions instead of ", topic.partitions));
+  }
+  const auto ends = co_await EndsOfEmpty(std::move(unnoted));
+  co_return ends.status();
+}
+
+asio::awaitable<absl::Status> ClusterRestore::CheckGroups() {
+  std::set<std::string> groups;
+  for (const auto& [name, partition] : partitions_)
+    for (const RestoredCommit& commit : partition.commits)
+      if (commit.is_chosen && !IsBegun(partition)) groups.insert(commit.group);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto active, co_await FindGroupsWithMembers(target_, std::move(groups)));
+  if (active.empty()) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(absl::StrCat(
+      active.size() == 1 ? "group " : "groups ", absl::StrJoin(active, ", "), active.size() == 1 ? " has" : " have",
+      " members, which would read the restored records again or skip them; stop the consumers, or add --no-groups"));
+}
+
+asio::awaitable<absl::StatusOr<std::map<TopicPartition, Offset>>> ClusterRestore::EndsOfEmpty(
+    std::vector<TopicPartition> partitions) {
+  std::map<TopicPartition, Offset> empty;
+  const RestoreTarget::Step look = [&]() -> asio::awaitable<absl::Status> {
+    const PartitionReader::Offsets starts = co_await target_.reader().StartsOf(partitions);
+    const PartitionReader::Offsets ends = co_await target_.reader().ReplicatedEndsOf(partitions);
+    for (const TopicPartition& partition : partitions) {
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, starts.at(partition));
+      SLIP_CO_ASSIGN_OR_RETURN(empty[partition], ends.at(partition));
+      if (empty[partition] > start) co_return TopicIsInUse(partition.topic, "has records");
+    }
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(look));
+  co_return empty;
+}
+
+asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& on_progress) {
+  RestoredTopics topics(target_);
+  SLIP_CO_ASSIGN_OR_RETURN(auto settings, co_await topics.Prepare(TopicsAt(RestoreStep::kWriting)));
+  for (auto& [name, partition] : partitions_) {
+    // The topic's own policy is not asked for again once it has its records.
+    const SettingValues& wanted = order_.topics.at(name.topic).settings;
+    const std::string policy = settings[partition.copy.target.topic][kCleanupPolicy].value.value_or(
+        wanted.contains(kCleanupPolicy) ? wanted.at(kCleanupPolicy) : "");
+    partition.is_compacted = absl::StrContains(policy, "compact");
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await BeginPartitions());
+  RecordRestore records(io_, config_, target_, source_, partitions_);
+  SLIP_CO_RETURN_IF_ERROR(co_await records.Run(on_progress));
+
+  const std::vector<const RestoredTopic*> written = TopicsAt(RestoreStep::kWritten);
+  SLIP_CO_RETURN_IF_ERROR(co_await topics.Configure(written));
+  const std::set<const RestoredTopic*> configured(written.begin(), written.end());
+  for (auto& [name, partition] : partitions_) {
+    if (!configured.contains(&order_.topics.at(name.topic))) continue;
+    partition.note.step = RestoreStep::kConfigured;
+    partition.is_note_stored = false;
+  }
+  const absl::Status acls = co_await topics.CreateAcls(TopicsAt(RestoreStep::kConfigured));
+  SLIP_CO_ASSIGN_OR_RETURN(const RestoredGroups groups, co_await RestoreGroups(target_, partitions_));
+  groups_ = groups.set;
+  failed_groups_ = groups.refused;
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
+  co_return acls;
+}
+
+asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
+  std::vector<TopicPartition> fresh;
+  for (const auto& [name, partition] : partitions_)
+    if (!IsBegun(partition)) fresh.push_back(partition.copy.target);
+  if (fresh.empty()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const auto ends, co_await EndsOfEmpty(std::move(fresh)));
+  ProducerStamp producer;
+  const RestoreTarget::Step get_id = [&]() -> asio::awaitable<absl::Status> {
+    const absl::StatusOr<ProducerStamp> given = co_await target_.admin().NewProducerId(BrokerId());
+    if (given.ok()) producer = *given;
+    co_return absl::IsAborted(given.status()) ? absl::UnavailableError(given.status().message()) : given.status();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(get_id));
+  for (auto& [name, partition] : partitions_) {
+    if (IsBegun(partition)) continue;
+    const TopicPartition& to = partition.copy.target;
+    if (!target_.metadata().LeaderOf(to))
+      co_return absl::NotFoundError(absl::StrCat("topic ", to.topic, " was deleted"));
+    partition.note = {.point = order_.point,
+                      .words = order_.words,
+                      .source_topic = name.topic,
+                      .target_topic_id = target_.metadata().topics.at(to.topic).topic_id,
+                      .first = ends.at(to),
+                      .producer = producer,
+                      .epoch_start = ends.at(to),
+                      .next = {partition.start, ends.at(to)}};
+    partition.is_note_stored = false;
+  }
+  co_return co_await StoreChangedNotes(target_, partitions_);
+}
+
+std::vector<const RestoredTopic*> ClusterRestore::TopicsAt(RestoreStep step) const {
+  std::map<std::string, RestoreStep> earliest;
+  for (const auto& [name, partition] : partitions_) {
+    RestoreStep& of_topic = earliest.try_emplace(name.topic, partition.note.step).first->second;
+    of_topic = std::min(of_topic, partition.note.step);
+  }
+  std::vector<const RestoredTopic*> topics;
+  for (const auto& [topic, at] : earliest)
+    if (at == step) topics.push_back(&order_.topics.at(topic));
+  return topics;
+}
+
+ClusterRestoreTotals ClusterRestore::Totals() const {
+  ClusterRestoreTotals totals{.groups = groups_, .failed_groups = failed_groups_};
+  for (const auto& [name, partition] : partitions_) {
+    totals.bytes += partition.copy.bytes;
+    totals.records += partition.copy.records;
+    if (IsBegun(partition))
+      totals.records_in_all += static_cast<uint64_t>(partition.note.next.target - partition.note.first);
+    if (!partition.copy.needs_help()) continue;
+    ++totals.failed_partitions;
+    totals.first_failure.Update(partition.copy.reason());
+  }
+  return totals;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,53 @@
+// Writes a source that never changes into a running cluster: topics, records, settings, ACLs, and last the groups.
+// A run that is killed resumes from the notes in the target, and does no step twice.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "fetcher/client/fixed_source.h"
+#include "mirror/restore/restore_target.h"
+#include "mirror/restore/restored_partition.h"
+
+namespace slipstream {
+
+struct ClusterRestoreTotals {
+  uint64_t bytes = 0, records = 0;  // of this run
+  uint64_t records_in_all = 0;      // with those of earlier runs
+  size_t failed_partitions = 0, groups = 0, failed_groups = 0;
+  absl::Status first_failure;  // of a partition
+};
+
+// Used on one thread.
+class ClusterRestore {
+ public:
+  // `config` says how to write to the target, which is open. All outlive this.
+  ClusterRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target, const RestoreOrder& order,
+                 FixedSource& source);
+
+  // Changes nothing. kFailedPrecondition: a topic has other records or too many partitions, or a group has members.
+  asio::awaitable<absl::Status> Check();
+  // Partitions and groups that fail are reported and counted; the others go on. REQUIRES: Check was OK.
+  asio::awaitable<absl::Status> Run(const std::function<void()>& on_progress);
+  ClusterRestoreTotals Totals() const;
+
+ private:
+  asio::awaitable<absl::Status> CheckTopics();
+  asio::awaitable<absl::Status> CheckGroups();
+  // Returns the log end offsets of these partitions. kFailedPrecondition: one has records.
+  asio::awaitable<absl::StatusOr<std::map<TopicPartition, Offset>>> EndsOfEmpty(std::vector<TopicPartition> partitions);
+  asio::awaitable<absl::Status> BeginPartitions();
+  // Returns the topics that have a partition in this step, and none in an earlier one.
+  std::vector<const RestoredTopic*> TopicsAt(RestoreStep step) const;
+
+  asio::io_context& io_;
+  const MirrorConfig& config_;
+  RestoreTarget& target_;
+  const RestoreOrder& order_;
+  FixedSource& source_;
+  RestoredPartitions partitions_;
+  size_t groups_ = 0, failed_groups_ = 0;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,227 @@
+#include "mirror/restore/record_restore.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/position/noted_position.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kRestoreTick{20};
+constexpr std::chrono::milliseconds kRestoreRefreshPause{100};
+constexpr std::chrono::seconds kRestoreNoteInterval{5};
+
+absl::Status NotOnlyRestored(absl::string_view how) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      how, ". A producer may still write there: stop it, and restore under another name with --topic-prefix"));
+}
+
+}  // namespace
+
+asio::awaitable<absl::Status> StoreChangedNotes(RestoreTarget& target, RestoredPartitions& partitions) {
+  RestoreTarget::Notes notes;
+  for (auto& [name, partition] : partitions)
+    if (!std::exchange(partition.is_note_stored, true)) notes.emplace(partition.copy.target, partition.note);
+  return target.StoreNotes(std::move(notes));
+}
+
+RecordRestore::RecordRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target,
+                             FixedSource& source, RestoredPartitions& partitions)
+    : io_(io),
+      target_(target),
+      source_(source),
+      partitions_(partitions),
+      pump_(io, config, {source.metadata(), target.metadata(), &source}, target.notice(), *this),
+      pause_(io.get_executor()) {}
+
+asio::awaitable<absl::Status> RecordRestore::Run(const std::function<void()>& on_progress) {
+  std::vector<RecordCount> without_places;
+  for (auto& [name, partition] : partitions_) {
+    partition.copy.source_topic_id = source_.metadata().topics.at(name.topic).topic_id;
+    if (partition.note.step == RestoreStep::kWriting)
+      lost_[&partition] = {};
+    else if (!partition.note.places)
+      without_places.push_back({&partition, partition.note.next.target});
+  }
+  std::vector<Offset> source_ends;
+  for (const RecordCount& count : without_places) {
+    source_ends.push_back(count.partition->note.next.source);
+    count.partition->Rewind({count.partition->start, count.partition->note.first});
+  }
+  co_await CountRestoredRecords(source_, without_places);
+  for (size_t i = 0; i < without_places.size(); ++i) {
+    SLIP_CO_RETURN_IF_ERROR(without_places[i].status);
+    without_places[i].partition->Finish(source_ends[i]);
+  }
+  TaskGroup tasks(io_);
+  tasks.Spawn(pump_.Run());
+  absl::Status result = co_await Write(on_progress);
+  pump_.Close();
+  co_await tasks.WaitForAll();
+  if (result.ok()) result = co_await StoreChangedNotes(target_, partitions_);
+  co_return result;
+}
+
+asio::awaitable<absl::Status> RecordRestore::Write(const std::function<void()>& on_progress) {
+  auto note_at = std::chrono::steady_clock::now() + kRestoreNoteInterval;
+  std::chrono::steady_clock::time_point refresh_from;
+  const RestoreTarget::Step refresh = [this] { return target_.Refresh(); };
+  while (!FinishPartitions()) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now >= note_at) {
+      note_at = now + kRestoreNoteInterval;
+      wants_refresh_ = true;
+      if (!std::exchange(has_copied_, false)) ReportStandstill();
+      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
+    }
+    if (now >= refresh_from && (std::exchange(wants_refresh_, false) || !lost_.empty())) {
+      SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(refresh));
+      pump_.UseLeaders();
+      if (!lost_.empty()) SLIP_CO_RETURN_IF_ERROR(co_await FindPositions());
+      refresh_from = std::chrono::steady_clock::now() + kRestoreRefreshPause;
+    }
+    on_progress();
+    co_await pause_.For(kRestoreTick);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> RecordRestore::FindPositions() {
+  const Lost lost = std::exchange(lost_, {});
+  std::vector<TopicPartition> names;
+  for (const auto& [partition, why] : lost) names.push_back(partition->copy.target);
+  const PartitionReader::Offsets ends = co_await target_.reader().ReplicatedEndsOf(std::move(names));
+  std::vector<RecordCount> counts;
+  for (const auto& [partition, why] : lost) {
+    const absl::StatusOr<Offset>& end = ends.at(partition->copy.target);
+    const absl::Status checked = co_await CheckEnd(*partition, end);
+    if (!checked.ok()) {
+      OnFailure(*partition, checked, why);
+      continue;
+    }
+    const RestoreNote& note = partition->note;
+    partition->Rewind(note.places && note.next.target <= *end ? note.next : OffsetPair{partition->start, note.first});
+    counts.push_back({partition, *end});
+  }
+  co_await CountRestoredRecords(source_, counts);
+  std::vector<RestoredPartition*> found;
+  for (const RecordCount& count : counts) {
+    RestoredPartition& partition = *count.partition;
+    const absl::Status checked = co_await CheckCount(count);
+    if (!checked.ok()) {
+      partition.Rewind({partition.start, partition.note.first});  // the count is not proved
+      OnFailure(partition, checked, lost.at(&partition));
+      continue;
+    }
+    found.push_back(&partition);
+    if (!lost.at(&partition).must_jump) continue;
+    ++partition.note.producer.producer_epoch;
+    partition.note.epoch_start = count.target_end;
+    partition.is_note_stored = false;
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
+  for (RestoredPartition* const partition : found) Attach(*partition);
+  pump_.UseLeaders();
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end) {
+  const TopicPartition& name = partition.copy.target;
+  const auto topic = target_.metadata().topics.find(name.topic);
+  if (topic != target_.metadata().topics.end() &&
+      AreDifferentTopics(topic->second.topic_id, partition.note.target_topic_id))
+    co_return NotOnlyRestored("its topic was deleted and created again");
+  if (!end.ok()) co_return end.status();
+  std::optional<ProducerStamp> after_last;
+  if (*end > partition.note.epoch_start) {
+    SLIP_CO_ASSIGN_OR_RETURN(after_last, co_await ReadNextProducer(target_.reader(), name, *end));
+  }
+  if (partition.note.ExplainsEnd(*end, after_last)) co_return absl::OkStatus();
+  co_return NotOnlyRestored(absl::StrCat("below offset ", end->value, " it has other records than the restore wrote"));
+}
+
+// An object may have been damaged or repaired since the last run, so that other records are counted.
+asio::awaitable<absl::Status> RecordRestore::CheckCount(const RecordCount& count) {
+  if (!count.status.ok() || !count.last) co_return count.status;
+  SLIP_CO_ASSIGN_OR_RETURN(
+      const std::optional<LastRecord> last,
+      co_await ReadLastCommitted(target_.reader(), count.partition->copy.target, count.target_end));
+  if (CompareContents(last, count.last) != Sameness::kDifferent) co_return absl::OkStatus();
+  co_return absl::DataLossError(
+      "its last record is not the one that the backup has there. Objects may have been lost or repaired since the "
+      "restore began; restore under another name with --topic-prefix");
+}
+
+void RecordRestore::OnFailure(RestoredPartition& partition, const absl::Status& why, const LostPosition& lost) {
+  if (!IsRetriable(why)) return StopPartition(partition.copy, MirrorState::kFailed, why);
+  lost_[&partition] = lost;
+  partition.copy.BecomeFindingPosition(why);
+}
+
+void RecordRestore::Attach(RestoredPartition& partition) {
+  const RestoreNote& note = partition.note;
+  ProducerStamp producer = note.producer;
+  producer.base_sequence = SequenceAfter(0, note.next.target - note.epoch_start);
+  pump_.Seek(partition.copy,
+             {.source_next = note.next.source, .last_epoch = {}, .target_end = note.next.target, .producer = producer});
+  pump_.Attach(partition.copy, producer);
+  partition.copy.BecomeRunning();
+}
+
+bool RecordRestore::FinishPartitions() {
+  bool are_all_done = true;
+  for (auto& [name, partition] : partitions_) {
+    MirroredPartition& copy = partition.copy;
+    if (partition.note.step != RestoreStep::kWriting || copy.needs_help()) continue;
+    const bool is_idle = copy.state() == MirrorState::kRunning && copy.unconfirmed_bytes == 0;
+    if (is_idle && copy.has_everything()) {
+      pump_.Detach(copy);
+      copy.BecomePaused();
+      partition.Finish(copy.copied_to);
+    } else if (is_idle && source_.failures().contains(name)) {
+      StopPartition(copy, MirrorState::kFailed, source_.failures().at(name));
+    } else {
+      are_all_done = false;
+    }
+  }
+  return are_all_done;
+}
+
+void RecordRestore::ReportStandstill() {
+  for (const auto& [name, partition] : partitions_) {
+    const MirroredPartition& copy = partition.copy;
+    const absl::Status& why = copy.IsStuck() ? BatchSender::LastFailure(*copy.sender) : copy.reason();
+    if (why.ok() || copy.needs_help()) continue;
+    if (std::exchange(reported_, why) != why)
+      target_.Warn(absl::StrCat(copy.target.ToString(), " waits: ", why.message(), "; trying again"));
+    return;
+  }
+}
+
+void RecordRestore::LookForPosition(MirroredPartition& partition, LostPosition lost) {
+  if (lost.is_fenced)
+    return StopPartition(partition, MirrorState::kFailed,
+                         absl::AbortedError("another restore writes it; run only one"));
+  pump_.Detach(partition);
+  partition.BecomeFindingPosition(lost.why);
+  lost_[&partitions_.at(partition.source)] = std::move(lost);
+}
+
+void RecordRestore::StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) {
+  pump_.Detach(partition);
+  target_.notice()({.kind = NoticeKind::kPartition,
+                    .severity = NoticeSeverity::kError,
+                    .text = absl::StrCat(partition.target.ToString(), " is not restored: ", why.message()),
+                    .partitions = {partition.target}});
+  partition.BecomeTroubled(state, std::move(why));
+}
+
+void RecordRestore::OnCopied(const MirroredPartition& partition, const OffsetRun& run) {
+  partitions_.at(partition.source).Pass(run);
+  has_copied_ = true;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,58 @@
+// Writes the records of a restore through a mirror's RecordPump, and finds where each partition resumes.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "mirror/records/record_pump.h"
+#include "mirror/restore/record_count.h"
+#include "mirror/restore/restore_target.h"
+
+namespace slipstream {
+
+// Used on one thread.
+class RecordRestore final : private RecordPump::Owner {
+ public:
+  // All outlive this. REQUIRES: each partition has a note with a producer.
+  RecordRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target, FixedSource& source,
+                RestoredPartitions& partitions);
+
+  // Runs until each partition is written or needs help, and stores the notes. Calls `on_progress` 50 times a second.
+  asio::awaitable<absl::Status> Run(const std::function<void()>& on_progress);
+
+ private:
+  using Lost = std::map<RestoredPartition*, LostPosition>;
+
+  asio::awaitable<absl::Status> Write(const std::function<void()>& on_progress);
+  // Partitions whose position cannot be found now stay in lost_.
+  asio::awaitable<absl::Status> FindPositions();
+  asio::awaitable<absl::Status> CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end);
+  asio::awaitable<absl::Status> CheckCount(const RecordCount& count);
+  void OnFailure(RestoredPartition& partition, const absl::Status& why, const LostPosition& lost);
+  void Attach(RestoredPartition& partition);
+  bool FinishPartitions();  // returns true if all are written or need help
+  void ReportStandstill();
+
+  void LookForPosition(MirroredPartition& partition, LostPosition lost) override;
+  void StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) override;
+  bool MaySendEpoch(MirroredPartition&, LeaderEpoch) override { return true; }
+  void OnHole(const MirroredPartition&) override {}
+  void OnMetadataNeeded() override { wants_refresh_ = true; }
+  void OnCopied(const MirroredPartition& partition, const OffsetRun& run) override;
+
+  asio::io_context& io_;
+  RestoreTarget& target_;
+  FixedSource& source_;
+  RestoredPartitions& partitions_;
+  RecordPump pump_;
+  Lost lost_;
+  InterruptibleSleep pause_;
+  absl::Status reported_;  // why nothing was written
+  bool wants_refresh_ = false, has_copied_ = false;
+};
+
+// Stores the notes that have changed.
+asio::awaitable<absl::Status> StoreChangedNotes(RestoreTarget& target, RestoredPartitions& partitions);
+
+}  // namespace slipstream

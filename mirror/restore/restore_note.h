@@ -1,0 +1,53 @@
+// What a restore writes down about a partition of the target, so that the next run resumes on any machine. Plain data.
+//
+// Only the restore writes there, and its source never changes. So the partition's log end offset tells how many records
+// it has, and the sequence of its last batch proves that all are the restore's.
+#pragma once
+
+#include <absl/strings/string_view.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "mirror/groups/copied_offsets.h"
+#include "mirror/position/position_note.h"
+
+namespace slipstream {
+
+enum class RestoreStep : uint8_t {
+  kWriting,
+  kWritten,     // it has all records; others may write there from now on
+  kConfigured,  // its topic has the settings of the restore point
+};
+
+struct RestoreNote {
+  std::string point;  // as in RestoreOrder
+  uint32_t words = 0;
+  std::string source_topic;
+  Uuid target_topic_id;  // zero: the target has none
+  RestoreStep step = RestoreStep::kWriting;
+  Offset first;            // of the restored records at the target
+  ProducerStamp producer;  // who writes them
+  Offset epoch_start;      // where its sequence 0 lies
+  OffsetPair next;         // all records before it are written
+  // Where the committed offsets of groups lie at the target, if not as far from `first` as from the source's start.
+  // It has all those below next.source. nullopt: they are not known.
+  std::optional<std::map<Offset, Offset>> places = std::map<Offset, Offset>();
+  // The hashes of the groups that lack their offset here. nullopt: all do.
+  std::optional<std::set<uint32_t>> unset_groups;
+
+  // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
+  bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;
+  bool LacksGroup(const std::string& group) const;
+};
+
+uint32_t HashOfWords(absl::string_view text);  // the same in every process
+
+// Leaves out the places if the text would be longer than `bytes_max`.
+std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max);
+std::optional<RestoreNote> ParseRestoreNote(absl::string_view text);  // nullopt: a later release wrote it, or nobody
+
+}  // namespace slipstream

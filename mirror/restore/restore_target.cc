@@ -1,0 +1,134 @@
+#include "mirror/restore/restore_target.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+#include "log/status.h"
+#include "session/backoff.h"
+#include "session/wire/entry_of.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kStepBackoff{20}, kStepBackoffMax{1'000};
+constexpr std::chrono::seconds kQuietStepTime{5};
+// The coordinator writes a request as one batch, with about 100 bytes more for each offset.
+constexpr size_t kCommitRequestBytes = 256 << 10, kCommitOverheadBytes = 100;
+
+}  // namespace
+
+RestoreTarget::RestoreTarget(asio::io_context& io, const MirroredCluster& cluster, MirrorNotices notice)
+    : notice_(std::move(notice)),
+      login_(io, cluster.client.security, notice_),
+      cluster_(io, cluster.bootstrap, cluster.client),
+      admin_(io, cluster.client, cluster_, "target"),
+      reader_(io, cluster.client, cluster_.metadata(), "target"),
+      pause_(io.get_executor()) {}
+
+asio::awaitable<absl::Status> RestoreTarget::Open(bool only_looks) {
+  const ClusterClient::TroubleSink report = [this](const absl::Status& why) {
+    Warn(absl::StrCat(why.message(), "; trying again"));
+  };
+  SLIP_CO_RETURN_IF_ERROR(Annotate(co_await cluster_.Bootstrap(report), "target"));
+  const Step read = [this, only_looks] { return ReadNotes(only_looks); };
+  const absl::Status result = co_await Persist(read);
+  if (!absl::IsPermissionDenied(result) && !absl::IsFailedPrecondition(result) && !absl::IsUnimplemented(result))
+    co_return result;
+  RefuseNotes(result);
+  co_return absl::OkStatus();
+}
+
+void RestoreTarget::Close() {
+  cluster_.Close();
+  admin_.Close();
+  reader_.Close();
+}
+
+asio::awaitable<absl::Status> RestoreTarget::Refresh() { co_return Annotate(co_await cluster_.Refresh(), "target"); }
+
+asio::awaitable<absl::Status> RestoreTarget::Persist(const Step& step) {
+  const auto report_at = std::chrono::steady_clock::now() + kQuietStepTime;
+  bool is_reported = false;
+  for (int failures = 1;; ++failures) {
+    absl::Status result;
+    if (failures > 1) result = co_await Refresh();
+    if (result.ok()) result = co_await step();
+    if (!IsRetriable(result)) co_return result;
+    if (std::chrono::steady_clock::now() >= report_at && !std::exchange(is_reported, true))
+      Warn(absl::StrCat(result.message(), "; trying again"));
+    co_await pause_.For(BackoffAfter(failures, kStepBackoff, kStepBackoffMax, kNoJitter));
+  }
+}
+
+asio::awaitable<absl::StatusOr<KafkaError>> RestoreTarget::CommitOffsets(std::string group, std::vector<Commit> commits,
+                                                                         bool keep) {
+  KafkaError first = KafkaError::kNone;
+  for (auto commit = commits.begin(); commit != commits.end();) {
+    std::vector<OffsetCommitTopic> offsets;
+    for (size_t bytes = 0; commit != commits.end() && bytes < kCommitRequestBytes; ++commit) {
+      bytes += group.size() + commit->partition.topic.size() + commit->metadata.size() + kCommitOverheadBytes;
+      EntryOf(commit->partition.topic, offsets)
+          .partitions.push_back({.partition_index = commit->partition.partition,
+                                 .committed_offset = commit->offset,
+                                 .committed_metadata = commit->metadata});
+    }
+    const Step send = [&]() -> asio::awaitable<absl::Status> {
+      SLIP_CO_ASSIGN_OR_RETURN(const auto refusals, co_await admin_.CommitOffsets(group, offsets, keep));
+      for (const RefusedPartition& refusal : refusals) {
+        const absl::Status why = admin_.GroupRefusal(group, absl::StrCat("writing group ", group), refusal.error);
+        // The coordinator may not know a new topic yet. But nothing brings back one that was deleted.
+        if (IsRetriable(why) && metadata().LeaderOf(refusal.partition)) co_return why;
+        if (first == KafkaError::kNone && !IsRetriable(why)) first = refusal.error;
+      }
+      co_return absl::OkStatus();
+    };
+    SLIP_CO_RETURN_IF_ERROR(co_await Persist(send));
+  }
+  co_return first;
+}
+
+asio::awaitable<absl::Status> RestoreTarget::ReadNotes(bool only_if_listed) {
+  const Admin::GroupFilter has_notes = [](const ListedGroup& group) { return group.group_id == kRestoreNotesGroup; };
+  bool may_exist = !only_if_listed;
+  const std::vector<BrokerId> brokers = admin_.LiveBrokers();
+  for (size_t i = 0; i < brokers.size() && !may_exist; ++i) {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto listed, co_await admin_.ListGroups(brokers[i], has_notes));
+    may_exist = !listed.empty();
+  }
+  if (!may_exist) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(kRestoreNotesGroup));
+  for (const FetchedOffsetsOfTopic& topic : topics) {
+    const auto there = metadata().topics.find(topic.name);
+    if (there == metadata().topics.end()) continue;
+    for (const FetchedOffset& partition : topic.partitions)
+      if (std::optional<RestoreNote> note = ParseRestoreNote(partition.metadata.value_or(""));
+          note && !AreDifferentTopics(note->target_topic_id, there->second.topic_id))
+        notes_[{topic.name, partition.partition_index}] = *std::move(note);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> RestoreTarget::StoreNotes(Notes notes) {
+  while (!refuses_notes_ && !notes.empty()) {
+    std::vector<Commit> commits;
+    for (const auto& [partition, note] : notes)
+      commits.push_back({partition, note.next.target, PrintRestoreNote(note, note_bytes_max_)});
+    const absl::StatusOr<KafkaError> error =
+        co_await CommitOffsets(kRestoreNotesGroup, std::move(commits), /*keep=*/true);
+    if (absl::IsUnauthenticated(error.status())) co_return error.status();
+    if (error.ok() && *error == KafkaError::kNone) break;
+    if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge && std::exchange(note_bytes_max_, 0) > 0) continue;
+    RefuseNotes(error.ok() ? admin_.GroupRefusal(kRestoreNotesGroup, "writing notes", *error) : error.status());
+  }
+  co_return absl::OkStatus();
+}
+
+void RestoreTarget::RefuseNotes(const absl::Status& why) {
+  refuses_notes_ = true;
+  Warn(absl::StrCat("this restore cannot be resumed if it is interrupted: ", why.message(),
+                    "; allow this client to READ the topics and group ", kRestoreNotesGroup));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,66 @@
+// The cluster that a restore writes to: its metadata, its admin, and the notes of restores.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "fetcher/client/partition_reader.h"
+#include "mirror/mirror_clusters.h"
+#include "mirror/restore/restore_note.h"
+
+namespace slipstream {
+
+inline constexpr char kRestoreNotesGroup[] = "slipstream-mirror-restores";
+
+// Used by one coroutine at a time.
+class RestoreTarget {
+ public:
+  using Step = std::function<asio::awaitable<absl::Status>()>;
+  using Notes = std::map<TopicPartition, RestoreNote>;  // by the target's names
+  struct Commit {
+    TopicPartition partition;
+    Offset offset;
+    std::string metadata;
+  };
+
+  RestoreTarget(asio::io_context& io, const MirroredCluster& cluster, MirrorNotices notice);
+
+  // Finds the cluster, and reads the notes about its present topics. With `only_looks` it asks for them only if their
+  // group is listed: the first question for a coordinator creates __consumer_offsets.
+  asio::awaitable<absl::Status> Open(bool only_looks);
+  void Close();
+  asio::awaitable<absl::Status> Refresh();
+  // Runs `step` until its result is not retriable, with fresh metadata. Tells the user if that takes 5 seconds.
+  asio::awaitable<absl::Status> Persist(const Step& step);
+  // Commits these offsets of a group, and waits for its coordinator. Returns the first error code that stays.
+  asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits, bool keep);
+
+  const Notes& notes() const { return notes_; }  // as Open has read them
+  // A refusal is no error: the user hears once that this run cannot be resumed.
+  asio::awaitable<absl::Status> StoreNotes(Notes notes);
+  bool refuses_notes() const { return refuses_notes_; }
+
+  const ClusterMetadata& metadata() const { return cluster_.metadata(); }
+  Admin& admin() { return admin_; }
+  PartitionReader& reader() { return reader_; }
+  const MirrorNotices& notice() const { return notice_; }
+  void Warn(std::string text) const { notice_({.severity = NoticeSeverity::kWarning, .text = std::move(text)}); }
+
+ private:
+  asio::awaitable<absl::Status> ReadNotes(bool only_if_listed);
+  void RefuseNotes(const absl::Status& why);
+
+  const MirrorNotices notice_;
+  LoginWatch login_;
+  ClusterClient cluster_;
+  Admin admin_;
+  PartitionReader reader_;
+  InterruptibleSleep pause_;
+  Notes notes_;
+  size_t note_bytes_max_ = 4096;  // the brokers' default for offset.metadata.max.bytes; 0 if they take less
+  bool refuses_notes_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,107 @@
+#include "mirror/restore/restored_groups.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "log/status.h"
+#include "mirror/groups/group_refusal.h"
+#include "session/wire/messages/describe_groups.h"
+
+namespace slipstream {
+namespace {
+
+struct GroupCommits {
+  std::vector<RestoreTarget::Commit> commits;
+  std::vector<RestoredPartition*> partitions;
+};
+
+std::map<std::string, GroupCommits> CommitsByGroup(RestoredPartitions& partitions) {
+  std::map<std::string, GroupCommits> groups;
+  for (auto& [name, partition] : partitions) {
+    const RestoreNote& note = partition.note;
+    if (note.step != RestoreStep::kConfigured) continue;
+    for (const RestoredCommit& commit : partition.commits) {
+      if (!commit.is_chosen || !note.LacksGroup(commit.group)) continue;
+      const Offset place = partition.PlaceOf(commit.offset);
+      // Some consumers keep distances from the offset in the metadata, so these must be the same at the target.
+      const bool keeps_distances = note.next.target - place == note.next.source - commit.offset;
+      groups[commit.group].commits.push_back({partition.copy.target, place, keeps_distances ? commit.metadata : ""});
+      groups[commit.group].partitions.push_back(&partition);
+    }
+  }
+  return groups;
+}
+
+void NoteGroupAsSet(const std::string& group, RestoredPartition& partition) {
+  std::optional<std::set<uint32_t>>& unset = partition.note.unset_groups;
+  if (!unset) {
+    unset.emplace();
+    for (const RestoredCommit& commit : partition.commits) unset->insert(HashOfWords(commit.group));
+  }
+  unset->erase(HashOfWords(group));
+  partition.is_note_stored = false;
+}
+
+// For brokers before Kafka 2.6, whose list of groups has no states.
+asio::awaitable<absl::StatusOr<bool>> HasMembers(Admin& admin, std::string group) {
+  DescribeGroupsRequest request;
+  request.groups.push_back(group);
+  DescribeGroupsResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(admin.CoordinatorOf(group), request, response));
+  co_return !response.groups.empty() && !response.groups.front().members.empty();
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(RestoreTarget& target,
+                                                                             std::set<std::string> groups) {
+  std::set<std::string> with_members;
+  const Admin::GroupFilter lacks_state = [&](const ListedGroup& group) -> absl::StatusOr<bool> {
+    if (!groups.contains(group.group_id)) return false;
+    const std::string& state = group.group_state;
+    if (!state.empty() && state != "Empty" && state != "Dead") with_members.insert(group.group_id);
+    return state.empty();
+  };
+  const RestoreTarget::Step find = [&]() -> asio::awaitable<absl::Status> {
+    const std::vector<BrokerId> brokers = target.admin().LiveBrokers();
+    for (const BrokerId broker : brokers) {
+      SLIP_CO_ASSIGN_OR_RETURN(const auto unknown, co_await target.admin().ListGroups(broker, lacks_state));
+      for (const std::string& group : unknown) {
+        SLIP_CO_ASSIGN_OR_RETURN(const bool has_members, co_await HasMembers(target.admin(), group));
+        if (has_members) with_members.insert(group);
+      }
+    }
+    co_return absl::OkStatus();
+  };
+  if (!groups.empty()) SLIP_CO_RETURN_IF_ERROR(co_await target.Persist(find));
+  co_return with_members;
+}
+
+asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& target, RestoredPartitions& partitions) {
+  RestoredGroups result;
+  std::map<std::string, GroupCommits> groups = CommitsByGroup(partitions);
+  for (auto& [group, of_group] : groups) {
+    absl::StatusOr<KafkaError> error = co_await target.CommitOffsets(group, of_group.commits, /*keep=*/false);
+    if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge) {
+      for (RestoreTarget::Commit& commit : of_group.commits) commit.metadata.clear();
+      error = co_await target.CommitOffsets(group, of_group.commits, /*keep=*/false);
+    }
+    if (error.ok() && *error == KafkaError::kNone) {
+      ++result.set;
+      for (RestoredPartition* const partition : of_group.partitions) NoteGroupAsSet(group, *partition);
+      continue;
+    }
+    ++result.refused;
+    const std::string why = !error.ok()                ? std::string(error.status().message())
+                            : IsForMembersOnly(*error) ? "it has members now; stop them, and run this again"
+                                                       : absl::StrCat("the target responds ", KafkaErrorName(*error));
+    target.notice()({.severity = NoticeSeverity::kError,
+                     .text = absl::StrCat("the offsets of group ", group, " are not restored: ", why)});
+  }
+  co_return result;
+}
+
+}  // namespace slipstream

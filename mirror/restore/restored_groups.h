@@ -1,0 +1,25 @@
+// Gives consumer groups their offsets in the restored partitions.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <set>
+#include <string>
+
+#include "mirror/restore/restore_target.h"
+#include "mirror/restore/restored_partition.h"
+
+namespace slipstream {
+
+// Returns those of the groups that have members at the target.
+asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(RestoreTarget& target,
+                                                                             std::set<std::string> groups);
+
+struct RestoredGroups {
+  size_t set = 0, refused = 0;
+};
+// Commits the chosen offsets that the notes call unset, in partitions whose topics are configured. Updates the notes,
+// and reports each group that the target refuses.
+asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& target, RestoredPartitions& partitions);
+
+}  // namespace slipstream

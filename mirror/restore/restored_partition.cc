@@ -1,0 +1,44 @@
+#include "mirror/restore/restored_partition.h"
+
+#include <algorithm>
+
+namespace slipstream {
+
+void RestoredPartition::Rewind(const OffsetPair& to) {
+  note.next = to;
+  if (!note.places) note.places.emplace();
+  note.places->erase(note.places->lower_bound(to.source), note.places->end());
+  unplaced_.clear();
+  for (const RestoredCommit& commit : commits)
+    if (commit.offset >= to.source) unplaced_.insert(commit.offset);
+}
+
+void RestoredPartition::Pass(const OffsetRun& run) {
+  Place(run.source + run.count, {run.source, run.target});
+  note.next = {run.source + run.count, run.target + run.count};
+  is_note_stored = false;
+}
+
+void RestoredPartition::Finish(Offset source_end) {
+  Place(source_end, {source_end, note.next.target});
+  note.next.source = source_end;
+  note.step = std::max(note.step, RestoreStep::kWritten);
+  is_note_stored = false;
+}
+
+// Places the groups below an offset. No record lies between them and `next`, or no hole.
+void RestoredPartition::Place(Offset below, const OffsetPair& next) {
+  while (!unplaced_.empty() && *unplaced_.begin() < below) {
+    const Offset committed = unplaced_.extract(unplaced_.begin()).value();
+    const Offset place = next.target + std::max<int64_t>(committed - next.source, 0);
+    if (place != PlaceWithoutHoles(committed)) note.places->emplace(committed, place);
+  }
+}
+
+Offset RestoredPartition::PlaceOf(Offset committed) const {
+  if (committed >= note.next.source) return note.next.target;
+  const auto noted = note.places->find(committed);
+  return noted != note.places->end() ? noted->second : PlaceWithoutHoles(committed);
+}
+
+}  // namespace slipstream

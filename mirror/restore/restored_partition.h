@@ -1,0 +1,45 @@
+// A partition that a restore writes into a cluster.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "mirror/mirrored_partition.h"
+#include "mirror/restore/restore_note.h"
+#include "mirror/restore/restore_order.h"
+
+namespace slipstream {
+
+struct RestoredPartition {
+  RestoredPartition(const TopicPartition& from, const TopicPartition& to, Offset source_start)
+      : copy(from, to), start(source_start) {}
+
+  MirroredPartition copy;
+  const Offset start;  // at the source
+  std::vector<RestoredCommit> commits;
+  RestoreNote note;  // its producer id is -1 until the partition is begun
+  bool is_note_stored = true;
+  bool is_compacted = false;  // at the target, which then refuses records without a key
+
+  // Moves the note back to this place. REQUIRES: it is the start, or the note has the places of the groups below it.
+  void Rewind(const OffsetPair& to);
+  // Moves the note after these records. The groups that read one of them next get their places.
+  void Pass(const OffsetRun& run);
+  // Notes that all records are passed.
+  void Finish(Offset source_end);
+  // Returns where a group at this offset of the source continues. REQUIRES: the note has all places.
+  Offset PlaceOf(Offset committed) const;
+
+ private:
+  Offset PlaceWithoutHoles(Offset committed) const { return note.first + (std::max(committed, start) - start); }
+
+  void Place(Offset below, const OffsetPair& next);
+
+  std::set<Offset> unplaced_;
+};
+
+using RestoredPartitions = std::map<TopicPartition, RestoredPartition>;  // by the source's names
+
+}  // namespace slipstream

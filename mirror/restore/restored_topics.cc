@@ -1,0 +1,186 @@
+#include "mirror/restore/restored_topics.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "session/admin/topic_facts.h"
+
+namespace slipstream {
+namespace {
+
+constexpr int kCreationTries = 4;
+constexpr int kLooksAtNewSettings = 10;  // brokers learn of a change a few milliseconds after the controller
+
+std::string WordsOf(KafkaError error, const std::optional<std::string>& why) {
+  return absl::StrCat(KafkaErrorName(error), why.value_or("").empty() ? "" : ": ", why.value_or(""));
+}
+
+// Hosted clusters refuse settings, and all but one number of replicas. So each further try asks for less.
+CreatableTopic CreationOf(const RestoredTopic& topic, size_t brokers, int refusals) {
+  CreatableTopic creation;
+  creation.name = topic.target;
+  creation.num_partitions = topic.partitions;
+  creation.replication_factor =
+      refusals < 2 && std::cmp_less_equal(topic.replicas, brokers) ? topic.replicas : int16_t{-1};
+  for (const auto& [name, value] : SettingsToCreateWith(topic))
+    if (refusals == 0 || (refusals < 3 && name == kCleanupPolicy)) creation.configs.push_back({name, value});
+  return creation;
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> RestoredTopics::Prepare(Topics topics) {
+  const RestoreTarget::Step create = [&] { return Create(topics); };
+  const RestoreTarget::Step add_partitions = [&] { return AddPartitions(topics); };
+  const RestoreTarget::Step describe = [&] { return Describe(topics); };
+  for (const RestoreTarget::Step* const step : std::array{&create, &add_partitions, &describe})
+    SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(*step));
+  const auto plan = [&] {
+    Admin::SettingChanges changes;
+    for (const RestoredTopic* const topic : topics)
+      if (auto some = ChangesBeforeRecords(*topic, settings_[topic->target], replicas_[topic->target]); !some.empty())
+        changes[topic->target] = std::move(some);
+    return changes;
+  };
+  for (const RestoredTopic* const topic : topics)
+    if (replicas_[topic->target] < topic->replicas)
+      target_.Warn(absl::StrCat("topic ", topic->target, " has a replication factor of ", replicas_[topic->target],
+                                " at the target, and had ", topic->replicas));
+  SLIP_CO_RETURN_IF_ERROR(co_await Change(plan()));
+  int looks = 0;
+  const RestoreTarget::Step await_settings = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_RETURN_IF_ERROR(co_await Describe(topics));
+    size_t missing = 0;
+    for (const auto& [topic, changes] : plan()) missing += changes.size();
+    if (missing <= refused_changes_ || ++looks >= kLooksAtNewSettings) co_return absl::OkStatus();
+    co_return absl::UnavailableError("the target does not show the new settings yet");
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(await_settings));
+  refused_changes_ = 0;  // those were needed only for a while
+  co_return settings_;
+}
+
+asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
+  std::vector<CreatableTopic> missing;
+  for (const RestoredTopic* const topic : topics)
+    if (!target_.metadata().topics.contains(topic->target))
+      missing.push_back(CreationOf(*topic, target_.metadata().brokers.size(), refused_creations_[topic->target]));
+  if (missing.empty()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.admin().CreateTopics(std::move(missing)));
+  for (const CreatableTopicResult& result : results) {
+    const KafkaError error = result.error_code;
+    if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists || IsRetriable(error)) continue;
+    if (++refused_creations_[result.name] == kCreationTries)
+      co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to create topic ", result.name, ": ",
+                                                           WordsOf(error, result.error_message),
+                                                           "; create it there yourself, and run this again"));
+  }
+  co_return absl::UnavailableError("the target does not show the new topics yet");
+}
+
+asio::awaitable<absl::Status> RestoredTopics::AddPartitions(const Topics& topics) {
+  std::vector<CreatePartitionsTopic> grown;
+  for (const RestoredTopic* const topic : topics) {
+    const auto there = target_.metadata().topics.find(topic->target);
+    if (there == target_.metadata().topics.end() || there->second.partitions.empty())
+      co_return absl::UnavailableError(absl::StrCat("the target does not show topic ", topic->target, " yet"));
+    if (std::ssize(there->second.partitions) < topic->partitions)
+      grown.push_back({.name = topic->target, .count = topic->partitions});
+  }
+  if (grown.empty()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.admin().CreatePartitions(std::move(grown)));
+  for (const CreatePartitionsTopicResult& result : results) {
+    const KafkaError error = result.error_code;  // INVALID_PARTITIONS: an earlier try has added them
+    if (error != KafkaError::kNone && error != KafkaError::kInvalidPartitions && !IsRetriable(error))
+      co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to add partitions to topic ",
+                                                           result.name, ": ", WordsOf(error, result.error_message)));
+  }
+  co_return absl::UnavailableError("the target does not show the new partitions yet");
+}
+
+asio::awaitable<absl::Status> RestoredTopics::Describe(const Topics& topics) {
+  if (topics.empty()) co_return absl::OkStatus();
+  std::vector<std::string> names;
+  for (const RestoredTopic* const topic : topics) names.push_back(topic->target);
+  SLIP_CO_ASSIGN_OR_RETURN(replicas_, co_await ReadReplicaCounts(target_.admin()));
+  for (const std::string& name : names)
+    if (!replicas_.contains(name)) co_return absl::UnavailableError(absl::StrCat("the target lacks topic ", name));
+  const auto described = co_await target_.admin().DescribeSettings(std::move(names));
+  if (absl::IsUnimplemented(described.status())) co_return absl::OkStatus();
+  if (!described.ok()) co_return described.status();
+  for (const DescribeConfigsResult& topic : *described) {
+    if (IsRetriable(topic.error_code))
+      co_return absl::UnavailableError(
+          absl::StrCat("the target does not describe topic ", topic.resource_name, " yet"));
+    settings_[topic.resource_name] = ReadSettings(topic);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> RestoredTopics::Configure(Topics topics) {
+  const RestoreTarget::Step describe = [&] { return Describe(topics); };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(describe));
+  Admin::SettingChanges changes;
+  for (const RestoredTopic* const topic : topics)
+    changes[topic->target] = ChangesAfterRecords(*topic, settings_[topic->target], replicas_[topic->target]);
+  co_return co_await Change(std::move(changes));
+}
+
+asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> RestoredTopics::TryChanges(
+    const Admin::SettingChanges& changes) {
+  std::map<std::string, std::string> refusals;
+  const RestoreTarget::Step change = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.admin().ChangeSettings(changes));
+    for (const AlterConfigsResourceResponse& result : results) {
+      const std::string words = WordsOf(result.error_code, result.error_message);
+      if (IsRetriable(result.error_code)) co_return absl::UnavailableError(absl::StrCat("the target responds ", words));
+      if (result.error_code != KafkaError::kNone) refusals[result.resource_name] = words;
+    }
+    co_return absl::OkStatus();
+  };
+  const absl::Status changed = co_await target_.Persist(change);
+  if (!changed.ok() && !absl::IsUnimplemented(changed)) co_return changed;
+  if (!changed.ok())
+    for (const auto& [topic, settings] : changes) refusals[topic] = std::string(changed.message());
+  co_return refusals;
+}
+
+asio::awaitable<absl::Status> RestoredTopics::Change(Admin::SettingChanges changes) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await TryChanges(changes));
+  std::erase_if(changes, [&](const auto& topic) { return !refused.contains(topic.first) || topic.second.empty(); });
+  while (!changes.empty()) {
+    Admin::SettingChanges singles;
+    for (auto& [topic, settings] : changes) {
+      singles[topic].push_back(std::move(settings.back()));
+      settings.pop_back();
+    }
+    std::erase_if(changes, [](const auto& topic) { return topic.second.empty(); });
+    SLIP_CO_ASSIGN_OR_RETURN(const auto refused_singles, co_await TryChanges(singles));
+    for (const auto& [topic, words] : refused_singles) {
+      const IncrementalAlterableConfig& change = singles.at(topic).front();
+      ++refused_changes_;
+      target_.Warn(absl::StrCat("topic ", topic, " goes without ", change.name, "=", change.value.value_or("(default)"),
+                                ", because the target responds ", words));
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> RestoredTopics::CreateAcls(Topics topics) {
+  std::vector<AclCreation> acls;
+  for (const RestoredTopic* const topic : topics) acls.insert(acls.end(), topic->acls.begin(), topic->acls.end());
+  if (acls.empty()) co_return absl::OkStatus();
+  const RestoreTarget::Step create = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<absl::Status> results, co_await target_.admin().CreateAcls(acls));
+    absl::Status first;
+    for (const absl::Status& result : results) first.Update(result);
+    co_return first;
+  };
+  co_return Annotate(co_await target_.Persist(create), "the ACLs are not restored");
+}
+
+}  // namespace slipstream

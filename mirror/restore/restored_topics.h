@@ -1,0 +1,44 @@
+// Creates the topics of a restore at the target, and changes their settings.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "mirror/restore/restore_settings.h"
+#include "mirror/restore/restore_target.h"
+
+namespace slipstream {
+
+// Used by one coroutine at a time. Each call waits for a target that does not respond.
+class RestoredTopics {
+ public:
+  using Topics = std::vector<const RestoredTopic*>;
+
+  explicit RestoredTopics(RestoreTarget& target) : target_(target) {}
+
+  // Creates the topics or their missing partitions, and gives them the settings to take their records. Returns the
+  // settings that they then have, by the target's names.
+  asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> Prepare(Topics topics);
+  asio::awaitable<absl::Status> Configure(Topics topics);  // once they have their records
+  // Warns of each change that the target refuses, and makes the others.
+  asio::awaitable<absl::Status> Change(Admin::SettingChanges changes);
+  asio::awaitable<absl::Status> CreateAcls(Topics topics);
+
+  size_t refused_changes() const { return refused_changes_; }
+
+ private:
+  asio::awaitable<absl::Status> Create(const Topics& topics);
+  asio::awaitable<absl::Status> AddPartitions(const Topics& topics);
+  asio::awaitable<absl::Status> Describe(const Topics& topics);  // into settings_ and replicas_
+  // Returns the target's words for each topic whose changes it refuses.
+  asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> TryChanges(const Admin::SettingChanges& changes);
+
+  RestoreTarget& target_;
+  std::map<std::string, DescribedSettings> settings_;
+  std::map<std::string, int16_t> replicas_;
+  std::map<std::string, int> refused_creations_;
+  size_t refused_changes_ = 0;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,63 @@
+// What every restore does around its writing: it chooses the moment and the partitions, prints the plan, warns of what
+// the backup lacks, and prints its progress. Errors carry their exit codes.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "backup/restore.h"
+#include "tool/backup/opened_backup.h"
+#include "tool/backup/restore_command.h"
+#include "tool/output/copy_figures.h"
+#include "tool/output/eta.h"
+
+namespace slipstream {
+
+// Returns the patterns of a flag that may be repeated. Without any they match all names.
+absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vector<std::string>& texts);
+
+// Names each range that is lost, once. Any thread.
+class LostRanges {
+ public:
+  void Report(const PlannedRange& range, const absl::Status& why);
+  size_t count() const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::set<const PlannedRange*> reported_;
+};
+
+struct PlannedRestore {
+  RestorePlan plan;
+  RestoreCosts costs;
+  std::shared_ptr<LostRanges> lost = std::make_shared<LostRanges>();  // that a reader has passed
+
+  // `noted`: the moment that an earlier run with the same --at has chosen; nullptr: there is none.
+  static absl::StatusOr<PlannedRestore> Make(const OpenedBackup& backup, const RestoreFlags& flags,
+                                             const MomentSummary* noted);
+  size_t partitions() const;  // without Kafka's internal topics
+};
+
+// Prints a line each second, unless the format is JSON.
+class RestoreProgress {
+ public:
+  RestoreProgress(const RestoreFlags& flags, uint64_t bytes) : is_json_(flags.backup.format == "json"), bytes_(bytes) {}
+
+  bool is_due() const { return !is_json_ && rates_.seconds() >= printed_seconds_ + 1; }
+  void Print(uint64_t bytes);  // of this run
+  double seconds() const { return rates_.seconds(); }
+
+ private:
+  const bool is_json_;
+  const uint64_t bytes_;
+  CopyRates rates_;
+  EtaEstimator eta_;
+  int printed_seconds_ = 0;
+};
+
+}  // namespace slipstream

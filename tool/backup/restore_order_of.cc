@@ -1,0 +1,96 @@
+#include "tool/backup/restore_order_of.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <set>
+
+#include "log/status.h"
+#include "mirror/position/position_store.h"
+#include "settings/printable.h"
+#include "tool/backup/planned_restore.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+absl::Status WrongRestoreFlag(const std::string& text) {
+  return WithExitCode(absl::InvalidArgumentError(text), ExitCode::kUsage);
+}
+
+std::vector<AclCreation> AclsOfRestored(const DescribedTopic& topic, const std::string& name) {
+  std::vector<AclCreation> acls;
+  for (const TopicAcl& acl : topic.acls.value_or(std::vector<TopicAcl>()))
+    acls.push_back({.resource_type = AclResourceType::kTopic,
+                    .resource_name = name,
+                    .principal = acl.principal,
+                    .host = acl.host,
+                    .operation = static_cast<AclOperation>(acl.operation),
+                    .permission_type = static_cast<AclPermission>(acl.permission)});
+  return acls;
+}
+
+}  // namespace
+
+absl::StatusOr<RestoredNames> RestoredNames::Parse(const RestoreFlags& flags) {
+  RestoredNames names{.prefix = flags.topic_prefix, .renamed = {}};
+  for (const std::string& text : flags.renames) {
+    const size_t equals = text.find('=');
+    if (equals == std::string::npos || equals == 0)
+      return WrongRestoreFlag(absl::StrCat("--rename '", Printable(text), "' is not OLD=NEW"));
+    if (!names.renamed.emplace(text.substr(0, equals), text.substr(equals + 1)).second)
+      return WrongRestoreFlag(absl::StrCat("--rename names topic ", Printable(text.substr(0, equals)), " twice"));
+  }
+  return names;
+}
+
+absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flags, const RestoredNames& names,
+                               RestoreOrder& order) {
+  for (const auto& [from, to] : names.renamed)
+    if (!plan.source.topics.contains(from))
+      return WrongRestoreFlag(absl::StrCat("--rename: topic ", Printable(from), " is not among the restored ones"));
+  std::set<std::string> taken;
+  bool lacks_acls = false;
+  for (const auto& [name, described] : plan.source.topics) {
+    RestoredTopic& topic = order.topics[name];
+    topic.target = names.Of(name);
+    if (const absl::Status valid = ValidateTopicName(topic.target); !valid.ok())
+      return WrongRestoreFlag(absl::StrCat("the new name of topic ", name, ": ", valid.message()));
+    if (IsInternalTopic(topic.target) || !taken.insert(topic.target).second)
+      return WrongRestoreFlag(absl::StrCat("topic ", name, " cannot be named ", topic.target, ": another topic is"));
+    topic.partitions = described.partitions;
+    topic.replicas = described.replicas;
+    for (const auto& [setting, value] : SettingsToBeginWith(described)) topic.settings[setting] = value;
+    if (flags.acls) topic.acls = AclsOfRestored(described, topic.target);
+    lacks_acls |= flags.acls && !described.acls;
+  }
+  if (lacks_acls)
+    PrintTrouble("this moment has no ACLs: the source had no authorizer, or the backup may not DESCRIBE the cluster");
+  for (const PlannedRange& range : plan.ranges)
+    if (const auto topic = order.topics.find(range.partition->topic); topic != order.topics.end())
+      topic->second.batch_bytes_max = std::max(topic->second.batch_bytes_max, range.size);
+  return absl::OkStatus();
+}
+
+absl::Status AddRestoredCommits(const OffsetsByGroup& groups, const RestoreFlags& flags, RestoreOrder& order) {
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns wanted, ParsePatternFlag("--group", flags.groups));
+  bool has_chosen = false;
+  for (const auto& [group, offsets] : groups) {
+    if (absl::StartsWith(group, kMirrorGroups)) continue;  // their notes are about the old offsets
+    SLIP_ASSIGN_OR_RETURN(const bool matches, wanted.Matches(group));
+    for (const auto& [partition, committed] : offsets) {
+      const auto topic = order.topics.find(partition.topic);
+      if (topic == order.topics.end()) continue;
+      const bool keeps_name = topic->second.target == partition.topic;
+      const bool is_chosen = matches && !flags.no_groups && (keeps_name || !flags.groups.empty());
+      order.commits[partition].push_back({group, committed.offset, committed.metadata, is_chosen});
+      has_chosen |= is_chosen;
+    }
+  }
+  if (!flags.groups.empty() && !has_chosen)
+    PrintTrouble("no group that matches --group had offsets in these partitions");
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,118 @@
+#include "tool/backup/restore_retention.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "mirror/restore/restored_topics.h"
+#include "tool/output/counted.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+struct RetainedTopic {
+  std::vector<TopicPartition> partitions;
+  TopicSettings retention;
+  bool deletes = true;  // false: it is only compacted, so its retention has no effect
+};
+
+absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const RestoreTarget::Notes& notes,
+                                                                        const OpenedBackup& backup) {
+  std::map<std::string, Moment> moments;  // by the names of their points
+  std::map<std::string, RetainedTopic> topics;
+  for (const auto& [partition, note] : notes) {
+    if (note.step != RestoreStep::kConfigured)
+      return absl::FailedPreconditionError(absl::StrCat("the restore of topic ", partition.topic,
+                                                        " is not complete; run it again without --apply-retention"));
+    if (!moments.contains(note.point)) {
+      SLIP_ASSIGN_OR_RETURN(moments[note.point], ReadMoment(backup.catalog, *backup.FindPoint(note.point)));
+    }
+    const DescribedTopic& described = moments.at(note.point).source.topics[note.source_topic];
+    RetainedTopic& topic = topics[partition.topic];
+    topic.partitions.push_back(partition);
+    topic.retention = RetentionOf(described);
+    if (described.settings && described.settings->contains(kCleanupPolicy))
+      topic.deletes = absl::StrContains(described.settings->at(kCleanupPolicy), "delete");
+  }
+  if (!topics.empty()) return topics;
+  return absl::NotFoundError(
+      "the target has no note that such a topic was restored from a moment that this backup still has; give --topic, "
+      "--topic-prefix and --rename as for the restore");
+}
+
+// Returns how many offsets lie before the first record that retention.ms keeps.
+asio::awaitable<absl::StatusOr<int64_t>> CountExpired(RestoreTarget& target, const RetainedTopic& topic) {
+  int64_t ms = -1, expired = 0;
+  const auto limit = topic.retention.find("retention.ms");
+  if (!topic.deletes || limit == topic.retention.end() || !absl::SimpleAtoi(limit->second, &ms) || ms < 0) co_return 0;
+  const Timestamp oldest{std::max<int64_t>(0, absl::ToUnixMillis(absl::Now()) - ms)};
+  const RestoreTarget::Step count = [&]() -> asio::awaitable<absl::Status> {
+    std::vector<OffsetQuery> queries;
+    for (const TopicPartition& partition : topic.partitions) queries.push_back({partition, LeaderEpoch{-1}});
+    const PartitionReader::Answers kept = co_await target.reader().ListOffsets(std::move(queries), oldest);
+    const PartitionReader::Offsets starts = co_await target.reader().StartsOf(topic.partitions);
+    const PartitionReader::Offsets ends = co_await target.reader().EndsOf(topic.partitions);
+    expired = 0;
+    for (const TopicPartition& partition : topic.partitions) {
+      SLIP_CO_ASSIGN_OR_RETURN(const OffsetAnswer first_kept, kept.at(partition));
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, starts.at(partition));
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset end, ends.at(partition));
+      expired += std::max<int64_t>(0, (first_kept.offset < Offset{0} ? end : first_kept.offset) - start);
+    }
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target.Persist(count));
+  co_return expired;
+}
+
+void PrintRetention(const std::string& name, const RetainedTopic& topic, int64_t expired, bool json) {
+  if (!topic.retention.contains("retention.ms"))
+    PrintTrouble(absl::StrCat(
+        name, " keeps records of any age, because the source's retention.ms is not known; set it yourself"));
+  if (json)
+    return PrintJsonLine(
+        {{"type", "retention"}, {"topic", name}, {"settings", topic.retention}, {"expired_records", expired}});
+  if (topic.retention.empty()) return;
+  const auto bytes = topic.retention.find("retention.bytes");
+  const bool limits_bytes = topic.deletes && bytes != topic.retention.end() && bytes->second != "-1";
+  PrintTo(stdout, "{}: {}; the target may delete {}{}\n", name,
+          absl::StrJoin(topic.retention, ", ", absl::PairFormatter("=")),
+          Counted(static_cast<uint64_t>(expired), "record", "records"),
+          limits_bytes ? ", and more for their size" : "");
+}
+
+}  // namespace
+
+asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target, const RestoreTarget::Notes& notes,
+                                                     const OpenedBackup& backup, const RestoreFlags& flags) {
+  const auto topics = FindRetainedTopics(notes, backup);
+  if (!topics.ok()) co_return WithBackupExitCode(topics.status(), ExitCode::kCannotStart);
+  Admin::SettingChanges changes;
+  for (const auto& [name, topic] : *topics) {
+    SLIP_CO_ASSIGN_OR_RETURN(const int64_t expired, co_await CountExpired(target, topic));
+    PrintRetention(name, topic, expired, flags.backup.format == "json");
+    for (const auto& [setting, value] : topic.retention)
+      changes[name].push_back({setting, ConfigOperation::kSet, value});
+  }
+  std::fflush(stdout);
+  if (flags.dry_run) co_return absl::OkStatus();
+  RestoredTopics at_target(target);
+  SLIP_CO_RETURN_IF_ERROR(co_await at_target.Change(std::move(changes)));
+  if (at_target.refused_changes() > 0)
+    co_return absl::FailedPreconditionError(absl::StrCat("the target refuses ",
+                                                         Counted(at_target.refused_changes(), "setting", "settings"),
+                                                         "; the others are applied"));
+  if (flags.backup.format != "json") PrintTo(stdout, "applied to {}\n", Counted(topics->size(), "topic", "topics"));
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream

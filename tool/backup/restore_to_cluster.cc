@@ -1,0 +1,185 @@
+#include "tool/backup/restore_to_cluster.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <map>
+#include <utility>
+
+#include "backup/read/coordinator_state.h"
+#include "backup/restore_point_source.h"
+#include "log/status.h"
+#include "mirror/cluster_restore.h"
+#include "settings/follow_settings.h"
+#include "tool/backup/moment_time.h"
+#include "tool/backup/planned_restore.h"
+#include "tool/backup/restore_order_of.h"
+#include "tool/backup/restore_retention.h"
+#include "tool/end_on_signal.h"
+#include "tool/output/counted.h"
+#include "tool/output/cpu_seconds.h"
+#include "tool/output/json_line.h"
+#include "tool/output/log_lines.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
+  const WipeFreedMemory wipe;
+  MirrorConfig config;
+  absl::StatusOr<std::vector<Endpoint>> brokers = ParseEndpoints(flags.target);
+  if (!brokers.ok()) return Annotate(brokers.status(), "--target");
+  config.target.bootstrap = *std::move(brokers);
+  std::string notice;
+  SLIP_ASSIGN_OR_RETURN(config.target.client, ReadClientConfig(flags.target_config, notice, &config.produce_bytes));
+  if (!notice.empty()) PrintTrouble(notice);
+  return config;
+}
+
+void PrintRestoreNotice(const FollowNotice& notice) {
+  PrintLogLine({.text = notice.text,
+                .level = notice.severity == NoticeSeverity::kError     ? LogLevel::kError
+                         : notice.severity == NoticeSeverity::kWarning ? LogLevel::kWarning
+                                                                       : LogLevel::kInfo,
+                .partitions = notice.partitions});
+}
+
+// One run of `restore --target`.
+class ClusterRestoreRun {
+ public:
+  // `flags` and `backup` outlive this.
+  ClusterRestoreRun(const RestoreFlags& flags, MirrorConfig config, RestoredNames names, const OpenedBackup& backup)
+      : flags_(flags),
+        config_(std::move(config)),
+        names_(std::move(names)),
+        backup_(backup),
+        target_(io_, config_.target, PrintRestoreNotice) {}
+
+  absl::Status Run() { return RunMain(io_, OpenAndRestore()); }
+
+ private:
+  asio::awaitable<absl::Status> OpenAndRestore() {
+    absl::Status result = CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run));
+    const absl::StatusOr<RestoreTarget::Notes> notes = ChosenNotes();
+    result.Update(notes.status());
+    if (result.ok() && flags_.applies_retention)
+      result = co_await ApplyRestoredRetention(target_, *notes, backup_, flags_);
+    else if (result.ok())
+      result = co_await RestoreTopics(NotedMoment(*notes));
+    target_.Close();
+    co_return result;
+  }
+
+  // Returns the notes that earlier runs with this backup, these topics and these names have left.
+  absl::StatusOr<RestoreTarget::Notes> ChosenNotes() const {
+    SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
+    std::map<std::string, bool> is_in_backup;  // by point
+    RestoreTarget::Notes chosen;
+    for (const auto& [partition, note] : target_.notes()) {
+      SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(note.source_topic));
+      if (!matches || names_.Of(note.source_topic) != partition.topic) continue;
+      if (!is_in_backup.contains(note.point)) is_in_backup[note.point] = backup_.FindPoint(note.point) != nullptr;
+      if (is_in_backup.at(note.point)) chosen.emplace(partition, note);
+    }
+    return chosen;
+  }
+
+  // "2h ago" and the newest moment are others by the next run.
+  const MomentSummary* NotedMoment(const RestoreTarget::Notes& notes) const {
+    for (const auto& [partition, note] : notes)
+      if (flags_.at.empty() || note.words == HashOfWords(flags_.at)) return backup_.FindPoint(note.point);
+    return nullptr;
+  }
+
+  absl::Status AddGroups(const RestorePlan& plan, TransactionLedger& ledger, RestoreOrder& order) const {
+    SLIP_ASSIGN_OR_RETURN(ledger, ReadLedger(*backup_.store, plan));
+    SLIP_ASSIGN_OR_RETURN(OffsetsByGroup all, ReadGroups(*backup_.store, plan, ledger));
+    SLIP_ASSIGN_OR_RETURN(const OffsetsByGroup groups,
+                          ChooseGroups(std::move(all), plan, *TopicPatterns::Parse({".*"})));
+    return AddRestoredCommits(groups, flags_, order);
+  }
+
+  asio::awaitable<absl::Status> RestoreTopics(const MomentSummary* noted) {
+    SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned, PlannedRestore::Make(backup_, flags_, noted));
+    RestoreOrder order{.point = backup_.NameOfPoint(planned.plan.summary), .words = HashOfWords(flags_.at)};
+    SLIP_CO_RETURN_IF_ERROR(AddRestoredTopics(planned.plan, flags_, names_, order));
+    TransactionLedger ledger;
+    SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddGroups(planned.plan, ledger, order), ExitCode::kCannotStart));
+    RestorePointSource source(io_, *backup_.store, planned.plan, ledger);
+    ClusterRestore restore(io_, config_, target_, order, source);
+    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
+    if (flags_.dry_run) co_return absl::OkStatus();
+
+    RestoreProgress progress(flags_, planned.costs.disk_bytes);
+    const std::function<void()> on_progress = [&] {
+      if (progress.is_due()) progress.Print(restore.Totals().bytes);
+    };
+    SLIP_CO_RETURN_IF_ERROR(co_await restore.Run(on_progress));
+    const ClusterRestoreTotals totals = restore.Totals();
+    PrintEnd(totals, planned, progress.seconds());
+    co_return FailureOf(totals);
+  }
+
+  static absl::Status FailureOf(const ClusterRestoreTotals& totals) {
+    if (totals.failed_partitions > 0) {
+      const bool is_damage = absl::IsDataLoss(totals.first_failure);
+      return WithBackupExitCode(
+          absl::Status(is_damage ? absl::StatusCode::kDataLoss : absl::StatusCode::kAborted,
+                       absl::StrCat(Counted(totals.failed_partitions, "partition is", "partitions are"),
+                                    " not restored; the same command resumes",
+                                    is_damage ? ", and with --accept-gaps it passes what is damaged" : "")),
+          ExitCode::kRuntime);
+    }
+    if (totals.failed_groups == 0) return absl::OkStatus();
+    return absl::AbortedError(absl::StrCat("the records are restored, but the offsets of ",
+                                           Counted(totals.failed_groups, "group", "groups"), " are not"));
+  }
+
+  void PrintEnd(const ClusterRestoreTotals& result, const PlannedRestore& planned, double seconds) const {
+    const bool is_whole = result.failed_partitions + result.failed_groups == 0;
+    const CopyTotals totals{result.bytes, result.records, planned.partitions(), seconds, CpuSeconds()};
+    if (flags_.backup.format == "json")
+      return PrintJsonLine({{"type", "end"},
+                            {"outcome", is_whole ? "restored" : "failed"},
+                            {"moment", JsonMomentTime(planned.plan.summary.time)},
+                            {"bytes", totals.bytes},
+                            {"records", totals.records},
+                            {"records_in_all", result.records_in_all},
+                            {"partitions", totals.partitions},
+                            {"failed_partitions", result.failed_partitions},
+                            {"groups", result.groups},
+                            {"failed_groups", result.failed_groups},
+                            {"lost_ranges", planned.lost->count()},
+                            {"seconds", totals.seconds},
+                            {"cpu_seconds", totals.cpu_seconds}});
+    PrintTo(stdout, "{}\n", DescribeTotals(is_whole ? "restored" : "restored in part", totals));
+    if (result.records_in_all > result.records)
+      PrintTo(stdout, "{} with those of earlier runs\n", Counted(result.records_in_all, "record", "records"));
+    PrintTo(stdout, "{}\n", Counted(result.groups, "group", "groups"));
+    if (is_whole) PrintTo(stdout, "The topics keep all records until you run this command with --apply-retention.\n");
+  }
+
+  const RestoreFlags& flags_;
+  const MirrorConfig config_;
+  const RestoredNames names_;
+  const OpenedBackup& backup_;
+  asio::io_context io_{1};
+  RestoreTarget target_;
+};
+
+}  // namespace
+
+absl::Status RestoreToCluster(const RestoreFlags& flags) {
+  absl::StatusOr<MirrorConfig> config = ReadRestoreTarget(flags);
+  if (!config.ok()) return WithExitCode(config.status(), ExitCode::kUsage);
+  SLIP_ASSIGN_OR_RETURN(RestoredNames names, RestoredNames::Parse(flags));
+  SLIP_RETURN_IF_ERROR(ParsePatternFlag("--group", flags.groups).status());
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
+  SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
+  const EndOnSignal signals([] {});  // the next run resumes, as after a kill
+  return ClusterRestoreRun(flags, *std::move(config), std::move(names), backup).Run();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,101 @@
+#include "tool/backup/restore_to_log_dir.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "log/status.h"
+#include "tool/backup/moment_time.h"
+#include "tool/backup/planned_restore.h"
+#include "tool/end_on_signal.h"
+#include "tool/output/counted.h"
+#include "tool/output/cpu_seconds.h"
+#include "tool/output/human_bytes.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+absl::Status CheckDiskSpace(const std::filesystem::path& log_dir, uint64_t bytes) {
+  std::error_code error;
+  if (std::filesystem::exists(log_dir / kUnfinishedRestore, error)) return absl::OkStatus();  // its space comes free
+  std::filesystem::path existing = std::filesystem::absolute(log_dir, error);
+  while (!error && !std::filesystem::exists(existing, error)) existing = existing.parent_path();
+  const std::filesystem::space_info space = std::filesystem::space(existing, error);
+  if (error || space.available >= bytes) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "log dir ", log_dir.native(), " has ", HumanBytes(static_cast<double>(space.available)), " free, but needs ",
+      HumanBytes(static_cast<double>(bytes)), "; choose a larger disk, or fewer topics with --topic"));
+}
+
+void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, const RestoreFlags& flags,
+                   double seconds) {
+  if (result.transactions_are_unsure)
+    PrintTrouble(
+        "the backup lacks __transaction_state, so a transaction that ended during the moment may be there in part");
+  if (!flags.groups.empty() && result.groups == 0)
+    PrintTrouble("no group that matches --group had offsets in these partitions");
+  const char* const outcome = flags.check ? "checked" : "restored";
+  const CopyTotals totals{result.bytes, result.records, restore.partitions(), seconds, CpuSeconds()};
+  if (flags.backup.format == "json") {
+    PrintJsonLine({{"type", "end"},
+                   {"outcome", outcome},
+                   {"moment", JsonMomentTime(restore.plan.summary.time)},
+                   {"bytes", totals.bytes},
+                   {"records", totals.records},
+                   {"partitions", totals.partitions},
+                   {"groups", result.groups},
+                   {"lost_ranges", restore.lost->count()},
+                   {"commit_markers", result.committed},
+                   {"abort_markers", result.aborted},
+                   {"seconds", totals.seconds},
+                   {"cpu_seconds", totals.cpu_seconds}});
+    return;
+  }
+  PrintTo(stdout, "{}\n{}", DescribeTotals(outcome, totals), Counted(result.groups, "group", "groups"));
+  if (result.committed + result.aborted > 0)
+    PrintTo(stdout, "; open transactions got {} commit and {} abort markers", result.committed, result.aborted);
+  PrintTo(stdout, "\n");
+  if (flags.check) return;
+  PrintTo(stdout,
+          "The topics keep all records until you run\n  {}\n"
+          "Next: `slipstream hand-over` for a new cluster, or `slipstream lead` to read or link the topics.\n",
+          RetentionCommandOf(flags.log_dir));
+}
+
+}  // namespace
+
+absl::Status RestoreToLogDir(const RestoreFlags& flags) {
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns groups, ParsePatternFlag("--group", flags.groups));
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
+  const bool writes = !flags.log_dir.empty();
+  if (writes)
+    SLIP_RETURN_IF_ERROR(WithExitCode(CheckRestoreTarget(SystemFileIo(), flags.log_dir), ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
+  SLIP_ASSIGN_OR_RETURN(const PlannedRestore restore, PlannedRestore::Make(backup, flags, /*noted=*/nullptr));
+  if (writes)
+    SLIP_RETURN_IF_ERROR(WithExitCode(CheckDiskSpace(flags.log_dir, restore.costs.disk_bytes), ExitCode::kCannotStart));
+  if (flags.dry_run) return absl::OkStatus();
+
+  RestoreProgress progress(flags, restore.costs.disk_bytes);
+  const RestoreOptions options{.log_dir = flags.log_dir, .groups = groups, .on_progress = [&progress](uint64_t bytes) {
+                                 if (progress.is_due()) progress.Print(bytes);
+                               }};
+  const EndOnSignal signals([] {});  // the log dir is marked as unfinished
+  const absl::StatusOr<RestoreResult> result = Restore(SystemFileIo(), *backup.store, restore.plan, options);
+  if (absl::IsDataLoss(result.status()) && !restore.plan.on_damage)
+    return WithExitCode(
+        absl::DataLossError(absl::StrCat(result.status().message(), "; --accept-gaps restores the whole records")),
+        ExitCode::kDivergence);
+  if (!result.ok()) return WithBackupExitCode(result.status(), ExitCode::kRuntime);
+  if (const size_t lost = restore.lost->count(); lost > 0 && !flags.accepts_gaps)
+    return WithExitCode(absl::DataLossError(absl::StrCat("the backup has lost ", Counted(lost, "range", "ranges"),
+                                                         " of this moment; --accept-gaps restores the others")),
+                        ExitCode::kDivergence);
+  PrintRestored(*result, restore, flags, progress.seconds());
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream

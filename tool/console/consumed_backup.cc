@@ -1,0 +1,132 @@
+#include "tool/console/consumed_backup.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "backup/read/coordinator_state.h"
+#include "backup/restore_point_source.h"
+#include "log/status.h"
+#include "tool/backup/moment_time.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+// A producer's clock may be this far ahead of the store's.
+constexpr int64_t kProducerClockLeadMs = 5 * 60'000;
+constexpr int32_t kBackupResponseBytes = 1 << 20, kBackupResponseWaitMs = 100;
+
+// A backup has no index of timestamps. But the records of an earlier moment were written before its time.
+absl::Status SkipRecordsBefore(Timestamp time, const std::string& name, BackedUpTopic& topic) {
+  const Timestamp before{std::min(time.value - kProducerClockLeadMs, topic.plan.summary.time.value)};
+  const MomentSummary* const summary = MomentAt(topic.backup.history.moments, before, TimeOf(*topic.backup.store));
+  if (summary == nullptr) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const Moment earlier, ReadMoment(topic.backup.catalog, *summary));
+  for (auto& [number, start] : topic.starts) {
+    const auto then = earlier.marks.find({name, number});
+    if (then == earlier.marks.end()) continue;
+    const Lineage& lineage = topic.plan.partitions.at(then->first).mark.lineage;
+    start = std::max(start, std::min(then->second.end, lineage.EndOf(then->second.lineage.branch)));
+  }
+  return absl::OkStatus();
+}
+
+class ConsumedBackup final : public ConsumedRecords {
+ public:
+  ConsumedBackup(asio::io_context& io, const BackedUpTopic& topic, ConsumeReaderConfig config, Sink sink)
+      : config_(std::move(config)),
+        sink_(std::move(sink)),
+        source_(io, *topic.backup.store, topic.plan, topic.ledger),
+        next_(topic.starts) {}
+
+  asio::awaitable<absl::Status> Run() override {
+    const std::unique_ptr<LeaderEndpoint> leader = source_.Connect();
+    FetchExchange exchange;
+    exchange.request.max_bytes = kBackupResponseBytes;
+    exchange.request.max_wait_ms = kBackupResponseWaitMs;
+    FetchTopic& asked = exchange.request.topics.emplace_back();
+    asked.topic_id = source_.metadata().topics.at(config_.topic).topic_id;
+    while (!closed_ && !next_.empty()) {
+      asked.partitions.clear();
+      for (const auto& [number, offset] : next_)
+        asked.partitions.push_back({.partition = number, .fetch_offset = offset});
+      exchange.frame.reset();
+      absl::Status read = co_await leader->Fetch(exchange, FetchRequest::kVersionMax);
+      if (read.ok()) read = TakeResponse(exchange.response.responses.front());
+      sink_.on_response_end();
+      if (!read.ok()) co_return WithBackupExitCode(read, ExitCode::kRuntime);
+    }
+    co_return absl::OkStatus();
+  }
+  void Close() override { closed_ = true; }
+
+ private:
+  absl::Status TakeResponse(FetchableTopicResponse& response) {
+    for (PartitionData& data : response.partitions) {
+      const int32_t number = data.partition_index;
+      if (!config_.read_committed) data.aborted_transactions = std::nullopt;
+      const auto visit = [&](const RecordBatchView& batch, const Record& record) {
+        if (config_.start < Timestamp{0} || record.timestamp >= config_.start) begun_.insert(number);
+        return !begun_.contains(number) || sink_.visit(number, batch, record);
+      };
+      SLIP_ASSIGN_OR_RETURN(const bool wants_more, VisitRecords(data, next_.at(number), visit));
+      closed_ = closed_ || !wants_more;
+      if (closed_) return absl::OkStatus();
+      if (next_.at(number) >= data.high_watermark) next_.erase(number);
+    }
+    return source_.failures().empty() ? absl::OkStatus() : source_.failures().begin()->second;
+  }
+
+  const ConsumeReaderConfig config_;
+  const Sink sink_;
+  RestorePointSource source_;
+  std::map<int32_t, Offset> next_;  // of the partitions that have more
+  std::set<int32_t> begun_;         // their records have reached the time to start at
+  bool closed_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, const std::string& at,
+                                                  const ConsumeReaderConfig& config) {
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
+  SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenedBackup::Open(settings));
+  const auto is_wanted = [&](const TopicPartition& each) {
+    return each.topic == config.topic && each.partition == config.partition.value_or(each.partition);
+  };
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, is_wanted));
+  if (plan.source.topics.empty())
+    return CannotStart(absl::NotFoundError(
+        absl::StrCat("at ", FormatMomentTime(plan.summary.time), " the backup has no ",
+                     config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ",
+                     config.topic, "; `slipstream backup list` shows its topics, and --at chooses an earlier moment")));
+  absl::StatusOr<TransactionLedger> ledger = ReadLedger(*backup.store, plan);
+  if (!ledger.ok()) return WithBackupExitCode(ledger.status(), ExitCode::kCannotStart);
+  BackedUpTopic topic{std::move(backup), std::move(plan), *std::move(ledger), {}};
+  for (const auto& [name, partition] : topic.plan.partitions) {
+    if (!is_wanted(name)) continue;
+    const PartitionMark& mark = partition.mark;
+    const Offset start = config.offset.value_or(config.start == kLatestTimestamp ? mark.end : mark.start);
+    if (start < mark.start || start > mark.end)
+      PrintTrouble(absl::StrCat(name.ToString(), " has no offset ", start.value, ": it starts at ", mark.start.value,
+                                " and ends at ", mark.end.value));
+    for (const OffsetRange& gap : mark.gaps)
+      if (gap.to > start)
+        PrintTrouble(absl::StrCat(name.ToString(), " lacks offsets ", gap.from.value, " to ", gap.to.value - 1));
+    topic.starts[name.partition] = std::max(start, mark.start);
+  }
+  if (config.start >= Timestamp{0})
+    SLIP_RETURN_IF_ERROR(
+        WithBackupExitCode(SkipRecordsBefore(config.start, config.topic, topic), ExitCode::kCannotStart));
+  return topic;
+}
+
+std::unique_ptr<ConsumedRecords> ConsumeBackup(asio::io_context& io, const BackedUpTopic& topic,
+                                               ConsumeReaderConfig config, ConsumedRecords::Sink sink) {
+  return std::make_unique<ConsumedBackup>(io, topic, std::move(config), std::move(sink));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,147 @@
+#include "tool/verify/restored_comparison.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <deque>
+#include <utility>
+
+#include "backup/read/committed_reader.h"
+#include "backup/read/coordinator_state.h"
+#include "fetcher/client/committed_batches.h"
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "mirror/records/outgoing_records.h"
+#include "mirror/restore/restore_target.h"
+#include "tool/run_main.h"
+#include "tool/verify/read_record.h"
+
+namespace slipstream {
+namespace {
+
+// The records that a restore writes of one partition, each with its offset at the target.
+class RestorableRecords {
+ public:
+  RestorableRecords(CommittedReader& reader, const RestorePlan& plan, const TopicPartition& partition, Offset first)
+      : reader_(reader), wanted_{partition, plan.partitions.at(partition).mark.start}, place_(first) {
+    const TopicSettings settings = plan.source.topics.at(partition.topic).settings.value_or(TopicSettings{});
+    is_compacted_ = settings.contains(kCleanupPolicy) && absl::StrContains(settings.at(kCleanupPolicy), "compact");
+  }
+
+  bool is_compacted() const { return is_compacted_; }
+  Offset place() const { return place_; }  // of Front
+  void Pop() {
+    records_.pop_front();
+    place_ = place_ + 1;
+  }
+  // Returns nullptr after the last record.
+  absl::StatusOr<const ReadRecord*> Front() {
+    while (records_.empty() && !wanted_.is_at_end)
+      SLIP_RETURN_IF_ERROR(WithBackupExitCode(ReadMore(), ExitCode::kRuntime));
+    return records_.empty() ? nullptr : &records_.front();
+  }
+
+ private:
+  absl::Status ReadMore() {
+    SLIP_RETURN_IF_ERROR(reader_.Read({&wanted_, 1}, /*bytes_max=*/1, {}));  // one range
+    PartitionData data;
+    data.records.bytes = wanted_.batches.empty() ? ByteSpan() : wanted_.batches.front();
+    data.aborted_transactions = wanted_.aborted;
+    SLIP_RETURN_IF_ERROR(
+        ForEachCopiedRecord(data, std::exchange(wanted_.from, wanted_.next), [&](const Record& record) {
+          if (record.key || !is_compacted_) records_.push_back(ReadRecord::Of(record));
+        }));
+    return wanted_.damage;
+  }
+
+  CommittedReader& reader_;
+  WantedRecords wanted_;
+  std::deque<ReadRecord> records_;
+  Offset place_;
+  bool is_compacted_ = false;
+};
+
+// Compares the cluster's next record. nullptr: it has no more. `start`, `end`: of its log.
+absl::StatusOr<std::optional<Difference>> CompareRestoredRecord(const TopicPartition& partition,
+                                                                const ReadRecord* found, OffsetRange log,
+                                                                RestorableRecords& expected, VerifyReport& report) {
+  for (;; expected.Pop()) {
+    SLIP_ASSIGN_OR_RETURN(const ReadRecord* const next, expected.Front());
+    if (next == nullptr) return std::nullopt;
+    const Offset place = expected.place();
+    if (found != nullptr && found->offset == place) {
+      if (found->print != next->print) return Explain(partition, *next, *found);
+      report.CountRecords(partition, 1, found->bytes);
+      expected.Pop();
+      return std::nullopt;
+    }
+    if (place >= log.from && (!expected.is_compacted() || place >= log.to))
+      return Difference{partition, next->offset, "record", "has it", absl::StrCat("has none at offset ", place.value)};
+  }
+}
+
+asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartition(PartitionReader& cluster,
+                                                                                    TopicPartition partition,
+                                                                                    TopicPartition copy,
+                                                                                    RestorableRecords& expected,
+                                                                                    VerifyReport& report) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await cluster.StartOf(copy));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await cluster.EndOf(copy));
+  CommittedBatches batches(cluster, copy, std::max(start, expected.place()));
+  absl::StatusOr<std::optional<Difference>> result = std::optional<Difference>();
+  const std::function<void(const Record&)> compare = [&](const Record& record) {
+    const ReadRecord found = ReadRecord::Of(record);
+    if (result.ok() && !*result) result = CompareRestoredRecord(partition, &found, {start, end}, expected, report);
+  };
+  while (result.ok() && !*result) {
+    SLIP_CO_ASSIGN_OR_RETURN(const ReadRecord* const next, expected.Front());
+    if (next == nullptr) break;
+    SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
+    if (batch == nullptr) co_return CompareRestoredRecord(partition, nullptr, {start, end}, expected, report);
+    SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords(compare));
+  }
+  co_return result;
+}
+
+asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const BackupSource& backup,
+                                                 const std::string& prefix, std::vector<TopicPartition>& partitions,
+                                                 VerifyReport& report) {
+  SLIP_CO_RETURN_IF_ERROR(co_await target.Open(/*only_looks=*/true));
+  const RestorePlan& plan = backup.plan();
+  const std::string point = backup.backup().NameOfPoint(plan.summary);
+  const auto is_restored = [&](const TopicPartition& each) {
+    const auto note = target.notes().find({prefix + each.topic, each.partition});
+    return note != target.notes().end() && note->second.point == point;
+  };
+  std::vector<TopicPartition> restored;
+  std::ranges::copy_if(partitions, std::back_inserter(restored), is_restored);
+  if (restored.empty()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionLedger ledger, ReadLedger(*backup.backup().store, plan));
+  std::erase_if(partitions, is_restored);
+  for (const TopicPartition& partition : restored) {
+    const TopicPartition copy{prefix + partition.topic, partition.partition};
+    CommittedReader reader(*backup.backup().store, plan, ledger);
+    RestorableRecords expected(reader, plan, partition, target.notes().at(copy).first);
+    const auto compared = co_await CompareRestoredPartition(target.reader(), partition, copy, expected, report);
+    if (!compared.ok())
+      report.AddNotCompared(partition, compared.status());
+    else if (*compared)
+      report.AddDifference(**compared);
+    else
+      report.CountPartition();
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const std::string& prefix,
+                               std::vector<TopicPartition>& partitions, VerifyReport& report) {
+  asio::io_context io(1);
+  RestoreTarget target(io, cluster, [](const FollowNotice&) {});
+  // The partitions stay in the list then, and their comparison meets the same error.
+  RunMain(io, CompareAllRestored(target, backup, prefix, partitions, report)).IgnoreError();
+  target.Close();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,19 @@
+// Compares a moment of a backup with what `restore --target` has written of it. Batches and offsets differ there, but
+// the n-th committed record lies n offsets after the first one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "mirror/mirror_config.h"
+#include "tool/backup/backup_source.h"
+#include "tool/verify/verify_report.h"
+
+namespace slipstream {
+
+// Compares those of `partitions` that the cluster's notes call restored from this moment, and removes them from the
+// list. Records that the cluster has deleted, compacted or added since are no difference. Blocks.
+void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const std::string& prefix,
+                               std::vector<TopicPartition>& partitions, VerifyReport& report);
+
+}  // namespace slipstream
