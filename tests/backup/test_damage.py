@@ -1,9 +1,13 @@
 """Objects are lost, cut off or changed: a restore rescues what is whole, and the next backup copies the rest again."""
 
 import json
+import pathlib
+import sys
 
-from test_restore_to_cluster import RestoreTestCase, numbered
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE
+from test_restore_to_cluster import RestoreTestCase, numbered
 
 DAMAGES = {"lost": lambda path: path.unlink(),
            "cut": lambda path: path.write_bytes(path.read_bytes()[:100]),

@@ -1,10 +1,14 @@
 """`restore --target`, `consume` and `verify` with a backup in a directory, and `lead` as the running cluster."""
 
 import json
+import pathlib
+import sys
 import time
 
-from leader_backups import LeaderBackupTestCase
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+
 from kafka_wire import WireClient, array, int32, request, string
+from leader_backups import LeaderBackupTestCase
 from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 
 OFFSET_FETCH = 9
