@@ -121,6 +121,11 @@ Finding CheckRate(const WayToCluster& way, Transfer transfer) {
   if (!way.broker)
     absl::StrAppend(&finding.text, " if the brokers have Kafka's default settings, which they do not show");
   absl::StrAppend(&finding.text, ". For more, ", HowToRaise(way, transfer, rate.limit));
+  if (rate.limit == RateLimit::kOwnBuffer || rate.limit == RateLimit::kOwnBufferCapped) {
+    WayToCluster tuned = way;
+    tuned.own_receive_bytes = -1;
+    absl::StrAppend(&finding.text, ", then ", HowToRaise(tuned, transfer, EstimateRate(tuned, transfer).limit));
+  }
   if (is_link && rate.connections < way.partitions)
     absl::StrAppend(&finding.text, ", or raise their num.replica.fetchers (now ",
                     way.broker.value_or(BrokerBuffers()).replica_fetchers, ")");

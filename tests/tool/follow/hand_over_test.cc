@@ -50,7 +50,8 @@ TEST_F(HandOverTest, ListsTheTopicsAndWritesOneFile) {
   const std::string formatted = Bootstrap();
   EXPECT_THAT(Run(/*dry_run=*/true), HasSubstr("orders: 2 partitions\n"));
   EXPECT_EQ(Bootstrap(), formatted);
-  EXPECT_THAT(Run(), HasSubstr("orders: 2 partitions\nStart broker 1."));
+  EXPECT_THAT(Run(), ::testing::AllOf(HasSubstr("orders: 2 partitions\nIf the cluster has further controllers, copy "),
+                                      HasSubstr("starts.\nStart broker 1.")));
   EXPECT_THAT(Bootstrap(), ::testing::StartsWith(formatted));
   EXPECT_THAT(Bootstrap(), HasSubstr("orders"));
   EXPECT_THAT(Bootstrap(), ::testing::Not(HasSubstr("payments")));
