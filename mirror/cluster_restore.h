@@ -28,7 +28,7 @@ class ClusterRestore {
 
   // Changes nothing. kFailedPrecondition: a topic has other records or too many partitions, or a group has members.
   asio::awaitable<absl::Status> Check();
-  // Partitions and groups that fail are reported and counted; the others go on. REQUIRES: Check was OK.
+  // Reports and counts the partitions and groups that fail, and restores the others. REQUIRES: Check was OK.
   asio::awaitable<absl::Status> Run(const std::function<void()>& on_progress);
   ClusterRestoreTotals Totals() const;
 
