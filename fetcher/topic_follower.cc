@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "fetcher/client/missing_topics.h"
+#include "fetcher/lane/fetch_lane.h"
 #include "log/status.h"
 #include "session/remote_leader_endpoint.h"
 
@@ -141,7 +142,7 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
           [this](asio::io_context& thread_io, BrokerId leader, const Endpoint& endpoint) {
             auto remote = std::make_unique<RemoteLeaderEndpoint>(
                 thread_io, leader, endpoint, config_.fetcher.replica_id, config_.client,
-                static_cast<int16_t>(config_.fetch_version_max), copied_cluster_);
+                static_cast<int16_t>(config_.fetch_version_max), copied_cluster_, FetchLane::kResponsesMax);
             remote->NameRackWhile(&names_rack_);
             return remote;
           },

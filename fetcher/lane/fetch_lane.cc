@@ -15,6 +15,8 @@ constexpr std::chrono::milliseconds kConnectionBackoff{50};
 constexpr std::chrono::milliseconds kConnectionBackoffMax{1000};
 // How often to look whether a quota allows more, when all that is left to fetch is throttled.
 constexpr std::chrono::milliseconds kQuotaLook{50};
+// Maintenance and retries wait for the end of a round.
+constexpr int kResponsesPerRoundMax = 8;
 
 }  // namespace
 
@@ -131,42 +133,63 @@ void FetchLane::CompactSomeLogs() {
 }
 
 asio::awaitable<void> FetchLane::FinishFetch() {
-  Fetch& fetch = fetches_[last_fetch_];
   between_rounds_ = true;
-  const TimePoint began = config_.clock->Now();
+  TimePoint began = config_.clock->Now();
   partitions_.response_size().OnWaiting(began);
-  while (!fetch.ended) co_await run_.progress.Wait();
+  while (!fetches_[last_fetch_].ended) co_await run_.progress.Wait();
   between_rounds_ = false;
+  Fetch* fetch = &fetches_[last_fetch_];
   run_.fetch_under_way = false;
   if (run_.failure()) co_return;
-  if (!fetch.status.ok()) {
-    co_await OnConnectionError(fetch.status);
+  if (!fetch->status.ok()) {
+    co_await OnConnectionError(fetch->status);
     co_return;
   }
+  bool is_used = StartWrites(*fetch, began);
+  for (int responses = 1; is_used && responses < kResponsesPerRoundMax && run_.fetch_under_way; ++responses) {
+    Fetch& next = fetches_[last_fetch_];
+    while (fetch->writes > 0 && !next.ended) co_await run_.progress.Wait();
+    if (fetch->writes == 0 || !MayWriteBeside(next)) break;
+    run_.fetch_under_way = false;
+    began = config_.clock->Now();
+    partitions_.response_size().OnWaiting(began);
+    is_used = StartWrites(next, began);
+    while (fetch->writes > 0) co_await run_.progress.Wait();
+    std::exchange(fetch, &next)->exchange.frame.reset();
+  }
+  while (fetch->writes > 0) co_await run_.progress.Wait();
+  fetch->exchange.frame.reset();
+  if (!is_used) co_await PauseAfterFailure("fetch session refused");
+}
+
+bool FetchLane::MayWriteBeside(const Fetch& next) {
+  // Over a long link the disk has time to spare, and responses are too large to keep a third one.
+  if (kind_ != LaneKind::kBulk || LinkWidth::IsLong(leader_.round_trip())) return false;
+  // Without topic ids any response may put all partitions in doubt: see TopicCheck.
+  if (!partitions_.session().built_with_topic_ids()) return false;
+  return next.status.ok() && !run_.over() && IsUndisturbed() && !transfers_.HasLeaving() &&
+         responses_.LeavesWritesAlone(next.exchange.response);
+}
+
+bool FetchLane::StartWrites(Fetch& fetch, TimePoint awaited_since) {
   reports_.LeaderReached();
   topic_check_.OnResponse();
   const std::optional<std::span<const FetchedRecords>> fetched = responses_.Process(fetch.exchange.response);
-  if (!fetched) {
-    fetch.exchange.frame.reset();
-    co_await PauseAfterFailure("fetch session refused");
-    co_return;
-  }
+  if (!fetched) return false;
   connection_failures_ = 0;
   for (const FetchedRecords& records : *fetched) {
     quota_.CountFetched(*records.partition, records.batches.size());
     if (records.evidence) transfers_.ChooseLane(*records.partition, *records.evidence);
   }
   transfers_.OnResponseProcessed();
-  const bool undisturbed = !partitions_.queues().HasLocalWork() && !CommandsWait() && !transfers_.AwaitsArrivals();
-  if (MayFetchAhead() && undisturbed) StartFetch();
-  for (const FetchedRecords& records : *fetched) StartWrite(records);
+  if (MayFetchAhead() && IsUndisturbed()) StartFetch();
+  for (const FetchedRecords& records : *fetched) StartWrite(records, fetch);
   if (kind_ == LaneKind::kBulk && fetch.exchange.response.throttle_time_ms == 0) {
     reports_.lane.round_trip_ns.store(leader_.round_trip().count(), std::memory_order_relaxed);
-    reports_.lane.fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - began).count(),
+    reports_.lane.fetching_ns.fetch_add(std::chrono::nanoseconds(config_.clock->Now() - awaited_since).count(),
                                         std::memory_order_relaxed);
   }
-  while (writes_ > 0) co_await run_.progress.Wait();
-  fetch.exchange.frame.reset();
+  return true;
 }
 
 asio::awaitable<void> FetchLane::WaitForSomethingToFetch(TimePoint next_due) {
@@ -194,7 +217,7 @@ bool FetchLane::StartFetch() {
   quota_.Apply();
   if (partitions_.session().Idle() || quota_.NothingToFetch()) return false;
   reports_.lane.requests.fetch_add(1, std::memory_order_relaxed);
-  last_fetch_ = 1 - last_fetch_;
+  last_fetch_ = (last_fetch_ + 1) % fetches_.size();
   Fetch& fetch = fetches_[last_fetch_];
   fetch.ended = false;
   run_.fetch_under_way = true;
@@ -226,17 +249,17 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
 }
 
 // A small amount is written before the next partition has its turn, larger ones in parallel.
-void FetchLane::StartWrite(const FetchedRecords& fetched) {
+void FetchLane::StartWrite(const FetchedRecords& fetched, Fetch& fetch) {
   WriteResult begun = writer_.Begin(fetched);
   if (begun.remaining == WriteResult::Remaining::kNothing) {
     OnWriteEnded(fetched, begun);
     return;
   }
-  ++writes_;
-  run_.Spawn(FinishWrite(fetched, std::move(begun)), [this] { --writes_; });
+  ++fetch.writes;
+  run_.Spawn(FinishWrite(fetched, std::move(begun)), [&fetch] { --fetch.writes; });
 }
 
-asio::awaitable<void> FetchLane::FinishWrite(const FetchedRecords& fetched, WriteResult begun) {
+asio::awaitable<void> FetchLane::FinishWrite(FetchedRecords fetched, WriteResult begun) {
   const WriteResult result = co_await writer_.Finish(fetched, std::move(begun));
   OnWriteEnded(fetched, result);
 }

@@ -1,14 +1,15 @@
 // A fetch lane: one fetch session over some of a fetcher thread's partitions. Its loop truncates, fetches and writes,
 // again and again (FT-03..FT-43 in fetcher/RULES.md).
 //
-// The loop is one coroutine. Beside it, on the same thread, run the fetch under way, the writes of one response,
+// The loop is one coroutine. Beside it, on the same thread, run the fetch under way, the writes of two responses,
 // queries to the leader, flushes and deletions of files. No other thread touches a lane; counters may be read.
 //
 // One round, for a follower that fetches as a consumer (replica id -1):
 //   1. Response N is processed: batch headers are checked, fetch offsets advance.
 //   2. Fetch N+1 is sent.
 //   3. The records of N are checked and written while the leader works.
-//   4. Response N+1 is processed.
+//   4. Response N+1 is processed. If it is about other partitions, the bulk lane does that before the writes of N have
+//      ended, so that the disk always has work.
 // If a write fails in step 3, its partition is taken out of the fetches, and its part of response N+1 is ignored
 // (FT-30). A replica sends fetch N+1 after step 3: see MayFetchAhead.
 #pragma once
@@ -50,6 +51,8 @@ struct LaneShared {
 
 class FetchLane {
  public:
+  static constexpr size_t kResponsesMax = 3;  // in memory: two are written while the third is received
+
   // `leader` and `siblings` outlive the lane. `siblings`: nullptr if there are none; the lane then keeps every
   // partition.
   FetchLane(const LaneShared& shared, LeaderEndpoint& leader, LaneKind kind, SiblingLanes* siblings);
@@ -94,6 +97,7 @@ class FetchLane {
     FetchExchange exchange;
     absl::Status status;
     bool ended = false;
+    size_t writes = 0;  // of its records, under way
   };
 
   // --- partitions that are added, removed or transferred: fetch_lane_partitions.cc
@@ -116,6 +120,9 @@ class FetchLane {
   asio::awaitable<void> Sleep(std::chrono::nanoseconds at_most);
 
   // --- one fetch
+  bool IsUndisturbed() {
+    return !partitions_.queues().HasLocalWork() && !CommandsWait() && !transfers_.AwaitsArrivals();
+  }
   bool StartFetch();  // false: there is nothing to fetch, or a rate limit says to wait
   asio::awaitable<void> Send(Fetch& fetch);
   // True if the next fetch may be sent before the records of the last response are written. A replica must wait, since
@@ -128,8 +135,11 @@ class FetchLane {
   }
 
   // --- the writes of one response
-  void StartWrite(const FetchedRecords& fetched);
-  asio::awaitable<void> FinishWrite(const FetchedRecords& fetched, WriteResult begun);
+  // Processes the response, and sends the next fetch if it may. False: the response does not fit the fetch session.
+  bool StartWrites(Fetch& fetch, TimePoint awaited_since);
+  bool MayWriteBeside(const Fetch& next);  // while the writes of the response before it are under way
+  void StartWrite(const FetchedRecords& fetched, Fetch& fetch);
+  asio::awaitable<void> FinishWrite(FetchedRecords fetched, WriteResult begun);
   void OnWriteEnded(const FetchedRecords& fetched, const WriteResult& result);
 
   const FetcherConfig& config_;
@@ -154,10 +164,9 @@ class FetchLane {
   std::vector<PendingRelease> to_remove_;
   std::vector<PendingRelease> still_flushing_;
 
-  std::array<Fetch, 2> fetches_;  // the records of one are written while the other is received
-  size_t last_fetch_ = 0;         // index of the fetch under way, or else of the last one
-  size_t writes_ = 0;             // under way
-  int connection_failures_ = 0;   // in a row
+  std::array<Fetch, kResponsesMax> fetches_;
+  size_t last_fetch_ = 0;        // index of the fetch under way, or else of the last one
+  int connection_failures_ = 0;  // in a row
   // True while the loop only waits, for the leader or a timer. Partitions can then be added and removed at once, so no
   // FollowedPartition* outlives such a wait.
   bool between_rounds_ = false;

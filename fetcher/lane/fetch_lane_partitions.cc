@@ -38,7 +38,7 @@ PartitionLog* FetchLane::LogOf(const TopicPartition& partition) {
 }
 
 void FetchLane::ApplyCommands() {
-  SLIP_CHECK_EQ(writes_, 0u);
+  for (const Fetch& fetch : fetches_) SLIP_CHECK_EQ(fetch.writes, 0u);
   for (PendingRelease& release : std::exchange(to_remove_, {})) {
     for (const TopicPartition& name : release.partitions) {
       if (names_to_add_.erase(name) > 0)

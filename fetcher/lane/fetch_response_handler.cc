@@ -53,6 +53,18 @@ std::optional<std::span<const FetchedRecords>> FetchResponseHandler::Process(con
   return accepted_;
 }
 
+bool FetchResponseHandler::LeavesWritesAlone(const FetchResponse& response) const {
+  if (response.error_code != KafkaError::kNone || !cut_.empty()) return false;
+  for (const FetchableTopicResponse& topic : response.responses) {
+    for (const PartitionData& data : topic.partitions) {
+      const FetchSession::Asked* asked = partitions_.session().Resolve(topic, data.partition_index);
+      const FollowedPartition* partition = asked == nullptr ? nullptr : partitions_.Find(asked->partition);
+      if (partition == nullptr || partition->bytes_being_written > 0) return false;
+    }
+  }
+  return true;
+}
+
 std::optional<size_t> FetchResponseHandler::ProcessPartition(FollowedPartition& partition, FetchPartitionData asked,
                                                              const PartitionData& data) {
   const FetchErrorRule rule = RuleForFetchError(data.error_code);

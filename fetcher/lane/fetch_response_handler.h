@@ -24,6 +24,8 @@ class FetchResponseHandler {
   std::optional<FilePosition> PlaceOfRecords(const FetchableTopicResponse& topic, int32_t partition_index);
   // Returns what is to be written, valid until the next call; nullopt: the response does not fit the fetch session.
   std::optional<std::span<const FetchedRecords>> Process(const FetchResponse& response);
+  // Returns true if Process may take the response while writes are under way: it names none of their partitions.
+  bool LeavesWritesAlone(const FetchResponse& response) const;
   // Call it for each entry that Process has returned, also for one without records.
   void OnWriteEnded(const FetchedRecords& fetched, const WriteResult& result);
 

@@ -38,6 +38,7 @@ class LaneTransfers {
   void Leave(FollowedPartition& partition, LaneKind to);
   // Returns the partitions to transfer to their lane now. Call while no write runs; a fetch may be under way.
   std::vector<FollowedPartition*> TakeLeaving();
+  bool HasLeaving() const { return !leaving_.empty(); }
 
   // True if the next fetch acknowledges records of partitions that leave after it, so the leader must respond at once.
   bool Acknowledges() const { return !acknowledging_.empty(); }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <utility>
 
 #include "log/async_event.h"
 #include "log/io/file_io.h"
@@ -23,7 +24,8 @@ class FailingQueue final : public IoQueue {
   std::function<void()> before_write;
   absl::Status full = absl::ResourceExhaustedError("no space left on the test's disk");  // what that write says
   bool fail_syncs = false;
-  AsyncEvent* sync_gate = nullptr;  // an fsync waits until it is notified
+  AsyncEvent* sync_gate = nullptr;   // an fsync waits until it is notified
+  AsyncEvent* write_gate = nullptr;  // the next buffered write waits until it is notified
   AsyncEvent* remove_gate = nullptr;
   absl::Status remove_result;  // not OK: nothing is removed
   int writes = 0;
@@ -32,6 +34,7 @@ class FailingQueue final : public IoQueue {
   int removals = 0;  // begun
 
   asio::awaitable<absl::Status> Write(File& file, ByteSpan bytes, FilePosition at, WriteHint) override {
+    if (AsyncEvent* const gate = std::exchange(write_gate, nullptr)) co_await gate->Wait();
     co_return WriteNow(file, bytes, at);
   }
   absl::Status WriteNow(File& file, ByteSpan bytes, FilePosition at) override {
