@@ -11,6 +11,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kS3ClockTolerance{2};
+constexpr char kS3CodePayload[] = "slipstream/s3-code";
 
 struct S3Action {
   const char *verb, *right;
@@ -31,6 +32,10 @@ std::string DescribeS3Response(const WebTransferResponse& response, const AwsKey
 }
 
 }  // namespace
+
+std::string S3CodeOf(const absl::Status& refused) {
+  return std::string(refused.GetPayload(kS3CodePayload).value_or(absl::Cord()));
+}
 
 S3Client::S3Client(S3Address address, const StoreOptions& options, S3Outside outside)
     : address_(std::move(address)),
@@ -70,7 +75,9 @@ absl::StatusOr<WebTransferResponse> S3Client::Attempt(const S3Request& request) 
     if (verdict == S3Verdict::kRetry) return absl::UnavailableError(what);
     if (verdict == S3Verdict::kFinal || !corrected.insert(verdict).second) {
       const std::string remedy = RemedyForS3Refusal(response, ActionOfS3Request(request).right, credentials.origin);
-      return absl::UnauthenticatedError(absl::StrCat(what, remedy.empty() ? "" : "; ", remedy));
+      absl::Status refused = absl::UnauthenticatedError(absl::StrCat(what, remedy.empty() ? "" : "; ", remedy));
+      refused.SetPayload(kS3CodePayload, absl::Cord(S3ErrorCode(response)));
+      return refused;
     }
     if (verdict == S3Verdict::kWrongKeys) keys_.Forget();
     if (verdict == S3Verdict::kWrongRegion) {

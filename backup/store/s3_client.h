@@ -70,4 +70,7 @@ class S3Client {
   std::string region_;
 };
 
+// Returns the code with which the store has refused a Send, such as "AccessDenied"; empty for other errors.
+std::string S3CodeOf(const absl::Status& refused);
+
 }  // namespace slipstream

@@ -70,7 +70,7 @@ class S3Store final : public ObjectStore {
     S3Request put = Put(name, pieces, checks_crc_ ? CrcHeader(Crc32cOfPieces(pieces)) : ContentMd5Header(pieces));
     if (kind == ObjectKind::kRecords && !settings_.storage_class.empty())
       put.headers.emplace_back(is_google() ? "x-goog-storage-class" : "x-amz-storage-class", settings_.storage_class);
-    const bool may_refuse_condition = condition_ != Condition::kRefused;
+    const bool may_refuse_condition = !is_probed_ && condition_ != Condition::kRefused;
     put.expects = [&](const WebTransferResponse& got) {
       return got.status == 412 || (got.status == 501 && may_refuse_condition);
     };
@@ -91,8 +91,7 @@ class S3Store final : public ObjectStore {
 
   absl::StatusOr<std::string> Read(const std::string& name) override {
     SLIP_RETURN_IF_ERROR(CheckObjectName(name));
-    SLIP_ASSIGN_OR_RETURN(WebTransferResponse response, client_.Send({.name = name, .expects = IsS3ObjectMissing}));
-    if (response.status == 404) return Missing(name);
+    SLIP_ASSIGN_OR_RETURN(WebTransferResponse response, Get({.name = name, .expects = IsS3ObjectMissing}));
     return std::move(response.body);
   }
 
@@ -148,6 +147,7 @@ class S3Store final : public ObjectStore {
 
   absl::StatusOr<bool> Probe() override {
     SLIP_ASSIGN_OR_RETURN(condition_, ProbeCondition());
+    is_probed_ = true;
     checks_crc_ = ProbeCrc();
     for (const char* name : kProbeObjects) {
       const S3Request remove{.method = "DELETE", .name = name, .expects = IsS3ObjectMissing, .attempts_max = 2};
@@ -194,6 +194,23 @@ class S3Store final : public ObjectStore {
             .expects = [](const WebTransferResponse& response) { return response.status == 412; }};
   }
 
+  // kNotFound: the object does not exist. Ceph responds 403 then if the keys may list only a prefix.
+  absl::StatusOr<WebTransferResponse> Get(const S3Request& get) {
+    absl::StatusOr<WebTransferResponse> response = client_.Send(get);
+    const bool is_missing = response.ok() ? response->status == 404
+                                          : S3CodeOf(response.status()) == "AccessDenied" &&
+                                                absl::IsNotFound(ListedSize(get.name).status());
+    if (is_missing) return Missing(get.name);
+    return response;
+  }
+
+  absl::StatusOr<uint64_t> ListedSize(const std::string& name) {
+    SLIP_ASSIGN_OR_RETURN(const S3ListPage page, ListPage(name, {}));
+    const auto listed = std::ranges::find(page.objects, client_.address().prefix + name, &StoredObject::name);
+    if (listed == page.objects.end()) return Missing(name);
+    return listed->size;
+  }
+
   // Does what ReadRange does, and returns the object's size. REQUIRES: `into` is not empty.
   absl::StatusOr<uint64_t> Fill(const std::string& name, uint64_t position, std::span<char> into) {
     const uint64_t end = position + into.size();
@@ -211,8 +228,7 @@ class S3Store final : public ObjectStore {
               return range->object_size < end || (range->first == position && received == into.size()) ||
                      (got.status != 206 && received == range->object_size);
             }};
-    SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, client_.Send(get));
-    if (response.status == 404) return Missing(name);
+    SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, Get(get));
     const uint64_t size = range ? range->object_size : response.body.size();
     if (response.status == 416 || size < end) return ObjectEndsEarly(client_.NameOf(name), end);
     // A store may ignore Range, or send the range with status 200.
@@ -237,10 +253,9 @@ class S3Store final : public ObjectStore {
     };
     const absl::StatusOr<bool> is_same = size == 0 ? IsEmpty(name) : BeginsWithPieces(pieces, read);
     // An archived object cannot be read. Only one writer uses its name, so its size is proof enough.
-    if (absl::IsUnauthenticated(is_same.status()) && kind == ObjectKind::kRecords && !settings_.storage_class.empty())
-      if (const absl::StatusOr<S3ListPage> page = ListPage(name, {}); page.ok())
-        for (const StoredObject& listed : page->objects)
-          if (listed.name == client_.address().prefix + name && listed.size == size) return absl::OkStatus();
+    if (S3CodeOf(is_same.status()) == "InvalidObjectState" && kind == ObjectKind::kRecords)
+      if (const absl::StatusOr<uint64_t> listed = ListedSize(name); listed.ok() && *listed == size)
+        return absl::OkStatus();
     if (!is_same.ok() && !absl::IsDataLoss(is_same.status())) return is_same.status();
     return is_same.value_or(false) ? absl::OkStatus() : ObjectHasOtherContent(client_.NameOf(name));
   }
@@ -292,7 +307,7 @@ class S3Store final : public ObjectStore {
   const std::string location_;
   S3Client client_;
   std::atomic<Condition> condition_ = Condition::kChecked;
-  std::atomic<bool> checks_crc_ = false;
+  std::atomic<bool> is_probed_ = false, checks_crc_ = false;
 };
 
 }  // namespace

@@ -163,6 +163,41 @@ TEST_F(S3StoreTest, ReadsFirstIfTheStoreLacksConditions) {
   }
 }
 
+TEST_F(S3StoreTest, KeepsItsConditionOnceTheProbeHasSeenItWork) {
+  ASSERT_TRUE(store().Probe().value());
+  bucket_.script = {S3Error(501, "NotImplemented")};
+  EXPECT_FALSE(Create("a", "x").ok());
+  ASSERT_EQ(Create("a", "x"), absl::OkStatus());
+  EXPECT_EQ(Sent("If-None-Match"), "*");
+}
+
+TEST_F(S3StoreTest, OnlyAnArchivedObjectIsComparedByItsSize) {
+  options_.s3.storage_class = "GLACIER";
+  for (const std::string code : {"InvalidObjectState", "AccessDenied"}) {
+    bucket_.script = {S3Error(412, "PreconditionFailed"), S3Error(403, code),
+                      Page("<Contents><Key>east/a</Key><Size>1</Size></Contents>")};
+    EXPECT_EQ(Create("a", "x").ok(), code == "InvalidObjectState");
+  }
+}
+
+TEST_F(S3StoreTest, AForbiddenObjectIsMissingIfNoListingHasIt) {
+  bucket_.script = {S3Error(403, "AccessDenied"), Page("<Contents><Key>east/ab</Key><Size>1</Size></Contents>")};
+  EXPECT_TRUE(absl::IsNotFound(store().Read("a").status()));
+  bucket_.script = {S3Error(403, "AccessDenied"), Page("<Contents><Key>east/a</Key><Size>1</Size></Contents>")};
+  EXPECT_TRUE(absl::IsUnauthenticated(store().Read("a").status()));
+}
+
+TEST_F(S3StoreTest, KnowsTheOtherHostsOfAmazon) {
+  const auto url = [this](const std::string& region) {
+    return FindS3Address("s3://b", {.region = region}, bucket_.Outside().aws).value().Url(region, "x");
+  };
+  EXPECT_EQ(url("eusc-de-east-1"), "https://b.s3.eusc-de-east-1.amazonaws.eu/x");
+  bucket_.variables["AWS_USE_FIPS_ENDPOINT"] = "true";
+  EXPECT_EQ(url("us-east-2"), "https://b.s3-fips.us-east-2.amazonaws.com/x");
+  bucket_.variables["AWS_USE_DUALSTACK_ENDPOINT"] = "true";
+  EXPECT_EQ(url("us-east-2"), "https://b.s3-fips.dualstack.us-east-2.amazonaws.com/x");
+}
+
 TEST_F(S3StoreTest, OnlyRecordsGetTheStorageClass) {
   options_.s3 = {.kms_key_id = "alias/backup", .storage_class = "STANDARD_IA"};
   ASSERT_EQ(Create("a", "x"), absl::OkStatus());
