@@ -86,7 +86,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   }
   TaskGroup source_tasks(io_), store_tasks(io_);
   store_tasks.Spawn(parts_->uploader.Run());
-  if (until_caught_up) co_await Heal(config_.rechecks);
+  if (until_caught_up && !partitions().empty()) co_await Heal(config_.rechecks);
   store_tasks.Spawn(PruneRegularly());
   source_tasks.Spawn(parts_->source.Run());
   source_tasks.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
@@ -145,6 +145,7 @@ asio::awaitable<absl::Status> Backup::Begin() {
   SLIP_CO_RETURN_IF_ERROR(co_await OnPool(pool_.get(), take_over));
   if (stopped_at_) co_return absl::CancelledError("interrupted");
   parts_ = std::make_unique<Parts>(*this, *std::move(catalog));
+  if (!parts_->catalog.damage().ok()) ReportLostEntry(parts_->catalog.damage());
   co_return co_await parts_->uploader.Begin();
 }
 
@@ -164,6 +165,12 @@ asio::awaitable<absl::Status> Backup::Watch() {
   MomentTaker& moments = parts_->moments;
   Steady::time_point report_at = Steady::now();
   while (parts_->uploader.failure().ok()) {
+    // More may be lost. No further moment is sealed, and the run is not caught up, until that is known.
+    if (const absl::Status lost = parts_->uploader.TakeLostEntry(); !lost.ok()) {
+      ReportLostEntry(lost);
+      moments_before_loss_ = moments.sealed();
+      co_await Heal(/*reads_records=*/false);
+    }
     moments.SealComplete(parts_->uploader.moments_stored());
     if (Steady::now() >= report_at) {
       ReportTroubles();
@@ -205,7 +212,7 @@ void Backup::ReportTroubles() {
 std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   MomentTaker& moments = parts_->moments;
   const int64_t stored = parts_->uploader.moments_stored();
-  const MomentSummary* const newest = stored > 0 ? &*parts_->uploader.newest_moment() : nullptr;
+  const MomentSummary* const newest = stored > moments_before_loss_ ? &*parts_->uploader.newest_moment() : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
     caught_up_ = true;
     if (parts_->copier.totals().gaps == 0) return absl::OkStatus();
@@ -224,10 +231,21 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   return std::nullopt;
 }
 
+void Backup::ReportLostEntry(const absl::Status& why) {
+  ++lost_ranges_;
+  Notice({.kind = NoticeKind::kTruncation,
+          .severity = NoticeSeverity::kError,
+          .text = absl::StrCat("the catalog has lost an entry, so recent moments may need --accept-gaps: ",
+                               why.message())});
+}
+
 asio::awaitable<void> Backup::Heal(bool reads_records) {
   std::vector<LostRange> lost;
+  absl::Status lost_entry;
   const std::function<absl::Status()> find = [&]() -> absl::Status {
-    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(store_, reads_records));
+    SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store_));  // as a restore would find it
+    lost_entry = catalog.damage();
+    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(catalog, reads_records));
     return absl::OkStatus();
   };
   const absl::Status found = co_await OnPool(pool_.get(), find);
@@ -235,12 +253,16 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   if (!found.ok())
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat("the stored objects are not checked: ", found.message())});
+  if (!lost_entry.ok()) {
+    ReportLostEntry(lost_entry);
+    parts_->uploader.WantState();
+  }
   lost_ranges_ += lost.size();
   for (const LostRange& each : lost) {
-    const auto entry = partitions().find(each.range.partition);
-    if (entry == partitions().end() || !BelongsToTail(each.range, entry->second->tail)) continue;
+    const auto entry = partitions().find(each.partition);
+    if (entry == partitions().end() || !BelongsToTail(each, entry->second->tail)) continue;
     SourcePartition& partition = *entry->second;
-    parts_->copier.CopyLostAgain(partition, {each.range.from, each.range.to}, each.why);
+    parts_->copier.CopyLostAgain(partition, each.offsets, each.why);
     if (partition.cursor.is_fetched()) RecordIntake::Seek(partition);
   }
   if (!lost.empty()) parts_->moments.TakeSoon();
@@ -296,7 +318,7 @@ BackupTotals Backup::Totals() const {
           .records = parts_->copier.totals().records,
           .spool_bytes = parts_->spool.memory_bytes(),
           .partitions = count,
-          .store_is_stalled = parts_->uploader.is_stalled(),
+          .store_stalled_for = parts_->uploader.stalled_for(),
           .newest = parts_->uploader.newest_moment(),
           .lost_ranges = lost_ranges_,
           .moments_held = moments_held_};

@@ -19,7 +19,7 @@ struct BackupTotals {
   uint64_t bytes = 0, records = 0;  // fetched by this run
   uint64_t spool_bytes = 0;
   size_t partitions = 0;  // without Kafka's internal topics
-  bool store_is_stalled = false;
+  std::chrono::nanoseconds store_stalled_for{0};
   std::optional<MomentSummary> newest;  // in the store
   uint64_t lost_ranges = 0;             // that this run has found missing or damaged in the store
   size_t moments_held = 0;              // marked for deletion, if they are more than half; else 0
@@ -57,6 +57,7 @@ class Backup {
   asio::awaitable<absl::Status> Watch();
   void ReportTroubles();
   std::optional<absl::Status> OutcomeOfCatchUp();
+  void ReportLostEntry(const absl::Status& why);
   asio::awaitable<void> Heal(bool reads_records);
   asio::awaitable<void> PruneRegularly();
   asio::awaitable<void> Prune();
@@ -81,6 +82,7 @@ class Backup {
   bool closed_ = false;
   size_t moments_held_ = 0;
   uint64_t lost_ranges_ = 0;
+  int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
   bool partitions_explain_ = false;                                // why moments fail: they have their own lines
 };

@@ -3,11 +3,12 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <limits>
+#include <array>
 #include <numeric>
 #include <utility>
 
 #include "backup/backup_file.h"
+#include "backup/lost_entries.h"
 #include "log/check.h"
 #include "log/in_parallel.h"
 #include "log/status.h"
@@ -16,6 +17,7 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kCatalogReadsAtOnce = 8;
+constexpr size_t kCatalogDecodesAtOnce = 2;  // each takes several times the memory of its result
 // A start reads all entries after the newest state, and the writer keeps their ranges in memory.
 constexpr int64_t kEntriesPerStateMax = 200, kIntervalsPerState = 60;
 constexpr size_t kRangesPerStateMax = 50'000;
@@ -47,7 +49,7 @@ absl::StatusOr<Catalog> Catalog::Open(ObjectStore& store) {
   Catalog catalog(store);
   SLIP_RETURN_IF_ERROR(catalog.Load());
   // The entries say all that backup.json says, so a restore can do without it.
-  if (!named.ok() && catalog.head_.header.number == 0) return named;
+  if (!named.ok() && catalog.head_.header.writer.id.empty()) return named;
   return catalog;
 }
 
@@ -57,9 +59,15 @@ absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::str
   if (named.ok() && *named != cluster_id) return OtherClusterInBackup(store, *named, cluster_id);
   Catalog catalog(store);
   SLIP_RETURN_IF_ERROR(catalog.Load());
-  SLIP_RETURN_IF_ERROR(Annotate(catalog.damage_, "the backup cannot go on here, so choose another --to"));
   const EntryHeader& last = catalog.head_.header;
-  if (last.number > 0 && last.cluster_id != cluster_id) return OtherClusterInBackup(store, last.cluster_id, cluster_id);
+  const bool has_whole_entry = !last.writer.id.empty();
+  if (!has_whole_entry && !named.ok())
+    SLIP_RETURN_IF_ERROR(Annotate(catalog.damage(), "this may be another program's place, so choose another --to"));
+  if (has_whole_entry && last.cluster_id != cluster_id) return OtherClusterInBackup(store, last.cluster_id, cluster_id);
+  if (!catalog.damage().ok()) {
+    BranchOffAllTails(catalog.head_);
+    catalog.WantState();
+  }
   if (last.number == 0) {
     const absl::Status place = CheckPlaceOfNewBackup(store);
     // The objects that it has found may be those of a writer that began just now.
@@ -101,26 +109,53 @@ absl::Status Catalog::Load() {
   head_.Apply(state);
   BeginSpan();
   SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(*store_, kLogFolder, state.header.number));
-  // One hole is enough to show the damage, however high the last number is.
-  const int64_t last = std::min(std::max(last_state, entries.empty() ? 0 : entries.back()),
-                                state.header.number + static_cast<int64_t>(entries.size()) + kEntriesPerStateMax);
-  const absl::Status read =
-      ReadEach(kLogFolder, NumbersBetween(state.header.number, last), [this](absl::StatusOr<CatalogEntry>& entry) {
-        if (entry.ok()) Apply(*entry);
-        return entry.status();
-      });
-  if (!IsLost(read)) return read;
-  damage_ = absl::DataLossError(read.message());
+  return Replay(std::max(last_state, entries.empty() ? 0 : entries.back()), head_,
+                [this](const CatalogEntry& entry) { AddToRecent(entry); });
+}
+
+absl::Status Catalog::Replay(int64_t last, CatalogHead& head,
+                             absl::FunctionRef<void(const CatalogEntry&)> on_applied) const {
+  // More entries follow a state only if the next one is lost, and a prune may have deleted most of them.
+  const int64_t expected_last = std::min(last, head.header.number + kEntriesPerStateMax);
+  std::vector<int64_t> numbers = NumbersBetween(head.header.number, expected_last);
+  if (last > expected_last) {
+    SLIP_ASSIGN_OR_RETURN(std::vector<int64_t> listed, ListNumbers(*store_, kLogFolder, expected_last));
+    std::erase_if(listed, [last](int64_t number) { return number >= last; });
+    listed.push_back(last);
+    for (const int64_t number : listed) {
+      if (number > numbers.back() + 1) numbers.push_back(numbers.back() + 1);  // the first of those that are missing
+      numbers.push_back(number);
+    }
+  }
+  bool is_moment_in_doubt = false;
+  const auto apply = [&](absl::StatusOr<CatalogEntry>& entry) {
+    if (!entry.ok() && !IsLost(entry.status())) return entry.status();
+    head.damage.Update(entry.status());
+    if (!entry.ok()) return absl::OkStatus();
+    is_moment_in_doubt |= !head.damage.ok() && entry->moment;
+    if (is_moment_in_doubt)
+      for (MomentSummary& summary : entry->moments) DoubtMoment(summary);
+    head.Apply(*entry);
+    on_applied(*entry);
+    return absl::OkStatus();
+  };
+  SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, numbers, apply, EntryDetail::kAll));
+  if (is_moment_in_doubt) DoubtMoment(*head.moment);
+  head.header.number = last;
   return absl::OkStatus();
 }
 
 absl::StatusOr<CatalogEntry> Catalog::Read(const char* folder, int64_t number) const {
-  const std::string name = NumberedName(folder, number), place = absl::StrCat(store_->location(), "/", name);
-  const absl::StatusOr<std::string> bytes = store_->Read(name);
+  return Decode(folder, number, store_->Read(NumberedName(folder, number)), EntryDetail::kAll);
+}
+
+absl::StatusOr<CatalogEntry> Catalog::Decode(const char* folder, int64_t number,
+                                             const absl::StatusOr<std::string>& bytes, EntryDetail detail) const {
+  const std::string place = absl::StrCat(store_->location(), "/", NumberedName(folder, number));
   if (absl::IsNotFound(bytes.status()))
     return absl::DataLossError(absl::StrCat(place, " is missing; a rule of the bucket may have deleted it"));
   if (!bytes.ok()) return bytes.status();
-  absl::StatusOr<CatalogEntry> entry = DecodeEntry(*bytes);
+  absl::StatusOr<CatalogEntry> entry = DecodeEntry(*bytes, detail);
   if (!entry.ok()) return Annotate(entry.status(), absl::StrCat(place, " cannot be read"));
   if (entry->header.number != number)
     return absl::DataLossError(absl::StrCat(place, " holds entry ", entry->header.number));
@@ -128,11 +163,16 @@ absl::StatusOr<CatalogEntry> Catalog::Read(const char* folder, int64_t number) c
 }
 
 absl::Status Catalog::ReadEach(const char* folder, const std::vector<int64_t>& numbers,
-                               absl::FunctionRef<absl::Status(absl::StatusOr<CatalogEntry>&)> take) const {
+                               absl::FunctionRef<absl::Status(absl::StatusOr<CatalogEntry>&)> take,
+                               EntryDetail detail) const {
   for (size_t first = 0; first < numbers.size(); first += kCatalogReadsAtOnce) {
-    std::vector<absl::StatusOr<CatalogEntry>> read(std::min(kCatalogReadsAtOnce, numbers.size() - first));
-    InParallel(read.size(), read.size(), [&](size_t i) { read[i] = Read(folder, numbers[first + i]); });
-    for (absl::StatusOr<CatalogEntry>& entry : read) SLIP_RETURN_IF_ERROR(take(entry));
+    const size_t count = std::min(kCatalogReadsAtOnce, numbers.size() - first);
+    std::vector<absl::StatusOr<std::string>> bytes(count);
+    InParallel(count, count, [&](size_t i) { bytes[i] = store_->Read(NumberedName(folder, numbers[first + i])); });
+    std::vector<absl::StatusOr<CatalogEntry>> entries(count);
+    InParallel(count, kCatalogDecodesAtOnce,
+               [&](size_t i) { entries[i] = Decode(folder, numbers[first + i], bytes[i], detail); });
+    for (absl::StatusOr<CatalogEntry>& entry : entries) SLIP_RETURN_IF_ERROR(take(entry));
   }
   return absl::OkStatus();
 }
@@ -151,19 +191,16 @@ absl::StatusOr<CatalogHead> Catalog::HeadAt(int64_t number) const {
   SLIP_ASSIGN_OR_RETURN(const CatalogEntry state, StateUpTo(number));
   CatalogHead head;
   head.Apply(state);
-  SLIP_RETURN_IF_ERROR(
-      ReadEach(kLogFolder, NumbersBetween(state.header.number, number), [&](absl::StatusOr<CatalogEntry>& entry) {
-        if (entry.ok()) head.Apply(*entry);
-        return entry.status();
-      }));
+  SLIP_RETURN_IF_ERROR(Replay(number, head, [](const CatalogEntry&) {}));
   return head;
 }
 
-absl::Status Catalog::ForEachAddition(absl::FunctionRef<void(const CatalogEntry&)> visit) const {
-  return ForEachPart([visit](const CatalogEntry& entry, CatalogPart) { visit(entry); });
+absl::Status Catalog::ForEachObject(absl::FunctionRef<void(const DataObject&)> visit) const {
+  return ForEachPart([visit](const CatalogEntry& entry, CatalogPart) { std::ranges::for_each(entry.objects, visit); });
 }
 
-absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit) const {
+absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit,
+                                  EntryDetail detail) const {
   int64_t seen = 0;  // up to this entry
   const auto take = [&](absl::StatusOr<CatalogEntry>& read, CatalogPart part) {
     if (!read.ok()) return IsLost(read.status()) ? absl::OkStatus() : read.status();
@@ -188,12 +225,12 @@ absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, Ca
       }
       const std::vector<int64_t> instead(std::ranges::upper_bound(*entries, seen),
                                          std::ranges::lower_bound(*entries, state->first));
-      SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, instead, take_entry));
+      SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, instead, take_entry, detail));
     }
     return take(state, part);
   };
   const auto take_state = [&](absl::StatusOr<CatalogEntry>& state) { return take_sum(state, CatalogPart::kState); };
-  SLIP_RETURN_IF_ERROR(ReadEach(kStateFolder, states_, take_state));
+  SLIP_RETURN_IF_ERROR(ReadEach(kStateFolder, states_, take_state, detail));
   absl::StatusOr<CatalogEntry> recent = recent_;
   return take_sum(recent, CatalogPart::kRecent);
 }
@@ -208,12 +245,13 @@ absl::StatusOr<CatalogDamage> Catalog::FindNewestDamage() const {
 
   CatalogDamage damage;
   auto number = numbers.begin();
-  SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, numbers, [&](absl::StatusOr<CatalogEntry>& entry) {
+  const auto note = [&](absl::StatusOr<CatalogEntry>& entry) {
     const int64_t read = *number++;
     if (!IsLost(entry.status())) return entry.status();
     damage = {read, entry.status()};
     return absl::OkStatus();
-  }));
+  };
+  SLIP_RETURN_IF_ERROR(ReadEach(kLogFolder, numbers, note, EntryDetail::kWithoutRanges));
   if (unread_state_ > damage.number) damage = {unread_state_, Read(kStateFolder, unread_state_).status()};
   return damage;
 }
@@ -225,8 +263,7 @@ void Catalog::BeginSpan() {
   recent_since_ = head_.header.time;
 }
 
-void Catalog::Apply(const CatalogEntry& entry) {
-  head_.Apply(entry);
+void Catalog::AddToRecent(const CatalogEntry& entry) {
   recent_.header = entry.header;
   if (recent_since_ < Timestamp{0}) recent_since_ = entry.header.time;
   recent_.objects.insert(recent_.objects.end(), entry.objects.begin(), entry.objects.end());
@@ -239,8 +276,35 @@ bool Catalog::StateIsDue() const {
   size_t ranges = 0;
   for (const DataObject& object : recent_.objects) ranges += object.ranges.size();
   const bool is_old = last.time.value - recent_since_.value >= kIntervalsPerState * last.writer.interval_ms;
-  return last.ends_run || (is_old && !recent_.moments.empty()) || ranges >= kRangesPerStateMax ||
+  return wants_state_ || last.ends_run || (is_old && !recent_.moments.empty()) || ranges >= kRangesPerStateMax ||
          last.number - recent_.first + 1 >= kEntriesPerStateMax;
+}
+
+absl::Status Catalog::OtherWriterHas(int64_t number) const {
+  SLIP_ASSIGN_OR_RETURN(const CatalogEntry other, Read(kLogFolder, number));
+  return absl::AbortedError(absl::StrCat("another backup writes to ", store_->location(), ": process ",
+                                         other.header.writer.pid, " on ", other.header.writer.host,
+                                         ". This one stops, and nothing is lost; run only one of them"));
+}
+
+absl::Status Catalog::CheckLastEntry() {
+  const EntryHeader& last = head_.header;
+  std::array<char, 1> first_byte{};
+  const absl::Status read = store_->ReadRange(NumberedName(kLogFolder, last.number), 0, first_byte);
+  if (!IsLost(read)) return read;
+  // Somebody may also have begun a new backup in the emptied place.
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(*store_, kLogFolder));
+  if (!entries.empty()) {
+    const absl::StatusOr<CatalogEntry> newest = Read(kLogFolder, entries.back());
+    if (!newest.ok() && !IsLost(newest.status())) return newest.status();
+    if (newest.ok() && newest->header.writer.id != last.writer.id &&
+        (entries.back() > last.number || newest->header.time > last.time))
+      return OtherWriterHas(entries.back());
+  }
+  if (absl::IsNotFound(ReadBackupFile(*store_).status()))
+    SLIP_RETURN_IF_ERROR(CreateBackupFile(*store_, last.cluster_id));
+  WantState();
+  return Decode(kLogFolder, last.number, read, EntryDetail::kAll).status();
 }
 
 absl::Status Catalog::Append(const CatalogEntry& entry) {
@@ -248,19 +312,17 @@ absl::Status Catalog::Append(const CatalogEntry& entry) {
   if (number != head_.header.number) {  // else only the state is left to store
     SLIP_CHECK(number == head_.header.number + 1);
     const absl::Status created = CreateCatalogObject(*store_, NumberedName(kLogFolder, number), EncodeEntry(entry));
-    if (absl::IsAlreadyExists(created)) {
-      SLIP_ASSIGN_OR_RETURN(const CatalogEntry other, Read(kLogFolder, number));
-      return absl::AbortedError(absl::StrCat("another backup writes to ", store_->location(), ": process ",
-                                             other.header.writer.pid, " on ", other.header.writer.host,
-                                             ". This one stops, and nothing is lost; run only one of them"));
-    }
+    if (absl::IsAlreadyExists(created)) return OtherWriterHas(number);
     SLIP_RETURN_IF_ERROR(created);
-    Apply(entry);
+    head_.Apply(entry);
+    AddToRecent(entry);
   }
   if (!StateIsDue()) return absl::OkStatus();
   head_.AddAll(recent_);
   SLIP_RETURN_IF_ERROR(CreateCatalogObject(*store_, NumberedName(kStateFolder, number), EncodeEntry(recent_)));
   states_.push_back(number);
+  wants_state_ = false;
+  head_.damage = absl::OkStatus();
   BeginSpan();
   return absl::OkStatus();
 }

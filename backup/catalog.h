@@ -35,13 +35,13 @@ class Catalog {
   // Reads the newest state and the entries after it. kNotFound: the store has no backup. `store` outlives the result.
   static absl::StatusOr<Catalog> Open(ObjectStore& store);
   // Begins a backup if the store has none. kFailedPrecondition: it has one of another cluster, or
-  // CheckPlaceOfNewBackup fails.
+  // CheckPlaceOfNewBackup fails. After damage() the next Append stores a state, which ends it.
   static absl::StatusOr<Catalog> OpenOrCreate(ObjectStore& store, const std::string& cluster_id);
 
   ObjectStore& store() const { return *store_; }
   const CatalogHead& head() const { return head_; }
-  // Not OK: an entry is missing or damaged. head() is then that of the entry before it.
-  const absl::Status& damage() const { return damage_; }
+  // Not OK: an entry is missing or damaged. head() then has the changes of the others.
+  const absl::Status& damage() const { return head_.damage; }
   // A prune has deleted the moments before that of this state, or has begun to. 0: none has.
   int64_t oldest_state() const { return oldest_state_; }
   // The later states that prunes have chosen to be the oldest one, rising. The moments before them are still whole.
@@ -51,8 +51,9 @@ class Catalog {
   absl::StatusOr<CatalogHead> HeadAt(int64_t number) const;
   // Calls `visit` with states and entries in their order, so that it sees each object, moment and event once. Skips
   // what is pruned or lost: an entry's `first` is then more than one above the number before.
-  absl::Status ForEachAddition(absl::FunctionRef<void(const CatalogEntry&)> visit) const;
-  absl::Status ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit) const;  // the same
+  absl::Status ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit,
+                           EntryDetail detail = EntryDetail::kAdditions) const;
+  absl::Status ForEachObject(absl::FunctionRef<void(const DataObject&)> visit) const;
   // Looks for damage that the states hide: lists the entries from oldest_state() on, and reads the newest 2,000. That
   // is more than a backup writes between two prunes.
   absl::StatusOr<CatalogDamage> FindNewestDamage() const;
@@ -60,6 +61,11 @@ class Catalog {
   // Stores the next entry, and a state if one is due. After kUnavailable call it again with the same entry.
   // kAborted: another writer has stored this number; the error names its machine.
   absl::Status Append(const CatalogEntry& entry);
+  // Checks that the store still has the last entry. kDataLoss: it has not, so the next Append stores a state.
+  // kAborted: another writer has continued, and a prune has deleted the entry since.
+  absl::Status CheckLastEntry();
+  // Lets the next Append store a state, so that readers need none of the entries since the last one.
+  void WantState() { wants_state_ = true; }
 
  private:
   explicit Catalog(ObjectStore& store) : store_(&store) {}
@@ -69,10 +75,15 @@ class Catalog {
   absl::StatusOr<CatalogEntry> Read(const char* folder, int64_t number) const;
   // Reads several at once. Calls `take` in their order, until it returns an error.
   absl::Status ReadEach(const char* folder, const std::vector<int64_t>& numbers,
-                        absl::FunctionRef<absl::Status(absl::StatusOr<CatalogEntry>&)> take) const;
+                        absl::FunctionRef<absl::Status(absl::StatusOr<CatalogEntry>&)> take, EntryDetail detail) const;
+  absl::StatusOr<CatalogEntry> Decode(const char* folder, int64_t number, const absl::StatusOr<std::string>& bytes,
+                                      EntryDetail detail) const;
+  // Applies the entries after `head` up to `last`, and calls `on_applied` with each. Passes those that are lost.
+  absl::Status Replay(int64_t last, CatalogHead& head, absl::FunctionRef<void(const CatalogEntry&)> on_applied) const;
+  absl::Status OtherWriterHas(int64_t number) const;
   // Returns the newest state up to `number` that can be read; an empty one if there is none.
   absl::StatusOr<CatalogEntry> StateUpTo(int64_t number) const;
-  void Apply(const CatalogEntry& entry);
+  void AddToRecent(const CatalogEntry& entry);
   void BeginSpan();
   bool StateIsDue() const;
 
@@ -84,7 +95,7 @@ class Catalog {
   int64_t oldest_state_ = 0;
   std::vector<int64_t> horizons_;
   int64_t unread_state_ = 0;  // the newest state, if Load could not read it
-  absl::Status damage_;
+  bool wants_state_ = false;
 };
 
 }  // namespace slipstream

@@ -4,7 +4,9 @@
 #include <absl/strings/str_cat.h>
 
 #include "backup/json_forms.h"
+#include "backup/range_text.h"
 #include "log/compression.h"
+#include "log/fast_compression.h"
 #include "log/status.h"
 
 namespace nlohmann {
@@ -85,6 +87,20 @@ absl::Status CheckDataObject(const DataObject& object) {
   return absl::OkStatus();
 }
 
+// Throws if the JSON has another form.
+CatalogEntry EntryOfJson(nlohmann::json& json, std::vector<std::vector<StoredRange>>& lists, EntryDetail detail) {
+  if (detail != EntryDetail::kAll)
+    for (const char* changes : {"tails", "topics", "groups", "marks"}) json.at(changes).clear();
+  std::map<size_t, size_t> list_of_object;
+  nlohmann::json& objects = json.at("objects");
+  for (size_t i = 0; i < objects.size(); ++i)
+    if (nlohmann::json& ranges = objects.at(i).at("ranges"); ranges.is_number())
+      list_of_object[i] = std::exchange(ranges, nlohmann::json::array()).get<size_t>();
+  auto entry = json.get<CatalogEntry>();
+  for (const auto& [object, list] : list_of_object) entry.objects[object].ranges = std::move(lists.at(list));
+  return entry;
+}
+
 }  // namespace
 
 void CatalogHead::Apply(const CatalogEntry& entry) {
@@ -119,16 +135,18 @@ std::string EncodeEntry(const CatalogEntry& entry) {
   return std::string(AsText(Compress(Compression::kGzip, AsBytes(JsonText(json)))));
 }
 
-absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes) {
-  const auto text = Decompress(Compression::kGzip, AsBytes(bytes), kEntryTextBytesMax);
-  if (!text.ok()) return absl::DataLossError(text.status().message());
+absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes, EntryDetail detail) {
+  std::vector<std::byte> plain;
+  const absl::Status decompressed = AppendDecompressed(Compression::kGzip, AsBytes(bytes), kEntryTextBytesMax, plain);
+  if (!decompressed.ok()) return absl::DataLossError(decompressed.message());
+  EntryText text = TakeRangeLists(AsText(plain), detail);
   CatalogEntry entry;
   try {
-    const nlohmann::json json = nlohmann::json::parse(std::string(AsText(*text)));
+    nlohmann::json json = nlohmann::json::parse(text.json);
     if (json.at("format") != kBackupFormat)
       return absl::FailedPreconditionError(
           absl::StrCat("it has format ", JsonText(json["format"]), ", which needs a newer slipstream"));
-    json.get_to(entry);
+    entry = EntryOfJson(json, text.lists, detail);
   } catch (const std::exception& error) {
     return absl::DataLossError(error.what());
   }

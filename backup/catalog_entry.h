@@ -97,6 +97,7 @@ struct CatalogHead {
   EntryHeader header;
   std::map<TopicPartition, PartitionTail> tails;
   std::optional<Moment> moment;  // the newest
+  absl::Status damage;           // not OK: it lacks the changes of this entry, and perhaps of later ones
 
   void Apply(const CatalogEntry& entry);
   // Adds to `entry` what turns this head's moment into `next`.
@@ -105,9 +106,15 @@ struct CatalogHead {
   void AddAll(CatalogEntry& state) const;
 };
 
+enum class EntryDetail : uint8_t {
+  kAll,
+  kAdditions,      // leaves out tails, topics, groups and marks
+  kWithoutRanges,  // may leave out the ranges too
+};
+
 std::string EncodeEntry(const CatalogEntry& entry);
 // kDataLoss: the bytes are damaged. kFailedPrecondition: a newer release wrote them.
-absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes);
+absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes, EntryDetail detail = EntryDetail::kAll);
 
 // Returns the end of a data object. It lists the ranges, so that the object can be read without the catalog.
 std::string EncodeObjectIndex(const std::vector<StoredRange>& ranges);

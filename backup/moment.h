@@ -49,7 +49,7 @@ struct PartitionMark {
   // The high watermark a few milliseconds earlier. It decides which transactions and commits of groups count.
   Offset earlier_end;
   std::vector<OffsetRange> gaps = {};  // between start and end: the backup did not get these records
-  bool end_is_unknown = false;         // no leader confirmed it; `end` is where the backup ended
+  bool end_is_unknown = false;         // no leader confirmed it, or an entry is lost: the source may have had more
   bool may_be_compacted = false;       // compaction may have removed records between the moment and their copy
 
   bool is_whole() const { return gaps.empty() && !end_is_unknown; }

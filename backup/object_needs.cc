@@ -15,7 +15,7 @@ namespace {
 // If a lost state had named a needed object, the object would look like one that no entry has ever named.
 absl::Status CheckThatCatalogHas(const Catalog& catalog, const Moment& moment) {
   SLIP_ASSIGN_OR_RETURN(const RestorePlan plan,
-                        PlanRestore(catalog, moment, [](const TopicPartition&) { return true; }));
+                        PlanRestore(catalog, moment, AnyPartition, [](const DataObject&) { return false; }));
   for (const auto& [name, partition] : plan.partitions)
     if (partition.lacks_ranges)
       return absl::DataLossError(
@@ -35,6 +35,7 @@ absl::StatusOr<ObjectNeeds> FindNeeds(const Catalog& catalog, int64_t horizon) {
   std::optional<Moment> oldest;
   if (horizon > 0) {
     SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(horizon));
+    SLIP_RETURN_IF_ERROR(head.damage);
     oldest = std::move(head.moment);
   }
   if (oldest) SLIP_RETURN_IF_ERROR(CheckThatCatalogHas(catalog, *oldest));

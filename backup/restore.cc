@@ -26,6 +26,20 @@ absl::Status CheckAndCount(ByteSpan batches, bool checks_crcs, RestoreResult& re
   return absl::OkStatus();
 }
 
+// `logs`: nullptr only checks the batches.
+absl::Status CopyMoment(MomentReader& reader, RestoredLogs* logs, const RestoreOptions& options,
+                        RestoreResult& result) {
+  for (;;) {
+    SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next, reader.Next());
+    if (!next) return absl::OkStatus();
+    const absl::StatusOr<ByteSpan> fresh = logs == nullptr ? next->bytes : logs->Append(*next);
+    const absl::Status taken =
+        fresh.ok() ? CheckAndCount(*fresh, /*checks_crcs=*/logs == nullptr, result) : fresh.status();
+    if (!taken.ok()) return Annotate(taken, next->partition->ToString());
+    if (options.on_progress) options.on_progress(result.bytes, result.kept_bytes);
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<OffsetsByGroup> ChooseGroups(OffsetsByGroup groups, const RestorePlan& plan,
@@ -40,54 +54,33 @@ absl::StatusOr<OffsetsByGroup> ChooseGroups(OffsetsByGroup groups, const Restore
   return chosen;
 }
 
-RestoreCosts EstimateCosts(ObjectStore& store, const RestorePlan& plan) {
-  RestoreCosts costs;
-  for (const PlannedRange& range : plan.ranges) {
-    costs.download_bytes += range.size;
-    costs.disk_bytes += IsRestored(*range.partition) ? range.size : 0;
+RestoreCosts EstimateCosts(const RestorePlan& plan) {
+  RestoreCosts costs{.requests = plan.requests};
+  for (const auto& [name, partition] : plan.partitions) {
+    costs.download_bytes += partition.ranges.bytes();
+    costs.disk_bytes += IsRestored(name) ? partition.ranges.bytes() : 0;
   }
-  costs.requests = RangeReader(store, plan, plan.RangesOf(IsRestored)).request_count() +
-                   RangeReader(store, plan, plan.RangesOf(std::not_fn(IsRestored))).request_count();
   return costs;
-}
-
-absl::Status CheckRestoreTarget(FileIo& io, const std::filesystem::path& log_dir) {
-  if (!io.Exists(log_dir) || io.Exists(log_dir / kUnfinishedRestore)) return absl::OkStatus();
-  for (const bool directories : {true, false}) {
-    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, io.List(log_dir, directories));
-    for (const std::string& name : names)
-      if (name != "lost+found")
-        return absl::FailedPreconditionError(absl::StrCat(
-            "log dir ", log_dir.native(), " is not empty: it has ", name,
-            ". A restore changes no other data, so choose a new directory; run kafka-storage format afterwards"));
-  }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<RestoreResult> Restore(FileIo& io, ObjectStore& store, const RestorePlan& plan,
                                       const RestoreOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const TransactionLedger ledger, ReadLedger(store, plan));
   SLIP_ASSIGN_OR_RETURN(OffsetsByGroup all_groups, ReadGroups(store, plan, ledger));
-  SourceDescription source{.topics = plan.source.topics, .groups = {}};
-  SLIP_ASSIGN_OR_RETURN(source.groups, ChooseGroups(std::move(all_groups), plan, options.groups));
+  SLIP_ASSIGN_OR_RETURN(OffsetsByGroup groups, ChooseGroups(std::move(all_groups), plan, options.groups));
+  RestoreResult result;
   std::unique_ptr<RestoredLogs> logs;
   if (!options.log_dir.empty()) {
-    SLIP_RETURN_IF_ERROR(CheckRestoreTarget(io, options.log_dir));
-    for (auto& [name, topic] : source.topics)
-      if (topic.id.IsZero()) topic.id = Uuid::Random();
-    SLIP_ASSIGN_OR_RETURN(logs, RestoredLogs::Create(io, options.log_dir, plan, source));
+    SLIP_ASSIGN_OR_RETURN(logs, RestoredLogs::Open(io, options.log_dir, plan, options.point));
+    result.kept_bytes = logs->kept_bytes();
   }
-
-  RestoreResult result;
-  MomentReader reader(store, plan, ledger, IsRestored);
-  for (;;) {
-    SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next, reader.Next());
-    if (!next) break;
-    absl::Status taken = CheckAndCount(next->bytes, /*checks_crcs=*/logs == nullptr, result);  // a log checks itself
-    if (taken.ok() && logs != nullptr) taken = logs->Append(*next->partition, next->bytes);
-    SLIP_RETURN_IF_ERROR(Annotate(taken, next->partition->ToString()));
-    if (options.on_progress) options.on_progress(result.bytes);
-  }
+  MomentReader::Starts starts;
+  for (const auto& [name, partition] : plan.partitions)
+    if (IsRestored(name)) starts[name] = logs == nullptr ? Offset{0} : logs->ResumesAt(name);
+  MomentReader reader(store, plan, ledger, starts);
+  const absl::Status copied = CopyMoment(reader, logs.get(), options, result);
+  if (!copied.ok() && logs != nullptr) logs->BreakOff();
+  SLIP_RETURN_IF_ERROR(copied);
 
   std::map<TopicPartition, Offset> ends;
   for (const auto& [partition, at_moment] : reader.partitions()) {
@@ -97,9 +90,9 @@ absl::StatusOr<RestoreResult> Restore(FileIo& io, ObjectStore& store, const Rest
     result.transactions_are_unsure |=
         at_moment.has_transactions() && !plan.partitions.contains({kTransactionsTopic, 0});
   }
-  LimitOffsets(ends, source.groups);
-  result.groups = source.groups.size();
-  if (logs != nullptr) SLIP_RETURN_IF_ERROR(logs->Finish(source));
+  LimitOffsets(ends, groups);
+  result.groups = groups.size();
+  if (logs != nullptr) SLIP_RETURN_IF_ERROR(logs->Finish(std::move(groups)));
   return result;
 }
 

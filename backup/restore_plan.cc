@@ -5,6 +5,7 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "log/status.h"
@@ -24,6 +25,22 @@ void NoteHole(PlannedPartition& partition, Offset reached, Offset next) {
   partition.lacks_ranges = true;
 }
 
+struct PartitionInPlanning {
+  const TopicPartition* name = nullptr;
+  PlannedPartition* planned = nullptr;
+  Offset reached;
+
+  // Takes the partition's next range in the catalog. nullopt: the mark needs none of its batches.
+  std::optional<PlannedRange> Reach(const StoredRange& range, size_t object) {
+    const PartitionMark& mark = planned->mark;
+    const Offset from = std::max(range.from, mark.start);
+    const Offset end = std::min({range.to, mark.end, mark.lineage.EndOf(range.branch)});
+    if (from >= end) return std::nullopt;
+    NoteHole(*planned, std::exchange(reached, end), from);
+    return PlannedRange{name, object, range.position, range.size, range.crc, from, end};
+  }
+};
+
 }  // namespace
 
 absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog) {
@@ -31,16 +48,18 @@ absl::StatusOr<BackupHistory> ReadHistory(const Catalog& catalog) {
   if (catalog.oldest_state() > 0) {
     SLIP_ASSIGN_OR_RETURN(const CatalogHead head, catalog.HeadAt(catalog.oldest_state()));
     if (head.moment) oldest = head.moment->summary.entry;
+    if (!head.damage.ok()) oldest = catalog.oldest_state();
   }
   BackupHistory history;
-  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
+  const auto add = [&](const CatalogEntry& entry, CatalogPart) {
     for (const MomentSummary& moment : entry.moments)
       if (moment.entry >= oldest) history.moments.push_back(moment);
     // The state that listed the oldest moment may be pruned.
     if (history.moments.empty() && entry.moment && entry.moment->entry >= oldest) history.moments = {*entry.moment};
     for (const BackupEvent& event : entry.events)
       if (event.entry >= oldest) history.events.push_back(event);
-  }));
+  };
+  SLIP_RETURN_IF_ERROR(catalog.ForEachPart(add, EntryDetail::kWithoutRanges));
   if (!catalog.horizons().empty()) history.marked = MomentsBeforeThatOf(history.moments, catalog.horizons().back());
   return history;
 }
@@ -49,6 +68,11 @@ absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& s
   const std::optional<Moment>& newest = catalog.head().moment;
   if (newest && newest->summary.entry == summary.entry) return *newest;
   SLIP_ASSIGN_OR_RETURN(CatalogHead head, catalog.HeadAt(std::max(summary.entry, catalog.oldest_state())));
+  const auto next_state = std::ranges::upper_bound(catalog.states(), summary.entry);
+  if (!head.damage.ok() && next_state != catalog.states().end()) {  // the last moment of a run is in its state too
+    SLIP_ASSIGN_OR_RETURN(CatalogHead later, catalog.HeadAt(*next_state));
+    if (later.moment && later.moment->summary.entry == summary.entry) head = std::move(later);
+  }
   if (!head.moment || head.moment->summary.entry != summary.entry)
     return absl::DataLossError(absl::StrCat(catalog.store().location(), " lacks the moment of entry ", summary.entry));
   return *std::move(head.moment);
@@ -58,45 +82,37 @@ bool BelongsToMark(const StoredRange& range, const PartitionMark& mark) {
   return range.to > mark.start && range.from < mark.lineage.EndOf(range.branch);
 }
 
-std::vector<size_t> RestorePlan::RangesOf(const std::function<bool(const TopicPartition&)>& is_wanted) const {
-  std::vector<size_t> wanted;
-  for (size_t i = 0; i < ranges.size(); ++i)
-    if (is_wanted(*ranges[i].partition)) wanted.push_back(i);
-  return wanted;
-}
-
-absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen) {
+absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen,
+                                        const std::function<bool(const DataObject&)>& is_read) {
   RestorePlan plan;
   plan.summary = moment.summary;
   plan.source.groups = std::move(moment.source.groups);
-  absl::flat_hash_map<const PlannedPartition*, Offset> reached;
+  absl::flat_hash_map<TopicPartition, PartitionInPlanning> chosen;
   for (auto& [name, mark] : moment.marks) {
     if (!IsInternalTopic(name.topic)) {
       SLIP_ASSIGN_OR_RETURN(const bool is_wanted, is_chosen(name));
       if (!is_wanted) continue;
       plan.source.topics.try_emplace(name.topic, moment.source.topics[name.topic]);
     }
-    reached[&plan.partitions[name]] = mark.start;
-    plan.partitions[name].mark = std::move(mark);
+    auto& [planned_name, planned] = *plan.partitions.try_emplace(name).first;
+    chosen[name] = {&planned_name, &planned, mark.start};
+    planned.mark = std::move(mark);
   }
-  const auto add_range = [&](const DataObject& object, const StoredRange& range) {
-    const auto found = plan.partitions.find(range.partition);
-    if (found == plan.partitions.end()) return;
-    PlannedPartition& partition = found->second;
-    const Offset end = std::min({range.to, partition.mark.end, partition.mark.lineage.EndOf(range.branch)});
-    if (!BelongsToMark(range, partition.mark) || range.from >= end || partition.mark.start >= end) return;
-    NoteHole(partition, std::exchange(reached[&partition], end), range.from);
-    if (plan.objects.empty() || plan.objects.back().name != object.name)
-      plan.objects.push_back({object.name, object.size});
-    partition.ranges.push_back(plan.ranges.size());
-    plan.ranges.push_back({&found->first, plan.objects.size() - 1, range.position, range.size, range.crc,
-                           std::max(range.from, partition.mark.start), end});
-  };
-  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
-    for (const DataObject& object : entry.objects)
-      for (const StoredRange& range : object.ranges) add_range(object, range);
+  SLIP_RETURN_IF_ERROR(catalog.ForEachObject([&](const DataObject& object) {
+    const bool reads = !is_read || is_read(object);
+    std::optional<PlannedRange> before;
+    for (const StoredRange& stored : object.ranges) {
+      const auto found = chosen.find(stored.partition);
+      if (found == chosen.end()) continue;
+      const std::optional<PlannedRange> range = found->second.Reach(stored, plan.objects.size());
+      if (!range || !reads) continue;
+      found->second.planned->ranges.Add(*range);
+      plan.requests += before && SharesRequest(*before, *range) ? 0 : 1;
+      before = range;
+    }
+    if (before) plan.objects.push_back({object.name, object.size});
   }));
-  for (auto& [name, partition] : plan.partitions) NoteHole(partition, reached[&partition], partition.mark.end);
+  for (const auto& [name, each] : chosen) NoteHole(*each.planned, each.reached, each.planned->mark.end);
   return plan;
 }
 

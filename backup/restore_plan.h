@@ -11,6 +11,7 @@
 
 #include "backup/catalog.h"
 #include "backup/moment_order.h"
+#include "backup/read/range_list.h"
 
 namespace slipstream {
 
@@ -29,18 +30,10 @@ absl::StatusOr<Moment> ReadMoment(const Catalog& catalog, const MomentSummary& s
 // Returns true if the range has batches of the partition as it was at the mark.
 bool BelongsToMark(const StoredRange& range, const PartitionMark& mark);
 
-struct PlannedRange {
-  const TopicPartition* partition = nullptr;  // in RestorePlan::partitions
-  size_t object = 0;                          // in RestorePlan::objects
-  uint64_t position = 0, size = 0;
-  uint32_t crc = 0;
-  Offset from, end;  // its batches from `end` on are not wanted
-};
-
 struct PlannedPartition {
-  PartitionMark mark;          // its gaps include what the catalog has lost
-  std::vector<size_t> ranges;  // in RestorePlan::ranges, in offset order
-  bool lacks_ranges = false;   // the catalog has lost some
+  PartitionMark mark;  // its gaps include what the catalog has lost
+  RangeList ranges;
+  bool lacks_ranges = false;  // the catalog has lost some
 };
 
 // Its ranges point to its partitions, so it cannot be copied.
@@ -52,17 +45,17 @@ struct RestorePlan {
   MomentSummary summary;
   SourceDescription source;                               // of the chosen topics
   std::map<TopicPartition, PlannedPartition> partitions;  // the chosen ones, and Kafka's two internal topics
-  std::vector<PlannedRange> ranges;                       // in the order of their objects
   std::vector<StoredObject> objects;
+  uint64_t requests = 0;  // that download all ranges
   // If set, readers pass a damaged range and call this, on any thread, each time they meet it. Otherwise they fail.
   std::function<void(const PlannedRange& range, const absl::Status& why)> on_damage;
-
-  // Returns the ranges of the partitions that `is_wanted`, in the order of their objects.
-  std::vector<size_t> RangesOf(const std::function<bool(const TopicPartition&)>& is_wanted) const;
 };
 
 using PartitionChooser = std::function<absl::StatusOr<bool>(const TopicPartition&)>;
-absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen);
+// The plan has the ranges of the objects that `is_read`; nullptr: of all. Its gaps are the same either way.
+absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen,
+                                        const std::function<bool(const DataObject&)>& is_read = nullptr);
+inline absl::StatusOr<bool> AnyPartition(const TopicPartition&) { return true; }
 
 // Checks by their names and sizes that the store has these objects. kDataLoss names the first few that differ.
 absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects);

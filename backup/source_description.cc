@@ -11,6 +11,7 @@
 
 #include "backup/json_forms.h"
 #include "broker/topic_settings_table.h"
+#include "log/deletion_settings.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -71,6 +72,11 @@ absl::StatusOr<SourceDescription> ReadSourceDescription(FileIo& io, const std::f
 absl::Status WriteSourceDescription(FileIo& io, const std::filesystem::path& log_dir, const SourceDescription& source) {
   const nlohmann::json json = {{"format", kDescriptionFormat}, {"topics", source.topics}, {"groups", source.groups}};
   return ReplaceFile(io, log_dir / kSourceDescriptionFile, JsonText(json, 1) + "\n");
+}
+
+bool IsCompacted(const DescribedTopic& topic) {
+  return topic.settings && topic.settings->contains(kCleanupPolicy) &&
+         absl::StrContains(topic.settings->at(kCleanupPolicy), "compact");
 }
 
 void LimitOffsets(const std::map<TopicPartition, Offset>& ends, OffsetsByGroup& groups) {

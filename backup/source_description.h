@@ -36,6 +36,8 @@ struct DescribedTopic {
   bool operator==(const DescribedTopic&) const = default;
 };
 
+bool IsCompacted(const DescribedTopic& topic);
+
 struct GroupPosition {
   Offset offset;
   std::string metadata;

@@ -31,3 +31,7 @@ target_link_libraries(ack_delays PRIVATE slipstream_session slipstream_options)
 # The limit that scripts/compare follow shows beside the followers.
 add_executable(bare_copy EXCLUDE_FROM_ALL compare/bare_copy.cc)
 target_link_libraries(bare_copy PRIVATE slipstream_session slipstream_options)
+
+# The generated backups of scripts/compare restore.
+add_executable(long_backup EXCLUDE_FROM_ALL compare/long_backup.cc)
+target_link_libraries(long_backup PRIVATE slipstream_backup slipstream_options)

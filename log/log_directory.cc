@@ -123,7 +123,8 @@ absl::Status LogDirectory::CheckThatItIsOurs() {
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, io_.List(config_.log_dir, /*directories=*/true));
   SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> properties, ReadMetaProperties(io_, config_.log_dir));
   empty_ = names.empty();
-  const auto foreign = std::ranges::find_if_not(names, IsForeign);
+  const auto foreign = std::ranges::find_if_not(
+      names, [this](const std::string& name) { return IsForeign(name) || name == config_.own_directory; });
   if (properties || foreign == names.end()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat(config_.log_dir.string(), " holds ", *foreign,
@@ -179,7 +180,7 @@ absl::StatusOr<std::vector<LogDirectory::Found>> LogDirectory::FindPartitions() 
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, io_.List(config_.log_dir, /*directories=*/true));
   std::vector<Found> found;
   for (const std::string& name : names) {
-    if (IsForeign(name) || absl::EndsWith(name, kStraySuffix)) continue;
+    if (IsForeign(name) || name == config_.own_directory || absl::EndsWith(name, kStraySuffix)) continue;
     if (absl::EndsWith(name, kDeleteSuffix)) {  // an interrupted removal (LOG-59)
       deleted_.push_back({config_.log_dir / name, Timestamp{}, /*found=*/true});
       continue;

@@ -47,6 +47,8 @@ struct LogDirectoryConfig {
   bool identity_is_final = true;  // false: a cluster may refuse this node; see WriteIdentity
   Clock* clock = &SystemClock();  // outlives the LogDirectory
   LoadWatch on_loaded;            // may be empty
+  // A subdirectory that is no partition, and that the caller expects. Everybody else refuses a log dir that has it.
+  std::string own_directory = {};
 };
 
 class LogDirectory {

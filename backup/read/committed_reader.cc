@@ -24,7 +24,7 @@ absl::StatusOr<TrimmedBatches> TrimBatches(const RangeReader::Read& read, Offset
   TrimmedBatches trimmed{.bytes = {}, .next = from};
   size_t first = 0, end = 0;
   BatchWalker walker(read.bytes);
-  while (walker.Next() && walker.batch().base_offset() < read.range->end) {
+  while (walker.Next() && walker.batch().base_offset() < read.range.end) {
     end = walker.valid_bytes();
     if (walker.batch().next_offset() <= from) {
       first = end;
@@ -56,10 +56,7 @@ absl::Status CommittedReader::Read(std::span<WantedRecords> wanted, size_t bytes
     partition.wanted = &each;
     if (!partition.damage.ok() || std::exchange(partition.next, each.from) == each.from) continue;
     has_moved = true;
-    const std::vector<size_t>& ranges = partition.planned.ranges;
-    const auto end_of = [this](size_t range) { return plan_.ranges[range].end; };
-    partition.next_range =
-        static_cast<size_t>(std::ranges::upper_bound(ranges, each.from, {}, end_of) - ranges.begin());
+    partition.next_range = partition.planned.ranges.From(each.from).range().number;
   }
   if (has_moved) BeginDownloads();
   absl::Status collected = Collect(bytes_max, wait_max);
@@ -78,15 +75,13 @@ absl::Status CommittedReader::Read(std::span<WantedRecords> wanted, size_t bytes
 }
 
 void CommittedReader::BeginDownloads() {
-  std::vector<size_t> ranges;
+  std::vector<RangeList::Cursor> ranges;
   for (auto& [name, partition] : partitions_) {
-    const std::vector<size_t>& all = partition.planned.ranges;
     if (partition.wanted != nullptr && partition.damage.ok())
-      ranges.insert(ranges.end(), all.begin() + static_cast<ptrdiff_t>(partition.next_range), all.end());
+      ranges.push_back(partition.planned.ranges.From(partition.next_range));
     else
       partition.next = Offset{-1};
   }
-  std::ranges::sort(ranges);
   ahead_.clear();
   ahead_bytes_ = 0;
   downloads_.emplace(store_, plan_, std::move(ranges), kCommittedDownloadBytes);
@@ -100,12 +95,12 @@ absl::Status CommittedReader::Collect(size_t bytes_max, std::chrono::millisecond
       if (!has_more) break;
     }
     const RangeReader::Read& read = ahead_.front();
-    Partition& partition = Of(*read.range->partition);
+    Partition& partition = Of(*read.range.partition);
     if (partition.wanted == nullptr || partition.next < Offset{0} || !partition.damage.ok()) {
       partition.next = Offset{-1};
     } else {
       // The markers in a hole are not delivered. So a reader must learn again which transactions are aborted.
-      const bool is_hole = !read.damage.ok() || FollowsGap(*read.range, partition.planned.mark, partition.next);
+      const bool is_hole = !read.damage.ok() || FollowsGap(read.range, partition.planned.mark, partition.next);
       if (is_hole && !partition.wanted->batches.empty()) break;
       absl::Status delivered = Deliver(read, partition);
       if (!delivered.ok() && !absl::IsDataLoss(delivered)) return delivered;
@@ -122,12 +117,9 @@ absl::StatusOr<bool> CommittedReader::DownloadNext() {
   if (!downloads_) return false;
   SLIP_ASSIGN_OR_RETURN(std::optional<RangeReader::Read> read, downloads_->Next());
   if (!read) return false;
-  Partition& partition = Of(*read->range->partition);
-  const std::vector<size_t>& ranges = partition.planned.ranges;
-  const size_t taken = partition.outcomes.taken();
+  Partition& partition = Of(*read->range.partition);
   // Damage counts only when its range is needed, which then meets it again.
-  if (taken < ranges.size() && &plan_.ranges[ranges[taken]] == read->range)
-    TakeOutcomes(*read, partition).IgnoreError();
+  if (read->range.number == partition.outcomes.taken()) TakeOutcomes(*read, partition).IgnoreError();
   ahead_bytes_ += read->memory_bytes;
   ahead_.push_back(*std::move(read));
   return true;
@@ -140,7 +132,7 @@ absl::Status CommittedReader::TakeOutcomes(const RangeReader::Read& read, Partit
 absl::Status CommittedReader::Deliver(const RangeReader::Read& read, Partition& partition) {
   if (!plan_.on_damage) SLIP_RETURN_IF_ERROR(read.damage);
   SLIP_ASSIGN_OR_RETURN(const TrimmedBatches trimmed, TrimBatches(read, partition.next));
-  if (trimmed.has_transactions) SLIP_RETURN_IF_ERROR(FindOutcomes(*read.range, partition));
+  if (trimmed.has_transactions) SLIP_RETURN_IF_ERROR(FindOutcomes(read.range, partition));
   ++partition.next_range;
   if (trimmed.bytes.empty()) return absl::OkStatus();
   partition.wanted->next = partition.next = trimmed.next;
@@ -156,10 +148,9 @@ absl::Status CommittedReader::FindOutcomes(const PlannedRange& range, Partition&
     SLIP_ASSIGN_OR_RETURN(has_more, DownloadNext());
   }
   while (!outcomes.KnowsAllBelow(range.end)) {
-    const std::span<const size_t> rest = std::span(partition.planned.ranges).subspan(outcomes.taken());
-    if (rest.empty()) return absl::DataLossError("a transaction has no marker");
-    const std::span<const size_t> some = rest.first(std::min(rest.size(), kOutcomeRangesAtOnce));
-    RangeReader alone(store_, plan_, {some.begin(), some.end()}, kOutcomeDownloadBytes);
+    const RangeList::Cursor some = partition.planned.ranges.From(outcomes.taken(), kOutcomeRangesAtOnce);
+    if (some.at_end()) return absl::DataLossError("a transaction has no marker");
+    RangeReader alone(store_, plan_, {some}, kOutcomeDownloadBytes);
     while (!outcomes.KnowsAllBelow(range.end)) {
       SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, alone.Next());
       if (!read) break;

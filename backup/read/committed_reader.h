@@ -4,11 +4,11 @@
 // offsets than the next ones, the downloads begin again at the oldest wanted range.
 #pragma once
 
+#include <absl/container/node_hash_map.h>
 #include <absl/status/statusor.h>
 
 #include <chrono>
 #include <deque>
-#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -63,7 +63,7 @@ class CommittedReader {
   ObjectStore& store_;
   const RestorePlan& plan_;
   const TransactionLedger& ledger_;
-  std::map<TopicPartition, Partition> partitions_;
+  absl::node_hash_map<TopicPartition, Partition> partitions_;
   std::optional<RangeReader> downloads_;
   std::deque<RangeReader::Read> ahead_;  // downloaded, and not delivered yet
   uint64_t ahead_bytes_ = 0;

@@ -26,7 +26,10 @@ absl::Status ForEachRecordOf(const RecordBatchView& batch, absl::FunctionRef<abs
 absl::Status ForEachBatchOf(const char* topic, ObjectStore& store, const RestorePlan& plan,
                             const TransactionLedger& ledger,
                             absl::FunctionRef<absl::Status(const TopicPartition&, const RecordBatchView&)> take) {
-  MomentReader reader(store, plan, ledger, [topic](const TopicPartition& each) { return each.topic == topic; });
+  MomentReader::Starts starts;
+  for (const auto& [name, partition] : plan.partitions)
+    if (name.topic == topic) starts[name] = Offset{0};
+  MomentReader reader(store, plan, ledger, starts);
   for (;;) {
     SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next, reader.Next());
     if (!next) return absl::OkStatus();

@@ -83,7 +83,7 @@ absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, 
 
 std::vector<std::byte> PartitionAtMoment::Finish() {
   std::vector<std::byte> markers;
-  const bool ends_early = end_ < mark_.end;
+  const bool ends_early = end_ < mark_.end || mark_.end_is_unknown;
   for (auto& [id, producer] : producers_) {
     if (!producer.open_epoch) continue;
     const Decision* commit = ledger_.FindCommit(id, partition_, producer.markers);

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "log/crc32c.h"
@@ -11,50 +13,66 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kDownloadsMax = 8;
-constexpr uint64_t kSkippedBytesMax = 256 << 10;  // between two ranges: reading them takes less than another request
+
+bool IsStoredLater(const RangeList::Cursor* one, const RangeList::Cursor* other) {
+  return std::tie(one->range().object, one->range().position) >
+         std::tie(other->range().object, other->range().position);
+}
 
 }  // namespace
 
-RangeReader::RangeReader(ObjectStore& store, const RestorePlan& plan, std::vector<size_t> ranges, uint64_t ahead_bytes)
-    : store_(store), plan_(plan), ranges_(std::move(ranges)), ahead_bytes_(ahead_bytes), buffers_(kDownloadsMax) {
-  for (size_t i = 0; i < ranges_.size(); ++i) {
-    const PlannedRange& range = plan.ranges[ranges_[i]];
-    const uint64_t end = requests_.empty() ? 0 : requests_.back().position + requests_.back().size;
-    if (requests_.empty() || requests_.back().object != range.object || range.position < end ||
-        range.position > end + kSkippedBytesMax)
-      requests_.push_back({.object = range.object, .position = range.position});
-    requests_.back().size = range.position + range.size - requests_.back().position;
-    requests_.back().ranges_end = i + 1;
+RangeReader::RangeReader(ObjectStore& store, const RestorePlan& plan, std::vector<RangeList::Cursor> ranges,
+                         uint64_t ahead_bytes)
+    : store_(store), plan_(plan), cursors_(std::move(ranges)), ahead_bytes_(ahead_bytes), buffers_(kDownloadsMax) {
+  for (RangeList::Cursor& cursor : cursors_)
+    if (!cursor.at_end()) unread_.push_back(&cursor);
+  std::ranges::make_heap(unread_, IsStoredLater);
+  next_ = TakeRequest();
+}
+
+RangeReader::Request RangeReader::TakeRequest() {
+  Request request;
+  while (!unread_.empty() &&
+         (request.ranges.empty() || SharesRequest(request.ranges.back(), unread_.front()->range()))) {
+    std::ranges::pop_heap(unread_, IsStoredLater);
+    RangeList::Cursor& cursor = *unread_.back();
+    request.ranges.push_back(cursor.range());
+    request.position = request.ranges.front().position;
+    request.size = cursor.range().position + cursor.range().size - request.position;
+    cursor.Advance();
+    if (cursor.at_end())
+      unread_.pop_back();
+    else
+      std::ranges::push_heap(unread_, IsStoredLater);
   }
+  return request;
 }
 
 void RangeReader::StartDownloads() {
-  while (request_ + downloads_.size() < requests_.size() && downloads_.size() < kDownloadsMax) {
-    const Request& request = requests_[request_ + downloads_.size()];
-    if (!downloads_.empty() && download_bytes_ + request.size > ahead_bytes_) return;
-    download_bytes_ += request.size;
-    BufferPool::Buffer buffer = buffers_.Take(request.size);
-    const std::span<char> into(reinterpret_cast<char*>(buffer->data()), request.size);
-    const auto read = [&store = store_, &name = plan_.objects[request.object].name, position = request.position, into] {
-      return store.ReadRange(name, position, into);
-    };
-    downloads_.push_back({std::move(buffer), std::async(std::launch::async, read)});
+  while (!next_.ranges.empty() && downloads_.size() < kDownloadsMax) {
+    if (!downloads_.empty() && download_bytes_ + next_.size > ahead_bytes_) return;
+    download_bytes_ += next_.size;
+    BufferPool::Buffer buffer = buffers_.Take(next_.size);
+    const std::span<char> into(reinterpret_cast<char*>(buffer->data()), next_.size);
+    const auto read = [&store = store_, &name = plan_.objects[next_.ranges.front().object].name,
+                       position = next_.position, into] { return store.ReadRange(name, position, into); };
+    downloads_.push_back(
+        {std::exchange(next_, TakeRequest()), std::move(buffer), std::async(std::launch::async, read)});
   }
 }
 
 absl::StatusOr<std::optional<RangeReader::Read>> RangeReader::Next() {
-  if (range_ == ranges_.size()) return std::nullopt;
-  if (range_ == requests_[request_].ranges_end) {
-    download_bytes_ -= requests_[request_++].size;
+  if (!downloads_.empty() && downloads_.front().returned_ranges == downloads_.front().request.ranges.size()) {
+    download_bytes_ -= downloads_.front().request.size;
     downloads_.pop_front();
   }
   StartDownloads();
-  const Request& request = requests_[request_];
+  if (downloads_.empty()) return std::nullopt;
   Download& download = downloads_.front();
   if (download.ended.valid()) download.result = download.ended.get();
-  const PlannedRange& range = plan_.ranges[ranges_[range_++]];
-  const uint64_t begin = range.position - request.position, end = begin + range.size;
-  Read read{.range = &range,
+  const PlannedRange& range = download.request.ranges[download.returned_ranges++];
+  const uint64_t begin = range.position - download.request.position, end = begin + range.size;
+  Read read{.range = range,
             .bytes = download.buffer->span().subspan(begin, range.size),
             .memory = download.buffer,
             .memory_bytes = end - std::exchange(download.returned_bytes, end)};

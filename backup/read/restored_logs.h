@@ -7,8 +7,10 @@
 
 #include <filesystem>
 #include <memory>
+#include <vector>
 
-#include "backup/restore_plan.h"
+#include "backup/read/moment_reader.h"
+#include "backup/unfinished_restore.h"
 #include "log/log_directory.h"
 
 namespace slipstream {
@@ -16,25 +18,46 @@ namespace slipstream {
 // Used on one thread. Blocks.
 class RestoredLogs {
  public:
-  // Removes an unfinished restore, and creates an empty log for each partition of `source`'s topics in the plan.
-  // REQUIRES: CheckRestoreTarget is OK. `io` and `plan` outlive the result.
-  static absl::StatusOr<std::unique_ptr<RestoredLogs>> Create(FileIo& io, const std::filesystem::path& log_dir,
-                                                              const RestorePlan& plan, const SourceDescription& source);
+  // Opens a log for each partition of the plan's topics. It keeps those that an earlier run has begun for the same
+  // point, unless they have holes. `io` and `plan` outlive the result.
+  static absl::StatusOr<std::unique_ptr<RestoredLogs>> Open(FileIo& io, const std::filesystem::path& log_dir,
+                                                            const RestorePlan& plan, const NotedPoint& point);
 
-  absl::Status Append(const TopicPartition& partition, ByteSpan batches);
+  uint64_t kept_bytes() const { return kept_bytes_; }  // of earlier runs
+  // Returns where a MomentReader must begin.
+  Offset ResumesAt(const TopicPartition& partition) const;
+
+  // Appends the batches that the log lacks, and returns them.
+  absl::StatusOr<ByteSpan> Append(const MomentReader::Batches& batches);
   // Makes everything durable, as after a clean stop, and only then marks the restore as finished.
-  absl::Status Finish(const SourceDescription& source);
+  absl::Status Finish(OffsetsByGroup groups);
+  // Saves what it can for the next run, after an error.
+  void BreakOff();
 
  private:
+  struct Log {
+    PartitionLog* log = nullptr;
+    Offset kept_end{0};                    // of the batches of earlier runs
+    std::vector<std::byte> gathered = {};  // small ranges, for one write
+  };
+
   RestoredLogs(FileIo& io, const RestorePlan& plan, std::unique_ptr<LogDirectory> directory);
-  absl::Status WriteFilesOfLead(const SourceDescription& source);
+  absl::Status DeleteUnusable();
+  absl::Status OpenLogs();
+  absl::Status Write(PartitionLog& log, ByteSpan batches);
+  absl::Status WriteGathered(Log& log);
+  absl::Status WriteAllGathered();
+  absl::Status WriteFilesOfLead();
 
   FileIo& io_;
   const RestorePlan& plan_;
+  SourceDescription source_;
   asio::io_context context_{1};
   const std::unique_ptr<IoQueue> queue_;
   const std::unique_ptr<LogDirectory> directory_;
-  absl::flat_hash_map<TopicPartition, PartitionLog*> logs_;
+  UnfinishedRestore unfinished_;
+  absl::flat_hash_map<TopicPartition, Log> logs_;
+  uint64_t kept_bytes_ = 0, gathered_bytes_ = 0, bytes_since_checkpoint_ = 0;
 };
 
 }  // namespace slipstream

@@ -8,10 +8,10 @@
 namespace slipstream {
 
 absl::Status TransactionOutcomes::Take(const RangeReader::Read& read) {
-  SLIP_RETURN_IF_ERROR(TakeBatches(at_moment_.PassHole(*read.range, /*is_lost=*/!read.damage.ok())));
-  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_moment_.Take(read.bytes, read.range->end));
+  SLIP_RETURN_IF_ERROR(TakeBatches(at_moment_.PassHole(read.range, /*is_lost=*/!read.damage.ok())));
+  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_moment_.Take(read.bytes, read.range.end));
   SLIP_RETURN_IF_ERROR(TakeBatches(batches));
-  taken_to_ = read.range->end;
+  taken_to_ = read.range.end;
   if (++taken_ < planned_.ranges.size()) return absl::OkStatus();
   return TakeBatches(at_moment_.Finish());
 }

@@ -1,5 +1,7 @@
 #include "backup/write/lost_ranges.h"
 
+#include <absl/container/flat_hash_map.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -9,51 +11,59 @@
 namespace slipstream {
 namespace {
 
-// Reads these ranges of one entry or state, and adds the damaged ones to `lost`.
-absl::Status ReadSuspects(ObjectStore& store, const RestorePlan& suspects,
-                          const std::vector<const StoredRange*>& stored, std::vector<LostRange>& lost) {
-  constexpr uint64_t kCheckedAheadBytes = 32 << 20;
-  RangeReader reader(store, suspects, suspects.RangesOf([](const TopicPartition&) { return true; }),
-                     kCheckedAheadBytes);
-  for (const StoredRange* const range : stored) {
-    SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, reader.Next());
-    if (read && !read->damage.ok()) lost.push_back({*range, std::string(read->damage.message())});
-  }
-  return absl::OkStatus();
+constexpr uint64_t kCheckedAheadBytes = 32 << 20;
+
+BranchId BranchAt(const Lineage& lineage, Offset offset) {
+  const auto holder = std::ranges::upper_bound(lineage.ancestors, offset, {}, &Ancestor::end);
+  return holder == lineage.ancestors.end() ? lineage.branch : holder->branch;
+}
+
+// Plans a restore up to the tails, with the ranges of the objects that may be damaged.
+absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, bool suspects_all) {
+  Moment at_tails;
+  for (const auto& [name, tail] : catalog.head().tails)
+    at_tails.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
+  // The catalog was read first, so it names only objects that were stored before this listing.
+  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> listed, catalog.store().List(kDataFolder, ""));
+  return PlanRestore(catalog, std::move(at_tails), AnyPartition, [&](const DataObject& object) {
+    const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
+    return suspects_all || found == listed.end() || found->name != object.name || found->size != object.size;
+  });
 }
 
 }  // namespace
 
-bool BelongsToTail(const StoredRange& range, const PartitionTail& tail) {
-  return BelongsToMark(range, {.lineage = tail.lineage, .start = tail.start, .end = tail.end});
+bool BelongsToTail(const LostRange& range, const PartitionTail& tail) {
+  return range.offsets.to > tail.start && range.offsets.from < tail.lineage.EndOf(range.branch);
 }
 
-absl::StatusOr<std::vector<LostRange>> FindLostRanges(ObjectStore& store, bool reads_records) {
-  // The catalog comes first: it names only objects that were stored before it.
-  SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
-  const std::map<TopicPartition, PartitionTail>& tails = catalog.head().tails;
+absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records) {
   std::vector<LostRange> lost;
-  if (tails.empty()) return lost;
-  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> listed, store.List(kDataFolder, ""));
-  absl::Status read;
-  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
-    RestorePlan suspects;
-    std::vector<const StoredRange*> stored;
-    for (const DataObject& object : entry.objects) {
-      const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
-      if (!reads_records && found != listed.end() && found->name == object.name && found->size == object.size) continue;
-      suspects.objects.push_back({object.name, object.size});
-      for (const StoredRange& range : object.ranges) {
-        const auto tail = tails.find(range.partition);
-        if (tail == tails.end() || !BelongsToTail(range, tail->second)) continue;
-        suspects.ranges.push_back({&range.partition, suspects.objects.size() - 1, range.position, range.size, range.crc,
-                                   range.from, range.to});
-        stored.push_back(&range);
-      }
+  if (catalog.head().tails.empty()) return lost;
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, reads_records));
+  absl::flat_hash_map<TopicPartition, size_t> last_lost;  // an emptied place has millions of lost neighbours
+  const auto add = [&](const TopicPartition& name, OffsetRange offsets, absl::string_view why) {
+    const BranchId branch = BranchAt(plan.partitions.at(name).mark.lineage, offsets.from);
+    const auto [last, is_first] = last_lost.try_emplace(name);
+    if (!is_first && lost[last->second].branch == branch && lost[last->second].offsets.to == offsets.from) {
+      lost[last->second].offsets.to = offsets.to;
+      return;
     }
-    if (read.ok()) read = ReadSuspects(store, suspects, stored, lost);
-  }));
-  SLIP_RETURN_IF_ERROR(read);
+    last->second = lost.size();
+    lost.push_back({name, branch, offsets, std::string(why)});
+  };
+  std::vector<RangeList::Cursor> suspects;
+  for (const auto& [name, partition] : plan.partitions) {
+    for (const OffsetRange& gap : partition.mark.gaps) add(name, gap, "the catalog has lost their entries");
+    suspects.push_back(partition.ranges.From(Offset{0}));
+  }
+  RangeReader reader(catalog.store(), plan, std::move(suspects), kCheckedAheadBytes);
+  for (;;) {
+    SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, reader.Next());
+    if (!read) break;
+    if (!read->damage.ok()) add(*read->range.partition, {read->range.from, read->range.end}, read->damage.message());
+  }
+  std::ranges::stable_sort(lost, {}, [](const LostRange& each) { return each.offsets.from; });
   return lost;
 }
 

@@ -11,15 +11,17 @@
 namespace slipstream {
 
 struct LostRange {
-  StoredRange range;
+  TopicPartition partition;
+  BranchId branch = 0;
+  OffsetRange offsets;
   std::string why;  // names the object
 };
 
 // Returns true if the partition's next moments need the range.
-bool BelongsToTail(const StoredRange& range, const PartitionTail& tail);
+bool BelongsToTail(const LostRange& range, const PartitionTail& tail);
 
-// Compares the catalog with a listing, and confirms each loss by asking for the object. `reads_records`: also reads
-// each range, which alone shows changed bytes. The ranges of a partition are in offset order. Blocks.
-absl::StatusOr<std::vector<LostRange>> FindLostRanges(ObjectStore& store, bool reads_records);
+// Compares the catalog with its tails and with a listing, and confirms each lost object by asking for it.
+// `reads_records`: also reads each range, which alone shows changed bytes. The result is in offset order. Blocks.
+absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records);
 
 }  // namespace slipstream

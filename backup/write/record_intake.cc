@@ -35,10 +35,9 @@ using LastRecords = std::map<std::pair<BranchId, Offset>, std::optional<LastReco
 absl::Status ReadFromStore(ObjectStore& store, LastRecords& records) {
   SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store));
   std::vector<std::pair<std::string, StoredRange>> ranges;
-  SLIP_RETURN_IF_ERROR(catalog.ForEachAddition([&](const CatalogEntry& entry) {
-    for (const DataObject& object : entry.objects)
-      for (const StoredRange& range : object.ranges)
-        if (records.contains({range.branch, range.to})) ranges.emplace_back(object.name, range);
+  SLIP_RETURN_IF_ERROR(catalog.ForEachObject([&](const DataObject& object) {
+    for (const StoredRange& range : object.ranges)
+      if (records.contains({range.branch, range.to})) ranges.emplace_back(object.name, range);
   }));
   for (const auto& [object, range] : ranges) {
     std::string bytes(range.size, '\0');

@@ -11,7 +11,6 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kHeartbeatMin{2'000}, kHeartbeatMax{20'000};
-constexpr std::chrono::seconds kStalledAfter{10};
 // A backup that is killed while it catches up fetches about this much again.
 constexpr uint64_t kUnnamedBytesMax = 256 << 20;
 
@@ -142,14 +141,28 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
   header_.ends_run = finishing_ && parcels_.empty();
   entry.header = header_;
   heartbeat_at_ = std::chrono::steady_clock::now() + HeartbeatOf(header_.writer);
-  const std::function<absl::Status()> append = [&] { return catalog_.Append(entry); };
   appending_since_ = std::chrono::steady_clock::now();
-  const absl::Status appended = co_await Call(append);
+  const absl::Status appended = co_await CheckAndAppend(entry);
   appending_since_ = std::nullopt;
   if (!appended.ok() || !entry.moment) co_return appended;
   newest_moment_ = entry.moment;
   ++moments_stored_;
   on_change_();
+  co_return appended;
+}
+
+asio::awaitable<absl::Status> Uploader::CheckAndAppend(const CatalogEntry& entry) {
+  absl::Status checked;
+  const std::function<absl::Status()> check = [this] { return catalog_.CheckLastEntry(); };
+  if (entry.header.number > header_.writer.first_entry) checked = co_await Call(check);
+  if (!checked.ok() && !absl::IsDataLoss(checked)) co_return checked;
+  if (std::exchange(wants_state_, false)) catalog_.WantState();
+  const std::function<absl::Status()> append = [&] { return catalog_.Append(entry); };
+  const absl::Status appended = co_await Call(append);
+  if (appended.ok() && !checked.ok()) {
+    lost_entry_ = checked;
+    on_change_();
+  }
   co_return appended;
 }
 
@@ -168,8 +181,8 @@ asio::awaitable<void> Uploader::Run() {
   co_await uploads_.WaitForAll();
 }
 
-bool Uploader::is_stalled() const {
-  return appending_since_ && std::chrono::steady_clock::now() - *appending_since_ > kStalledAfter;
+std::chrono::nanoseconds Uploader::stalled_for() const {
+  return appending_since_ ? std::chrono::steady_clock::now() - *appending_since_ : std::chrono::nanoseconds(0);
 }
 
 void Uploader::Finish() {

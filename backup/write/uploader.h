@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "backup/catalog.h"
 #include "backup/write/parcel.h"
@@ -37,11 +38,14 @@ class Uploader {
   // Stores entries until all parcels are stored after Finish, or until a failure.
   asio::awaitable<void> Run();
   void Finish();
+  void WantState() { wants_state_ = true; }  // see Catalog
+  // Returns the last entry that the store has lost since the call before; OK: none. A state has replaced it.
+  absl::Status TakeLostEntry() { return std::exchange(lost_entry_, {}); }
 
   // Waits until a parcel has left the memory, or a failure has ended all work.
   asio::awaitable<void> WaitForProgress() { return progress_.Wait(); }
   size_t memory_bytes() const { return memory_bytes_; }
-  bool is_stalled() const;  // the store has not taken an entry that was due seconds ago
+  std::chrono::nanoseconds stalled_for() const;  // since an entry was due that the store has not taken
   const absl::Status& failure() const { return failure_; }
   // The newest moment in the store, and how many this run has stored.
   const std::optional<MomentSummary>& newest_moment() const { return newest_moment_; }
@@ -59,6 +63,7 @@ class Uploader {
   size_t ParcelsForEntry() const;
   bool EntryIsDue(size_t parcels) const;
   asio::awaitable<absl::Status> StoreEntry(size_t parcels);
+  asio::awaitable<absl::Status> CheckAndAppend(const CatalogEntry& entry);
   void Fail(const absl::Status& why);
 
   asio::thread_pool& pool_;
@@ -76,8 +81,8 @@ class Uploader {
   std::chrono::steady_clock::time_point heartbeat_at_;
   std::optional<std::chrono::steady_clock::time_point> appending_since_;
   std::optional<MomentSummary> newest_moment_;
-  bool finishing_ = false;
-  absl::Status failure_;
+  bool finishing_ = false, wants_state_ = false;
+  absl::Status failure_, lost_entry_;
 };
 
 }  // namespace slipstream

@@ -24,7 +24,7 @@ class Section:
 
 
 SECTIONS = {
-    "catch-up": Section("follow --gb 2", "MB/s"),
+    "catch-up": Section("follow --gb 2 --rounds 15", "MB/s"),
     "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings", "MB/s"),
     "catch-up-small": Section("follow --gb 2.5 --batches record --dir /dev/shm", "MB/s"),
     "idle": Section("idle", "p99, ms", names=2),
@@ -35,6 +35,7 @@ SECTIONS = {
     "far": Section("far", "", takes_beside=True),
     "codecs": Section("codecs", "", takes_beside=True),
     "tls": Section("tls", "", takes_beside=True),
+    "long-backups": Section("restore --only ranges --only week", "", takes_beside=True),
     "growth": Section("growth", ""),
 }
 
@@ -78,7 +79,7 @@ def measure(section: Section, beside: pathlib.Path | None) -> list[Report]:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("sections", nargs="*", metavar="SECTION", help=f"{', '.join(SECTIONS)} (default: all)")
-    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program, for more rows in far, codecs and tls")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program, for more rows in far, codecs, tls and long-backups")
 
 
 def main(options: argparse.Namespace) -> None:

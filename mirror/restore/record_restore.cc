@@ -150,7 +150,7 @@ asio::awaitable<absl::Status> RecordRestore::CheckCount(const RecordCount& count
       const std::optional<LastRecord> last,
       co_await ReadLastCommitted(target_.reader(), count.partition->copy.target, count.target_end));
   if (CompareContents(last, count.last) != Sameness::kDifferent) co_return absl::OkStatus();
-  co_return absl::DataLossError(
+  co_return absl::FailedPreconditionError(
       "its last record is not the one that the backup has there. Objects may have been lost or repaired since the "
       "restore began; restore under another name with --topic-prefix");
 }

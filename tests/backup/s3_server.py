@@ -24,16 +24,16 @@ from kafka_cluster import free_port_range  # noqa: E402
 from program_runs import wait_until  # noqa: E402
 
 KEY_ID, SECRET, REGION = "slipstream-test", "slipstream-test-secret", "us-east-1"
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream"
 UPLOAD = re.compile(r".+-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")  # the server's name for a file that it still writes
 
 
 def install() -> pathlib.Path:
     """Returns the folder with the server's jars (57 MB). The first call fetches them; a second installer waits for the first."""
     pom = HERE / "s3-pom.xml"
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream"
-    home = cache / f"s3proxy-{hashlib.sha256(pom.read_bytes()).hexdigest()[:8]}"
-    cache.mkdir(parents=True, exist_ok=True)
-    with open(cache / "s3proxy.lock", "w") as lock:
+    home = CACHE / f"s3proxy-{hashlib.sha256(pom.read_bytes()).hexdigest()[:8]}"
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with open(CACHE / "s3proxy.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not home.exists():
             print(f"tests/backup/s3_server.py: fetching s3proxy into {home}", file=sys.stderr)
@@ -45,12 +45,12 @@ def install() -> pathlib.Path:
     return home
 
 
-def authorization(method: str, escaped_path: str, headers: dict[str, str]) -> str:
-    """Returns the header that signs a request without a query. The names in `headers` are in lower case."""
+def authorization(method: str, escaped_path: str, headers: dict[str, str], query: str = "") -> str:
+    """Returns the header that signs a request. The names in `headers` are in lower case."""
     names = sorted(name for name in headers if name == "host" or name.startswith("x-amz-"))
     now = headers["x-amz-date"]
     scope = f"{now[:8]}/{REGION}/s3/aws4_request"
-    lines = [method, escaped_path, "", *(f"{name}:{headers[name]}" for name in names), "", ";".join(names), headers["x-amz-content-sha256"]]
+    lines = [method, escaped_path, query, *(f"{name}:{headers[name]}" for name in names), "", ";".join(names), headers["x-amz-content-sha256"]]
     signed = "\n".join(["AWS4-HMAC-SHA256", now, scope, hashlib.sha256("\n".join(lines).encode()).hexdigest()])
     key = f"AWS4{SECRET}".encode()
     for text in (*scope.split("/"), signed):
@@ -134,10 +134,10 @@ class S3Server:
         finally:
             connection.close()
 
-    def signed_headers(self, method: str, path: str) -> dict[str, str]:
+    def signed_headers(self, method: str, path: str, query: str = "") -> dict[str, str]:
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now}
-        return {**headers, "authorization": authorization(method, urllib.parse.quote(path), headers)}
+        return {**headers, "authorization": authorization(method, urllib.parse.quote(path), headers, query)}
 
     def _responds(self) -> bool:
         assert self.process and self.process.poll() is None, f"s3proxy has ended: {self.log.read_text()}"

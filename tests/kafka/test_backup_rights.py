@@ -3,6 +3,7 @@
 import json
 
 from harness import EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, KafkaTestCase
+from kafka_cluster import wait_until
 from log_files import copied_end_offsets
 
 
@@ -39,3 +40,15 @@ class BackupRightsTest(KafkaTestCase):
         self.check(EXIT_DONE, "restore", location, "--check", "--topic", "open")
         self.check(EXIT_DONE, "restore", location, "--log-dir", log_dir, "--accept-gaps")
         self.assertEqual((copied_end_offsets(log_dir, "open"), copied_end_offsets(log_dir, "secret")), ([11], [0]))
+
+    def test_acls_are_restored_if_asked(self):
+        location = self.work / "with acls"
+        self.driver.allow("op", "User:ANONYMOUS", "ALL", pattern="PREFIXED")
+        self.driver.allow("open", "User:shop", "WRITE")
+        wait_until(lambda: ("open", "User:shop", "WRITE") in self.driver.acls(), "the rule")
+        self.back_up(EXIT_DONE, location, "--topic", "open")
+        for name, flags in (("bare", []), ("guarded", ["--acls"])):
+            self.check(EXIT_DONE, "restore", location, "--target", self.cluster.bootstrap, "--rename", f"open={name}", *flags)
+            self.addCleanup(self.driver.delete_topic, name)
+        expected = [("guarded", "User:ANONYMOUS", "ALL"), ("guarded", "User:shop", "WRITE")]
+        wait_until(lambda: [acl for acl in self.driver.acls() if acl[0] in ("bare", "guarded")] == expected, self.driver.acls)

@@ -1,5 +1,9 @@
-"""`restore --target` writes every kind of topic into running Kafka clusters, and is killed again and again."""
+"""`restore --target` writes every kind of topic into running Kafka clusters, and is killed again and again.
 
+SLIPSTREAM_BACKUP_WRITER names another release, which then writes the backup.
+"""
+
+import os
 import time
 
 from backups import BackupTestCase
@@ -9,6 +13,7 @@ from random_faults import fault_chance
 from test_backup import CODECS, LARGE, OF_BROKERS
 
 KILLS = 10
+WRITER = os.environ.get("SLIPSTREAM_BACKUP_WRITER")
 TOPICS = ("bulk", "codecs", "transactions", "compacted", "empty", "recreated", "trimmed", "large", "stamped")
 GROUPS = {"transactions": 45, "codecs": 333, "trimmed": 200}  # the offset of group "of-TOPIC" in partition 0
 
@@ -56,7 +61,7 @@ class RestoreTest(BackupTestCase):
             driver.produce("recreated", 100, first=100 * step)
             for topic, offset in GROUPS.items():
                 driver.commit_offset(topic, f"of-{topic}", offset)
-            assert cls.start(*cls.backup_args(cls, cls.location, "--until", "caught-up")).wait() == EXIT_DONE
+            assert cls.start(*cls.backup_args(cls, cls.location, "--until", "caught-up"), command=WRITER).wait() == EXIT_DONE
         cls.contents, cls.next_records = contents(driver, TOPICS), next_records(driver)
         cls.settings = {topic: OF_BROKERS | driver.topic_settings(topic) for topic in TOPICS}
 
@@ -99,3 +104,13 @@ class RestoreTest(BackupTestCase):
         self.addCleanup(other.close)
         other.start()
         self.restore_with_kills(other)
+
+        other.driver.create_topic("replicated", [[1, 2], [2, 3]], min_insync_replicas=2)
+        other.driver.produce("replicated", 10)
+        self.check(EXIT_DONE, "backup", "--bootstrap-server", other.bootstrap, "--to", self.work / "replicated", "--topic", "replicated",
+                   "--until", "caught-up")
+        for cluster, replicas in ((other, 2), (self.cluster, 1)):
+            self.check(EXIT_DONE, "restore", self.work / "replicated", "--target", cluster.bootstrap, "--rename", "replicated=copy")
+            self.assertEqual([len(partition["replicas"]) for partition in cluster.driver.describe("copy")], [replicas] * 2)
+            wait_until(lambda cluster=cluster, replicas=replicas: cluster.driver.topic_settings("copy").get("min.insync.replicas") == str(replicas),
+                       "min.insync.replicas")

@@ -57,6 +57,14 @@ class BackupTest(ProgramTest):
                 self.assert_restores(time, expected)
         self.check(EXIT_DONE, "verify", self.backup, self.dir / "backed-up", "--records")
 
+    def test_a_restore_point_restores_into_a_cluster(self):
+        leader, client = self.serve("running")
+        address = leader.wait_for_output(r"listening on (\S+)")[1]
+        self.check(EXIT_DONE, "restore", self.backup, "--target", address)
+        self.assertEqual(list(client.read("orders", 0).values()), list(numbered("orders", 0, range(10, 20)).values()))
+        self.assertEqual(client.committed("readers"), {("orders", 0): (5, "second")})
+        self.assertIn(": identical", self.check(EXIT_DONE, "verify", self.backup, f"kafka://{address}/.*", "--records").stdout)
+
     def test_a_restore_point_that_was_only_marked_restores(self):
         (marked,) = self.listed_times(marked=True)
         self.check(EXIT_DONE, "restore", self.backup, "--at", marked, "--log-dir", self.dir / "marked")

@@ -133,11 +133,9 @@ void PrintTopicsOfBackup(const OpenedBackup& backup, bool json, bool all) {
   }
 }
 
-// Refuses "7", which may mean days, and "1M".
+// Refuses "1M" too, which may mean a month.
 absl::StatusOr<std::chrono::milliseconds> ParseGrace(const std::string& text) {
-  absl::StatusOr<std::chrono::milliseconds> grace = ParseDuration(text);
-  if (!grace.ok() || (grace->count() != 0 && !HasUnit(text)))
-    return absl::InvalidArgumentError("must be a time with a unit, such as 1d, or 0");
+  SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds grace, ParseTimeWithUnit(text));
   if (const std::optional<Doubt> doubt = DoubtAboutDuration(text))
     return absl::InvalidArgumentError(absl::StrCat("'", text, "' ", doubt->AsError()));
   return grace;

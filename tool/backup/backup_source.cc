@@ -1,6 +1,5 @@
 #include "tool/backup/backup_source.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -9,6 +8,7 @@
 #include "backup/object_needs.h"
 #include "backup/read/coordinator_state.h"
 #include "backup/read/moment_reader.h"
+#include "log/status.h"
 #include "tool/backup/moment_time.h"
 #include "tool/output/human_bytes.h"
 
@@ -64,18 +64,12 @@ class BackupStream final : public BatchStream {
   Offset from_;
 };
 
-bool IsCompacted(const DescribedTopic& topic) {
-  if (!topic.settings) return false;
-  const auto policy = topic.settings->find("cleanup.policy");
-  return policy != topic.settings->end() && absl::StrContains(policy->second, "compact");
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(const BackupSettings& settings, const std::string& at,
                                                                  bool reads_records) {
   SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenedBackup::Open(settings));
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, [](const TopicPartition&) { return true; }));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, AnyPartition));
   std::unique_ptr<BackupSource> source(new BackupSource(std::move(backup), std::move(plan)));
   for (const auto& [name, partition] : source->plan_.partitions)
     if (!IsInternalTopic(name.topic)) source->partitions_.push_back(name);
@@ -95,7 +89,7 @@ std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& parti
   size_t requests = 0;
   for (const auto& [name, partition] : plan_.partitions) {
     if (name.topic != kTransactionsTopic && !std::ranges::binary_search(partitions, name)) continue;
-    for (const size_t range : partition.ranges) bytes += plan_.ranges[range].size;
+    bytes += partition.ranges.bytes();
     requests += partition.ranges.size();
   }
   return absl::StrCat(name(), " at ", FormatMomentTime(plan_.summary.time), ": ",
@@ -111,7 +105,8 @@ absl::StatusOr<std::unique_ptr<BatchStream>> BackupSource::Open(const TopicParti
       if (!ledger.ok()) return WithBackupExitCode(ledger.status(), ExitCode::kRuntime);
       ledger_ = *std::move(ledger);
     }
-    reader = std::make_unique<MomentReader>(*backup_.store, plan_, *ledger_, partition);
+    reader =
+        std::make_unique<MomentReader>(*backup_.store, plan_, *ledger_, MomentReader::Starts{{partition, Offset{0}}});
   }
   return std::make_unique<BackupStream>(plan_.partitions.at(partition).mark,
                                         IsCompacted(plan_.source.topics.at(partition.topic)), std::move(reader));

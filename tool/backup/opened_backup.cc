@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "settings/units.h"
 #include "tool/backup/location_checks.h"
 #include "tool/backup/moment_time.h"
 #include "tool/flag_checks.h"
@@ -18,6 +19,13 @@ namespace {
 
 // A running backup tries for ever: see Uploader.
 constexpr std::chrono::seconds kPatienceWithStore{60};
+
+std::string DescribeAge(std::chrono::milliseconds age) {
+  if (age < std::chrono::minutes(2)) return absl::StrCat(age / std::chrono::seconds(1), " s");
+  if (age < std::chrono::hours(3)) return absl::StrCat(age / std::chrono::minutes(1), " minutes");
+  if (age < std::chrono::days(3)) return absl::StrCat(age / std::chrono::hours(1), " hours");
+  return absl::StrCat(age / std::chrono::days(1), " days");
+}
 
 void WarnOfTimesOutOfOrder(const std::vector<MomentSummary>& moments) {
   const auto before = std::ranges::adjacent_find(moments, std::ranges::greater(), &MomentSummary::time);
@@ -80,7 +88,7 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
   absl::StatusOr<Catalog> catalog = Catalog::Open(*store);
   if (!catalog.ok()) return WithBackupExitCode(catalog.status(), ExitCode::kCannotStart);
   if (!catalog->damage().ok())
-    PrintTrouble(absl::StrCat(catalog->damage().message(), "; only the moments before it can be restored"));
+    PrintTrouble(absl::StrCat(catalog->damage().message(), "; the moments after it may lack records"));
   absl::StatusOr<BackupHistory> history = ReadHistory(*catalog);
   if (!history.ok()) return WithBackupExitCode(history.status(), ExitCode::kCannotStart);
   return OpenedBackup{std::move(store), *std::move(catalog), *std::move(history)};
@@ -117,6 +125,36 @@ std::string OpenedBackup::NameOfPoint(const MomentSummary& moment) const {
 const MomentSummary* OpenedBackup::FindPoint(const std::string& name) const {
   const auto found = std::ranges::find(history.moments, name, [this](const auto& each) { return NameOfPoint(each); });
   return found == history.moments.end() ? nullptr : &*found;
+}
+
+std::chrono::milliseconds OpenedBackup::age() const {
+  const Timestamp now = TimeOf(*store);
+  return std::chrono::milliseconds(std::max<int64_t>(now.value - TimesInOrder(history.moments, now).back().value, 0));
+}
+
+absl::Status OpenedBackup::ReportAge(const std::string& age_max, bool is_json) const {
+  const std::string text = absl::StrCat("the newest moment is ", DescribeAge(age()), " old");
+  if (!is_json) PrintTo(stdout, "{}\n", text);
+  if (age_max.empty() || age() <= *ParseTimeWithUnit(age_max)) return absl::OkStatus();  // the flag has checked it
+  return WithExitCode(
+      absl::FailedPreconditionError(absl::StrCat(text, ", and --max-age is ", age_max, "; check that the backup to ",
+                                                 store->location(), " runs")),
+      ExitCode::kDivergence);
+}
+
+absl::StatusOr<std::chrono::milliseconds> ParseTimeWithUnit(const std::string& text) {
+  absl::StatusOr<std::chrono::milliseconds> time = ParseDuration(text);
+  if (!time.ok() || (time->count() != 0 && !HasUnit(text)))
+    return absl::InvalidArgumentError("must be a time with a unit, such as 1d, or 0");
+  return time;
+}
+
+CLI::Option* AddMaxAgeFlag(CLI::App& command, std::string& age_max) {
+  const auto check = [](const std::string& text) { return std::string(ParseTimeWithUnit(text).status().message()); };
+  return command
+      .add_option("--max-age", age_max, "exit with code 4 if the backup's newest moment is older than this, such as 2h")
+      ->check(NotEmpty())
+      ->check(CLI::Validator(check, ""));
 }
 
 void AddAtFlag(CLI::App& command, std::string& at) {

@@ -42,8 +42,16 @@ struct OpenedBackup {
   // Returns a name that no other moment of any backup has, for the notes of a restore.
   std::string NameOfPoint(const MomentSummary& moment) const;
   const MomentSummary* FindPoint(const std::string& name) const;  // nullptr: it is not in this backup
+
+  std::chrono::milliseconds age() const;  // of the newest moment. REQUIRES: there is one
+  // Prints the age, unless the format is JSON. Fails if it is above `age_max`, the text of --max-age.
+  absl::Status ReportAge(const std::string& age_max, bool is_json) const;
 };
 
+// Refuses "7", which may mean days.
+absl::StatusOr<std::chrono::milliseconds> ParseTimeWithUnit(const std::string& text);
+
+CLI::Option* AddMaxAgeFlag(CLI::App& command, std::string& age_max);
 void AddAtFlag(CLI::App& command, std::string& at);
 
 }  // namespace slipstream

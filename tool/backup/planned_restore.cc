@@ -60,7 +60,7 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
       ExitCode::kCannotStart);
 }
 
-void PrintPlan(const PlannedRestore& restore, const RestoreFlags& flags, bool resumes) {
+void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const RestoreFlags& flags, bool resumes) {
   const RestorePlan& plan = restore.plan;
   const RestoreCosts& costs = restore.costs;
   const std::optional<Timestamp> at = resumes ? std::nullopt : ParseMomentTime(flags.at).value_or(std::nullopt);
@@ -72,6 +72,7 @@ void PrintPlan(const PlannedRestore& restore, const RestoreFlags& flags, bool re
                    {"objects", flags.dry_run ? nlohmann::json(objects) : nlohmann::json()},
                    {"at", at ? nlohmann::json(JsonMomentTime(*at)) : nlohmann::json()},
                    {"resumes", resumes},
+                   {"age_seconds", std::chrono::duration<double>(backup.age()).count()},
                    {"moment", JsonMomentTime(plan.summary.time)},
                    {"topics", plan.source.topics.size()},
                    {"partitions", restore.partitions()},
@@ -103,7 +104,7 @@ bool WarnOfFlaws(const RestorePlan& plan) {
       warn(name, partition.lacks_ranges ? "the catalog has lost entries" : "the backup did not get records",
            absl::StrCat("offsets ", gap.from.value, " to ", gap.to.value - 1));
     if (mark.end_is_unknown)
-      warn(name, "no leader confirmed its end then, so records may be missing",
+      warn(name, "it had no leader then, or the catalog has lost an entry, so records may be missing",
            absl::StrCat("from offset ", mark.end.value));
     if (mark.may_be_compacted)
       warn(name, name.topic == kOffsetsTopic
@@ -162,7 +163,7 @@ absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vect
 
 void LostRanges::Report(const PlannedRange& range, const absl::Status& why) {
   const std::lock_guard lock(mutex_);
-  if (!reported_.insert(&range).second) return;
+  if (!reported_.emplace(range.partition, range.from).second) return;
   const std::string& topic = range.partition->topic;
   PrintTrouble(
       absl::StrCat(range.partition->ToString(), " has lost offsets ", range.from.value, " to ", range.end.value - 1,
@@ -180,14 +181,14 @@ size_t LostRanges::count() const {
 absl::StatusOr<PlannedRestore> PlannedRestore::Make(const OpenedBackup& backup, const RestoreFlags& flags,
                                                     const MomentSummary* noted) {
   // The newest moment that can be read may be much older than the user thinks.
-  if (!backup.catalog.damage().ok() && flags.at.empty() && noted == nullptr)
-    return WithExitCode(
-        absl::DataLossError("the catalog is damaged, so name the moment with --at; `backup list` shows them"),
-        ExitCode::kDivergence);
+  if (!backup.catalog.damage().ok() && flags.at.empty() && noted == nullptr && !flags.accepts_gaps)
+    return WithExitCode(absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest moment, or give "
+                                            "--at a whole one from `backup list`"),
+                        ExitCode::kDivergence);
   SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanChosen(backup, flags, noted));
-  const RestoreCosts costs = EstimateCosts(*backup.store, plan);
+  const RestoreCosts costs = EstimateCosts(plan);
   PlannedRestore restore{std::move(plan), costs};
-  PrintPlan(restore, flags, /*resumes=*/noted != nullptr);
+  PrintPlan(restore, backup, flags, /*resumes=*/noted != nullptr);
   if (noted == nullptr) WarnIfFarBefore(restore.plan, backup, flags.at);
   if (WarnOfFlaws(restore.plan) && !flags.accepts_gaps) return RefuseGaps(restore.plan, backup.history);
   SLIP_RETURN_IF_ERROR(CheckListing(backup, restore.plan, flags));
@@ -203,11 +204,11 @@ size_t PlannedRestore::partitions() const {
       std::ranges::count_if(plan.partitions, [](const auto& each) { return !IsInternalTopic(each.first.topic); }));
 }
 
-void RestoreProgress::Print(uint64_t bytes) {
+void RestoreProgress::Print(uint64_t bytes, uint64_t kept_bytes) {
   printed_seconds_ = static_cast<int>(rates_.seconds());
   eta_.Add(bytes, std::chrono::steady_clock::now());
-  const int64_t left = static_cast<int64_t>(bytes_) - static_cast<int64_t>(bytes);
-  PrintProgressLine(absl::StrCat(HumanBytes(static_cast<double>(bytes)), " of ",
+  const int64_t left = static_cast<int64_t>(bytes_) - static_cast<int64_t>(bytes + kept_bytes);
+  PrintProgressLine(absl::StrCat(HumanBytes(static_cast<double>(bytes + kept_bytes)), " of ",
                                  HumanBytes(static_cast<double>(bytes_)), ", ", HumanBytes(rates_.Next(bytes, 0).bytes),
                                  "/s", EtaSuffix(eta_.SecondsFor(left))));
 }

@@ -29,7 +29,7 @@ class LostRanges {
 
  private:
   mutable std::mutex mutex_;
-  std::set<const PlannedRange*> reported_;
+  std::set<std::pair<const TopicPartition*, Offset>> reported_;
 };
 
 struct PlannedRestore {
@@ -49,7 +49,7 @@ class RestoreProgress {
   RestoreProgress(const RestoreFlags& flags, uint64_t bytes) : is_json_(flags.backup.format == "json"), bytes_(bytes) {}
 
   bool is_due() const { return !is_json_ && rates_.seconds() >= printed_seconds_ + 1; }
-  void Print(uint64_t bytes);  // of this run
+  void Print(uint64_t bytes, uint64_t kept_bytes = 0);  // of this run, and of earlier ones
   double seconds() const { return rates_.seconds(); }
 
  private:

@@ -13,7 +13,9 @@ namespace slipstream {
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   AddAtFlag(command, flags.at);
   CLI::Option* const log_dir =
-      command.add_option("--log-dir", flags.log_dir, "directory to write; it must be empty, and is created if missing")
+      command
+          .add_option("--log-dir", flags.log_dir,
+                      "directory to write; it must be missing, empty, or hold an unfinished restore")
           ->transform(Path());
   CLI::Option* const target =
       command.add_option("--target", flags.target, "HOST:PORT of brokers of a running cluster, to write there")
@@ -39,9 +41,11 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   command.add_flag("--accept-gaps", flags.accepts_gaps,
                    "restore a moment even if some of its records are missing or damaged");
   command.add_flag("--dry-run", flags.dry_run, "say what would be restored and what it costs; download no records");
-  command.add_flag("--check", flags.check, "download and check everything, but write nothing")
-      ->excludes(log_dir)
-      ->excludes(target);
+  CLI::Option* const check =
+      command.add_flag("--check", flags.check, "download and check everything, but write nothing")
+          ->excludes(log_dir)
+          ->excludes(target);
+  AddMaxAgeFlag(command, flags.age_max)->needs(check);
   command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
       ->transform(Path())
       ->needs(target);

@@ -13,7 +13,7 @@ namespace slipstream {
 
 struct RestoreFlags {
   BackupFlags backup;
-  std::string at, log_dir;
+  std::string at, log_dir, age_max;
   std::vector<std::string> topics, groups;
   std::vector<int32_t> partitions;
   bool accepts_gaps = false, dry_run = false, check = false;

@@ -67,9 +67,9 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
   }
   if (lacks_acls)
     PrintTrouble("this moment has no ACLs: the source had no authorizer, or the backup may not DESCRIBE the cluster");
-  for (const PlannedRange& range : plan.ranges)
-    if (const auto topic = order.topics.find(range.partition->topic); topic != order.topics.end())
-      topic->second.batch_bytes_max = std::max(topic->second.batch_bytes_max, range.size);
+  for (const auto& [name, partition] : plan.partitions)
+    if (const auto topic = order.topics.find(name.topic); topic != order.topics.end())
+      topic->second.batch_bytes_max = std::max(topic->second.batch_bytes_max, partition.ranges.range_bytes_max());
   return absl::OkStatus();
 }
 

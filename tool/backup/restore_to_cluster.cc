@@ -18,9 +18,9 @@
 #include "tool/output/counted.h"
 #include "tool/output/cpu_seconds.h"
 #include "tool/output/json_line.h"
-#include "tool/output/log_lines.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
+#include "tool/status/progress_printer.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -38,14 +38,6 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   return config;
 }
 
-void PrintRestoreNotice(const FollowNotice& notice) {
-  PrintLogLine({.text = notice.text,
-                .level = notice.severity == NoticeSeverity::kError     ? LogLevel::kError
-                         : notice.severity == NoticeSeverity::kWarning ? LogLevel::kWarning
-                                                                       : LogLevel::kInfo,
-                .partitions = notice.partitions});
-}
-
 // One run of `restore --target`.
 class ClusterRestoreRun {
  public:
@@ -55,7 +47,7 @@ class ClusterRestoreRun {
         config_(std::move(config)),
         names_(std::move(names)),
         backup_(backup),
-        target_(io_, config_.target, PrintRestoreNotice) {}
+        target_(io_, config_.target, PrintNoticeLine) {}
 
   absl::Status Run() { return RunMain(io_, OpenAndRestore()); }
 

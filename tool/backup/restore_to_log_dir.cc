@@ -20,7 +20,7 @@ namespace {
 
 absl::Status CheckDiskSpace(const std::filesystem::path& log_dir, uint64_t bytes) {
   std::error_code error;
-  if (std::filesystem::exists(log_dir / kUnfinishedRestore, error)) return absl::OkStatus();  // its space comes free
+  if (std::filesystem::exists(log_dir / kUnfinishedRestore, error)) return absl::OkStatus();  // it has a part
   std::filesystem::path existing = std::filesystem::absolute(log_dir, error);
   while (!error && !std::filesystem::exists(existing, error)) existing = existing.parent_path();
   const std::filesystem::space_info space = std::filesystem::space(existing, error);
@@ -28,6 +28,21 @@ absl::Status CheckDiskSpace(const std::filesystem::path& log_dir, uint64_t bytes
   return absl::ResourceExhaustedError(absl::StrCat(
       "log dir ", log_dir.native(), " has ", HumanBytes(static_cast<double>(space.available)), " free, but needs ",
       HumanBytes(static_cast<double>(bytes)), "; choose a larger disk, or fewer topics with --topic"));
+}
+
+// "2h ago" and the newest moment are others by the next run.
+absl::StatusOr<PlannedRestore> PlanOrResume(const OpenedBackup& backup, const RestoreFlags& flags) {
+  std::optional<NotedPoint> noted;
+  if (!flags.log_dir.empty()) {
+    SLIP_ASSIGN_OR_RETURN(noted, UnfinishedRestore(SystemFileIo(), flags.log_dir).ReadPoint());
+  }
+  const bool resumes = noted && (flags.at.empty() || flags.at == noted->words);
+  SLIP_ASSIGN_OR_RETURN(PlannedRestore restore,
+                        PlannedRestore::Make(backup, flags, resumes ? backup.FindPoint(noted->name) : nullptr));
+  if (noted && noted->name != backup.NameOfPoint(restore.plan.summary))
+    PrintTrouble(
+        absl::StrCat(flags.log_dir, " holds an unfinished restore of another moment, which this one replaces"));
+  return restore;
 }
 
 void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, const RestoreFlags& flags,
@@ -45,6 +60,7 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
                    {"moment", JsonMomentTime(restore.plan.summary.time)},
                    {"bytes", totals.bytes},
                    {"records", totals.records},
+                   {"kept_bytes", result.kept_bytes},
                    {"partitions", totals.partitions},
                    {"groups", result.groups},
                    {"lost_ranges", restore.lost->count()},
@@ -54,6 +70,8 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
                    {"cpu_seconds", totals.cpu_seconds}});
     return;
   }
+  if (result.kept_bytes > 0)
+    PrintTo(stdout, "kept {} of earlier runs\n", HumanBytes(static_cast<double>(result.kept_bytes)));
   PrintTo(stdout, "{}\n{}", DescribeTotals(outcome, totals), Counted(result.groups, "group", "groups"));
   if (result.committed + result.aborted > 0)
     PrintTo(stdout, "; open transactions got {} commit and {} abort markers", result.committed, result.aborted);
@@ -72,16 +90,22 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   const bool writes = !flags.log_dir.empty();
   if (writes)
-    SLIP_RETURN_IF_ERROR(WithExitCode(CheckRestoreTarget(SystemFileIo(), flags.log_dir), ExitCode::kCannotStart));
+    SLIP_RETURN_IF_ERROR(
+        WithExitCode(UnfinishedRestore(SystemFileIo(), flags.log_dir).CheckLogDir(), ExitCode::kCannotStart));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
-  SLIP_ASSIGN_OR_RETURN(const PlannedRestore restore, PlannedRestore::Make(backup, flags, /*noted=*/nullptr));
+  SLIP_ASSIGN_OR_RETURN(const PlannedRestore restore, PlanOrResume(backup, flags));
+  absl::Status is_recent =
+      flags.check ? backup.ReportAge(flags.age_max, flags.backup.format == "json") : absl::OkStatus();
   if (writes)
     SLIP_RETURN_IF_ERROR(WithExitCode(CheckDiskSpace(flags.log_dir, restore.costs.disk_bytes), ExitCode::kCannotStart));
-  if (flags.dry_run) return absl::OkStatus();
+  if (flags.dry_run) return is_recent;
 
   RestoreProgress progress(flags, restore.costs.disk_bytes);
-  const RestoreOptions options{.log_dir = flags.log_dir, .groups = groups, .on_progress = [&progress](uint64_t bytes) {
-                                 if (progress.is_due()) progress.Print(bytes);
+  const RestoreOptions options{.log_dir = flags.log_dir,
+                               .point = {backup.NameOfPoint(restore.plan.summary), flags.at},
+                               .groups = groups,
+                               .on_progress = [&progress](uint64_t bytes, uint64_t kept_bytes) {
+                                 if (progress.is_due()) progress.Print(bytes, kept_bytes);
                                }};
   const EndOnSignal signals([] {});  // the log dir is marked as unfinished
   const absl::StatusOr<RestoreResult> result = Restore(SystemFileIo(), *backup.store, restore.plan, options);
@@ -95,7 +119,7 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
                                                          " of this moment; --accept-gaps restores the others")),
                         ExitCode::kDivergence);
   PrintRestored(*result, restore, flags, progress.seconds());
-  return absl::OkStatus();
+  return is_recent;
 }
 
 }  // namespace slipstream

@@ -116,6 +116,8 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
     for (const OffsetRange& gap : mark.gaps)
       if (gap.to > start)
         PrintTrouble(absl::StrCat(name.ToString(), " lacks offsets ", gap.from.value, " to ", gap.to.value - 1));
+    if (mark.end_is_unknown)
+      PrintTrouble(absl::StrCat(name.ToString(), " may lack records from offset ", mark.end.value, " on"));
     topic.starts[name.partition] = std::max(start, mark.start);
   }
   if (config.start >= Timestamp{0})

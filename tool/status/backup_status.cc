@@ -7,6 +7,8 @@
 namespace slipstream {
 namespace {
 
+constexpr std::chrono::seconds kStoreIsStalledAfter{10}, kStoreHasFailedAfter{60};
+
 std::optional<int64_t> BackupLagOf(const SourcePartition& partition) {
   if (partition.high_watermark < Offset{0}) return std::nullopt;
   const int64_t lag = std::max<int64_t>(partition.high_watermark - partition.tail.end, 0);
@@ -22,12 +24,13 @@ CopyCounts BackupCountsOf(const SourcePartitions& partitions, const BackupTotals
   CopyCounts counts{.partitions = totals.partitions};
   for (const auto& [name, partition] : partitions) {
     const std::optional<int64_t> lag = BackupLagOf(*partition);
-    const bool is_copied = partition->trouble.ok() && !totals.store_is_stalled;
+    const bool is_copied = partition->trouble.ok() && totals.store_stalled_for < kStoreIsStalledAfter;
     counts.caught_up += is_copied && lag == 0 && !IsInternalTopic(name.topic) ? 1 : 0;
     counts.failed += BackupHasFailed(*partition) ? 1 : 0;
     counts.lag += lag.value_or(0);
     counts.lag_unknown += lag ? 0 : 1;
   }
+  if (totals.store_stalled_for >= kStoreHasFailedAfter) counts.failed = counts.partitions;
   return counts;
 }
 
@@ -60,11 +63,13 @@ RunStatus BackupStatus::Status() {
   for (const auto& [name, partition] : backup_.partitions())
     if (!IsInternalTopic(name.topic) || !partition->trouble.ok())
       status.partitions.push_back(BackupStatusOf(*partition));
-  if (!backup_.Totals().store_is_stalled) return status;
+  const std::chrono::nanoseconds stalled_for = backup_.Totals().store_stalled_for;
+  if (stalled_for < kStoreIsStalledAfter) return status;
+  const bool has_failed = stalled_for >= kStoreHasFailedAfter;
   for (PartitionStatus& partition : status.partitions) {
     if (partition.severity != NoticeSeverity::kInfo) continue;
-    partition.state = NameOf(PartitionState::kDelayed);
-    partition.severity = NoticeSeverity::kWarning;
+    partition.state = NameOf(has_failed ? PartitionState::kFailed : PartitionState::kDelayed);
+    partition.severity = has_failed ? NoticeSeverity::kError : NoticeSeverity::kWarning;
     partition.reason = "the store fails or does not respond";
     partition.known_trouble = TroubleKind::kStoreStalled;
   }

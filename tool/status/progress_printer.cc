@@ -98,6 +98,10 @@ LogLevel LevelOf(NoticeSeverity severity) {
 
 }  // namespace
 
+void PrintNoticeLine(const FollowNotice& notice) {
+  PrintLogLine({.text = notice.text, .level = LevelOf(notice.severity), .partitions = notice.partitions});
+}
+
 void ProgressPrinter::Print(const RunStatus& status, nlohmann::json details) {
   const CopyRates::PerSecond rates = rates_.Next(status.bytes, status.records);
   eta_.Add(status.records, std::chrono::steady_clock::now());
@@ -125,7 +129,7 @@ void ProgressPrinter::Notice(const FollowNotice& notice) const {
   else if (!trouble)
     PrintText(stdout, Printable(notice.text) + "\n", Importance::kProgress);
   std::fflush(stdout);
-  if (trouble) PrintLogLine({.text = notice.text, .level = LevelOf(notice.severity), .partitions = notice.partitions});
+  if (trouble) PrintNoticeLine(notice);
 }
 
 void ProgressPrinter::Finish(const RunStatus& status, absl::string_view outcome) const {

@@ -12,6 +12,8 @@
 
 namespace slipstream {
 
+void PrintNoticeLine(const FollowNotice& notice);  // on stderr
+
 // Reads only the part of a status that StatusSource::Summary returns. Used on one thread.
 class ProgressPrinter {
  public:

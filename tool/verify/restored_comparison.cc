@@ -1,6 +1,5 @@
 #include "tool/verify/restored_comparison.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <deque>
@@ -9,7 +8,6 @@
 #include "backup/read/committed_reader.h"
 #include "backup/read/coordinator_state.h"
 #include "fetcher/client/committed_batches.h"
-#include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/records/outgoing_records.h"
 #include "mirror/restore/restore_target.h"
@@ -23,10 +21,10 @@ namespace {
 class RestorableRecords {
  public:
   RestorableRecords(CommittedReader& reader, const RestorePlan& plan, const TopicPartition& partition, Offset first)
-      : reader_(reader), wanted_{partition, plan.partitions.at(partition).mark.start}, place_(first) {
-    const TopicSettings settings = plan.source.topics.at(partition.topic).settings.value_or(TopicSettings{});
-    is_compacted_ = settings.contains(kCleanupPolicy) && absl::StrContains(settings.at(kCleanupPolicy), "compact");
-  }
+      : reader_(reader),
+        wanted_{partition, plan.partitions.at(partition).mark.start},
+        place_(first),
+        is_compacted_(IsCompacted(plan.source.topics.at(partition.topic))) {}
 
   bool is_compacted() const { return is_compacted_; }
   Offset place() const { return place_; }  // of Front
@@ -58,7 +56,7 @@ class RestorableRecords {
   WantedRecords wanted_;
   std::deque<ReadRecord> records_;
   Offset place_;
-  bool is_compacted_ = false;
+  const bool is_compacted_;
 };
 
 // Compares the cluster's next record. nullptr: it has no more. `start`, `end`: of its log.

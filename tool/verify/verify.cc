@@ -166,6 +166,7 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
       ->expected(1, 2)
       ->check(NotEmpty());
   AddAtFlag(command, options.at);
+  AddMaxAgeFlag(command, options.age_max);
   AddStoreFlags(command, options.store);
   command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
 }
@@ -181,6 +182,9 @@ absl::Status RunVerify(const VerifyOptions& options) {
   if (!options.at.empty() && !has_backup)
     return WithExitCode(absl::InvalidArgumentError("--at chooses the moment of a backup, but neither side is one"),
                         ExitCode::kUsage);
+  if (!options.age_max.empty() && !has_backup)
+    return WithExitCode(absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one"),
+                        ExitCode::kUsage);
   if (options.records && !has_backup) return VerifyRecords(options, *side_a, *side_b, filter);
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
@@ -190,8 +194,10 @@ absl::Status RunVerify(const VerifyOptions& options) {
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(*side_b, std::move(cluster_b), options, backups));
   if (!options.topic_prefix.empty()) b = std::make_unique<PrefixedSource>(std::move(b), options.topic_prefix);
   SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
+  absl::Status are_recent;
   for (const BackupSource* const backup : backups) {
     PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
+    are_recent.Update(backup->backup().ReportAge(options.age_max, options.format == "json"));
     std::fflush(stdout);
     SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
   }
@@ -208,7 +214,7 @@ absl::Status RunVerify(const VerifyOptions& options) {
     PrintTo(stdout, "the records themselves were not read; --records does that\n");
   if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())
     PrintTrouble("this compared the backup's newest moment; if the other side was restored from another one, add --at");
-  return result;
+  return result.ok() ? are_recent : result;
 }
 
 }  // namespace slipstream

@@ -22,7 +22,8 @@ struct VerifyOptions {
   std::string format = "human";      // or "json"
   std::vector<std::string> configs;  // files that say how to connect to clusters; a second one is for `b`
   std::string at;                    // the moment of a backup; "": its newest
-  BackupFlags store;                 // how to reach its bucket
+  std::string age_max;
+  BackupFlags store;  // how to reach its bucket
 };
 
 void AddVerifyFlags(CLI::App& command, VerifyOptions& options);

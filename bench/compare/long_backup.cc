@@ -1,0 +1,89 @@
+// Writes the backup of a cluster whose partitions each got one record in every minute, for `scripts/compare restore`.
+// The catalog is stored by the backup's own code. Topics have ten partitions, and the last moment is now.
+#include <absl/strings/str_cat.h>
+
+#include <atomic>
+#include <cstdio>
+#include <string>
+
+#include "backup/catalog.h"
+#include "backup/store/open_store.h"
+#include "log/crc32c.h"
+#include "log/record_batch_writer.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr int64_t kMinuteMs = 60'000;
+constexpr int32_t kPartitionsPerTopic = 10;
+constexpr char kClusterId[] = "AAAAAAAAQACAAAAAAAAAAg";
+
+Moment EmptyCluster(int32_t partitions) {
+  Moment moment;
+  moment.summary = {.partitions = partitions, .last_branch = partitions, .groups = {".*"}};
+  for (int32_t i = 0; i < partitions; ++i) {
+    const TopicPartition name{absl::StrCat("shop.events.", i / kPartitionsPerTopic), i % kPartitionsPerTopic};
+    moment.source.topics[name.topic] = {Uuid::Random(), name.partition + 1, TopicSettings{{"retention.ms", "-1"}}};
+    moment.marks[name] = {.lineage = {.branch = i + 1}, .start = Offset{0}, .end = Offset{0}};
+  }
+  return moment;
+}
+
+absl::Status StoreMinute(Catalog& catalog, const EntryHeader& header, Moment& moment) {
+  CatalogEntry entry{.header = header, .first = header.number};
+  DataObject& object = entry.objects.emplace_back();
+  std::string bytes;
+  for (auto& [name, mark] : moment.marks) {
+    const Offset offset = mark.end;
+    mark.end = mark.earlier_end = offset + 1;
+    RecordBatchWriter writer({.base_offset = offset});
+    writer.Append({.timestamp = header.time, .value = AsBytes(absl::StrCat(mark.lineage.branch))});
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::byte> batch, std::move(writer).Finish());
+    object.ranges.push_back({name, mark.lineage.branch, offset, mark.end, bytes.size(), batch.size(), Crc32c(batch)});
+    absl::StrAppend(&bytes, AsText(batch));
+    entry.tails[name] = {.topic_id = moment.source.topics.at(name.topic).id,
+                         .lineage = mark.lineage,
+                         .end = mark.end,
+                         .last_batch = offset,
+                         .last_crc = RecordBatchView(batch).crc(),
+                         .epochs = {{LeaderEpoch{0}, Offset{0}}},
+                         .complete_at = header.time};
+  }
+  bytes += EncodeObjectIndex(object.ranges);
+  object.name = DataObjectName(header.writer.id, static_cast<uint64_t>(header.number));
+  object.size = bytes.size();
+  object.entry = moment.summary.entry = header.number;
+  moment.summary.time = header.time;
+  entry.moments = {moment.summary};
+  catalog.head().AddChanges(moment, entry);
+  SLIP_RETURN_IF_ERROR(CreateCatalogObject(catalog.store(), object.name, bytes));
+  return catalog.Append(entry);
+}
+
+absl::Status WriteLongBackup(const std::string& location, int32_t partitions, int64_t minutes) {
+  const std::atomic<bool> never = false;
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenObjectStore(location, {.stop = &never}));
+  SLIP_ASSIGN_OR_RETURN(Catalog catalog, Catalog::OpenOrCreate(*store, kClusterId));
+  Moment moment = EmptyCluster(partitions);
+  EntryHeader header{.time = {TimeOf(*store).value - minutes * kMinuteMs},
+                     .cluster_id = kClusterId,
+                     .writer = {.first_entry = 1, .id = WriterId(1, 1), .interval_ms = kMinuteMs},
+                     .last_branch = partitions};
+  for (header.number = 1; header.number <= minutes; ++header.number) {
+    header.time.value += kMinuteMs;
+    SLIP_RETURN_IF_ERROR(StoreMinute(catalog, header, moment));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+}  // namespace slipstream
+
+int main(int argc, char** argv) {
+  const absl::Status written = argc == 4
+                                   ? slipstream::WriteLongBackup(argv[1], std::stoi(argv[2]), std::stoll(argv[3]))
+                                   : absl::InvalidArgumentError("usage: long_backup NEW-DIRECTORY PARTITIONS MINUTES");
+  if (!written.ok()) std::fprintf(stderr, "%s\n", std::string(written.message()).c_str());
+  return written.ok() ? 0 : 1;
+}
