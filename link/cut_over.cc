@@ -184,13 +184,10 @@ asio::awaitable<absl::Status> CutOver::Run() {
   if (const absl::Status handed_over = co_await HandOver(); !handed_over.ok())
     co_return Annotate(handed_over, "the cut-over is not complete, run promote again");
   tell_("the target's own brokers lead: clients may write there now");
-  const absl::Status restored = co_await RestoreSettings();
+  co_await RestoreSettings();
   std::vector<std::string> topics;
   for (const auto& [name, link] : parts_.linked.topics()) topics.push_back(name);
-  SLIP_CO_RETURN_IF_ERROR(parts_.linked.Remove(topics));
-  tell_(restored.ok() ? "the topics have the source's settings"
-                      : absl::StrCat(kCopiesKeepSettings, "; ", restored.message()));
-  co_return absl::OkStatus();
+  co_return parts_.linked.Remove(topics);
 }
 
 asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransactions() {
@@ -376,23 +373,19 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> CutOver::RestoreSettings() {
-  if (without_source_ || !link_.has_source()) co_return absl::UnavailableError("the source does not respond");
+asio::awaitable<void> CutOver::RestoreSettings() {
+  if (link_.has_source() && !without_source_) {
+    const absl::Status read = co_await link_.settings().ReadSource();
+    if (!read.ok()) tell_(absl::StrCat("using the settings that the link has read before: ", read.message()));
+  }
+  std::vector<std::string> copies;
+  for (const auto& [name, link] : parts_.linked.topics())
+    if (parts_.member.image().FindTopic(name) != nullptr) copies.push_back(name);
   const ClusterMetadata others{.brokers = parts_.member.OtherBrokers()};
   Admin target(parts_.io, parts_.member.config().replicas.client, others, "target");
-  std::map<std::string, std::string> topics;
-  std::string deleted;  // at the source
-  for (const auto& [name, link] : parts_.linked.topics()) {
-    if (link_.source().metadata().topics.contains(link.source_topic))
-      topics[name] = link.source_topic;
-    else
-      deleted = name;
-  }
-  const absl::Status given = co_await GiveSourceSettings(source_, target, std::move(topics));
+  SettingsByTopic known = link_.has_source() ? link_.settings().known() : SettingsByTopic();
+  co_await GiveSourceSettings(target, std::move(copies), std::move(known), tell_);
   target.Close();
-  if (given.ok() && !deleted.empty())
-    co_return absl::NotFoundError(absl::StrCat("the source has no topic for ", deleted, " any more"));
-  co_return given;
 }
 
 }  // namespace slipstream

@@ -71,7 +71,7 @@ class CutOver {
   // be taken for repetitions, and dropped.
   asio::awaitable<absl::Status> UseUpProducerIds();
   asio::awaitable<absl::Status> AbortTransactions();
-  asio::awaitable<absl::Status> RestoreSettings();
+  asio::awaitable<void> RestoreSettings();
   // Waits until `is_done`. kDeadlineExceeded, with `what`: not in time.
   asio::awaitable<absl::Status> WaitUntil(std::function<bool()> is_done, std::string what);
   // Waits until `first_without` returns no partition any more. An error names the partition.

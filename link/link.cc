@@ -94,6 +94,7 @@ void Link::Stop() {
   source_partitions_.Close();
   if (placement_) placement_->Close();
   if (groups_) groups_->Close();
+  if (settings_) settings_->Close();
   if (mirror_maker_topics_) mirror_maker_topics_->Close();
   consumer_.Close();
   missing_.Close();
@@ -142,6 +143,8 @@ asio::awaitable<void> Link::FindSource() {
     return copied == partitions_.end() ? nullptr : &copied->second->copy;
   }};
   groups_.emplace(parts_.io, config_, source_.metadata(), target_->metadata(), copies, *mirror_maker_topics_, notice_);
+  settings_.emplace(parts_.io, config_, source_.metadata(), target_->metadata(), parts_.linked, notice_);
+  tasks_.Spawn(settings_->Run());
   tasks_.Spawn(missing_.Run());
   tasks_.Spawn(tombstones_.Run());
   has_source_ = true;
@@ -271,7 +274,7 @@ asio::awaitable<absl::Status> Link::SetPosition(LinkedPartition& partition, Host
                      HowToCopyAgain(partition.copy.target.topic, target_->metadata())));
   if (start > copied_to) {
     const bool is_new = copied_to == Offset{0};
-    if (!is_new && config_.gap_policy == MirrorGapPolicy::kStop)
+    if (!is_new && !config_.PassesGaps(partition.copy.source.topic))
       co_return absl::OutOfRangeError(absl::StrCat("offsets ", copied_to.value, " to ", start.value - 1,
                                                    " were deleted at the source before they were copied"));
     // An empty log waits for the first batch, which may begin below the source's log start.

@@ -20,6 +20,7 @@
 #include "link/linked_log.h"
 #include "link/linked_partition.h"
 #include "link/linked_topics.h"
+#include "link/stored_settings.h"
 #include "link/topic_placement.h"
 #include "log/task_group.h"
 #include "mirror/failure_notice.h"
@@ -69,7 +70,8 @@ class Link final : private Consumer::Events {
   HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
   // The link uses it too until has_stopped_copying(). Before that, read only its metadata.
   ClusterClient& source() { return source_; }
-  bool has_source() const { return has_source_; }  // false: it has not responded yet
+  bool has_source() const { return has_source_; }    // false: it has not responded yet
+  SettingsKeeper& settings() { return *settings_; }  // REQUIRES: has_source()
   Admin ConnectToSource() { return {parts_.io, config_.source.client, source_, "source"}; }
   // Returns an error with advice if a topic is not copied, or not all of it, and was not left out on purpose.
   // REQUIRES: has_source().
@@ -147,7 +149,8 @@ class Link final : private Consumer::Events {
   std::optional<TopicPlacement> placement_;
   PartitionReader source_partitions_;
   std::optional<MirrorMakerTopics> mirror_maker_topics_;
-  std::optional<GroupSync> groups_;  // from FindSource on
+  std::optional<GroupSync> groups_;         // from FindSource on
+  std::optional<SettingsKeeper> settings_;  // likewise
   Consumer consumer_;
   MissingTopics missing_;
   LeaderlessWatch leaderless_;

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "link/source_settings.h"
 #include "link/topic_placement.h"
 #include "log/status.h"
 #include "session/wire/entry_of.h"
@@ -61,9 +62,9 @@ asio::awaitable<absl::Status> LostLink::Run(bool dry_run) {
   SLIP_CO_RETURN_IF_ERROR(co_await SkipProducerIds());
   SLIP_CO_RETURN_IF_ERROR(co_await Elect());
   tell_("the target's own brokers lead: clients may write there now");
-  SLIP_CO_RETURN_IF_ERROR(
-      Annotate(co_await AbortTransactions(), "end the open transactions with kafka-transactions.sh abort"));
-  tell_(kCopiesKeepSettings);
+  const absl::Status aborted = co_await AbortTransactions();
+  co_await RestoreSettings();
+  SLIP_CO_RETURN_IF_ERROR(Annotate(aborted, "end the open transactions with kafka-transactions.sh abort"));
   co_await Unregister();
   co_return absl::OkStatus();
 }
@@ -278,6 +279,15 @@ asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
       co_return Refusal("abort a transaction in", partition, error, std::nullopt);
     co_await pause.For(kTryAgain);
   }
+}
+
+asio::awaitable<void> LostLink::RestoreSettings() {
+  std::set<std::string> topics;
+  for (const Orphan& orphan : orphans_) topics.insert(orphan.partition.topic);
+  std::vector<std::string> copies(topics.begin(), topics.end());
+  Admin brokers(io_, config_.replicas.client, live_, "target");  // a controller knows no groups
+  co_await GiveSourceSettings(brokers, std::move(copies), SettingsByTopic(), tell_);
+  brokers.Close();
 }
 
 asio::awaitable<void> LostLink::Unregister() {

@@ -68,6 +68,7 @@ class LostLink {
   bool HaveLeaders() const;
   asio::awaitable<absl::Status> AbortTransactions();
   asio::awaitable<absl::Status> Abort(const KnownProducer& producer);
+  asio::awaitable<void> RestoreSettings();
   asio::awaitable<void> Unregister();
 
   asio::io_context& io_;

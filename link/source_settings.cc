@@ -3,28 +3,51 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "link/stored_settings.h"
+#include "log/async_event.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
-#include "mirror/topics/topic_sync.h"
-#include "session/wire/messages/describe_configs.h"
 
 namespace slipstream {
 namespace {
 
-asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(Admin& cluster,
-                                                                                     std::vector<std::string> topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await cluster.DescribeSettings(std::move(topics)));
-  std::map<std::string, DescribedSettings> described;
-  for (const DescribeConfigsResult& result : results) {
-    if (result.error_code != KafkaError::kNone)
-      co_return absl::FailedPreconditionError(
-          absl::StrCat("topic ", result.resource_name, ": ", KafkaErrorName(result.error_code)));
-    described[result.resource_name] = ReadSettings(result);
+constexpr int kTriesToGiveSettings = 20;  // the target's leaders and coordinators have just changed
+constexpr std::chrono::milliseconds kPauseBeforeGivingAgain{500};
+
+std::string KeepsSettingsOfCopy(const std::string& topic, absl::string_view why) {
+  return absl::StrCat("topic ", topic, " still has the settings of a copy, and keeps all records: ", why,
+                      ". Set its cleanup.policy first, then retention.ms, retention.bytes and min.insync.replicas");
+}
+
+// Sets `lines` to what the user must know. An error that IsRetriable is worth another try.
+asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector<std::string>& copies,
+                                                SettingsByTopic& known, std::vector<std::string>& lines) {
+  absl::StatusOr<SettingsByTopic> stored = SettingsByTopic();
+  if (!std::ranges::all_of(copies, [&](const std::string& copy) { return known.contains(copy); }))
+    stored = co_await ReadStoredSettings(target);
+  if (stored.ok()) known.merge(*stored);
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic present, co_await ReadSettingsOf(target, copies));
+  Admin::SettingChanges changes;
+  for (const auto& [copy, settings] : present)
+    if (known.contains(copy)) changes[copy] = SettingsAfterCutOver(known.at(copy), settings);
+  SLIP_CO_ASSIGN_OR_RETURN(RefusedSettings refused, co_await ChangeEachSetting(target, std::move(changes), present));
+  absl::Status result = stored.status();
+  for (const std::string& copy : copies) {
+    if (!known.contains(copy))
+      lines.push_back(
+          KeepsSettingsOfCopy(copy, stored.ok() ? "no link has stored the source's" : stored.status().message()));
+    else if (!present.contains(copy))
+      lines.push_back(KeepsSettingsOfCopy(copy, "the target does not describe it"));
+    for (const RefusedSetting& setting : refused[copy]) {
+      lines.push_back(setting.Describe(copy));
+      if (setting.is_retriable) result = absl::UnavailableError(setting.why);
+    }
   }
-  co_return described;
+  co_return result;
 }
 
 }  // namespace
@@ -48,27 +71,21 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
   return changes;
 }
 
-asio::awaitable<absl::Status> GiveSourceSettings(Admin& source, Admin& target,
-                                                 std::map<std::string, std::string> topics) {
-  std::vector<std::string> here, there;
-  for (const auto& [at_target, at_source] : topics) {
-    here.push_back(at_source);
-    there.push_back(at_target);
+asio::awaitable<void> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
+                                         std::function<void(const std::string&)> tell) {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  InterruptibleSleep pause(executor);
+  std::vector<std::string> lines;
+  absl::Status given = co_await TryToGiveSettings(target, copies, known, lines);
+  for (int tries = 1; IsRetriable(given) && tries < kTriesToGiveSettings; ++tries) {
+    co_await pause.For(kPauseBeforeGivingAgain);
+    lines.clear();
+    given = co_await TryToGiveSettings(target, copies, known, lines);
   }
-  absl::StatusOr<std::map<std::string, DescribedSettings>> wanted = co_await SettingsOf(source, std::move(here));
-  if (!wanted.ok()) co_return Annotate(wanted.status(), "source");
-  absl::StatusOr<std::map<std::string, DescribedSettings>> present = co_await SettingsOf(target, std::move(there));
-  if (!present.ok()) co_return Annotate(present.status(), "target");
-  Admin::SettingChanges changes;
-  for (const auto& [at_target, at_source] : topics)
-    changes[at_target] = SettingsAfterCutOver((*wanted)[at_source], (*present)[at_target]);
-  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target.ChangeSettings(std::move(changes)));
-  for (const AlterConfigsResourceResponse& result : results)
-    if (result.error_code != KafkaError::kNone)
-      co_return absl::FailedPreconditionError(absl::StrCat("topic ", result.resource_name, ": ",
-                                                           KafkaErrorName(result.error_code), " ",
-                                                           result.error_message.value_or("")));
-  co_return absl::OkStatus();
+  if (lines.empty() && !given.ok())
+    for (const std::string& copy : copies) lines.push_back(KeepsSettingsOfCopy(copy, given.message()));
+  if (lines.empty()) tell("the topics have the source's settings");
+  for (const std::string& line : lines) tell(line);
 }
 
 }  // namespace slipstream

@@ -3,12 +3,11 @@
 
 #include <absl/status/status.h>
 
-#include <map>
+#include <functional>
 #include <string>
 #include <vector>
 
-#include "mirror/topics/copied_settings.h"
-#include "session/admin/admin.h"
+#include "mirror/topics/setting_changes.h"
 
 namespace slipstream {
 
@@ -17,8 +16,9 @@ namespace slipstream {
 std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSettings& source,
                                                              const DescribedSettings& copy);
 
-// `topics`: the source's names, by those at the target. An error names the first topic that keeps other settings.
-asio::awaitable<absl::Status> GiveSourceSettings(Admin& source, Admin& target,
-                                                 std::map<std::string, std::string> topics);
+// Gives these copies the settings in `known`, or else those that a link has stored in the target. Calls `tell` with a
+// line for each topic and setting that stays as it is, or with one that says that all have arrived.
+asio::awaitable<void> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
+                                         std::function<void(const std::string&)> tell);
 
 }  // namespace slipstream

@@ -21,11 +21,6 @@
 
 namespace slipstream {
 
-// For the user, after a cut-over that cannot ask the source for the topics' own settings.
-inline constexpr char kCopiesKeepSettings[] =
-    "some topics keep the settings of copies (retention.ms=-1, retention.bytes=-1, min.insync.replicas=1, "
-    "cleanup.policy=delete): change them with kafka-configs.sh";
-
 // Used on one thread, one call at a time. Reports what the target refuses once, and tries again at the next call. Only
 // errors of the connection are returned.
 class TopicPlacement {

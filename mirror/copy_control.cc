@@ -89,8 +89,18 @@ void CopyControl::SetWritable(const std::string& topic, bool is_writable) {
 void CopyControl::Begin(MirroredPartition& partition) {
   const MirrorPosition position = *std::exchange(Of(partition).found, std::nullopt);
   if (position.is_empty || position.target_end == Offset{0}) tombstones_.OnNewCopy(partition.source);
+  if (position.is_empty && !position.is_jump && notes_.Find(partition) == nullptr) ReportUnusedStart(partition);
   pump_.Seek(partition, position);
   if (notes_.Begin(partition, position)) OnNoted(partition);
+}
+
+void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
+  const StartAt* const start = FindStart(config_.start_at, partition.source);
+  if (start == nullptr || start->place == StartPlace::kBeginning || std::exchange(reported_start_, true)) return;
+  notice_({.severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(
+               partition.source.topic, " is copied from its beginning: --start-at without a topic holds only ",
+               "for the first run between two clusters. Later, name the topic: --start-at TOPIC=end")});
 }
 
 void CopyControl::OnNoted(MirroredPartition& partition) {
@@ -124,7 +134,7 @@ bool CopyControl::PassGap(MirroredPartition& partition, const MirrorPosition& po
                                               " before they were copied")
                                : absl::StrCat("the source deleted everything below offset ", position.source_next.value,
                                               ", perhaps before all of it was copied");
-  if (config_.gap_policy == MirrorGapPolicy::kStop) {
+  if (!config_.PassesGaps(partition.source.topic)) {
     StopPartition(partition, MirrorState::kGap, absl::OutOfRangeError(lost));
     return false;
   }

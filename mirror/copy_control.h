@@ -81,6 +81,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   void OnSearchesEnded() override;
   // Does what the gap policy says. Returns false if that stops the partition.
   bool PassGap(MirroredPartition& partition, const MirrorPosition& position);
+  void ReportUnusedStart(const MirroredPartition& partition);
   void ReportDoubles(const MirroredPartition& partition, const MirrorPosition& position);
   std::vector<TombstoneWatch::Copy> ListCopies() const;
 
@@ -97,6 +98,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   std::map<TopicPartition, Controlled> partitions_;
   std::set<std::string> writable_;
   bool reported_wait_ = false;  // for a mirror in the other direction
+  bool reported_start_ = false;
 };
 
 }  // namespace slipstream

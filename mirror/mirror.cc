@@ -43,6 +43,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
                    },
                .note_of = [this](const MirroredPartition& partition) { return control_.notes().NoteNow(partition); }},
               mirror_maker_topics_, notice_),
+      purges_(io, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
       wake_(io.get_executor()),
       pause_(io.get_executor()),
       end_pause_(io.get_executor()) {}
@@ -79,11 +80,20 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (config_.groups.size() > 0) tasks_.Spawn(groups_.Run());
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
     roster_.Start(tasks_);
+    if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());
+    if (!config_.start_at.empty()) co_await LookForEarlierRuns();
     result = co_await RefreshUntilEnd(until_caught_up);
+    ReportOtherOffsets();
+    if (config_.purged.size() > 0 && result.ok() && !is_ending() && !clusters_.is_replaced()) {
+      co_await control_.notes().StoreLast();
+      co_await purges_.Follow();
+    }
   }
   for (const auto& [name, partition] : partitions_)
     if (result.ok() && partition->needs_help()) result = Annotate(partition->reason(), name.ToString());
   if (result.ok() && clusters_.is_replaced()) result = absl::FailedPreconditionError(clusters_.trouble());
+  for (const auto& [name, partition] : partitions_)
+    if (partition->is_copied_here()) result.Update(CheckRetention(*partition));
   Stop();
   co_await tasks_.WaitForAll();
   co_return result;
@@ -147,6 +157,7 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
     why_no_topics_ = "source: every topic that matches came from the target, and is not copied back";
   const absl::Status prepared = co_await preparer_.Prepare(topics, roster_.membership());
   control_.UseLeaders();
+  ReportOtherOffsets();
   co_return prepared;
 }
 
@@ -157,6 +168,22 @@ absl::Status Mirror::CheckPatterns(const MirroredTopics& topics) {
   if (Totals().partitions > 0) return absl::OkStatus();  // their topics are missing, but not known to be deleted
   SLIP_ASSIGN_OR_RETURN(why_no_topics_, ExplainNoTopics(clusters_.source(), config_));
   return absl::OkStatus();
+}
+
+asio::awaitable<void> Mirror::LookForEarlierRuns() {
+  co_await origins_.LookAtTarget();
+  for (const auto& [name, topic] : clusters_.target().topics)
+    if (origins_.IsNotedCopy(name)) control_.decider().EndFirstStart();
+}
+
+void Mirror::ReportOtherOffsets() {
+  std::vector<std::string> topics;
+  for (const auto& [name, partition] : partitions_)
+    if (partition->has_other_offsets() && with_other_offsets_.insert(name.topic).second) topics.push_back(name.topic);
+  if (topics.empty()) return;
+  notice_(
+      {.text = absl::StrCat(NameSomeTopics(topics), ": records have other offsets at the target; `slipstream mirror ",
+                            "translate` converts those that a program keeps outside Kafka")});
 }
 
 void Mirror::WantRefresh() {
@@ -193,6 +220,7 @@ void Mirror::Close() {
   phase_ = Phase::kClosed;
   clusters_.Close();
   groups_.Close();
+  purges_.Close();
   mirror_maker_topics_.Close();
   origins_.Close();
   roster_.Close();

@@ -10,6 +10,7 @@
 #include "mirror/groups/group_sync.h"
 #include "mirror/partition_roster.h"
 #include "mirror/topics/mirror_maker_topics.h"
+#include "mirror/topics/purge_follower.h"
 
 namespace slipstream {
 
@@ -30,7 +31,8 @@ class Mirror {
 
   // Copies until Stop, and then notes how far it has come. With `until_caught_up` it also ends when the target has
   // everything that the source had when the copy of each partition began; it does not wait for partitions that need
-  // help. An error says why the mirror could not start, or names the first partition that needs help.
+  // help. An error says why the mirror could not start, or names the first partition that needs help or keeps less than
+  // its source.
   asio::awaitable<absl::Status> Run(bool until_caught_up);
   // Run returns soon afterwards, at the latest after a few seconds.
   void Stop();
@@ -51,6 +53,10 @@ class Mirror {
   const std::string& cluster_trouble() const { return clusters_.trouble(); }
   bool has_replaced_cluster() const { return clusters_.is_replaced(); }
   const TombstoneWatch& tombstones() const { return control_.tombstones(); }
+  // See SettingSync.
+  absl::Status CheckRetention(const MirroredPartition& partition) const {
+    return preparer_.settings().CheckRetention(partition.target.topic);
+  }
   const MirroredPartitions& partitions() const { return partitions_; }
   // Returns false while mirrors that share the partitions have not agreed who copies which.
   bool has_share() const { return roster_.membership() == nullptr || roster_.membership()->has_share(); }
@@ -72,6 +78,9 @@ class Mirror {
   // Reports the patterns that match no topic, and sets why_no_topics_.
   absl::Status CheckPatterns(const MirroredTopics& topics);
   void WantRefresh();  // soon, not at the next interval
+  void ReportOtherOffsets();
+  // Ends the first start if the target names an earlier mirror, even one whose notes are deleted.
+  asio::awaitable<void> LookForEarlierRuns();
   bool RecordsAreDone() const;
   bool Done();
   asio::awaitable<void> NoteAndClose();
@@ -89,11 +98,13 @@ class Mirror {
   PartitionRoster roster_;
   MirrorMakerTopics mirror_maker_topics_;
   GroupSync groups_;
+  PurgeFollower purges_;
   LeaderlessWatch leaderless_;
   InterruptibleSleep wake_, pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
-  std::optional<uint64_t> last_group_pass_;  // the run ends when this pass is done
-  std::string why_no_topics_;                // "": topics are selected
+  std::optional<uint64_t> last_group_pass_;   // the run ends when this pass is done
+  std::string why_no_topics_;                 // "": topics are selected
+  std::set<std::string> with_other_offsets_;  // topics that were reported
   bool patterns_are_checked_ = false;
   bool refresh_wanted_ = false;
 };

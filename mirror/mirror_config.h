@@ -58,6 +58,8 @@ struct MirrorConfig {
   // Set if source.cluster.alias changes the names. Earlier releases ignored it, so copies with these may exist.
   std::optional<CopyNames> names_without_alias = std::nullopt;
   MirrorGapPolicy gap_policy = MirrorGapPolicy::kStop;
+  TopicPatterns with_gaps;      // topics that have kContinue in any case
+  TopicPatterns purged;         // topics whose copies follow the source's log start; they have kContinue too
   TopicPatterns accepted_keys;  // topics whose copies may keep keys that the source has deleted
   std::vector<StartAt> start_at;
   std::string uncopied_dir = "uncopied";  // where records are kept that only the target has, after a failover
@@ -72,6 +74,11 @@ struct MirrorConfig {
   int32_t fetch_bytes = 8 << 20;              // per response
   int32_t produce_bytes = kProduceBytesMax;   // max.request.size; more counts as kProduceBytesMax
   size_t join_threads_max = 4;                // that compress batches again; 0: the mirror's own thread does
+
+  bool PassesGaps(const std::string& topic) const {
+    return gap_policy == MirrorGapPolicy::kContinue || with_gaps.Matches(topic).value_or(false) ||
+           purged.Matches(topic).value_or(false);
+  }
 };
 
 }  // namespace slipstream

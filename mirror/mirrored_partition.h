@@ -118,6 +118,7 @@ class MirroredPartition {
   bool knows_lag() const { return source_end.has_value(); }
   bool reached_goal() const { return goal && copied_to >= *goal; }
   bool has_everything() const { return state_ == MirrorState::kRunning && knows_lag() && lag() == 0; }
+  bool has_other_offsets() const { return state_ == MirrorState::kRunning && copied_to != target_end; }
   bool caught_up() const { return state_ == MirrorState::kRunning && reached_goal(); }
 
   CopiedOffsets offsets;  // of what this run of the mirror has copied

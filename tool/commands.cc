@@ -32,6 +32,7 @@
 #include "tool/help_text.h"
 #include "tool/mirror/link_command.h"
 #include "tool/mirror/mirror_command.h"
+#include "tool/mirror/translate_command.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
 #include "tool/process_limits.h"
@@ -79,6 +80,9 @@ constexpr char kMirrorExamples[] =
 constexpr char kPromoteExamples[] =
     "Example:\n"
     "  slipstream mirror promote --target-config server.properties\n";
+constexpr char kTranslateExamples[] =
+    "Example, with files such as {\"orders\":{\"0\":1200}}:\n"
+    "  slipstream mirror translate --source east1:9092 --target west1:9092 < east.json > west.json\n";
 constexpr char kVerifyExamples[] =
     "Examples:\n"
     "  slipstream verify 'kafka://broker1:9092/orders.*' /data/copy\n"
@@ -139,6 +143,7 @@ struct CommandLine {
   FollowOptions follow, doctor;
   MirrorFlags mirror;
   PromoteFlags promote;
+  TranslateFlags translate;
   VerifyOptions verify;
   BackupFlags backup;
   ListBackupFlags list_backup;
@@ -174,11 +179,19 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
       mirror->add_subcommand("promote", "end a link: the target's own brokers lead its topics from then on");
   AddPromoteFlags(*promote, chosen.promote);
   promote->footer(kPromoteExamples);
-  mirror->callback([&chosen, promote] {
-    const bool ends_link = promote->parsed();
-    chosen.run = [&chosen, ends_link] { return ends_link ? RunPromote(chosen.promote) : RunMirror(chosen.mirror); };
-    chosen.result_is_printed = ends_link || chosen.mirror.dry_run;
+  CLI::App* const translate =
+      mirror->add_subcommand("translate", "convert offsets that a program keeps outside Kafka to those of the target");
+  AddTranslateFlags(*translate, chosen.translate);
+  translate->footer(kTranslateExamples);
+  mirror->callback([&chosen, promote, translate] {
+    chosen.run = [&chosen] { return RunMirror(chosen.mirror); };
+    if (promote->parsed()) chosen.run = [&chosen] { return RunPromote(chosen.promote); };
+    if (translate->parsed()) chosen.run = [&chosen] { return RunTranslate(chosen.translate); };
+    chosen.result_is_printed = promote->parsed() || translate->parsed() || chosen.mirror.dry_run;
   });
+  // Before `translate` these would be the mirror's flags, and have no effect.
+  for (const char* flag : {"--source", "--source-config", "--target-config", "--topic-prefix", "--config"})
+    translate->excludes(mirror->get_option(flag));
 
   CLI::App* const verify = app.add_subcommand("verify", "compare log dirs, clusters and backups, batch by batch");
   AddVerifyFlags(*verify, chosen.verify);

@@ -17,17 +17,21 @@ absl::StatusOr<std::chrono::milliseconds> ParseTimeout(const std::string& text) 
 
 }  // namespace
 
-void AddTimeoutFlag(CLI::App& command, CLI::Option* until, std::string& timeout) {
+CLI::Validator TimeLimitCheck() {
   const auto check = [](const std::string& text) {
     const absl::StatusOr<std::chrono::milliseconds> parsed = ParseTimeout(text);
     return std::string(parsed.ok() && *parsed > std::chrono::milliseconds(0) ? "" : "must be a time such as 30m");
   };
+  return {check, ""};
+}
+
+void AddTimeoutFlag(CLI::App& command, CLI::Option* until, std::string& timeout) {
   command
       .add_option(
           "--timeout", timeout,
           "with --until: stop after this time, such as 30m, in any case; the exit code is 1 if something is missing")
       ->needs(until)
-      ->check(CLI::Validator(check, ""));
+      ->check(TimeLimitCheck());
 }
 
 std::chrono::milliseconds TimeLimit(const std::string& timeout) {

@@ -13,6 +13,7 @@
 
 namespace slipstream {
 
+CLI::Validator TimeLimitCheck();
 // `until`: the flag that it goes with.
 void AddTimeoutFlag(CLI::App& command, CLI::Option* until, std::string& timeout);
 // Returns the value of the flag; zero: none. REQUIRES: the flag has checked it.

@@ -7,19 +7,20 @@
 #include <utility>
 
 #include "log/status.h"
-#include "mirror/groups/counted_place.h"
+#include "mirror/groups/commit_metadata.h"
 #include "mirror/groups/group_refusal.h"
-#include "mirror/groups/next_record.h"
-#include "mirror/position/position_finder.h"
+#include "mirror/groups/target_place.h"
 #include "mirror/position/position_store.h"
 #include "session/wire/entry_of.h"
 
 namespace slipstream {
 namespace {
 
-constexpr size_t kCommitsMax = 1'000;                   // in one request
-constexpr std::chrono::milliseconds kPassPause{1'000};  // after a pass that was not done, if the interval is longer
-// An offset that does not change is looked at again after this time: the target forgets old ones.
+constexpr size_t kCommitsMax = 1'000;                      // in one request
+constexpr std::chrono::milliseconds kPassPause{1'000};     // after a pass that was not done, if the interval is longer
+constexpr int64_t kCountedOffsetsMax = 100'000;            // pairs lie the nearer to each other the newer they are
+constexpr std::chrono::seconds kLookAtTargetInterval{10};  // its groups expire, and people delete those without members
+// An offset that does not change is carried again after this time, so that MirrorMaker's checkpoints stay fresh.
 constexpr std::chrono::minutes kCarryAgainAfter{10};
 
 }  // namespace
@@ -47,15 +48,21 @@ GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const Clu
       failure_(notice, "offsets of consumer groups are not up to date") {}
 
 asio::awaitable<void> GroupSync::Run() {
+  std::chrono::steady_clock::time_point look_at_target_at;
   while (!closed_) {
     ++passes_begun_;
-    begin_soon_ = false;
+    const auto now = std::chrono::steady_clock::now();
+    if (std::exchange(begin_soon_, false) || now >= look_at_target_at) {
+      look_at_target_at = now + kLookAtTargetInterval;
+      if (config_.commit_group_offsets && !groups_.empty()) co_await MarkLostAtTarget();
+    }
     GroupsWithOffsets found = co_await ReadGroups();
     const bool are_none = found.groups.empty();
     absl::Status result = co_await SyncGroups(std::move(found.groups));
     if (closed_) co_return;
     const bool is_done = !IsRetriable(result) && !IsRetriable(found.incomplete);
     if (!found.incomplete.ok()) result = found.incomplete;
+    has_found_all_ = found.incomplete.ok();
     if (is_done) passes_done_ = passes_begun_;
     ReportNoGroups(is_done && result.ok() && are_none);
     failure_.Note(result);
@@ -68,6 +75,13 @@ void GroupSync::ReportNoGroups(bool are_none) {
   const bool is_from_flags = config_.mirror_maker.source.empty();  // a file has a pattern for all groups by default
   if (!std::exchange(lacks_groups_, are_none) && are_none && is_from_flags)
     notice_({.severity = NoticeSeverity::kWarning, .text = "the source has no consumer group of these names"});
+}
+
+void GroupSync::ReportShareGroup(const std::string& group) {
+  if (!IsWanted({.group_id = group}).value_or(false) || !share_groups_.insert(group).second) return;
+  notice_({.severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat("share group ", group,
+                                " is not copied; set its start at the target with kafka-share-groups")});
 }
 
 void GroupSync::BeginPassSoon() {
@@ -85,7 +99,8 @@ void GroupSync::Close() {
 }
 
 absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const {
-  if (group.protocol_type != "consumer" && !group.protocol_type.empty()) return false;
+  const std::string& type = group.protocol_type;
+  if (!type.empty() && type != "consumer" && type != "streams") return false;
   if (absl::StartsWith(group.group_id, kMirrorGroups)) return false;  // each cluster has its own
   SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.groups.Matches(group.group_id));
   SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.groups_exclude.Matches(group.group_id));
@@ -104,7 +119,11 @@ asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
       if (IsRetriable(ids.status())) has_asked_target_ = false;  // the next pass asks again
     }
   }
-  GroupsWithOffsets found = co_await source_.ReadGroups(is_wanted, expected_);
+  const Admin::GroupFilter is_wanted_at_source = [this](const ListedGroup& group) {
+    if (group.protocol_type == "share") ReportShareGroup(group.group_id);
+    return IsWanted(group);
+  };
+  GroupsWithOffsets found = co_await source_.ReadGroups(is_wanted_at_source, expected_);
   if (found.incomplete.ok()) expected_.clear();
   for (const FetchedOffsetsOfGroup& group : found.groups) expected_.insert(group.group_id);
   co_return found;
@@ -171,42 +190,39 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
   // A group may be ahead of the copy. It then gets the end of the copy, and more at a later pass.
   const Offset source = std::min(committed.committed_offset, partition.copied_to);
   MirroredGroup::Carried carried{.source = source, .target = {}, .target_topic_id = partition.target_topic_id};
-  // Some consumers keep distances from the offset in the metadata, so these must be the same at the target.
-  const TopicPartition here = partition.source, there = partition.target;  // `partition` may be gone after a co_await
-  const int64_t not_read = partition.copied_to - source;
+  const int64_t not_read = partition.copied_to - source;  // `partition` may be gone after a co_await
   const Offset target_end = partition.target_end;
   const auto to = [&](Offset target) {
     carried.target = target;
-    if (source == committed.committed_offset && target_end - target == not_read)
-      carried.metadata = committed.metadata.value_or("");
+    if (source == committed.committed_offset)
+      carried.metadata = MetadataAtTarget(committed.metadata.value_or(""), target_end - target == not_read);
     return carried;
   };
   if (const MirroredGroup::Carried* const before = group.Find(partition.source, source, partition.target_topic_id)) {
-    if (std::chrono::steady_clock::now() - before->at < kCarryAgainAfter) co_return std::nullopt;
+    if (!before->may_be_lost && std::chrono::steady_clock::now() - before->at < kCarryAgainAfter)
+      co_return std::nullopt;
     co_return to(before->target);
   }
   if (const std::optional<Offset> target = partition.offsets.Translate(source)) co_return to(*target);
   std::optional<NotedPlace> noted;
   if (const std::optional<PositionNote> note = partitions_.note_of(partition)) noted = TranslateByNote(*note, source);
-  if (noted && noted->lowest == noted->highest) co_return to(noted->lowest);
-  if (noted) {
-    const absl::StatusOr<std::optional<Offset>> counted = co_await CountToTarget(source_records_, here, source, *noted);
-    if (!counted.ok()) co_return counted.status();
-    if (*counted) co_return to(**counted);
-  }
-  const absl::StatusOr<Offset> found = co_await FindTargetOffset(source_records_, here, source, target_records_, there,
-                                                                 noted ? std::optional(noted->lowest) : std::nullopt);
-  if (noted && (found.ok() || absl::IsNotFound(found.status()))) {
-    Offset place = found.value_or(noted->lowest);
-    if (place < noted->highest) {  // neither search skips a record, so the later result is the better one
-      SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> next,
-                               co_await FindNextRecord(source_records_, here, source, target_records_, there, *noted));
-      place = std::max(place, next.value_or(place));
-    }
-    co_return to(std::clamp(place, noted->lowest, noted->highest));
-  }
-  if (!found.ok()) co_return found.status();
-  co_return to(*found);
+  const PlaceSearch search{source_records_, target_records_, partition.source, partition.target, kCountedOffsetsMax};
+  SLIP_CO_ASSIGN_OR_RETURN(const TargetPlace place, co_await FindTargetPlace(search, source, noted));
+  co_return to(place.offset);
+}
+
+asio::awaitable<void> GroupSync::MarkLostAtTarget() {
+  const Admin::GroupFilter is_carried = [this](const ListedGroup& group) { return groups_.contains(group.group_id); };
+  const GroupsWithOffsets found = co_await target_.ReadGroups(is_carried, std::set<std::string>());
+  std::map<std::string, std::set<TopicPartition>> present;
+  for (const FetchedOffsetsOfGroup& group : found.groups)
+    for (const FetchedOffsetsOfTopic& topic : group.topics)
+      for (const FetchedOffset& there : topic.partitions)
+        if (there.committed_offset >= Offset{0}) present[group.group_id].insert({topic.name, there.partition_index});
+  for (auto& [id, group] : groups_)
+    for (auto& [name, carried] : group.offsets)
+      if (const MirroredPartition* const partition = partitions_.find(name))
+        carried.may_be_lost = !present[id].contains(partition->target);
 }
 
 asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(std::string group, std::vector<Commit>& commits) {

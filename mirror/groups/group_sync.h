@@ -47,6 +47,7 @@ struct MirroredGroup {
     std::optional<Uuid> target_topic_id;  // the topic may have been created again since
     std::string metadata;                 // that the consumer stored beside its offset
     std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
+    bool may_be_lost = false;  // the target did not list it
   };
   std::map<TopicPartition, Carried> offsets;
 
@@ -71,12 +72,13 @@ class GroupSync {
   // Runs until Close.
   asio::awaitable<void> Run();
   void Close();
-  // Begins a pass when the running one is done, not at the next interval.
+  // Begins a pass when the running one is done, not at the next interval. It first looks at what the target has.
   void BeginPassSoon();
   const std::map<std::string, MirroredGroup>& groups() const { return groups_; }
   // A pass looks at every group once. It counts as done unless a leader or coordinator was unavailable.
   uint64_t passes_begun() const { return passes_begun_; }
   uint64_t passes_done() const { return passes_done_; }
+  bool has_found_all() const { return has_found_all_; }  // groups of the source, in the last pass
 
  private:
   struct Commit {
@@ -101,6 +103,8 @@ class GroupSync {
   // Returns the first error of the response. Both outlive the call.
   asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(const std::string& group, const std::vector<Commit>& commits);
   void NoteCarried(const std::string& group, const std::vector<Commit>& commits);
+  asio::awaitable<void> MarkLostAtTarget();
+  void ReportShareGroup(const std::string& group);
   void ReportNoGroups(bool are_none);
   void SetState(const std::string& group, GroupState state, std::string reason = "");
 
@@ -114,7 +118,9 @@ class GroupSync {
   std::map<std::string, MirroredGroup> groups_;
   FailureNotice failure_;
   uint64_t passes_begun_ = 0, passes_done_ = 0;
-  std::set<std::string> expected_;  // at the source: it had them before, or the target has them
+  bool has_found_all_ = false;
+  std::set<std::string> expected_;      // at the source: it had them before, or the target has them
+  std::set<std::string> share_groups_;  // that were reported
   bool has_asked_target_ = false;
   bool lacks_groups_ = false;  // the last pass has found none
   bool begin_soon_ = false;

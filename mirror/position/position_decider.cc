@@ -59,6 +59,11 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
   const PartitionReader::Offsets source_starts = co_await readers_.source.StartsOf(here);
   const PartitionReader::Offsets source_ends = co_await readers_.source.EndsOf(std::move(here));
   co_await target.WaitForAll();
+  // Records without a note may be those of a mirror whose notes somebody has deleted.
+  for (const PositionSearch& search : searches)
+    if (notes_.Find(search.of->partition) == nullptr &&
+        target_ends.at(search.of->partition.target).value_or(Offset{0}) > Offset{0})
+      EndFirstStart();
   std::vector<std::optional<MirrorPosition>> positions;
   for (const PositionSearch& search : searches) {
     const MirroredPartition& partition = search.of->partition;

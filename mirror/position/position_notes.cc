@@ -9,7 +9,7 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kNoteInterval{5};
+constexpr std::chrono::seconds kNoteInterval{5}, kLookForDeletedInterval{30};
 constexpr std::chrono::milliseconds kNoteRetry{200};
 constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request covers many partitions
 constexpr std::chrono::milliseconds kLastNotesMax{2'000};
@@ -62,6 +62,14 @@ void PositionNotes::Load(MirroredPartition& partition) {
 const PositionNote* PositionNotes::Find(const MirroredPartition& partition) const {
   const auto found = partitions_.find(partition.source);
   return found != partitions_.end() && found->second.note ? &*found->second.note : nullptr;
+}
+
+const PositionNote* PositionNotes::FindStored(const MirroredPartition& partition) const {
+  const PositionNote *const now = Find(partition), *const stored = store_.Find(partition.target);
+  const bool is_same_copy = now != nullptr && stored != nullptr &&
+                            stored->producer.producer_id == now->producer.producer_id &&
+                            stored->producer.producer_epoch == now->producer.producer_epoch;
+  return is_same_copy ? stored : nullptr;
 }
 
 std::optional<PositionNote> PositionNotes::NoteNow(const MirroredPartition& partition) const {
@@ -144,8 +152,14 @@ void PositionNotes::BeforeDetach(MirroredPartition& partition) {
 
 asio::awaitable<void> PositionNotes::Run() {
   store_all_at_ = std::chrono::steady_clock::now() + kNoteInterval;
+  auto look_at = std::chrono::steady_clock::now() + kLookForDeletedInterval;
   while (!closed_) {
     const auto now = std::chrono::steady_clock::now();
+    if (now >= look_at) {
+      co_await FindDeleted();
+      look_at = std::chrono::steady_clock::now() + kLookForDeletedInterval;
+      continue;
+    }
     const bool all = now >= store_all_at_;
     if (all) store_all_at_ = now + kNoteInterval;
     if (!all && !std::exchange(is_wanted_, false)) {
@@ -212,8 +226,24 @@ asio::awaitable<void> PositionNotes::StoreLast() {
 
 asio::awaitable<void> PositionNotes::StoreAllAndWake() {
   co_await Store(/*all=*/true);
+  const bool has_lost = co_await FindDeleted();
+  if (has_lost) co_await Store(/*all=*/true);
   is_storing_last_ = false;
   last_pause_.Interrupt();
+}
+
+asio::awaitable<bool> PositionNotes::FindDeleted() {
+  if (closed_ || store_.is_refused() || partitions_.empty()) co_return false;
+  const absl::StatusOr<NotesByPartition> present = co_await store_.Look();
+  bool has_lost = false;
+  for (auto& [name, noted] : partitions_) {
+    const MirrorState state = noted.partition.state();
+    const bool is_copied = state == MirrorState::kRunning || state == MirrorState::kPaused;
+    if (!present.ok() || !is_copied || present->contains(noted.partition.target)) continue;
+    noted.noted_to = {};
+    has_lost = true;
+  }
+  co_return has_lost;
 }
 
 void PositionNotes::Close() {

@@ -39,7 +39,9 @@ class PositionNotes {
   bool HasToDoWithout() const;
 
   void Load(MirroredPartition& partition);  // takes the stored note, unless this mirror has one
-  const PositionNote* Find(const MirroredPartition& partition) const;             // nullptr: there is none
+  const PositionNote* Find(const MirroredPartition& partition) const;  // nullptr: there is none
+  // Returns the note that the target has of the present copy; nullptr: none.
+  const PositionNote* FindStored(const MirroredPartition& partition) const;
   std::optional<PositionNote> NoteNow(const MirroredPartition& partition) const;  // of a running partition
   void Discard(MirroredPartition& partition) { Of(partition).note = std::nullopt; }
   void RequireJump(MirroredPartition& partition) { Of(partition).must_jump = true; }
@@ -85,6 +87,8 @@ class PositionNotes {
   // some wait still.
   asio::awaitable<bool> Store(bool all);
   asio::awaitable<void> StoreAllAndWake();
+  // Lets the next Store write the notes again that the target has lost. An idle partition would never get one.
+  asio::awaitable<bool> FindDeleted();
   void NoteAvailable(bool are_available);
 
   MirrorClusters& clusters_;

@@ -20,8 +20,22 @@ bool IsRefusalOfNotes(const absl::Status& why) {
 
 }  // namespace
 
-std::string PositionStore::GroupId() const {
-  return absl::StrCat(kMirrorGroups, "positions.", source_.cluster_id, ".", target_.cluster_id);
+std::string PositionsGroup(const std::string& source_cluster, const std::string& target_cluster) {
+  return absl::StrCat(kMirrorGroups, "positions.", source_cluster, ".", target_cluster);
+}
+
+bool IsPositionsGroup(const std::string& group, const std::string& target_cluster) {
+  return group.starts_with(absl::StrCat(kMirrorGroups, "positions.")) && group.ends_with("." + target_cluster);
+}
+
+asio::awaitable<absl::StatusOr<NotesByPartition>> ReadPositionNotes(Admin& target, std::string group) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target.ReadOffsets(std::move(group)));
+  NotesByPartition notes;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& partition : topic.partitions)
+      if (std::optional<PositionNote> note = ParsePositionNote(partition.metadata.value_or("")))
+        notes[{topic.name, partition.partition_index}] = *std::move(note);
+  co_return notes;
 }
 
 const PositionNote* PositionStore::Find(const TopicPartition& target) const {
@@ -39,17 +53,13 @@ void PositionStore::Refuse(const absl::Status& why) {
 
 asio::awaitable<absl::Status> PositionStore::Read() {
   if (is_refused_) co_return absl::OkStatus();
-  const absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> read = co_await admin_.ReadOffsets(GroupId());
+  absl::StatusOr<NotesByPartition> read = co_await Look();
   if (!read.ok()) {
     if (!IsRefusalOfNotes(read.status())) co_return read.status();
     Refuse(read.status());
     co_return absl::OkStatus();
   }
-  notes_.clear();
-  for (const FetchedOffsetsOfTopic& topic : *read)
-    for (const FetchedOffset& partition : topic.partitions)
-      if (std::optional<PositionNote> note = ParsePositionNote(partition.metadata.value_or("")))
-        notes_[{topic.name, partition.partition_index}] = *std::move(note);
+  notes_ = *std::move(read);
   co_return absl::OkStatus();
 }
 

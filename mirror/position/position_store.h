@@ -17,6 +17,12 @@ namespace slipstream {
 // Groups with this prefix belong to mirrors. No mirror copies their offsets.
 inline constexpr char kMirrorGroups[] = "slipstream-mirror-";
 
+// Returns the group in which the mirrors between two clusters keep their notes.
+std::string PositionsGroup(const std::string& source_cluster, const std::string& target_cluster);
+bool IsPositionsGroup(const std::string& group, const std::string& target_cluster);  // of any source
+using NotesByPartition = std::map<TopicPartition, PositionNote>;                     // by the target's names
+asio::awaitable<absl::StatusOr<NotesByPartition>> ReadPositionNotes(Admin& target, std::string group);
+
 // Used on one thread; calls may overlap.
 class PositionStore {
  public:
@@ -31,6 +37,8 @@ class PositionStore {
   // Reads all notes. OK also if the target keeps none, or does not show them: a notice says so. Other errors may pass.
   asio::awaitable<absl::Status> Read();
   const PositionNote* Find(const TopicPartition& target) const;  // nullptr: there is none
+  // Returns the notes that the target has now, and changes nothing here.
+  asio::awaitable<absl::StatusOr<NotesByPartition>> Look() { return ReadPositionNotes(admin_, GroupId()); }
   bool is_refused() const { return is_refused_; }
   // Returns true if no mirror between these clusters has ever noted anything.
   bool is_known_to_be_empty() const { return notes_.empty() && !is_refused_; }
@@ -45,7 +53,7 @@ class PositionStore {
   void Close() { admin_.Close(); }
 
  private:
-  std::string GroupId() const;
+  std::string GroupId() const { return PositionsGroup(source_.cluster_id, target_.cluster_id); }
   // Takes entries for one request from the end of `entries`.
   asio::awaitable<absl::Status> StoreSome(std::vector<Entry>& entries, std::set<TopicPartition>& stored);
   void Refuse(const absl::Status& why);
@@ -54,7 +62,7 @@ class PositionStore {
   const ClusterMetadata& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   Admin admin_;
-  std::map<TopicPartition, PositionNote> notes_;
+  NotesByPartition notes_;
   size_t older_max_ = 30;                 // fewer, if the target takes less metadata
   size_t request_bytes_max_ = 500 << 10;  // fewer, if its batches must be smaller
   bool is_refused_ = false;               // the mirror goes on without notes

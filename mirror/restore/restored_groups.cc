@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "mirror/groups/commit_metadata.h"
 #include "mirror/groups/group_refusal.h"
 #include "session/wire/messages/describe_groups.h"
 
@@ -26,9 +27,9 @@ std::map<std::string, GroupCommits> CommitsByGroup(RestoredPartitions& partition
     for (const RestoredCommit& commit : partition.commits) {
       if (!commit.is_chosen || !note.LacksGroup(commit.group)) continue;
       const Offset place = partition.PlaceOf(commit.offset);
-      // Some consumers keep distances from the offset in the metadata, so these must be the same at the target.
       const bool keeps_distances = note.next.target - place == note.next.source - commit.offset;
-      groups[commit.group].commits.push_back({partition.copy.target, place, keeps_distances ? commit.metadata : ""});
+      groups[commit.group].commits.push_back(
+          {partition.copy.target, place, MetadataAtTarget(commit.metadata, keeps_distances)});
       groups[commit.group].partitions.push_back(&partition);
     }
   }

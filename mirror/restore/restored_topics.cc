@@ -7,6 +7,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "mirror/topics/setting_changes.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -14,10 +15,6 @@ namespace {
 
 constexpr int kCreationTries = 4;
 constexpr int kLooksAtNewSettings = 10;  // brokers learn of a change a few milliseconds after the controller
-
-std::string WordsOf(KafkaError error, const std::optional<std::string>& why) {
-  return absl::StrCat(KafkaErrorName(error), why.value_or("").empty() ? "" : ": ", why.value_or(""));
-}
 
 // Hosted clusters refuse settings, and all but one number of replicas. So each further try asks for less.
 CreatableTopic CreationOf(const RestoredTopic& topic, size_t brokers, int refusals) {
@@ -76,7 +73,7 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
     if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists || IsRetriable(error)) continue;
     if (++refused_creations_[result.name] == kCreationTries)
       co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to create topic ", result.name, ": ",
-                                                           WordsOf(error, result.error_message),
+                                                           WordsOfRefusal(error, result.error_message),
                                                            "; create it there yourself, and run this again"));
   }
   co_return absl::UnavailableError("the target does not show the new topics yet");
@@ -97,7 +94,8 @@ asio::awaitable<absl::Status> RestoredTopics::AddPartitions(const Topics& topics
     const KafkaError error = result.error_code;  // INVALID_PARTITIONS: an earlier try has added them
     if (error != KafkaError::kNone && error != KafkaError::kInvalidPartitions && !IsRetriable(error))
       co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to add partitions to topic ",
-                                                           result.name, ": ", WordsOf(error, result.error_message)));
+                                                           result.name, ": ",
+                                                           WordsOfRefusal(error, result.error_message)));
   }
   co_return absl::UnavailableError("the target does not show the new partitions yet");
 }
@@ -130,42 +128,19 @@ asio::awaitable<absl::Status> RestoredTopics::Configure(Topics topics) {
   co_return co_await Change(std::move(changes));
 }
 
-asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> RestoredTopics::TryChanges(
-    const Admin::SettingChanges& changes) {
-  std::map<std::string, std::string> refusals;
+asio::awaitable<absl::Status> RestoredTopics::Change(Admin::SettingChanges changes) {
+  RefusedSettings refused;
   const RestoreTarget::Step change = [&]() -> asio::awaitable<absl::Status> {
-    SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.admin().ChangeSettings(changes));
-    for (const AlterConfigsResourceResponse& result : results) {
-      const std::string words = WordsOf(result.error_code, result.error_message);
-      if (IsRetriable(result.error_code)) co_return absl::UnavailableError(absl::StrCat("the target responds ", words));
-      if (result.error_code != KafkaError::kNone) refusals[result.resource_name] = words;
-    }
+    SLIP_CO_ASSIGN_OR_RETURN(refused, co_await ChangeEachSetting(target_.admin(), changes, settings_));
+    for (const auto& [topic, settings] : refused)
+      for (const RefusedSetting& setting : settings)
+        if (setting.is_retriable) co_return absl::UnavailableError(setting.why);
     co_return absl::OkStatus();
   };
-  const absl::Status changed = co_await target_.Persist(change);
-  if (!changed.ok() && !absl::IsUnimplemented(changed)) co_return changed;
-  if (!changed.ok())
-    for (const auto& [topic, settings] : changes) refusals[topic] = std::string(changed.message());
-  co_return refusals;
-}
-
-asio::awaitable<absl::Status> RestoredTopics::Change(Admin::SettingChanges changes) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await TryChanges(changes));
-  std::erase_if(changes, [&](const auto& topic) { return !refused.contains(topic.first) || topic.second.empty(); });
-  while (!changes.empty()) {
-    Admin::SettingChanges singles;
-    for (auto& [topic, settings] : changes) {
-      singles[topic].push_back(std::move(settings.back()));
-      settings.pop_back();
-    }
-    std::erase_if(changes, [](const auto& topic) { return topic.second.empty(); });
-    SLIP_CO_ASSIGN_OR_RETURN(const auto refused_singles, co_await TryChanges(singles));
-    for (const auto& [topic, words] : refused_singles) {
-      const IncrementalAlterableConfig& change = singles.at(topic).front();
-      ++refused_changes_;
-      target_.Warn(absl::StrCat("topic ", topic, " goes without ", change.name, "=", change.value.value_or("(default)"),
-                                ", because the target responds ", words));
-    }
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(change));
+  for (const auto& [topic, settings] : refused) {
+    refused_changes_ += settings.size();
+    for (const RefusedSetting& setting : settings) target_.Warn(setting.Describe(topic));
   }
   co_return absl::OkStatus();
 }

@@ -31,8 +31,6 @@ class RestoredTopics {
   asio::awaitable<absl::Status> Create(const Topics& topics);
   asio::awaitable<absl::Status> AddPartitions(const Topics& topics);
   asio::awaitable<absl::Status> Describe(const Topics& topics);  // into settings_ and replicas_
-  // Returns the target's words for each topic whose changes it refuses.
-  asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> TryChanges(const Admin::SettingChanges& changes);
 
   RestoreTarget& target_;
   std::map<std::string, DescribedSettings> settings_;

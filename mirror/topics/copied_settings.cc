@@ -21,6 +21,8 @@ namespace {
 // the source.
 constexpr char kTimestampType[] = "message.timestamp.type", kCreateTime[] = "CreateTime";
 
+constexpr char kCenturyMs[] = "3153600000000";  // Kafka adds it to a timestamp, so the largest number would overflow
+
 // Of one cluster, whatever the rules say: lists of its brokers, and tiered storage, which the target may lack.
 constexpr std::array<absl::string_view, 7> kNeverCopied = {"follower.replication.throttled.replicas",
                                                            "leader.replication.throttled.replicas",
@@ -90,6 +92,21 @@ bool LowersLimit(const std::string& name, const Wish& wish, const DescribedSetti
 bool Applies(const std::string& setting, const std::set<std::string>& policies) {
   if (setting == kCleanupPolicy || policies.empty()) return true;
   return policies.contains(absl::StartsWith(setting, "retention.") ? "delete" : "compact");
+}
+
+// Returns the source's deletion settings that the rules leave to the source, and that `topic` uses.
+absl::StatusOr<DescribedSettings> FollowedLimits(const DescribedSettings& source, const DescribedSettings& topic,
+                                                 const SettingRules& rules) {
+  const auto policy = topic.find(kCleanupPolicy);
+  const std::set<std::string> policies = PoliciesOf(policy == topic.end() ? std::nullopt : policy->second.value);
+  DescribedSettings followed;
+  for (const auto& [name, setting] : source) {
+    if (!DecidesAboutDeletion(name) || !setting.value || !Applies(name, policies) || rules.of_target.contains(name))
+      continue;
+    SLIP_ASSIGN_OR_RETURN(const bool is_copied, IsCopied(name, rules));
+    if (is_copied && (setting.is_dynamic || rules.defaults_from != DefaultsFrom::kTarget)) followed[name] = setting;
+  }
+  return followed;
 }
 
 // Collects a plan, a setting at a time.
@@ -163,7 +180,9 @@ DescribedSettings ReadSettings(const DescribeConfigsResult& topic) {
     setting.value = config.value;
     setting.is_own = config.config_source == kOfTopic;
     setting.is_dynamic = config.config_source >= kOfTopic && config.config_source <= kOfAllBrokers;
-    if (!setting.is_own) setting.inherited = config.value;
+    // Redpanda writes "for ever" so, and Kafka refuses it.
+    if (config.name == "delete.retention.ms" && config.value == "-1") setting.value = kCenturyMs;
+    if (!setting.is_own) setting.inherited = setting.value;
     const auto below = std::ranges::find_if(config.synonyms, [](const auto& each) { return each.source > kOfTopic; });
     if (setting.is_own && below != config.synonyms.end()) setting.inherited = below->value;
   }
@@ -175,6 +194,29 @@ bool DeletesMore(absl::string_view setting, const std::optional<std::string>& va
   if (setting != kCleanupPolicy) return LimitsRetention(setting) && NumberOf(value) < NumberOf(other);
   const std::set<std::string> policies = PoliciesOf(value), others = PoliciesOf(other);
   return !std::ranges::includes(others, policies);
+}
+
+std::optional<std::string> ValueAfter(const IncrementalAlterableConfig& change, const DescribedSetting& before) {
+  return change.config_operation == ConfigOperation::kSet ? change.value : before.inherited;
+}
+
+absl::StatusOr<CopiedSettings> InheritedToCreateWith(const DescribedSettings& source, const SettingRules& rules) {
+  SLIP_ASSIGN_OR_RETURN(const DescribedSettings followed, FollowedLimits(source, source, rules));
+  CopiedSettings inherited;
+  for (const auto& [name, setting] : followed)
+    if (!setting.is_own) inherited[name] = setting.value;
+  return inherited;
+}
+
+absl::StatusOr<CopiedSettings> FindKeptLess(const DescribedSettings& source, const DescribedSettings& target,
+                                            const SettingRules& rules) {
+  SLIP_ASSIGN_OR_RETURN(const DescribedSettings followed, FollowedLimits(source, target, rules));
+  CopiedSettings less;
+  for (const auto& [name, setting] : followed)
+    if (const auto there = target.find(name);
+        there != target.end() && there->second.value && DeletesMore(name, there->second.value, setting.value))
+      less[name] = there->second.value;
+  return less;
 }
 
 absl::StatusOr<bool> IsCopied(const std::string& setting, const SettingRules& rules) {

@@ -55,6 +55,9 @@ using CopiedSettings = std::map<std::string, std::optional<std::string>>;
 bool DeletesMore(absl::string_view setting, const std::optional<std::string>& value,
                  const std::optional<std::string>& other);
 
+// Returns the value that a setting has after the change; nullopt: not known.
+std::optional<std::string> ValueAfter(const IncrementalAlterableConfig& change, const DescribedSetting& before);
+
 struct SettingPlan {
   std::vector<IncrementalAlterableConfig> changes;
   // Settings that decide about deletion and that differ afterwards, by name.
@@ -72,6 +75,13 @@ struct TargetTopic {
 // Returns the changes that give the target's topic the source's settings. Errors are those of TopicPatterns::Matches.
 absl::StatusOr<SettingPlan> PlanSettings(const DescribedSettings& source, const DescribedSettings& target,
                                          const TargetTopic& topic, const SettingRules& rules);
+// Returns the deletion settings that the source's topic has from its brokers, as far as they are copied. A new topic
+// gets them too, because some targets change nothing later. Errors as before.
+absl::StatusOr<CopiedSettings> InheritedToCreateWith(const DescribedSettings& source, const SettingRules& rules);
+// Returns the settings by which the target deletes records that the source keeps, unless the rules ask for that. Errors
+// as before.
+absl::StatusOr<CopiedSettings> FindKeptLess(const DescribedSettings& source, const DescribedSettings& target,
+                                            const SettingRules& rules);
 // Returns true if a topic that the mirror creates gets the source's own value. Errors as before.
 absl::StatusOr<bool> IsCopied(const std::string& setting, const SettingRules& rules);
 

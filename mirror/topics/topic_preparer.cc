@@ -19,6 +19,7 @@ TopicPreparer::TopicPreparer(asio::io_context& io, const MirrorConfig& config, M
       partitions_(partitions),
       control_(control),
       topics_(config, clusters.source_admin(), clusters.target_admin(), notice),
+      settings_(config, clusters.source_admin(), clusters.target_admin(), notice),
       acls_(clusters.source_admin(), clusters.target_admin(), notice),
       target_partitions_(io, config.target.client, clusters.target(), "target") {}
 
@@ -90,6 +91,7 @@ void TopicPreparer::ForgetCopy(const std::string& topic) {
   has_settings_.erase(topic);
   control_.SetWritable(topic, false);
   topics_.Forget(topic);
+  settings_.Forget(topic);
   origins_.ForgetTarget(topic);
   for (const auto& [name, partition] : partitions_) {
     if (partition->target.topic != topic) continue;
@@ -112,7 +114,7 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   const bool settings_are_due = now >= settings_at_;
   if (settings_are_due) settings_at_ = now + config_.settings_interval;
   MirroredTopics may_write, known_copies, may_change, to_change;
-  TopicSync::TargetTopics known;
+  SettingSync::TargetTopics known;
   bool has_new = false;
   for (const auto& [from, to] : topics) {
     if (!clusters_.target().topics.contains(to)) continue;
@@ -124,13 +126,15 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
     may_change.emplace(from, to);
     const bool is_new = !has_settings_.contains(to);
     has_new = has_new || is_new;
-    const bool wants_settings = config_.copy_settings || (is_new && topics_.HasCreated(to));
+    const bool wants_settings =
+        config_.copy_settings || (is_new && topics_.HasCreated(to)) || !settings_.CheckRetention(to).ok();
     if (!wants_settings || !(is_new || settings_are_due)) continue;
     to_change.emplace(from, to);
-    known[to] = {.given = origins_.GivenSettings(to), .is_empty = evidence.is_empty()};
+    known[to] = {.given = is_new && topics_.HasCreated(to) ? topics_.FirstSettingsOf(to) : origins_.GivenSettings(to),
+                 .is_empty = evidence.is_empty()};
   }
   // Before the first record is copied, because the settings decide whether it keeps its timestamp.
-  absl::StatusOr<std::map<std::string, CopiedSettings>> given = co_await topics_.SyncSettings(to_change, known);
+  absl::StatusOr<std::map<std::string, CopiedSettings>> given = co_await settings_.Sync(to_change, known);
   if (!given.ok() && IsRetriable(given.status())) co_return given.status();
   for (const auto& [from, to] : may_change) has_settings_.insert(to);
   if (given.ok())

@@ -10,7 +10,7 @@
 #include "mirror/copy_control.h"
 #include "mirror/membership.h"
 #include "mirror/topics/acl_sync.h"
-#include "mirror/topics/topic_sync.h"
+#include "mirror/topics/setting_sync.h"
 
 namespace slipstream {
 
@@ -27,6 +27,7 @@ class TopicPreparer {
   // copy. Leaves all others as they are. `membership`: nullptr if this mirror copies all.
   asio::awaitable<absl::Status> Prepare(const MirroredTopics& topics, const Membership* membership);
   bool are_prepared() const { return are_prepared_; }  // Prepare has seen all partitions compared
+  const SettingSync& settings() const { return settings_; }
   void CompareSettingsSoon() { settings_at_ = {}; }
 
   // Returns why a partition that the target lacks is not created there; OK: it will be.
@@ -53,6 +54,7 @@ class TopicPreparer {
   const MirroredPartitions& partitions_;
   CopyControl& control_;
   TopicSync topics_;
+  SettingSync settings_;
   AclSync acls_;
   PartitionReader target_partitions_;
   std::chrono::steady_clock::time_point settings_at_;          // when the topics' settings are compared next

@@ -1,16 +1,17 @@
 #include "mirror/topics/topic_sync.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "mirror/topics/setting_changes.h"
 #include "session/reopening_connection.h"
 
 namespace slipstream {
@@ -20,31 +21,31 @@ constexpr size_t kTopicsNamed = 3;
 
 TopicFilter FilterOf(const MirrorConfig& config) { return {config.topics, config.exclude}; }
 
-std::string Shown(const std::optional<std::string>& value) { return value.value_or("(none)"); }
-
-// Returns what a change means for the records, such as ": retention.ms=60000 instead of 86400000"; empty: nothing.
-std::string DescribeChanges(const std::vector<IncrementalAlterableConfig>& changes, const DescribedSettings& before) {
-  std::vector<std::string> parts;
-  for (const IncrementalAlterableConfig& change : changes) {
-    const auto was = before.find(change.name);
-    if (was == before.end() || !DecidesAboutDeletion(change.name)) continue;
-    const std::optional<std::string> is =
-        change.config_operation == ConfigOperation::kSet ? change.value : was->second.inherited;
-    if (is != was->second.value)
-      parts.push_back(absl::StrCat(change.name, "=", Shown(is), " instead of ", Shown(was->second.value)));
-  }
-  return parts.empty() ? "" : absl::StrCat(": ", absl::StrJoin(parts, ", "));
+// Hosted clusters refuse settings. So each further try asks for fewer, and SettingSync then sends the rest singly.
+// First goes the setting that the refusal names, and last the cleanup policy. Returns false if none is left to drop.
+bool DropSomeSettings(CreatableTopic& topic, const std::string& refusal) {
+  const auto drop = [&](const auto& is_dropped) {
+    return std::erase_if(topic.configs, [&](const auto& setting) { return is_dropped(setting.name); }) > 0;
+  };
+  std::string named;  // the longest, because "delete.retention.ms" contains "retention.ms"
+  for (const auto& setting : topic.configs)
+    if (setting.name != kCleanupPolicy && setting.name.size() > named.size() &&
+        absl::StrContains(refusal, setting.name))
+      named = setting.name;
+  return drop([&](const std::string& name) { return name == named; }) ||
+         drop([](const std::string& name) { return !DecidesAboutDeletion(name); }) ||
+         drop([](const std::string& name) { return name != kCleanupPolicy; }) ||
+         drop([](const std::string&) { return true; });
 }
 
-// "a, b, c and 7 more topics"
-std::string NameSome(const std::vector<std::string>& topics) {
+}  // namespace
+
+std::string NameSomeTopics(const std::vector<std::string>& topics) {
   const size_t named = std::min(topics.size(), kTopicsNamed);
   std::string text = absl::StrJoin(topics.begin(), topics.begin() + static_cast<ptrdiff_t>(named), ", ");
   if (named < topics.size()) absl::StrAppend(&text, " and ", topics.size() - named, " more topics");
   return text;
 }
-
-}  // namespace
 
 absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config) {
   return FilterOf(config).Matches(topic);
@@ -97,28 +98,43 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
     const DescribedSettings settings = ReadSettings(result);
     const absl::StatusOr<SettingPlan> plan = PlanSettings(settings, {}, {}, config_.setting_rules);
     if (!plan.ok()) co_return plan.status();
-    for (const IncrementalAlterableConfig& config : plan->changes)
-      if (!unknown_settings_.contains(config.name)) topic.configs.push_back({config.name, config.value});
+    for (const IncrementalAlterableConfig& config : plan->changes) topic.configs.push_back({config.name, config.value});
+    SLIP_CO_ASSIGN_OR_RETURN(const CopiedSettings inherited, InheritedToCreateWith(settings, config_.setting_rules));
+    for (const auto& [name, value] : inherited) topic.configs.push_back({name, value});
   }
-  SLIP_CO_ASSIGN_OR_RETURN(const auto created, co_await target_.CreateTopics(wanted));
+  co_return co_await CreateWithAcceptedSettings(std::move(wanted));
+}
+
+asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateWithAcceptedSettings(std::vector<CreatableTopic> wanted) {
   bool changed = false;
-  for (const CreatableTopicResult& result : created) {
-    if (result.error_code == KafkaError::kNone || result.error_code == KafkaError::kTopicAlreadyExists) {
-      changed = true;
-      refused_.erase(result.name);
-      if (result.error_code == KafkaError::kNone) {
-        created_.insert(result.name);
-        notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
-      }
-    } else {
-      const auto asked = std::ranges::find(wanted, result.name, &CreatableTopic::name);
-      if (asked != wanted.end() && NoteUnknown(asked->configs, result.error_code, result.error_message))
+  while (!wanted.empty()) {
+    std::map<std::string, CreatableTopic> asked;
+    for (const CreatableTopic& topic : wanted) asked.emplace(topic.name, topic);
+    SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(std::move(wanted)));
+    wanted = {};
+    for (const CreatableTopicResult& result : results) {
+      const KafkaError error = result.error_code;
+      if (error == KafkaError::kNone) OnCreated(asked[result.name]);
+      if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists) {
         changed = true;
-      else
-        Refused(result.name, "to create topic", result.error_code, result.error_message);
+        refused_.erase(result.name);
+      } else if ((error == KafkaError::kInvalidConfig || error == KafkaError::kPolicyViolation ||
+                  error == KafkaError::kInvalidRequest) &&
+                 DropSomeSettings(asked[result.name], result.error_message.value_or(""))) {
+        wanted.push_back(asked[result.name]);
+      } else {
+        Refused(result.name, "to create topic", error, result.error_message);
+      }
     }
   }
   co_return changed;
+}
+
+void TopicSync::OnCreated(const CreatableTopic& topic) {
+  CopiedSettings& given = created_[topic.name];
+  for (const auto& setting : topic.configs)
+    if (DecidesAboutDeletion(setting.name)) given[setting.name] = setting.value;
+  notice_({.text = absl::StrCat("created topic ", topic.name, " at the target")});
 }
 
 asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTopics& topics) {
@@ -126,8 +142,13 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
   for (const auto& [from, to] : topics) {
     const size_t count = source_.metadata().topics.at(from).partitions.size();
     const auto there = target_.metadata().topics.find(to);
-    if (there != target_.metadata().topics.end() && there->second.partitions.size() < count)
-      grown.push_back({.name = to, .count = static_cast<int32_t>(count)});
+    if (there == target_.metadata().topics.end()) continue;
+    const size_t count_there = there->second.partitions.size();
+    if (count_there < count) grown.push_back({.name = to, .count = static_cast<int32_t>(count)});
+    if (count > 0 && count_there > count && with_more_partitions_.insert(to).second)
+      notice_({.severity = NoticeSeverity::kWarning,
+               .text = absl::StrCat("topic ", to, " has ", count_there, " partitions at the target, and ", count,
+                                    " at the source. Producers that move there will write keys to other partitions")});
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreatePartitions(std::move(grown)));
   bool changed = false;
@@ -143,98 +164,6 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
   co_return changed;
 }
 
-asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> TopicSync::SettingsOf(
-    Admin& cluster, std::vector<std::string> topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await cluster.DescribeSettings(std::move(topics)));
-  std::map<std::string, DescribedSettings> settings;
-  for (const DescribeConfigsResult& result : described)
-    if (result.error_code == KafkaError::kNone) settings[result.resource_name] = ReadSettings(result);
-  co_return settings;
-}
-
-asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> TopicSync::SyncSettings(
-    const MirroredTopics& topics, const TargetTopics& known) {
-  std::map<std::string, CopiedSettings> given;
-  if (topics.empty()) co_return given;
-  std::vector<std::string> here, there;
-  for (const auto& [from, to] : topics) {
-    here.push_back(from);
-    there.push_back(to);
-  }
-  const absl::StatusOr<std::map<std::string, DescribedSettings>> source = co_await SettingsOf(source_, here);
-  if (!source.ok()) co_return source.status();
-  const absl::StatusOr<std::map<std::string, DescribedSettings>> target = co_await SettingsOf(target_, there);
-  if (!target.ok()) co_return target.status();
-  Admin::SettingChanges changes;
-  Differences differences;
-  for (const auto& [from, wanted] : *source) {
-    const std::string& to = topics.at(from);
-    const auto present = target->find(to);
-    if (present == target->end()) continue;
-    absl::StatusOr<SettingPlan> plan = PlanSettings(wanted, present->second, known.at(to), config_.setting_rules);
-    if (!plan.ok()) co_return plan.status();
-    given[to] = std::move(plan->given);
-    NoteDifferences(to, *plan, wanted, differences);
-    std::erase_if(plan->changes, [this](const auto& change) { return unknown_settings_.contains(change.name); });
-    changes[to] = std::move(plan->changes);
-  }
-  for (const auto& [text, named] : differences.longer) notice_({.text = absl::StrCat(NameSome(named), text)});
-  for (const auto& [text, named] : differences.shorter)
-    notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(NameSome(named), text)});
-  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(changes));
-  for (const AlterConfigsResourceResponse& result : results) {
-    const auto changed = changes.find(result.resource_name);
-    if (changed == changes.end()) continue;
-    if (result.error_code == KafkaError::kNone) {
-      refused_.erase(result.resource_name);
-      notice_({.text = absl::StrCat("changed settings of topic ", result.resource_name, " at the target",
-                                    DescribeChanges(changed->second, target->at(result.resource_name)))});
-    } else {
-      given.erase(result.resource_name);
-      if (NoteUnknown(changed->second, result.error_code, result.error_message)) continue;
-      Refused(result.resource_name, "the settings of topic", result.error_code, result.error_message);
-    }
-  }
-  co_return given;
-}
-
-template <class Settings>
-bool TopicSync::NoteUnknown(const Settings& settings, KafkaError error, const std::optional<std::string>& why) {
-  if (error != KafkaError::kInvalidConfig || !why) return false;
-  bool has_new = false;
-  for (const auto& setting : settings) {
-    if (!absl::StrContains(*why, setting.name) || !absl::StrContains(absl::AsciiStrToLower(*why), "unknown")) continue;
-    if (!unknown_settings_.insert(setting.name).second) continue;
-    has_new = true;
-    notice_({.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat("the target does not know the topic setting ", setting.name,
-                                  "; topics there go without it")});
-  }
-  return has_new;
-}
-
-void TopicSync::NoteDifferences(const std::string& topic, const SettingPlan& plan, const DescribedSettings& source,
-                                Differences& differences) {
-  CopiedSettings all = plan.kept_longer;
-  all.insert(plan.kept_shorter.begin(), plan.kept_shorter.end());
-  if (std::exchange(told_differences_[topic], all) == all) return;
-  const std::map<std::string, std::string>& of_target = config_.setting_rules.of_target;
-  for (const auto& [name, value] : plan.kept_longer)
-    differences
-        .longer[absl::StrCat(": the target keeps ", name, "=", Shown(value),
-                             of_target.contains(name)
-                                 ? absl::StrCat(", though the mirror is to set ", of_target.at(name))
-                                 : absl::StrCat(", though the source has ", Shown(source.at(name).value)),
-                             ", because the mirror did not set it; kafka-configs.sh changes it there")]
-        .push_back(topic);
-  for (const auto& [name, value] : plan.kept_shorter)
-    differences
-        .shorter[absl::StrCat(": the target deletes records that the source keeps (", name, "=", Shown(value),
-                              " there, ", Shown(source.at(name).value), " at the source); if no record of a partition ",
-                              "is left there, the next start copies all of it again; kafka-configs.sh changes it")]
-        .push_back(topic);
-}
-
 absl::Status TopicSync::RefusalOf(const std::string& topic_at_target) const {
   const auto refused = refused_.find(topic_at_target);
   return refused == refused_.end() || absl::IsUnavailable(refused->second) ? absl::OkStatus() : refused->second;
@@ -242,17 +171,16 @@ absl::Status TopicSync::RefusalOf(const std::string& topic_at_target) const {
 
 void TopicSync::Refused(const std::string& topic, absl::string_view what, KafkaError error,
                         const std::optional<std::string>& why) {
-  const std::string text = absl::StrCat("the target refuses ", what, " ", topic, ": ", KafkaErrorName(error),
-                                        why.value_or("").empty() ? "" : absl::StrCat(": ", *why));
+  const std::string text = absl::StrCat("the target refuses ", what, " ", topic, ": ", WordsOfRefusal(error, why));
   ReportOnce(topic, IsRetriable(error) ? absl::UnavailableError(text) : absl::FailedPreconditionError(text));
 }
 
 void TopicSync::ReportOnce(const std::string& topic, const absl::Status& refusal) {
   if (std::exchange(refused_[topic], refusal) == refusal) return;
-  const bool may_pass = absl::IsUnavailable(refusal);
+  const bool is_retriable = absl::IsUnavailable(refusal);
   notice_({.kind = NoticeKind::kPartition,
-           .severity = may_pass ? NoticeSeverity::kWarning : NoticeSeverity::kError,
-           .text = absl::StrCat(refusal.message(), may_pass ? "; trying again" : "")});
+           .severity = is_retriable ? NoticeSeverity::kWarning : NoticeSeverity::kError,
+           .text = absl::StrCat(refusal.message(), is_retriable ? "; trying again" : "")});
 }
 
 }  // namespace slipstream

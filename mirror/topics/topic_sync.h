@@ -26,6 +26,8 @@ absl::Status ReportMisses(const ClusterMetadata& source, const MirrorConfig& con
                           const std::function<void(const FollowNotice&)>& notice);
 // Returns why SelectTopics selects none, in one line for the user.
 absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config);
+// Returns a text like "a, b, c and 7 more topics".
+std::string NameSomeTopics(const std::vector<std::string>& topics);
 
 class TopicSync {
  public:
@@ -38,32 +40,19 @@ class TopicSync {
   // refuses once, and tries again at the next call.
   asio::awaitable<absl::StatusOr<bool>> Create(const MirroredTopics& topics);
   bool HasCreated(const std::string& topic_at_target) const { return created_.contains(topic_at_target); }
+  // Returns the deletion settings that it was created with. REQUIRES: HasCreated.
+  const CopiedSettings& FirstSettingsOf(const std::string& topic_at_target) const {
+    return created_.at(topic_at_target);
+  }
   void Forget(const std::string& topic_at_target) { created_.erase(topic_at_target); }  // it was deleted there
   // Adds the partitions that the target's topics lack. Returns as Create.
   asio::awaitable<absl::StatusOr<bool>> AddPartitions(const MirroredTopics& topics);
   // Returns why a topic that the target lacks is not created there. OK: it is, or the next call of Create may do it.
   absl::Status RefusalOf(const std::string& topic_at_target) const;
-  // What is known of topics, by their names at the target.
-  using TargetTopics = std::map<std::string, TargetTopic>;
-  // Gives the target's topics the settings that the source's have now. `topics` has all of them in `known`. Returns
-  // their SettingPlan::given. Reports where the target keeps records for another time than the source.
-  asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> SyncSettings(const MirroredTopics& topics,
-                                                                                      const TargetTopics& known);
 
  private:
-  // Returns the settings of each topic whose settings we may read.
-  static asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> SettingsOf(
-      Admin& cluster, std::vector<std::string> topics);
-  // Topics by what is to be said about them.
-  struct Differences {
-    std::map<std::string, std::vector<std::string>> longer, shorter;
-  };
-  void NoteDifferences(const std::string& topic, const SettingPlan& plan, const DescribedSettings& source,
-                       Differences& differences);
-  // Takes note of the settings that the target refuses by name: its release is older or newer than the source's.
-  // Returns true if there are new ones, so that another try without them may succeed.
-  template <class Settings>
-  bool NoteUnknown(const Settings& settings, KafkaError error, const std::optional<std::string>& why);
+  asio::awaitable<absl::StatusOr<bool>> CreateWithAcceptedSettings(std::vector<CreatableTopic> wanted);
+  void OnCreated(const CreatableTopic& topic);
   // `what` is refused, as in "to create topic orders".
   void Refused(const std::string& topic, absl::string_view what, KafkaError error,
                const std::optional<std::string>& why);
@@ -73,11 +62,10 @@ class TopicSync {
   Admin& source_;
   Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
-  std::set<std::string> created_;           // topics of the target
-  std::set<std::string> unknown_settings_;  // to the target
+  std::map<std::string, CopiedSettings> created_;  // topics of the target
   // What was reported, by the target's names.
   std::map<std::string, absl::Status> refused_;
-  std::map<std::string, CopiedSettings> told_differences_;
+  std::set<std::string> with_more_partitions_;
 };
 
 }  // namespace slipstream

@@ -207,6 +207,7 @@ class LinkTest(AuthorizedLinkTestCase):
         config = self.config("survivor")
         link = self.link(config, "lost", source=address)
         wait_until(lambda: "2/2 partitions caught up, lag 0" in link.stdout, "all of it")
+        wait_until(lambda: self.target.driver.committed_offset("lost", "slipstream-mirror-settings") == 0, "the stored settings")
         source.kill()
         dry_run = ("mirror", "promote", "--target-config", config, "--without-source", "--dry-run")
         self.assertRegex(self.check(EXIT_DONE, *dry_run).stdout, r"\nthe source last responded \d+ s ago: 0 records were still to be copied")
@@ -218,7 +219,7 @@ class LinkTest(AuthorizedLinkTestCase):
         copied = sum(p["records"] for p in self.target.driver.consume("lost"))
         refused = self.check(EXIT_RUNTIME, "mirror", "promote", "--target-config", config)
         self.assertIn("--without-source", refused.stderr)
-        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, "--without-source")
+        self.assertIn("have the source's settings", self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, "--without-source").stdout)
         self.target.driver.produce("lost", 10)
         self.assertEqual(sum(p["records"] for p in self.target.driver.consume("lost")), copied + 10)
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
@@ -227,15 +228,20 @@ class LinkTest(AuthorizedLinkTestCase):
 class PromoteTest(LinkTestCase):
     """What must not be lost when a cluster is in trouble."""
 
+    def setUp(self):
+        super().setUp()
+        self.target.driver.committed_offsets("any")  # else the link could die while it has partitions of a new __consumer_offsets
+
     def test_the_targets_replicas_lead_once_the_links_log_dir_is_lost(self):
         """Only the link was in sync. Before, nobody could read its copies any more, or write to them."""
-        self.driver.create_topic("orphan", [[1]] * 2)
-        self.driver.produce("orphan", 1000)
+        self.driver.create_topic("orphan", [[1]] * 2, cleanup_policy="compact", min_compaction_lag_ms=3600000)
+        self.driver.produce("orphan", 1000, keys=10)
         self.leave_transaction_open("orphan-open")
         config = self.config("gone")
         link = self.link(config, "orphan.*")
         self.assert_copied("orphan")
         self.assert_copied("orphan-open")
+        wait_until(lambda: self.target.driver.committed_offset("orphan", "slipstream-mirror-settings") == 0, "the stored settings")
         link.kill()
         shutil.rmtree(self.work / "gone")
         promote = ("mirror", "promote", "--target-config", config, "--without-source")
@@ -243,12 +249,13 @@ class PromoteTest(LinkTestCase):
         self.assertIn("the only in-sync replica of 3 partitions in 2 topics", dry.stdout)
         self.assertRegex(dry.stdout, r"orphan-open-0: broker [12] leads, from offset 10 on")
         self.check(EXIT_DONE, *promote)
+        wait_until(lambda: self.driver.topic_settings("orphan").items() <= self.target.driver.topic_settings("orphan").items(), "the settings")
         self.target.driver.produce("orphan-open", 10, properties={"enable.idempotence": "true"})
         self.assertEqual(self.target.driver.consume("orphan-open", isolation="read_committed")[0]["records"], 10)
         self.assertEqual(self.target.driver.end_offsets("orphan"), self.driver.end_offsets("orphan"))
         self.assertIn("has left no topic of the target without a leader", self.check(EXIT_CANNOT_START, *promote).stderr)
         # The source is well: a new link goes on.
-        self.driver.produce("orphan", 1000, first=1000)
+        self.driver.produce("orphan", 1000, keys=10, first=1000)
         link = self.link(config, "orphan", extra=("--failback",))
         self.assert_copied("orphan")
         self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)

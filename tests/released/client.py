@@ -31,7 +31,7 @@ from kafka_wire import (
 )
 from log_files import BATCH_HEADER, batches
 
-FETCH, LIST_OFFSETS, LIST_GROUPS, DELETE_RECORDS = 1, 2, 16, 21
+FETCH, LIST_OFFSETS, LIST_GROUPS, CREATE_TOPICS, DELETE_RECORDS, DELETE_GROUPS = 1, 2, 16, 19, 21, 42
 TOPIC, BROKER = 2, 4  # what has settings
 SET_BY_CLIENT = (1, 2)  # the sources of a setting: DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG
 EARLIEST, LATEST = -2, -1
@@ -149,6 +149,10 @@ class Client:
 
         return dict(response.array(topic))
 
+    def create(self, topic: str, partitions: int = 1) -> None:
+        self._call(CREATE_TOPICS, 2, array([string(topic) + int32(partitions) + int16(1) + array([]) + array([])]) + int32(TIMEOUT_MS) + int8(0))
+        assert len(self.topics()[topic]) == partitions
+
     def produce(self, topic: str, partition: int, numbers: range) -> None:
         """Writes one batch with acks=all. The key is the number's last digit. REQUIRES: the log ends at the first number."""
         batch = record_batch([(str(number % 10), value) for number, value in numbered(topic, partition, numbers).items()])
@@ -187,6 +191,11 @@ class Client:
         response = self._call(LIST_GROUPS, 0)
         response.check_error()
         return sorted(name for name, _protocol in response.array(lambda: (response.string(), response.string())))
+
+    def delete_group(self, group: str) -> None:
+        response = self._call(DELETE_GROUPS, 0, array([string(group)]))
+        _throttle_time_and_count, _name = response.numbers("ii"), response.string()
+        response.check_error()
 
     def commit(self, group: str, topic: str, partition: int, offset: int, metadata: str = "", retention_ms: int = -1) -> None:
         committed = only_partition(topic, partition, int64(offset) + string(metadata))

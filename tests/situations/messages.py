@@ -8,12 +8,14 @@ import struct
 from typing import Any
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, SASL_HANDSHAKE, API_VERSIONS, EPOCH_END, SASL_AUTHENTICATE = 0, 1, 2, 3, 17, 18, 23, 36
+LIST_GROUPS, CREATE_TOPICS, CHANGE_SETTINGS = 16, 19, 44
 TEXT, BYTES, UUID = "text", "bytes", "16s"
 Message = dict[str, Any]
 Layout = list[tuple[Any, ...]]
 
 # The layouts below describe the versions up to these.
-VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, EPOCH_END: 3, SASL_AUTHENTICATE: 1}
+VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, EPOCH_END: 3, SASL_AUTHENTICATE: 1,
+                LIST_GROUPS: 2, CREATE_TOPICS: 4, CHANGE_SETTINGS: 0}
 FLEXIBLE_FROM = {FETCH: 12, METADATA: 9, API_VERSIONS: 3}
 
 FETCHED_TOPIC: Layout = [("name", TEXT, 0, 12), ("id", UUID, 13)]
@@ -26,6 +28,10 @@ REQUESTS: dict[int, Layout] = {
                 ("index", "i"), ("epoch", "i", 9), ("offset", "q"), ("last_epoch", "i", 12), ("log_start", "q", 5), ("bytes_max", "i")])]),
             ("forgotten", [*FETCHED_TOPIC, ("partitions", ("i",))], 7), ("rack", TEXT, 11)],
     METADATA: [("topics", [("id", UUID, 10), ("name", TEXT)]), ("creates", "?", 4), ("cluster_rights", "?", 8, 10), ("topic_rights", "?", 8)],
+    CREATE_TOPICS: [("topics", [("name", TEXT), ("partitions", "i"), ("replicas", "h"), ("assigned", [("index", "i"), ("brokers", ("i",))]),
+                                ("settings", [("name", TEXT), ("value", TEXT)])]), ("timeout_ms", "i"), ("only_checks", "?", 1)],
+    CHANGE_SETTINGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("operation", "b"), ("value", TEXT)])]),
+                      ("only_checks", "?")],
     SASL_HANDSHAKE: [("mechanism", TEXT)],
     SASL_AUTHENTICATE: [("token", BYTES)],
 }
@@ -45,6 +51,9 @@ RESPONSES: dict[int, Layout] = {
                                            ("replicas", ("i",)), ("isr", ("i",)), ("offline", ("i",), 5)]),
                            ("rights", "i", 8)]),
                ("rights", "i", 8, 10)],
+    LIST_GROUPS: [("throttle_ms", "i", 1), ("error", "h"), ("groups", [("name", TEXT), ("type", TEXT)])],
+    CREATE_TOPICS: [("throttle_ms", "i", 2), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT, 1)])],
+    CHANGE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
     SASL_HANDSHAKE: [("error", "h"), ("mechanisms", (TEXT,))],
     API_VERSIONS: [("error", "h"), ("apis", [("key", "h"), ("min", "h"), ("max", "h")]), ("throttle_ms", "i", 1)],
     EPOCH_END: [("throttle_ms", "i"),

@@ -18,6 +18,7 @@
 #include "tool/doctor/system_checks.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
+#include "tool/mirror/flow_conflicts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
@@ -81,6 +82,11 @@ absl::Status CheckMirrors(const FollowOptions& options, const std::string& path)
   if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
   for (const std::string& notice : flows->notices) PrintTrouble(notice);
   DoctorReport report(options.format == "json");
+  if (const absl::Status apart = CheckThatFlowsStayApart(*flows); !apart.ok())
+    report.Add({.check = "flows",
+                .health = Health::kFailed,
+                .text = std::string(apart.message()),
+                .exit_code = ExitCode::kUsage});
   for (MirrorFlow& flow : flows->flows) CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
   return report.Finish();
 }

@@ -20,6 +20,7 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
+#include "tool/mirror/flow_conflicts.h"
 #include "tool/mirror/link_command.h"
 #include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
@@ -311,6 +312,7 @@ absl::Status RunMirror(const MirrorFlags& flags) {
   for (const std::string& notice : flows->notices) PrintTrouble(notice);
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   if (!flows->other_defaults.empty()) PrintLogLine({.text = flows->other_defaults, .level = LogLevel::kInfo});
+  SLIP_RETURN_IF_ERROR(WithExitCode(CheckThatFlowsStayApart(*flows), ExitCode::kUsage));
   MirrorRun run(flags, *std::move(flows));
   return flags.dry_run ? run.PrintPlan() : run.Run();
 }

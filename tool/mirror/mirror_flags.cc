@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/strip.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -20,6 +21,16 @@
 
 namespace slipstream {
 namespace {
+
+constexpr char kContinueTopics[] = "=continue";
+
+CLI::Validator GapChoice() {
+  const CLI::Validator for_all = OneOf({"stop", "continue"});
+  const auto check = [for_all](std::string& text) {
+    return text != kContinueTopics && text.ends_with(kContinueTopics) ? std::string() : for_all(text);
+  };
+  return {check, for_all.get_description()};
+}
 
 // Puts what was parsed into its field. An error names the flag.
 template <typename T>
@@ -64,9 +75,14 @@ absl::Status ReadThrottle(const MirrorFlags& flags, MirrorConfig& config) {
               config.bytes_per_second);
 }
 
+absl::Status ReadCluster(absl::string_view flag, const std::string& brokers, const std::string& file,
+                         MirroredCluster& cluster) {
+  SLIP_RETURN_IF_ERROR(Take(flag, ParseEndpoints(brokers), cluster.bootstrap));
+  return ReadClient(file, cluster.client);
+}
+
 absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config) {
-  SLIP_RETURN_IF_ERROR(Take("--source", ParseEndpoints(flags.source), config.source.bootstrap));
-  SLIP_RETURN_IF_ERROR(ReadClient(flags.source_config, config.source.client));
+  SLIP_RETURN_IF_ERROR(ReadCluster("--source", flags.source, flags.source_config, config.source));
   SLIP_RETURN_IF_ERROR(Take("--topic", TopicPatterns::Parse(flags.topics), config.topics));
   if (!flags.exclude.empty())
     SLIP_RETURN_IF_ERROR(Take("--exclude", TopicPatterns::Parse(flags.exclude), config.exclude));
@@ -168,9 +184,16 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
   command
       .add_option("--on-gap", flags.on_gap,
                   "what to do if the source deleted records before they were copied; stop: stop copying that "
-                  "partition; continue: copy the records after them")
-      ->transform(OneOf({"stop", "continue"}))
-      ->capture_default_str();
+                  "partition (default); continue: copy the records after them; TOPIC=continue: only in these topics, "
+                  "written as for --topic")
+      ->allow_extra_args(false)
+      ->transform(GapChoice());
+  command
+      .add_option(
+          "--follow-deletes", flags.follow_deletes,
+          "topics whose copies lose the records that the source deletes, such as '.*-repartition'; they pass gaps too")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
   AddAcceptKeysFlag(command, flags.accept_keys);
   command
       .add_option("--start-at", flags.start_at,
@@ -208,7 +231,15 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
 }
 
 absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config) {
-  config.gap_policy = flags.on_gap == "continue" ? MirrorGapPolicy::kContinue : MirrorGapPolicy::kStop;
+  std::vector<std::string> with_gaps;
+  for (absl::string_view choice : flags.on_gap) {
+    if (absl::ConsumeSuffix(&choice, kContinueTopics))
+      with_gaps.emplace_back(choice);
+    else
+      config.gap_policy = choice == "continue" ? MirrorGapPolicy::kContinue : MirrorGapPolicy::kStop;
+  }
+  SLIP_RETURN_IF_ERROR(Take("--on-gap", TopicPatterns::Parse(with_gaps), config.with_gaps));
+  SLIP_RETURN_IF_ERROR(Take("--follow-deletes", TopicPatterns::Parse(flags.follow_deletes), config.purged));
   absl::StatusOr<TopicPatterns> accepted = TopicPatterns::Parse(flags.accept_keys);
   if (!accepted.ok()) return Annotate(accepted.status(), "--accept-keys");
   config.accepted_keys = *std::move(accepted);

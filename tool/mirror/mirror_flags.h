@@ -23,7 +23,7 @@ struct MirrorFlags {
   std::string until;     // "" or "caught-up"
   std::string timeout;   // of that; "": none
   std::vector<std::string> accept_keys;
-  std::string on_gap = "stop";  // or "continue"
+  std::vector<std::string> on_gap, follow_deletes;
   std::vector<std::string> start_at, topic_configs;
   std::string uncopied_dir;      // "": see UncopiedDir
   std::string format = "human";  // or "json"
@@ -46,6 +46,10 @@ absl::StatusOr<std::vector<StartAt>> ReadStartFlags(const MirrorFlags& flags);
 std::string UncopiedDir(const MirrorFlags& flags);
 absl::Status ReadThrottle(const MirrorFlags& flags, MirrorConfig& config);
 
+// Reads the value of --source or --target, and its file; "": it has none.
+absl::Status ReadCluster(absl::string_view flag, const std::string& brokers, const std::string& file,
+                         MirroredCluster& cluster);
+
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags);
 void AddMirrorFlags(CLI::App& command, MirrorFlags& flags);
 // Reads what is copied from where, but nothing about the target. An error names the flag.
@@ -53,7 +57,7 @@ absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config);
 // Reads the target too.
 absl::Status ReadMirrorFlags(const MirrorFlags& flags, MirrorConfig& config);
 
-// Reads --on-gap and --accept-keys, which hold with and without a file.
+// Reads --on-gap, --follow-deletes and --accept-keys, which hold with and without a file.
 absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config);
 
 }  // namespace slipstream

@@ -31,6 +31,17 @@ NoticeSeverity SeverityOf(GroupState state) {
   return state == GroupState::kFailed ? NoticeSeverity::kError : NoticeSeverity::kInfo;
 }
 
+void AddTroubleOfMirror(const Mirror& mirror, const MirroredPartition& partition, PartitionStatus& shown) {
+  if (!mirror.cluster_trouble().empty()) {
+    shown.reason = mirror.cluster_trouble();
+    shown.awaits_leader = 1;
+  } else if (const absl::Status retention = mirror.CheckRetention(partition); !retention.ok()) {
+    shown.reason = std::string(retention.message());
+    shown.known_trouble = TroubleKind::kKeepsLess;
+  }
+  if (!shown.reason.empty()) shown.severity = NoticeSeverity::kWarning;
+}
+
 }  // namespace
 
 PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system_clock::time_point now) {
@@ -88,10 +99,7 @@ RunStatus MirrorStatus::Status() {
         shown.severity = NoticeSeverity::kWarning;
         shown.awaits_leader = 1;
       }
-      if (mirror->cluster_trouble().empty() || !shown.reason.empty()) continue;
-      shown.reason = mirror->cluster_trouble();
-      shown.severity = NoticeSeverity::kWarning;
-      shown.awaits_leader = 1;
+      if (shown.reason.empty()) AddTroubleOfMirror(*mirror, *partition, shown);
     }
     for (const auto& [name, group] : mirror->groups())
       status.groups.push_back({.flow = clusters.flow,

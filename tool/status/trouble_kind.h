@@ -14,6 +14,7 @@ enum class TroubleKind : uint8_t {
   kDiverged,
   kFailed,
   kGap,
+  kKeepsLess,
   kLeftOut,
   kLogOffline,
   kMissedTombstones,

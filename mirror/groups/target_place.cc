@@ -1,14 +1,14 @@
-#include "mirror/groups/counted_place.h"
+#include "mirror/groups/target_place.h"
 
 #include <algorithm>
 
 #include "fetcher/client/committed_batches.h"
 #include "log/status.h"
+#include "mirror/groups/next_record.h"
+#include "mirror/position/position_finder.h"
 
 namespace slipstream {
 namespace {
-
-constexpr int64_t kCountedMax = 100'000;  // offsets: pairs lie the nearer to each other the newer they are
 
 // Returns how many records a mirror copies from `start` to `end`; nullopt: some may be gone.
 asio::awaitable<absl::StatusOr<std::optional<int64_t>>> CountRecords(PartitionReader& reader, TopicPartition partition,
@@ -34,11 +34,9 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> CountRecords(PartitionRe
   co_return count;
 }
 
-}  // namespace
-
+// nullopt: the source lacks records by now that may have been copied, or some were copied twice.
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> CountToTarget(PartitionReader& source, TopicPartition partition,
                                                                      Offset offset, NotedPlace around) {
-  if (!around.before || around.after.source - around.before->source > kCountedMax) co_return std::nullopt;
   const absl::StatusOr<std::optional<int64_t>> before =
       co_await CountRecords(source, partition, around.before->source, offset);
   if (!before.ok()) co_return before.status();
@@ -49,6 +47,31 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> CountToTarget(PartitionRe
   // Else some are there twice.
   if (!*after || **before + **after != around.after.target - around.before->target) co_return std::nullopt;
   co_return around.before->target + **before;
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
+                                                             std::optional<NotedPlace> noted) {
+  if (noted && noted->lowest == noted->highest) co_return TargetPlace{noted->lowest, true};
+  if (noted && noted->before && noted->after.source - noted->before->source <= search.counted_offsets_max) {
+    SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> counted,
+                             co_await CountToTarget(search.source, search.at_source, offset, *noted));
+    if (counted) co_return TargetPlace{*counted, true};
+  }
+  const absl::StatusOr<Offset> found =
+      co_await FindTargetOffset(search.source, search.at_source, offset, search.target, search.at_target,
+                                noted ? std::optional(noted->lowest) : std::nullopt);
+  if (!found.ok() && !(noted && absl::IsNotFound(found.status()))) co_return found.status();
+  if (!noted) co_return TargetPlace{*found};
+  Offset place = found.value_or(noted->lowest);
+  if (place < noted->highest) {  // neither search skips a record, so the later result is the better one
+    SLIP_CO_ASSIGN_OR_RETURN(
+        const std::optional<Offset> next,
+        co_await FindNextRecord(search.source, search.at_source, offset, search.target, search.at_target, *noted));
+    place = std::max(place, next.value_or(place));
+  }
+  co_return TargetPlace{std::clamp(place, noted->lowest, noted->highest)};
 }
 
 }  // namespace slipstream

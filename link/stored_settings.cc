@@ -1,0 +1,146 @@
+#include "link/stored_settings.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+
+#include <utility>
+#include <vector>
+
+#include "fetcher/client/same_topic.h"
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "session/backoff.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kSettingsGroup[] = "slipstream-mirror-settings";
+constexpr char kOwnSetting[] = "own ", kInheritedSetting[] = "inherited ";
+constexpr size_t kStoredTopicsPerRequest = 100;  // the coordinator writes a request as one batch
+constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000};
+constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
+
+}  // namespace
+
+std::string PrintStoredSettings(const DescribedSettings& source) {
+  std::string text;
+  for (const auto& [name, setting] : source) {
+    const bool is_needed = setting.is_own || DecidesAboutDeletion(name) || name == "min.insync.replicas";
+    if (is_needed && setting.value && !absl::EndsWith(name, ".throttled.replicas"))
+      absl::StrAppend(&text, setting.is_own ? kOwnSetting : kInheritedSetting, name, "=",
+                      absl::StrReplaceAll(*setting.value, {{"\n", " "}}), "\n");
+  }
+  return text;
+}
+
+DescribedSettings ParseStoredSettings(absl::string_view text) {
+  DescribedSettings settings;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    const bool is_own = absl::ConsumePrefix(&line, kOwnSetting);
+    if (!is_own && !absl::ConsumePrefix(&line, kInheritedSetting)) continue;
+    const std::pair<std::string, std::string> setting = absl::StrSplit(line, absl::MaxSplits('=', 1));
+    settings[setting.first] = {.value = setting.second, .is_own = is_own, .inherited = {}};
+  }
+  return settings;
+}
+
+asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& target) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target.ReadOffsets(kSettingsGroup));
+  SettingsByTopic stored;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& offset : topic.partitions)
+      if (DescribedSettings settings = ParseStoredSettings(offset.metadata.value_or("")); !settings.empty())
+        stored[topic.name] = std::move(settings);
+  co_return stored;
+}
+
+SettingsKeeper::SettingsKeeper(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+                               const ClusterMetadata& target, const LinkedTopics& linked,
+                               const std::function<void(const FollowNotice&)>& notice)
+    : config_(config),
+      linked_(linked),
+      source_(io, config.source.client, source, "source"),
+      target_(io, config.target.client, target, "target"),
+      pause_(io.get_executor()),
+      failure_(notice, "the source's topic settings are not stored for a failover") {}
+
+asio::awaitable<void> SettingsKeeper::Run() {
+  size_t copies = 0;
+  int failures = 0;
+  for (std::chrono::steady_clock::time_point due; !closed_;) {
+    const bool has_new = std::exchange(copies, linked_.topics().size()) < linked_.topics().size();
+    if (!has_new && std::chrono::steady_clock::now() < due) {
+      co_await pause_.For(kLookForNewCopies);
+      continue;
+    }
+    const absl::Status read = co_await ReadSource();
+    const absl::Status stored = co_await Store();
+    if (closed_) co_return;
+    failures = IsRetriable(read) || IsRetriable(stored) ? failures + 1 : 0;
+    // The link reports a source that does not respond.
+    if (failures == 0 || failures > kQuietStoreFailures)
+      failure_.Note(stored.ok() && !IsRetriable(read) ? read : stored);
+    due = std::chrono::steady_clock::now() + (failures > 0
+                                                  ? BackoffAfter(failures, kLookForNewCopies, kStoreAgainMax, kNoJitter)
+                                                  : config_.settings_interval);
+  }
+}
+
+void SettingsKeeper::Close() {
+  closed_ = true;
+  source_.Close();
+  target_.Close();
+  pause_.Interrupt();
+}
+
+asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
+  std::map<std::string, std::string> copies;  // by the source's names
+  std::vector<std::string> names;
+  for (const auto& [copy, link] : linked_.topics()) {
+    const auto topic = source_.metadata().topics.find(link.source_topic);
+    // A topic that was created again has other records than the copy, so its retention must not apply to that.
+    if (topic == source_.metadata().topics.end() || AreDifferentTopics(topic->second.topic_id, link.source_topic_id))
+      continue;
+    copies[link.source_topic] = copy;
+    names.push_back(link.source_topic);
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await source_.DescribeSettings(std::move(names)));
+  absl::Status refused;
+  for (const DescribeConfigsResult& result : results) {
+    if (result.error_code == KafkaError::kNone) {
+      known_[copies[result.resource_name]] = ReadSettings(result);
+      continue;
+    }
+    const std::string why = absl::StrCat("the source does not describe topic ", result.resource_name, ": ",
+                                         KafkaErrorName(result.error_code));
+    refused.Update(IsRetriable(result.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
+  }
+  co_return refused;
+}
+
+asio::awaitable<absl::Status> SettingsKeeper::Store() {
+  if (known_.empty() || closed_) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic stored, co_await ReadStoredSettings(target_));
+  std::vector<std::vector<OffsetCommitTopic>> requests;
+  for (const auto& [copy, settings] : known_) {
+    const std::string text = PrintStoredSettings(settings);
+    if (linked_.Find(copy) == nullptr || text == PrintStoredSettings(stored[copy])) continue;
+    if (requests.empty() || requests.back().size() == kStoredTopicsPerRequest) requests.emplace_back();
+    requests.back().push_back(
+        {copy, {{.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = text}}});
+  }
+  absl::Status result;
+  for (std::vector<OffsetCommitTopic>& some : requests) {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
+                             co_await target_.CommitOffsets(kSettingsGroup, std::move(some), /*keep=*/true));
+    if (!refused.empty())
+      result =
+          target_.GroupRefusal(kSettingsGroup, absl::StrCat("writing group ", kSettingsGroup), refused.front().error);
+  }
+  co_return result;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,30 @@
+// Finds where an offset of the source lies at the target: by the noted pairs, by counting records, or by comparing
+// them.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <optional>
+
+#include "fetcher/client/partition_reader.h"
+#include "mirror/position/position_note.h"
+
+namespace slipstream {
+
+struct PlaceSearch {
+  PartitionReader& source;
+  PartitionReader& target;
+  TopicPartition at_source, at_target;
+  int64_t counted_offsets_max = 0;  // between two pairs
+};
+
+struct TargetPlace {
+  Offset offset;
+  bool is_exact = false;  // otherwise a consumer may read records again from there, but skips none
+};
+
+// `noted`: what the partition's note says about `offset`; nullopt: it has none. `search` outlives the call.
+asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
+                                                             std::optional<NotedPlace> noted);
+
+}  // namespace slipstream

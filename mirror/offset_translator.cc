@@ -1,0 +1,154 @@
+#include "mirror/offset_translator.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kTranslateAgain{500};
+
+}  // namespace
+
+OffsetTranslator::OffsetTranslator(asio::io_context& io, const MirrorConfig& config, const MirrorNotices& notice)
+    : config_(config),
+      notice_(notice),
+      source_(io, config.source.bootstrap, config.source.client),
+      target_(io, config.target.bootstrap, config.target.client),
+      target_groups_(io, config.target.client, target_.metadata(), "target"),
+      source_records_(io, config.source.client, source_.metadata(), "source"),
+      target_records_(io, config.target.client, target_.metadata(), "target"),
+      pause_(io.get_executor()) {}
+
+asio::awaitable<absl::Status> OffsetTranslator::Open() {
+  const absl::Status target = co_await target_.Bootstrap();
+  if (!target.ok() || !has_source()) co_return Annotate(target, "target");
+  const absl::Status source = co_await source_.Bootstrap();
+  co_return Annotate(source, "source (leave out --source if it is lost)");
+}
+
+void OffsetTranslator::Close() {
+  source_.Close();
+  target_.Close();
+  target_groups_.Close();
+  source_records_.Close();
+  target_records_.Close();
+}
+
+asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets offsets,
+                                                                      std::chrono::milliseconds patience) {
+  const auto give_up_at = std::chrono::steady_clock::now() + patience;
+  Places places;
+  for (;;) {
+    const absl::Status read = co_await ReadNotes();
+    for (const auto& [name, offset] : offsets) {
+      absl::StatusOr<TargetPlace>& place = places[name];
+      if (read.ok())
+        place = co_await PlaceOf(name, offset);
+      else
+        place = read;
+    }
+    std::erase_if(offsets, [&](const auto& each) { return !IsRetriable(places.at(each.first).status()); });
+    if (offsets.empty() || std::chrono::steady_clock::now() >= give_up_at) co_return places;
+    co_await pause_.For(kTranslateAgain);
+  }
+}
+
+asio::awaitable<absl::Status> OffsetTranslator::ReadNotes() {
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Refresh());
+  std::vector<std::string> groups;
+  if (has_source()) {
+    SLIP_CO_RETURN_IF_ERROR(co_await source_.Refresh());
+    groups.push_back(PositionsGroup(source_.metadata().cluster_id, target_.metadata().cluster_id));
+  } else {
+    const Admin::GroupFilter has_notes = [this](const ListedGroup& group) {
+      return IsPositionsGroup(group.group_id, target_.metadata().cluster_id);
+    };
+    const GroupsWithOffsets found = co_await target_groups_.ReadGroups(has_notes, std::set<std::string>());
+    SLIP_CO_RETURN_IF_ERROR(found.incomplete);
+    for (const FetchedOffsetsOfGroup& group : found.groups) groups.push_back(group.group_id);
+  }
+  notes_.clear();
+  for (const std::string& group : groups) {
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByPartition notes, co_await ReadPositionNotes(target_groups_, group));
+    notes_.merge(notes);
+  }
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartition& name,
+                                                             const TopicPartition& copy) const {
+  if (!target_.metadata().LeaderOf(copy))
+    return absl::NotFoundError(
+        absl::StrCat("the target has no ", copy.ToString(), "; give the mirror's --topic-prefix, if it has one"));
+  if (notes_.count(copy) > 1)
+    return absl::FailedPreconditionError("mirrors from several clusters have written it; name one with --source");
+  const auto found = notes_.find(copy);
+  if (found == notes_.end() ||
+      AreDifferentTopics(found->second.target_topic_id, target_.metadata().topics.at(copy.topic).topic_id))
+    return absl::NotFoundError(
+        "the target has no position of a mirror for it. Check that the clusters are not swapped; "
+        "a link keeps the offsets, so they need no translation");
+  if (has_source() && !source_.metadata().LeaderOf(name))
+    return absl::NotFoundError("the source does not have it; leave out --source if the topic was deleted");
+  if (has_source() &&
+      AreDifferentTopics(found->second.source_topic_id, source_.metadata().topics.at(name.topic).topic_id))
+    return absl::FailedPreconditionError(
+        "the source has created the topic again; leave out --source for offsets of the old one");
+  return &found->second;
+}
+
+asio::awaitable<absl::StatusOr<TargetPlace>> OffsetTranslator::PlaceOf(TopicPartition name, Offset offset) {
+  const TopicPartition copy{config_.topic_prefix + name.topic, name.partition};
+  SLIP_CO_ASSIGN_OR_RETURN(const PositionNote* const note, NoteOf(name, copy));
+  const Offset copied_to = note->next.source;
+  if (offset > copied_to && has_source()) co_return co_await ExplainUncopied(name, offset, copied_to);
+  // Beyond the last pair the target may have records that its own producers have written since a failover.
+  const NotedPlace noted = TranslateByNote(*note, std::min(offset, copied_to));
+  TargetPlace place{noted.lowest, offset <= copied_to && noted.lowest == noted.highest};
+  if (has_source()) {
+    const PlaceSearch search{source_records_, target_records_, name, copy, std::numeric_limits<int64_t>::max()};
+    SLIP_CO_ASSIGN_OR_RETURN(place, co_await FindTargetPlace(search, offset, noted));
+  }
+  const auto report = [&](const char* how, Offset from, Offset to) {
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(name.ToString(), ": the target ", how, " offsets ", from.value, " to ", to.value - 1,
+                                  " of the source")});
+  };
+  if (offset > copied_to) report("may lack", copied_to, offset);
+  // A single offset is mostly the marker of a transaction.
+  if (offset + 1 < noted.after.source && place.offset == noted.after.target)
+    report("has no record of", offset, noted.after.source);
+  co_return co_await FitIntoLog(copy, place);
+}
+
+asio::awaitable<absl::Status> OffsetTranslator::ExplainUncopied(TopicPartition name, Offset offset, Offset copied_to) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_records_.EndOf(name));
+  if (offset > end)
+    co_return absl::OutOfRangeError(
+        absl::StrCat("the source ends at offset ", end.value, "; check that this is an offset of the source"));
+  co_return absl::UnavailableError(
+      absl::StrCat("the mirror has only reached offset ", copied_to.value, "; let it catch up, or raise --timeout"));
+}
+
+asio::awaitable<absl::StatusOr<TargetPlace>> OffsetTranslator::FitIntoLog(TopicPartition copy, TargetPlace place) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await target_records_.StartOf(copy));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await target_records_.EndOf(copy, place.offset));
+  if (place.offset > end)
+    co_return absl::OutOfRangeError(
+        absl::StrCat("the target has lost its records from offset ", end.value, " on; let the mirror copy them again"));
+  if (place.offset < start)
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat(copy.ToString(), ": the target has deleted its offsets ", place.offset.value, " to ",
+                                  start.value - 1)});
+  place.offset = std::max(place.offset, start);
+  co_return place;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,61 @@
+// Gives the target's topics the settings that the source's have, and reports where they still differ.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "mirror/topics/setting_changes.h"
+#include "mirror/topics/topic_sync.h"
+
+namespace slipstream {
+
+// Used on one thread, one call at a time. Topics have the target's names.
+class SettingSync {
+ public:
+  // All outlive this.
+  SettingSync(const MirrorConfig& config, Admin& source, Admin& target,
+              const std::function<void(const FollowNotice&)>& notice)
+      : config_(config), source_(source), target_(target), notice_(notice) {}
+
+  using TargetTopics = std::map<std::string, TargetTopic>;
+  // Returns SettingPlan::given of each topic. REQUIRES: `known` has all of them.
+  asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> Sync(const MirroredTopics& topics,
+                                                                              const TargetTopics& known);
+  // Returns an error if the topic deletes records that the source keeps, and the user has not asked for that.
+  absl::Status CheckRetention(const std::string& topic) const;
+  void Forget(const std::string& topic) { reported_.erase(topic); }  // it was deleted
+
+ private:
+  struct Reported {
+    CopiedSettings differences;
+    CopiedSettings hidden;  // the target has accepted these, and does not describe them
+    std::set<std::string> refusals;
+    absl::Status keeps_less;
+  };
+  // Topics by what is to be said about them.
+  struct Differences {
+    std::map<std::string, std::vector<std::string>> longer, shorter;
+  };
+  struct SyncedTopic {
+    const std::string& name;
+    const DescribedSettings& source;
+    const DescribedSettings& target;
+    SettingPlan plan;
+  };
+
+  // Reports what has become of the plan's changes, and corrects the plan by those that were refused.
+  absl::Status Conclude(SyncedTopic& topic, const std::vector<RefusedSetting>& refused,
+                        const CopiedSettings& given_before);
+  void ReportRefusals(const SyncedTopic& topic, const std::vector<RefusedSetting>& refused);
+  void NoteDifferences(const SyncedTopic& topic, Differences& differences);
+
+  const MirrorConfig& config_;
+  Admin& source_;
+  Admin& target_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  std::map<std::string, Reported> reported_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,62 @@
+"""Topic settings at a target that refuses some, as hosted clusters do."""
+
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from messages import CHANGE_SETTINGS, CREATE_TOPICS
+from program_runs import EXIT_DONE, EXIT_RUNTIME
+
+POLICY_VIOLATION = 44
+NINETY_DAYS, WEEK = "7776000000", "604800000"
+
+
+class RefusedSettingsTest(TwoLeadersTestCase):
+    source_flags = ("--property", f"log.retention.ms={NINETY_DAYS}")
+
+    def setUp(self):
+        super().setUp()
+        self.target = self.lead("hosted", "--property", f"log.retention.ms={WEEK}")
+        self.source.produce("orders", 0, range(10))
+
+    def refuse(self, is_refused, apis=(CREATE_TOPICS, CHANGE_SETTINGS)):
+        def rule(call):
+            [topic] = call.request["topics"]
+            if not any(is_refused(setting["name"]) for setting in topic["settings"]):
+                return call.forward()
+            return {"throttle_ms": 0, "topics": [{"name": topic["name"], "type": 2, "error": POLICY_VIOLATION, "reason": "not here"}]}
+
+        self.target.proxy.rules = dict.fromkeys(apis, rule)
+
+    def test_one_refused_setting_blocks_no_other(self):
+        self.source.set("orders", "segment.ms", 1000)
+        self.source.set("orders", "segment.bytes", 2_000_000)
+        self.refuse("segment.ms".__eq__)
+        self.assert_line_of_error(self.mirror(), ["orders does not get segment.ms=1000", "POLICY_VIOLATION: not here"])
+        self.assertEqual(self.target.settings("orders"), {"retention.ms": NINETY_DAYS, "segment.bytes": "2000000"})
+
+    def test_a_target_that_changes_nothing_later_gets_the_retention(self):
+        self.refuse(lambda name: True, [CHANGE_SETTINGS])
+        self.assertEqual(self.mirror().complaints, [])
+        self.assertEqual(self.target.settings("orders")["retention.ms"], NINETY_DAYS)
+
+    def test_a_copy_that_keeps_less_is_a_trouble_unless_chosen(self):
+        self.refuse("retention.ms".__eq__)
+        self.assertIn(f"retention.ms is {WEEK} instead of {NINETY_DAYS}", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(self.target.offset("orders", 0), 10)
+        self.mirror("--topic-config", f"retention.ms={WEEK}", expected=EXIT_DONE)
+        address = self.run_mirror("--http", "127.0.0.1:0").wait_for_output(r"status on (http://\S+/)")[1]
+        status = self.start("status", "--http", address)
+        status.wait()
+        self.assertIn("keeps-less", status.stdout)
+
+    def test_a_short_retention_waits_for_the_policy_that_ignores_it(self):
+        self.mirror()
+        self.source.set("orders", "cleanup.policy", "compact")
+        self.source.set("orders", "retention.ms", 1000)
+        self.refuse("cleanup.policy".__eq__)
+        self.assertIn("retention.ms=1000, because it would delete records without cleanup.policy", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(self.target.settings("orders")["retention.ms"], NINETY_DAYS)
+
+    def test_more_partitions_at_the_target_are_named(self):
+        self.target.create("orders", 3)
+        self.assert_line_of_error(self.mirror(), ["orders has 3 partitions at the target, and 1 at the source"])

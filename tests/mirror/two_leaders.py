@@ -1,0 +1,42 @@
+"""A source and a target for each test: embedded leaders, each behind a proxy that can play a hosted cluster."""
+
+import pathlib
+import sys
+
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("support", "released", "situations")]
+from client import Client
+from program_runs import EXIT_DONE, ProgramTestCase
+from proxy import Proxy
+
+
+class TwoLeadersTestCase(ProgramTestCase):
+    source_flags = ()
+
+    def setUp(self):
+        self.source, self.target = self.lead("source", *self.source_flags), self.lead("target")
+        self.source.create("orders")
+
+    def lead(self, name, *flags):
+        """Returns a client that bypasses the proxy. It also has `proxy`, `run` and `log_dir`."""
+        proxy, log_dir = Proxy(), self.work / self._testMethodName / name
+        self.addCleanup(proxy.close)
+        self.addCleanup(lambda: self.assertEqual(proxy.mistakes, []))
+        run = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0", "--advertise", proxy.address, *flags)
+        self.addCleanup(run.kill)
+        port = int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1])
+        proxy.connect_to(port)
+        client = Client(f"127.0.0.1:{port}")
+        client.proxy, client.run, client.log_dir = proxy, run, log_dir
+        return client
+
+    def mirror_args(self, *extra):
+        return ["mirror", "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", ".*", *extra]
+
+    def mirror(self, *extra, expected=EXIT_DONE):
+        return self.check(expected, *self.mirror_args("--until", "caught-up", *extra))
+
+    def run_mirror(self, *extra):
+        run = self.start(*self.mirror_args(*extra))
+        self.addCleanup(run.kill)
+        run.wait_for_output("1/1 partitions caught up")
+        return run

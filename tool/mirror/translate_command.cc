@@ -1,0 +1,133 @@
+#include "tool/mirror/translate_command.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <unistd.h>
+
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/offset_translator.h"
+#include "settings/printable.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/mirror/mirror_flags.h"
+#include "tool/output/counted.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+#include "tool/status/progress_printer.h"
+#include "tool/time_limit.h"
+#include "tool/wipe_freed_memory.h"
+
+namespace slipstream {
+namespace {
+
+using SparkOffsets = OffsetTranslator::Offsets;  // -1 is the latest offset, and -2 the earliest
+
+absl::StatusOr<SparkOffsets> ReadSparkOffsets() {
+  const auto refuse = [](const auto&... what) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("stdin ", what..., R"(; offsets are written as {"orders":{"0":1200}})"));
+  };
+  if (::isatty(STDIN_FILENO) != 0) return refuse("is a terminal, not a file");
+  const nlohmann::json topics = nlohmann::json::parse(std::cin, nullptr, /*allow_exceptions=*/false);
+  if (!topics.is_object()) return refuse("is not one JSON object");
+  SparkOffsets offsets;
+  for (const auto& [topic, partitions] : topics.get_ref<const nlohmann::json::object_t&>()) {
+    if (!ValidateTopicName(topic).ok() || !partitions.is_object())
+      return refuse("has no topic with partitions at '", Printable(topic), "'");
+    for (const auto& [key, offset] : partitions.get_ref<const nlohmann::json::object_t&>()) {
+      int32_t number = -1;
+      if (!absl::SimpleAtoi(key, &number) || number < 0)
+        return refuse("has partition '", Printable(key), "' in topic ", topic);
+      if (!offset.is_number_integer() || offset.get<int64_t>() < (offset.is_number_unsigned() ? 0 : -2))
+        return refuse("has offset ", Printable(offset.dump()), " for ", topic, "-", number);
+      offsets[{topic, number}] = {offset.get<int64_t>()};
+    }
+  }
+  return offsets;
+}
+
+absl::StatusOr<MirrorConfig> ReadTranslatedClusters(const TranslateFlags& flags) {
+  const WipeFreedMemory wipe;
+  MirrorConfig config;
+  if (!flags.source.empty())
+    SLIP_RETURN_IF_ERROR(ReadCluster("--source", flags.source, flags.source_config, config.source));
+  SLIP_RETURN_IF_ERROR(ReadCluster("--target", flags.target, flags.target_config, config.target));
+  config.topic_prefix = flags.topic_prefix;
+  return config;
+}
+
+absl::Status PrintTranslated(const SparkOffsets& offsets, const OffsetTranslator::Places& places,
+                             const TranslateFlags& flags) {
+  nlohmann::json translated = nlohmann::json::object();
+  size_t failed = 0;
+  for (const auto& [name, offset] : offsets) {
+    const absl::StatusOr<TargetPlace> place = offset < Offset{0} ? TargetPlace{offset, true} : places.at(name);
+    const std::string what = absl::StrCat(name.ToString(), ", offset ", offset.value, ": ");
+    if (!place.ok())
+      PrintTrouble(absl::StrCat(what, place.status().message()));
+    else if (!place->is_exact)
+      PrintTrouble(what + (flags.allows_repeats
+                               ? "a consumer may read some records again"
+                               : "its exact place is not known; --allow-repeats gives one that skips no record"));
+    if (place.ok() && (place->is_exact || flags.allows_repeats))
+      translated[flags.topic_prefix + name.topic][absl::StrCat(name.partition)] = place->offset.value;
+    else
+      ++failed;
+  }
+  if (failed > 0)
+    return absl::FailedPreconditionError(Counted(failed, "offset is", "offsets are") +
+                                         " not translated, so none is printed");
+  PrintTo(stdout, "{}\n", translated.dump());
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> OpenAndTranslate(OffsetTranslator& translator, const SparkOffsets& offsets,
+                                               const TranslateFlags& flags) {
+  absl::Status result = CannotStart(co_await translator.Open());
+  if (result.ok()) {
+    SparkOffsets real = offsets;
+    std::erase_if(real, [](const auto& each) { return each.second < Offset{0}; });
+    const OffsetTranslator::Places places = co_await translator.Translate(std::move(real), TimeLimit(flags.timeout));
+    result = PrintTranslated(offsets, places, flags);
+  }
+  translator.Close();
+  co_return result;
+}
+
+}  // namespace
+
+void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
+  CLI::Option* const source =
+      command.add_option("--source", flags.source, "HOST:PORT of the mirror's source; leave it out if that is lost")
+          ->check(NotEmpty());
+  command.add_option("--target", flags.target, "HOST:PORT of the mirror's target")->required()->check(NotEmpty());
+  command.add_option("--source-config", flags.source_config, "file that says how to connect to the source")
+      ->transform(Path())
+      ->needs(source);
+  command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
+      ->transform(Path());
+  command.add_option("--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names")
+      ->check(NotEmpty());
+  command.add_flag("--allow-repeats", flags.allows_repeats,
+                   "where the exact offset is not known, print an earlier one instead of failing");
+  command.add_option("--timeout", flags.timeout, "how long to wait for a mirror that has not copied an offset yet")
+      ->check(TimeLimitCheck())
+      ->capture_default_str();
+}
+
+absl::Status RunTranslate(const TranslateFlags& flags) {
+  const absl::StatusOr<MirrorConfig> config = ReadTranslatedClusters(flags);
+  if (!config.ok()) return WithExitCode(config.status(), ExitCode::kUsage);
+  const absl::StatusOr<SparkOffsets> offsets = ReadSparkOffsets();
+  if (!offsets.ok()) return WithExitCode(offsets.status(), ExitCode::kUsage);
+  asio::io_context io(1);
+  const MirrorNotices notice = PrintNoticeLine;
+  OffsetTranslator translator(io, *config, notice);
+  return RunMain(io, OpenAndTranslate(translator, *offsets, flags));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,24 @@
+// `slipstream mirror translate`: reads offsets of the source from stdin, and prints those of the target.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <CLI/App.hpp>
+
+#include <string>
+
+namespace slipstream {
+
+struct TranslateFlags {
+  std::string source, target;  // HOST:PORT lists
+  std::string source_config, target_config;
+  std::string topic_prefix;
+  std::string timeout = "30s";
+  bool allows_repeats = false;
+};
+
+void AddTranslateFlags(CLI::App& command, TranslateFlags& flags);
+// Prints all offsets, or none.
+absl::Status RunTranslate(const TranslateFlags& flags);
+
+}  // namespace slipstream
