@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "fetcher/lane/response_size.h"
 #include "fetcher/threads/fetcher_id.h"
 
 namespace slipstream {
@@ -25,9 +26,14 @@ FetcherManager::~FetcherManager() { Close(); }
 void FetcherManager::Start(const Key& key, Slot& slot, const Endpoint& endpoint) {
   const std::string name = absl::StrCat(name_, "-", key.fetcher_id, "-",
                                         key.leader.value);  // FM-17; the system shows the first 15 characters
+  FetcherConfig config = config_;
+  // Each thread that a long link adds gets smaller responses: 16 threads need four times the memory of one.
+  if (long_links_.contains(key.leader) && key.fetcher_id >= config_.num_replica_fetchers) {
+    int32_t& bytes = config.replica_fetch_response_max_bytes;
+    bytes = std::min(bytes, std::max(bytes / (key.fetcher_id + 1), kFarResponseBytesMin));
+  }
   try {
-    slot.thread =
-        std::make_unique<FetcherThread>(name, key.leader, endpoint, make_leader_, config_, events_, counters_);
+    slot.thread = std::make_unique<FetcherThread>(name, key.leader, endpoint, make_leader_, config, events_, counters_);
   } catch (...) {  // such as no thread left: a slot always has one
     for (const auto& [partition, initial] : slot.partitions) owner_.erase(partition);
     threads_.erase(Key(key));

@@ -151,7 +151,7 @@ asio::awaitable<void> FetcherManager::Reassign(std::vector<TopicPartition> parti
     Assign(to, endpoint, {});
   } catch (const std::exception& error) {
     events_.OnNotice(absl::StrCat("cannot start another fetcher thread for leader ", to.leader.value, ": ",
-                                  error.what(), "; one thread goes on with all its partitions"));
+                                  error.what(), "; the partitions stay on their threads"));
     co_return;
   }
   std::vector<InitialFetchState> states;

@@ -92,7 +92,7 @@ absl::StatusOr<int16_t> Connection::VersionFor(ApiKey key, int16_t version_min, 
 // The kernel's figure is exact, however busy both ends are. But it ends at a proxy, which only the responses reveal.
 std::chrono::nanoseconds Connection::round_trip() const {
   const std::chrono::nanoseconds quickest = quickest_response_.value_or(handshake_time_);
-  return quickest >= handshake_time_ + kBusyBrokerDelay ? quickest : handshake_time_;
+  return quickest >= handshake_time_ + kBusyBrokerDelay ? quickest : std::min(quickest, handshake_time_);
 }
 
 asio::awaitable<absl::Status> Connection::Perform(Exchange exchange, BufferPool& pool, ReceivedFrame& frame) {

@@ -19,7 +19,6 @@ namespace {
 constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 5;
-constexpr int32_t kFarResponseBytesMin = 4 << 20;  // with default buffers its round trip is a ninth of its time
 // A partition's share of a response ends with a part of a batch, which is fetched again: at most a 32nd of it.
 constexpr int64_t kBatchesPerShareMin = 32;
 constexpr int64_t kShareBytesMin = 256 << 10;

@@ -12,6 +12,16 @@
 #include "log/old_message.h"
 
 namespace slipstream {
+namespace {
+
+// Returns true if the entry only shows that the leader has more. Its offsets come again with those records.
+bool OnlyAnnouncesRecords(const PartitionData& data, const FollowedPartition& partition) {
+  return data.error_code == KafkaError::kNone && data.records.bytes.empty() &&
+         data.diverging_epoch.end_offset < Offset{0} && data.preferred_read_replica < BrokerId{0} &&
+         data.high_watermark > partition.fetch.fetch_offset;
+}
+
+}  // namespace
 
 std::optional<FilePosition> FetchResponseHandler::PlaceOfRecords(const FetchableTopicResponse& topic,
                                                                  int32_t partition_index) {
@@ -39,6 +49,8 @@ std::optional<std::span<const FetchedRecords>> FetchResponseHandler::Process(con
       record_bytes += data.records.bytes.size();
       const FetchSession::Asked* asked = session.Resolve(topic, data.partition_index);
       FollowedPartition* partition = asked == nullptr ? nullptr : partitions_.Find(asked->partition);
+      if (partition != nullptr && partition->bytes_being_written > 0 && OnlyAnnouncesRecords(data, *partition))
+        continue;
       // The partition may have been truncated, or got a new leader, since the request was sent (FT-30).
       const bool expected = partition != nullptr && partition->fetch.IsFetched() &&
                             asked->data.fetch_offset == partition->fetch.fetch_offset &&
@@ -59,7 +71,8 @@ bool FetchResponseHandler::LeavesWritesAlone(const FetchResponse& response) cons
     for (const PartitionData& data : topic.partitions) {
       const FetchSession::Asked* asked = partitions_.session().Resolve(topic, data.partition_index);
       const FollowedPartition* partition = asked == nullptr ? nullptr : partitions_.Find(asked->partition);
-      if (partition == nullptr || partition->bytes_being_written > 0) return false;
+      if (partition == nullptr || (partition->bytes_being_written > 0 && !OnlyAnnouncesRecords(data, *partition)))
+        return false;
     }
   }
   return true;

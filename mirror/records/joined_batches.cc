@@ -23,11 +23,11 @@ class OpenedBatches {
  public:
   explicit OpenedBatches(size_t expected_bytes) { memory_->reserve(expected_bytes); }
 
-  absl::Status Add(const RecordBatchView& batch) {
+  absl::Status Add(const RecordBatchView& batch, size_t plain_bytes_max) {
     const auto compression = static_cast<Compression>(batch.compression_code());
     const size_t at = memory_->size();
     memory_->insert(memory_->end(), batch.bytes().begin(), batch.bytes().begin() + kBatchHeaderBytes);
-    const absl::Status opened = AppendDecompressed(compression, batch.records(), kOpenedBatchBytesMax, *memory_);
+    const absl::Status opened = AppendDecompressed(compression, batch.records(), plain_bytes_max, *memory_);
     if (!opened.ok()) return Annotate(opened, absl::StrCat("batch at offset ", batch.base_offset().value));
     sizes_.push_back(memory_->size() - at);
     closed_bytes_ += batch.bytes().size();
@@ -45,12 +45,12 @@ class OpenedBatches {
       rest = rest.subspan(size);
     }
     OutgoingRecords joined = joiner.Finish(memory_);
-    if (compression_ != Compression::kNone && joined.record_count > 0) Close(joined);
+    if (compression_ != Compression::kNone && joined.record_count > 0) CompressAgain(joined);
     return joined;
   }
 
  private:
-  void Close(OutgoingRecords& joined) const {
+  void CompressAgain(OutgoingRecords& joined) const {
     const ByteSpan plain = joined.batch.subspan(kBatchHeaderBytes);
     std::vector<std::byte> records = CompressFast(compression_, plain);
     // The source's batch may just fit into max.message.bytes.
@@ -75,14 +75,15 @@ class OpenedBatches {
 };
 
 // Joins as many of the first batches as one may hold, and removes them from `batches`.
-absl::StatusOr<OutgoingRecords> JoinSome(std::span<const RecordBatchView>& batches, Offset from) {
+absl::StatusOr<OutgoingRecords> JoinSome(std::span<const RecordBatchView>& batches, Offset from,
+                                         size_t opened_bytes_max) {
   constexpr size_t kLikelyRatio = 6;
   size_t expected_bytes = 0;
   for (const RecordBatchView& batch : batches)
     expected_bytes += batch.bytes().size() * (batch.compression_code() == 0 ? 1 : kLikelyRatio);
   OpenedBatches opened(expected_bytes);
   for (; !batches.empty() && opened.plain_bytes() < kJoinedPlainBytesMax; batches = batches.subspan(1))
-    SLIP_RETURN_IF_ERROR(opened.Add(batches.front()));
+    SLIP_RETURN_IF_ERROR(opened.Add(batches.front(), opened_bytes_max));
   return std::move(opened).Join(from);
 }
 
@@ -91,7 +92,7 @@ absl::StatusOr<OutgoingRecords> JoinSome(std::span<const RecordBatchView>& batch
 absl::StatusOr<std::vector<OutgoingRecords>> WriteJoined(std::span<const RecordBatchView> batches, Offset from) {
   std::vector<OutgoingRecords> result;
   while (!batches.empty()) {
-    SLIP_ASSIGN_OR_RETURN(OutgoingRecords joined, JoinSome(batches, from));
+    SLIP_ASSIGN_OR_RETURN(OutgoingRecords joined, JoinSome(batches, from, kOpenedBatchBytesMax));
     if (joined.record_count > 0) result.push_back(std::move(joined));
   }
   return result;
@@ -121,8 +122,9 @@ std::vector<OutgoingRecords> JoinWaiting(std::span<const OutgoingRecords> batche
   while (!batches.empty()) {
     const size_t offered = std::min(count_max, batches.size());
     std::span<const RecordBatchView> left = std::span(views).last(batches.size()).first(offered);
-    absl::StatusOr<OutgoingRecords> joined = offered == 1 ? batches.front() : JoinSome(left, Offset{0});
-    // An unreadable batch ends up alone. It is for the consumers to find out, as at the source.
+    absl::StatusOr<OutgoingRecords> joined =
+        offered == 1 ? batches.front() : JoinSome(left, Offset{0}, kJoinedPlainBytesMax);
+    // A huge or unreadable batch ends up alone, and passes as it is.
     if (offered > 1 && (!joined.ok() || joined->batch.size() > joined_bytes_max)) {
       count_max = offered / 2;
       continue;

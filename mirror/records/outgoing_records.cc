@@ -95,7 +95,7 @@ class Preparation {
       return AddPieces(batch, std::max(batch.base_offset(), fetch_offset_), batch.next_offset());
     }
     const bool joins = IsWorthJoining(batch) || !CanPass(batch);
-    if (!joins || !FitsBehindOthers(batch)) SLIP_RETURN_IF_ERROR(Join());
+    if (!joins || !FitsAfterOthers(batch)) SLIP_RETURN_IF_ERROR(Join());
     if (joins && batch.compression_code() == 0 && !limits_.only_with_key) return joiner_.Add(batch, fetch_offset_);
     if (joins) {
       rewritten_.push_back(batch);
@@ -146,7 +146,7 @@ class Preparation {
     return absl::OkStatus();
   }
 
-  bool FitsBehindOthers(const RecordBatchView& batch) const {
+  bool FitsAfterOthers(const RecordBatchView& batch) const {
     const size_t others_bytes = joiner_.added_bytes() + rewritten_bytes_;
     const int8_t others_code = rewritten_.empty() ? int8_t{0} : rewritten_.front().compression_code();
     return others_bytes == 0 || (others_code == batch.compression_code() &&

@@ -144,7 +144,7 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
     std::shared_ptr<Broker> broker = leader ? ConnectionTo(leader->leader, *partition) : nullptr;
     if (broker != nullptr && partition->connection() == broker) continue;
     SetBusy(*partition, false);
-    partition->next_leader = nullptr;
+    partition->next_connection = nullptr;
     if (broker == nullptr) {
       without_leader = true;
       partition->leader = nullptr;
@@ -213,9 +213,9 @@ void BatchSender::NeedMetadata() {
 }
 
 void BatchSender::MarkReady(const std::shared_ptr<Partition>& partition) {
-  if (partition->next_leader != nullptr) {
+  if (partition->next_connection != nullptr) {
     if (InFlight(*partition) > 0) return;  // a batch on the other connection could overtake them
-    partition->leader = std::exchange(partition->next_leader, nullptr);
+    partition->leader = std::exchange(partition->next_connection, nullptr);
   }
   // After a failure the first batch goes alone too: the leader recognises only the last five batches of a producer.
   const bool alone = partition->producer.producer_id >= 0 && (!partition->producer_known || partition->failures > 0);

@@ -108,7 +108,7 @@ void BatchSender::Retire(Broker& broker) {
 
 void BatchSender::Transfer(Partition& partition, const std::shared_ptr<Broker>& to) {
   SetBusy(partition, false);
-  partition.next_leader = to;
+  partition.next_connection = to;
   SetBusy(partition, !partition.batches.empty());
   partition.ready_at = nullptr;
   MarkReady(partition.shared_from_this());

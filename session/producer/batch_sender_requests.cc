@@ -2,6 +2,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <random>
 #include <utility>
@@ -163,6 +165,9 @@ asio::awaitable<void> BatchSender::Exchange(std::shared_ptr<Broker> broker, std:
       link.lost_at = std::chrono::steady_clock::now();
       is_too_large = request_size_.OnClosed(largest_bytes, link.lost_at);
     }
+    if (request->bytes > request_size_.bytes(request->sent_at) && !is_too_large)
+      called = absl::UnavailableError(absl::StrCat(called.message(), "; a request of ", request->bytes,
+                                                   " bytes may exceed the broker's socket.request.max.bytes"));
   }
   response_wait_.Interrupt();
   if (!called.ok() || config_.acks == 0) {

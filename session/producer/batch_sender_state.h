@@ -88,8 +88,8 @@ struct BatchSender::Partition : std::enable_shared_from_this<Partition> {
   size_t in_flight = 0;
   size_t in_flight_taken_back = 0;
   std::shared_ptr<Broker> leader;
-  std::shared_ptr<Broker> next_leader;  // another connection to it, for when nothing is in flight; nullptr: none
-  const std::shared_ptr<Broker>& connection() const { return next_leader != nullptr ? next_leader : leader; }
+  std::shared_ptr<Broker> next_connection;  // another connection to it, for when nothing is in flight; nullptr: none
+  const std::shared_ptr<Broker>& connection() const { return next_connection != nullptr ? next_connection : leader; }
   const Broker* ready_at = nullptr;  // in this broker's list
   std::unique_ptr<asio::steady_timer> backoff;
   uint64_t backoffs = 0;  // so far; a timer of an earlier one does nothing

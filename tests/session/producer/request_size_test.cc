@@ -38,11 +38,21 @@ TEST_F(RequestSizeTest, OneLostConnectionChangesNothing) {
   EXPECT_EQ(size_.bytes(now_), kConfigured);
 }
 
-TEST_F(RequestSizeTest, ASizeThatWasTakenIsNeverSuspected) {
+TEST_F(RequestSizeTest, ASizeThatWasTakenOutlastsSomeLosses) {
   size_.OnResponse(2 << 20);
   for (int i = 0; i < 5; ++i) EXPECT_FALSE(size_.OnClosed(2 << 20, now_));
   for (int i = 0; i < 5; ++i) size_.OnClosed(3 << 20, now_);
   EXPECT_EQ(size_.bytes(now_), 2u << 20);
+}
+
+TEST_F(RequestSizeTest, ALimitThatFallsIsFound) {
+  size_.OnResponse(kConfigured);
+  EXPECT_EQ(LossesUntilTaken(1'046'528), 10);
+}
+
+TEST_F(RequestSizeTest, LossesFarApartChangeNothing) {
+  EXPECT_FALSE(size_.OnClosed(40'000, now_));
+  EXPECT_FALSE(size_.OnClosed(40'000, now_ + std::chrono::minutes(5)));
 }
 
 TEST_F(RequestSizeTest, SmallRequestsAreNeverSuspected) {

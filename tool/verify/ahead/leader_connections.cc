@@ -72,11 +72,12 @@ void LeaderConnections::CountWaiting() {
 
 void LeaderConnections::Adjust() {
   CountWaiting();
-  const size_t before = width_.connections(), wanted = width_.Decide(load_, counted_until_);
+  const size_t wanted = width_.Decide(load_, counted_until_);
   load_.bytes = 0;
   load_.waited = {};
   load_.is_refused = false;
-  for (size_t added = before; added < wanted && slots_.size() < wanted; ++added) {
+  while (slots_.size() < wanted &&
+         std::cmp_less(std::ranges::count(slots_, State::kOpening, &Slot::state), LinkWidth::kStepConnections)) {
     slots_.push_back({connect_(0), State::kOpening});
     asio::co_spawn(io_, Open(shared_from_this(), slots_.back().connection), RethrowException{});
   }
