@@ -215,7 +215,7 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   const MomentSummary* const newest = stored > moments_before_loss_ ? &*parts_->uploader.newest_moment() : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
     caught_up_ = true;
-    if (parts_->copier.totals().gaps == 0) return absl::OkStatus();
+    if (parts_->copier.totals().gaps == 0) return Annotate(recheck_, "the backup has caught up, but --recheck failed");
     return absl::OutOfRangeError(
         "the source deleted records before they were copied; the newest moment is whole. Back up more often, or keep "
         "records longer at the source");
@@ -250,6 +250,7 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   };
   const absl::Status found = co_await OnPool(pool_.get(), find);
   if (closed_ || absl::IsCancelled(found)) co_return;
+  if (reads_records) recheck_ = found;
   if (!found.ok())
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat("the stored objects are not checked: ", found.message())});
@@ -273,7 +274,7 @@ asio::awaitable<void> Backup::PruneRegularly() {
   if (!until_caught_up_) co_await Heal(config_.rechecks);
   for (; !closed_ && !until_caught_up_; pause = kBetweenPrunes) {
     co_await prune_sleep_.For(pause);
-    if (!closed_) co_await Heal(/*reads_records=*/false);
+    if (!closed_) co_await Heal(/*reads_records=*/!recheck_.ok());
     if (!closed_) co_await Prune();
     if (!closed_ && config_.keep.count() < 0) co_await WatchOtherPrunes();
   }

@@ -82,6 +82,7 @@ class Backup {
   bool closed_ = false;
   size_t moments_held_ = 0;
   uint64_t lost_ranges_ = 0;
+  absl::Status recheck_;                                           // why it has not read all objects
   int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
   bool partitions_explain_ = false;                                // why moments fail: they have their own lines

@@ -46,6 +46,8 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
       return reader_.Read(wanted_, static_cast<size_t>(request.max_bytes), wait_max);
     };
     const absl::Status read = co_await OnPool(thread_, work);
+    for (const WantedRecords& each : wanted_)
+      if (each.has_passed_hole) source_.with_holes_.insert(each.partition);
     if (absl::IsUnavailable(read)) co_return read;
     if (!read.ok())
       for (WantedRecords& each : wanted_) each = {each.partition, each.from, {}, {}, each.from, false, read};
@@ -100,6 +102,7 @@ RestorePointSource::RestorePointSource(asio::io_context& io, ObjectStore& store,
   metadata_.brokers[kOnlyBroker] = {};
   for (const auto& [name, partition] : plan.partitions) {
     if (IsInternalTopic(name.topic)) continue;
+    if (!partition.mark.is_whole()) with_holes_.insert(name);
     TopicMetadata& topic = metadata_.topics[name.topic];
     if (topic.topic_id.IsZero()) topic.topic_id = Uuid::Random();  // the source may have had no ids
     names_[topic.topic_id] = name.topic;

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include "backup/read/transaction_ledger.h"
 #include "backup/restore_plan.h"
@@ -21,6 +22,7 @@ class RestorePointSource final : public FixedSource {
   Offset StartOf(const TopicPartition& partition) const override { return plan_.partitions.at(partition).mark.start; }
   std::unique_ptr<LeaderEndpoint> Connect() override;
   const std::map<TopicPartition, absl::Status>& failures() const override { return failures_; }
+  bool HasHole(const TopicPartition& partition) const override { return with_holes_.contains(partition); }
 
  private:
   class Leader;
@@ -32,6 +34,7 @@ class RestorePointSource final : public FixedSource {
   ClusterMetadata metadata_;
   std::map<Uuid, std::string> names_;  // of the topics, by the ids that they have here
   std::map<TopicPartition, absl::Status> failures_;
+  std::set<TopicPartition> with_holes_;
 };
 
 }  // namespace slipstream

@@ -100,6 +100,7 @@ asio::awaitable<absl::StatusOr<std::map<TopicPartition, Offset>>> ClusterRestore
 asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& on_progress) {
   RestoredTopics topics(target_);
   SLIP_CO_ASSIGN_OR_RETURN(auto settings, co_await topics.Prepare(TopicsAt(RestoreStep::kWriting)));
+  SLIP_CO_ASSIGN_OR_RETURN(retention_, co_await topics.FallBackToSourceRetention(TopicsAt(RestoreStep::kWriting)));
   for (auto& [name, partition] : partitions_) {
     // The topic's own policy is not asked for again once it has its records.
     const SettingValues& wanted = order_.topics.at(name.topic).settings;
@@ -114,16 +115,13 @@ asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& o
   const std::vector<const RestoredTopic*> written = TopicsAt(RestoreStep::kWritten);
   SLIP_CO_RETURN_IF_ERROR(co_await topics.Configure(written));
   const std::set<const RestoredTopic*> configured(written.begin(), written.end());
-  for (auto& [name, partition] : partitions_) {
-    if (!configured.contains(&order_.topics.at(name.topic))) continue;
-    partition.note.step = RestoreStep::kConfigured;
-    partition.is_note_stored = false;
-  }
+  for (auto& [name, partition] : partitions_)
+    if (configured.contains(&order_.topics.at(name.topic))) partition.BecomeConfigured();
+  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
   const absl::Status acls = co_await topics.CreateAcls(TopicsAt(RestoreStep::kConfigured));
   SLIP_CO_ASSIGN_OR_RETURN(const RestoredGroups groups, co_await RestoreGroups(target_, partitions_));
   groups_ = groups.set;
   failed_groups_ = groups.refused;
-  SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
   co_return acls;
 }
 
@@ -171,7 +169,7 @@ std::vector<const RestoredTopic*> ClusterRestore::TopicsAt(RestoreStep step) con
 }
 
 ClusterRestoreTotals ClusterRestore::Totals() const {
-  ClusterRestoreTotals totals{.groups = groups_, .failed_groups = failed_groups_};
+  ClusterRestoreTotals totals{.groups = groups_, .failed_groups = failed_groups_, .retention = retention_};
   for (const auto& [name, partition] : partitions_) {
     totals.bytes += partition.copy.bytes;
     totals.records += partition.copy.records;

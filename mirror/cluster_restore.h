@@ -9,6 +9,7 @@
 #include "fetcher/client/fixed_source.h"
 #include "mirror/restore/restore_target.h"
 #include "mirror/restore/restored_partition.h"
+#include "mirror/restore/restored_topics.h"
 
 namespace slipstream {
 
@@ -16,6 +17,7 @@ struct ClusterRestoreTotals {
   uint64_t bytes = 0, records = 0;  // of this run
   uint64_t records_in_all = 0;      // with those of earlier runs
   size_t failed_partitions = 0, groups = 0, failed_groups = 0;
+  RestoredRetention retention = RestoredRetention::kEndless;
   absl::Status first_failure;  // of a partition
 };
 
@@ -48,6 +50,7 @@ class ClusterRestore {
   FixedSource& source_;
   RestoredPartitions partitions_;
   size_t groups_ = 0, failed_groups_ = 0;
+  RestoredRetention retention_ = RestoredRetention::kEndless;
 };
 
 }  // namespace slipstream

@@ -134,6 +134,7 @@ absl::Status CommittedReader::Deliver(const RangeReader::Read& read, Partition& 
   SLIP_ASSIGN_OR_RETURN(const TrimmedBatches trimmed, TrimBatches(read, partition.next));
   if (trimmed.has_transactions) SLIP_RETURN_IF_ERROR(FindOutcomes(read.range, partition));
   ++partition.next_range;
+  partition.wanted->has_passed_hole |= !read.damage.ok();
   if (trimmed.bytes.empty()) return absl::OkStatus();
   partition.wanted->next = partition.next = trimmed.next;
   partition.wanted->batches.push_back(trimmed.bytes);

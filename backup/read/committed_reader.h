@@ -28,6 +28,7 @@ struct WantedRecords {
   Offset next = {};  // after them
   bool is_at_end = false;
   absl::Status damage = {};  // why no records follow
+  bool has_passed_hole = false;
 };
 
 // Used by one thread at a time. Blocks.
@@ -37,7 +38,7 @@ class CommittedReader {
   CommittedReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger)
       : store_(store), plan_(plan), ledger_(ledger) {}
 
-  // Reads about `bytes_max` of these partitions. It returns less after `wait_max`, but always gets on by a range.
+  // Reads about `bytes_max` of these partitions. It returns less after `wait_max`, but reads at least one range.
   // Errors are those of the store; call it again after one that may pass. REQUIRES: the plan has the partitions.
   absl::Status Read(std::span<WantedRecords> wanted, size_t bytes_max, std::chrono::milliseconds wait_max);
 

@@ -23,6 +23,8 @@ class FixedSource {
   virtual std::unique_ptr<LeaderEndpoint> Connect() = 0;
   // Returns the partitions whose next records cannot be read, and why. Fetches get no more of their records.
   virtual const std::map<TopicPartition, absl::Status>& failures() const = 0;
+  // Returns true if the partition lacks records, or a fetch has passed lost ones.
+  virtual bool HasHole(const TopicPartition& partition) const = 0;
 };
 
 }  // namespace slipstream

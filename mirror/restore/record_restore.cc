@@ -176,6 +176,7 @@ bool RecordRestore::FinishPartitions() {
   for (auto& [name, partition] : partitions_) {
     MirroredPartition& copy = partition.copy;
     if (partition.note.step != RestoreStep::kWriting || copy.needs_help()) continue;
+    partition.note.has_hole |= source_.HasHole(name);
     const bool is_idle = copy.state() == MirrorState::kRunning && copy.unconfirmed_bytes == 0;
     if (is_idle && copy.has_everything()) {
       pump_.Detach(copy);

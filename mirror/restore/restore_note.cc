@@ -36,10 +36,13 @@ std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
       {"producer", {note.producer.producer_id, note.producer.producer_epoch, note.epoch_start.value}},
       {"next", {note.next.source.value, note.next.target.value}}};
   if (note.unset_groups) json["unset"] = *note.unset_groups;
-  if (!note.places) return json.dump();
-  nlohmann::json& places = json["places"] = nlohmann::json::array();
-  for (const auto& [source, target] : *note.places) places.push_back({source.value, target.value});
+  if (note.has_hole) json["hole"] = true;
+  if (note.places) {
+    nlohmann::json& places = json["places"] = nlohmann::json::array();
+    for (const auto& [source, target] : *note.places) places.push_back({source.value, target.value});
+  }
   if (json.dump().size() > bytes_max) json.erase("places");
+  if (json.dump().size() > bytes_max && note.unset_groups && !note.unset_groups->empty()) json.erase("unset");
   return json.dump();
 }
 
@@ -63,7 +66,8 @@ std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
                      .epoch_start = offset(producer.at(2)),
                      .next = {offset(json.at("next").at(0)), offset(json.at("next").at(1))},
                      .places = std::nullopt,
-                     .unset_groups = std::nullopt};
+                     .unset_groups = std::nullopt,
+                     .has_hole = json.contains("hole")};
     if (json.contains("unset")) note.unset_groups = json.at("unset").get<std::set<uint32_t>>();
     if (!json.contains("places")) return note;
     note.places.emplace();

@@ -38,6 +38,7 @@ struct RestoreNote {
   std::optional<std::map<Offset, Offset>> places = std::map<Offset, Offset>();
   // The hashes of the groups that lack their offset here. nullopt: all do.
   std::optional<std::set<uint32_t>> unset_groups;
+  bool has_hole = false;  // a run has passed lost records
 
   // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;
@@ -46,7 +47,7 @@ struct RestoreNote {
 
 uint32_t HashOfWords(absl::string_view text);  // the same in every process
 
-// Leaves out the places if the text would be longer than `bytes_max`.
+// Leaves out the places, and then the groups, if the text would be longer than `bytes_max`.
 std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max);
 std::optional<RestoreNote> ParseRestoreNote(absl::string_view text);  // nullopt: a later release wrote it, or nobody
 

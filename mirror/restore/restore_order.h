@@ -19,6 +19,7 @@ struct RestoredTopic {
   int32_t partitions = 0;
   int16_t replicas = -1;         // -1: not known
   SettingValues settings;        // once its records are there; they keep all records
+  SettingValues retention;       // of the source, for a target that refuses to keep all records
   uint64_t batch_bytes_max = 0;  // no batch is larger
   std::vector<AclCreation> acls;
 };

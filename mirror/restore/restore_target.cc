@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <set>
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
@@ -121,6 +122,31 @@ asio::awaitable<absl::Status> RestoreTarget::StoreNotes(Notes notes) {
     if (error.ok() && *error == KafkaError::kNone) break;
     if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge && std::exchange(note_bytes_max_, 0) > 0) continue;
     RefuseNotes(error.ok() ? admin_.GroupRefusal(kRestoreNotesGroup, "writing notes", *error) : error.status());
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> RestoreTarget::ForgetEmptiedTopics(Notes notes) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, note] : notes) partitions.push_back(partition);
+  std::set<std::string> shortened, with_records;
+  const Step look = [&]() -> asio::awaitable<absl::Status> {
+    const PartitionReader::Offsets starts = co_await reader_.StartsOf(partitions);
+    const PartitionReader::Offsets ends = co_await reader_.EndsOf(partitions);
+    for (const auto& [partition, note] : notes) {
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, starts.at(partition));
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset end, ends.at(partition));
+      if (start > note.first) shortened.insert(partition.topic);
+      if (end > start) with_records.insert(partition.topic);
+    }
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await Persist(look));
+  for (const std::string& topic : shortened) {
+    if (with_records.contains(topic))
+      Warn(absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
+    else
+      std::erase_if(notes_, [&](const auto& note) { return note.first.topic == topic; });
   }
   co_return absl::OkStatus();
 }

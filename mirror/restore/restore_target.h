@@ -38,6 +38,9 @@ class RestoreTarget {
   asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits, bool keep);
 
   const Notes& notes() const { return notes_; }  // as Open has read them
+  // Forgets the notes of topics that have no record left, so that a restore begins again there. Warns of topics that
+  // have deleted a part of their restored records. `notes`: those to look at.
+  asio::awaitable<absl::Status> ForgetEmptiedTopics(Notes notes);
   // A refusal is no error: the user hears once that this run cannot be resumed.
   asio::awaitable<absl::Status> StoreNotes(Notes notes);
   bool refuses_notes() const { return refuses_notes_; }

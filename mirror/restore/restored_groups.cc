@@ -9,6 +9,7 @@
 #include "log/status.h"
 #include "mirror/groups/commit_metadata.h"
 #include "mirror/groups/group_refusal.h"
+#include "mirror/restore/record_restore.h"
 #include "session/wire/messages/describe_groups.h"
 
 namespace slipstream {
@@ -93,6 +94,7 @@ asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& tar
     if (error.ok() && *error == KafkaError::kNone) {
       ++result.set;
       for (RestoredPartition* const partition : of_group.partitions) NoteGroupAsSet(group, *partition);
+      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target, partitions));  // its consumers may start at once
       continue;
     }
     ++result.refused;

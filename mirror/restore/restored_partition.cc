@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "log/check.h"
+
 namespace slipstream {
 
 void RestoredPartition::Rewind(const OffsetPair& to) {
@@ -26,7 +28,14 @@ void RestoredPartition::Finish(Offset source_end) {
   is_note_stored = false;
 }
 
-// Places the groups below an offset. No record lies between them and `next`, or no hole.
+void RestoredPartition::BecomeConfigured() {
+  SLIP_CHECK(note.step != RestoreStep::kWriting);
+  note.step = RestoreStep::kConfigured;
+  is_note_stored = false;
+}
+
+// Places the groups below an offset. If `next` is 50 at the source and 40 at the target, 47 becomes 40, and 53
+// becomes 43.
 void RestoredPartition::Place(Offset below, const OffsetPair& next) {
   while (!unplaced_.empty() && *unplaced_.begin() < below) {
     const Offset committed = unplaced_.extract(unplaced_.begin()).value();

@@ -29,6 +29,7 @@ struct RestoredPartition {
   void Pass(const OffsetRun& run);
   // Notes that all records are passed.
   void Finish(Offset source_end);
+  void BecomeConfigured();  // REQUIRES: it has all records
   // Returns where a group at this offset of the source continues. REQUIRES: the note has all places.
   Offset PlaceOf(Offset committed) const;
 

@@ -7,7 +7,6 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
-#include "mirror/topics/setting_changes.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -53,12 +52,35 @@ asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> Restor
     SLIP_CO_RETURN_IF_ERROR(co_await Describe(topics));
     size_t missing = 0;
     for (const auto& [topic, changes] : plan()) missing += changes.size();
-    if (missing <= refused_changes_ || ++looks >= kLooksAtNewSettings) co_return absl::OkStatus();
+    if (missing <= refused_changes() || ++looks >= kLooksAtNewSettings) co_return absl::OkStatus();
     co_return absl::UnavailableError("the target does not show the new settings yet");
   };
   SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(await_settings));
-  refused_changes_ = 0;  // those were needed only for a while
   co_return settings_;
+}
+
+asio::awaitable<absl::StatusOr<RestoredRetention>> RestoredTopics::FallBackToSourceRetention(Topics topics) {
+  RestoredRetention kept = RestoredRetention::kEndless;
+  Admin::SettingChanges changes;
+  for (const RestoredTopic* const topic : topics) {
+    DescribedSettings& present = settings_[topic->target];
+    if (present[kCleanupPolicy].value == "compact") continue;
+    for (const RefusedSetting& refused : refused_[topic->target]) {
+      const std::string& name = refused.change.name;
+      if (!name.starts_with("retention.") || !DeletesMore(name, present[name].value, refused.change.value)) continue;
+      kept = RestoredRetention::kLimited;
+      if (topic->retention.contains(name) && DeletesMore(name, present[name].value, topic->retention.at(name)))
+        changes[topic->target].push_back({name, ConfigOperation::kSet, topic->retention.at(name)});
+    }
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await Change(std::move(changes)));
+  co_return refused_changes() > 0 ? RestoredRetention::kBelowSource : kept;
+}
+
+size_t RestoredTopics::refused_changes() const {
+  size_t count = 0;
+  for (const auto& [topic, settings] : refused_) count += settings.size();
+  return count;
 }
 
 asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
@@ -129,19 +151,16 @@ asio::awaitable<absl::Status> RestoredTopics::Configure(Topics topics) {
 }
 
 asio::awaitable<absl::Status> RestoredTopics::Change(Admin::SettingChanges changes) {
-  RefusedSettings refused;
   const RestoreTarget::Step change = [&]() -> asio::awaitable<absl::Status> {
-    SLIP_CO_ASSIGN_OR_RETURN(refused, co_await ChangeEachSetting(target_.admin(), changes, settings_));
-    for (const auto& [topic, settings] : refused)
+    SLIP_CO_ASSIGN_OR_RETURN(refused_, co_await ChangeEachSetting(target_.admin(), changes, settings_));
+    for (const auto& [topic, settings] : refused_)
       for (const RefusedSetting& setting : settings)
         if (setting.is_retriable) co_return absl::UnavailableError(setting.why);
     co_return absl::OkStatus();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(change));
-  for (const auto& [topic, settings] : refused) {
-    refused_changes_ += settings.size();
+  for (const auto& [topic, settings] : refused_)
     for (const RefusedSetting& setting : settings) target_.Warn(setting.Describe(topic));
-  }
   co_return absl::OkStatus();
 }
 

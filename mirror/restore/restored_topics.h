@@ -7,8 +7,11 @@
 
 #include "mirror/restore/restore_settings.h"
 #include "mirror/restore/restore_target.h"
+#include "mirror/topics/setting_changes.h"
 
 namespace slipstream {
+
+enum class RestoredRetention : uint8_t { kEndless, kLimited, kBelowSource };
 
 // Used by one coroutine at a time. Each call waits for a target that does not respond.
 class RestoredTopics {
@@ -20,12 +23,15 @@ class RestoredTopics {
   // Creates the topics or their missing partitions, and gives them the settings to take their records. Returns the
   // settings that they then have, by the target's names.
   asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> Prepare(Topics topics);
+  // Where the target has refused endless retention and keeps less than the source, sets the source's. Returns the
+  // shortest kind that a topic then has. Call it after Prepare.
+  asio::awaitable<absl::StatusOr<RestoredRetention>> FallBackToSourceRetention(Topics topics);
   asio::awaitable<absl::Status> Configure(Topics topics);  // once they have their records
   // Warns of each change that the target refuses, and makes the others.
   asio::awaitable<absl::Status> Change(Admin::SettingChanges changes);
   asio::awaitable<absl::Status> CreateAcls(Topics topics);
 
-  size_t refused_changes() const { return refused_changes_; }
+  size_t refused_changes() const;  // by the last Change
 
  private:
   asio::awaitable<absl::Status> Create(const Topics& topics);
@@ -36,7 +42,7 @@ class RestoredTopics {
   std::map<std::string, DescribedSettings> settings_;
   std::map<std::string, int16_t> replicas_;
   std::map<std::string, int> refused_creations_;
-  size_t refused_changes_ = 0;
+  RefusedSettings refused_;
 };
 
 }  // namespace slipstream

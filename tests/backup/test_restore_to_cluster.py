@@ -97,6 +97,41 @@ class RestoreToClusterTest(RestoreTestCase):
         self.assertEqual(self.committed("billing", "orders"), 250)
         self.assertIn("applied to 2 topics", self.into_cluster("--apply-retention").stdout)
 
+    def test_a_passed_hole_is_named_again_when_the_object_is_back(self):
+        tuesday = self.back_up_three_days()[1]
+        self.produce("other", "x")
+        self.back_up()
+        whole = tuesday.read_bytes()
+        tuesday.unlink()
+        self.lead("target")
+        self.into_cluster(expected=EXIT_DIVERGENCE)
+        self.assertEqual(self.consume("other"), ["x"])
+        self.into_cluster("--accept-gaps")
+        tuesday.write_bytes(whole)
+        self.assertIn("orders-0 lacks records", self.into_cluster(expected=EXIT_DIVERGENCE).stderr)
+
+    def test_an_emptied_topic_is_restored_again(self):
+        self.produce("orders", "a", "b")
+        self.back_up()
+        self.lead("target")
+        self.into_cluster()
+        self.delete_records("orders", 1)
+        self.assertIn("has deleted restored records", self.into_cluster().stderr)
+        self.delete_records("orders", 2)
+        self.into_cluster()
+        self.assertEqual(self.consume("orders"), ["a", "b"])
+
+    def test_a_finished_restore_does_not_choose_the_moment_of_further_topics(self):
+        self.produce("orders", "a")
+        self.produce("payments", "old")
+        self.back_up()
+        self.into_cluster("--topic", "orders", "--topic-prefix", "copy.")
+        self.produce("payments", "new")
+        self.back_up("--topic", "orders|payments")
+        self.assertIn("topic payments is not", self.into_cluster("--topic-prefix", "copy.", expected=EXIT_CANNOT_START).stderr)
+        self.into_cluster("--topic", "payments", "--topic-prefix", "copy.")
+        self.assertEqual(self.consume("copy.payments"), ["old", "new"])
+
     def test_a_foreign_record_stops_the_partition_and_stays(self):
         tuesday = self.back_up_three_days()[1]
         whole = tuesday.read_bytes()

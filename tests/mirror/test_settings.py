@@ -57,6 +57,14 @@ class RefusedSettingsTest(TwoLeadersTestCase):
         self.assertIn("retention.ms=1000, because it would delete records without cleanup.policy", self.mirror(expected=EXIT_RUNTIME).stderr)
         self.assertEqual(self.target.settings("orders")["retention.ms"], NINETY_DAYS)
 
+    def test_a_restore_fails_where_its_records_would_be_deleted_early(self):
+        backup = self.work / "backup"
+        self.check(EXIT_DONE, "backup", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--to", backup, "--until", "caught-up")
+        self.refuse("retention.ms".__eq__)
+        restore = self.check(EXIT_RUNTIME, "restore", backup, "--target", self.target.proxy.address)
+        self.assertIn("the target keeps less than the source did", restore.stderr)
+        self.assertNotIn("keep all records", restore.stdout)
+
     def test_more_partitions_at_the_target_are_named(self):
         self.target.create("orders", 3)
         self.assert_line_of_error(self.mirror(), ["orders has 3 partitions at the target, and 1 at the source"])

@@ -97,7 +97,7 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen) const {
   SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(at));  // the flag has checked it
   if (time) WarnOfTimesOutOfOrder(history.moments);
-  const MomentSummary* const summary = MomentAt(history.moments, time, TimeOf(*store));
+  const MomentSummary* const summary = Choose(at);
   if (summary == nullptr) {
     const std::string why = history.moments.empty()
                                 ? " has no moment yet: the backup has not caught up once"
@@ -116,6 +116,10 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, con
       moment.ok() ? PlanRestore(catalog, *std::move(moment), is_chosen) : absl::StatusOr<RestorePlan>(moment.status());
   if (!plan.ok()) return WithBackupExitCode(plan.status(), ExitCode::kCannotStart);
   return plan;
+}
+
+const MomentSummary* OpenedBackup::Choose(const std::string& at) const {
+  return MomentAt(history.moments, ParseMomentTime(at).value_or(std::nullopt), TimeOf(*store));
 }
 
 std::string OpenedBackup::NameOfPoint(const MomentSummary& moment) const {

@@ -140,11 +140,11 @@ absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
                       ExitCode::kGap);
 }
 
-// With --accept-gaps or --check the readers name each range that they lack.
+// With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other partitions.
 absl::Status CheckListing(const OpenedBackup& backup, const RestorePlan& plan, const RestoreFlags& flags) {
   const absl::Status listed = CheckObjects(*backup.store, plan.objects);
   if (!absl::IsDataLoss(listed)) return WithBackupExitCode(listed, ExitCode::kCannotStart);
-  if (flags.accepts_gaps || (flags.check && !flags.dry_run)) {
+  if (flags.accepts_gaps || ((flags.check || !flags.target.empty()) && !flags.dry_run)) {
     PrintTrouble(listed.message());
     return absl::OkStatus();
   }
@@ -161,7 +161,7 @@ absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vect
   return patterns;
 }
 
-void LostRanges::Report(const PlannedRange& range, const absl::Status& why) {
+void LostRangeReporter::Report(const PlannedRange& range, const absl::Status& why) {
   const std::lock_guard lock(mutex_);
   if (!reported_.emplace(range.partition, range.from).second) return;
   const std::string& topic = range.partition->topic;
@@ -169,11 +169,11 @@ void LostRanges::Report(const PlannedRange& range, const absl::Status& why) {
       absl::StrCat(range.partition->ToString(), " has lost offsets ", range.from.value, " to ", range.end.value - 1,
                    topic == kOffsetsTopic        ? ", so a group may have an older offset, or none"
                    : topic == kTransactionsTopic ? ", so a transaction that was just ending may be there in part"
-                                                 : ", and any transaction that was open there",
+                                                 : ", so a transaction with records there may be missing or partial",
                    ": ", why.message()));
 }
 
-size_t LostRanges::count() const {
+size_t LostRangeReporter::count() const {
   const std::lock_guard lock(mutex_);
   return reported_.size();
 }

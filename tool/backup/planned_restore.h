@@ -22,7 +22,7 @@ namespace slipstream {
 absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vector<std::string>& texts);
 
 // Names each range that is lost, once. Any thread.
-class LostRanges {
+class LostRangeReporter {
  public:
   void Report(const PlannedRange& range, const absl::Status& why);
   size_t count() const;
@@ -35,7 +35,7 @@ class LostRanges {
 struct PlannedRestore {
   RestorePlan plan;
   RestoreCosts costs;
-  std::shared_ptr<LostRanges> lost = std::make_shared<LostRanges>();  // that a reader has passed
+  std::shared_ptr<LostRangeReporter> lost = std::make_shared<LostRangeReporter>();  // that a reader has passed
 
   // `noted`: the moment that an earlier run with the same --at has chosen; nullptr: there is none.
   static absl::StatusOr<PlannedRestore> Make(const OpenedBackup& backup, const RestoreFlags& flags,

@@ -58,10 +58,12 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
     if (const absl::Status valid = ValidateTopicName(topic.target); !valid.ok())
       return WrongRestoreFlag(absl::StrCat("the new name of topic ", name, ": ", valid.message()));
     if (IsInternalTopic(topic.target) || !taken.insert(topic.target).second)
-      return WrongRestoreFlag(absl::StrCat("topic ", name, " cannot be named ", topic.target, ": another topic is"));
+      return WrongRestoreFlag(
+          absl::StrCat("topic ", name, " cannot be named ", topic.target, ": that name is already used"));
     topic.partitions = described.partitions;
     topic.replicas = described.replicas;
     for (const auto& [setting, value] : SettingsToBeginWith(described)) topic.settings[setting] = value;
+    for (const auto& [setting, value] : RetentionOf(described)) topic.retention[setting] = value;
     if (flags.acls) topic.acls = AclsOfRestored(described, topic.target);
     lacks_acls |= flags.acls && !described.acls;
   }

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include "backup/read/coordinator_state.h"
@@ -49,36 +50,83 @@ class ClusterRestoreRun {
         backup_(backup),
         target_(io_, config_.target, PrintNoticeLine) {}
 
-  absl::Status Run() { return RunMain(io_, OpenAndRestore()); }
+  absl::Status Run() { return RunMain(io_, RestoreAndClose()); }
 
  private:
-  asio::awaitable<absl::Status> OpenAndRestore() {
-    absl::Status result = CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run));
-    const absl::StatusOr<RestoreTarget::Notes> notes = ChosenNotes();
-    result.Update(notes.status());
-    if (result.ok() && flags_.applies_retention)
-      result = co_await ApplyRestoredRetention(target_, *notes, backup_, flags_);
-    else if (result.ok())
-      result = co_await RestoreTopics(NotedMoment(*notes));
+  asio::awaitable<absl::Status> RestoreAndClose() {
+    absl::Status result = co_await OpenAndRestore();
     target_.Close();
     co_return result;
   }
 
-  // Returns the notes that earlier runs with this backup, these topics and these names have left.
+  asio::awaitable<absl::Status> OpenAndRestore() {
+    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run)));
+    SLIP_CO_ASSIGN_OR_RETURN(RestoreTarget::Notes notes, ChosenNotes());
+    if (flags_.applies_retention) {
+      for (const std::string& topic : DropNotesOfOtherBackups(notes))
+        PrintTrouble(
+            absl::StrCat(topic, " was restored from a moment that this backup lacks; set its retention yourself"));
+      co_return co_await ApplyRestoredRetention(target_, notes, backup_, flags_);
+    }
+    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.ForgetEmptiedTopics(notes)));
+    SLIP_CO_ASSIGN_OR_RETURN(notes, ChosenNotes());
+    DropNotesOfOtherBackups(notes);
+    co_return co_await RestoreTopics(notes);
+  }
+
+  // Returns the notes that earlier runs with these topics and these names have left.
   absl::StatusOr<RestoreTarget::Notes> ChosenNotes() const {
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
-    std::map<std::string, bool> is_in_backup;  // by point
     RestoreTarget::Notes chosen;
     for (const auto& [partition, note] : target_.notes()) {
       SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(note.source_topic));
-      if (!matches || names_.Of(note.source_topic) != partition.topic) continue;
-      if (!is_in_backup.contains(note.point)) is_in_backup[note.point] = backup_.FindPoint(note.point) != nullptr;
-      if (is_in_backup.at(note.point)) chosen.emplace(partition, note);
+      if (matches && names_.Of(note.source_topic) == partition.topic) chosen.emplace(partition, note);
     }
     return chosen;
   }
 
-  // "2h ago" and the newest moment are others by the next run.
+  // Also drops those of pruned moments. Returns their topics.
+  std::set<std::string> DropNotesOfOtherBackups(RestoreTarget::Notes& notes) const {
+    std::map<std::string, bool> is_in_backup;  // by point
+    std::set<std::string> topics;
+    for (const auto& [partition, note] : notes) {
+      if (!is_in_backup.contains(note.point)) is_in_backup[note.point] = backup_.FindPoint(note.point) != nullptr;
+      if (!is_in_backup.at(note.point)) topics.insert(partition.topic);
+    }
+    std::erase_if(notes, [&](const auto& each) { return !is_in_backup.at(each.second.point); });
+    return topics;
+  }
+
+  // A restore that ended weeks ago must not choose the moment for further topics.
+  absl::Status CheckFurtherTopics(const RestoreTarget::Notes& notes, const RestorePlan& plan) const {
+    std::set<std::string> restored;
+    for (const auto& [partition, note] : notes) {
+      if (note.step != RestoreStep::kConfigured) return absl::OkStatus();
+      restored.insert(note.source_topic);
+    }
+    for (const auto& [topic, described] : plan.source.topics)
+      if (!restored.contains(topic))
+        return absl::FailedPreconditionError(
+            absl::StrCat("topic ", *restored.begin(), " is already restored from an earlier moment, and topic ", topic,
+                         " is not; name only the further topics with --topic, or add --at '",
+                         FormatMomentTime(plan.summary.time), "'"));
+    return absl::OkStatus();
+  }
+
+  absl::Status ReportEarlierHoles(const RestoreTarget::Notes& notes) const {
+    bool has_hole = false;
+    for (const auto& [partition, note] : notes) {
+      if (note.has_hole)
+        PrintTrouble(absl::StrCat(partition.ToString(), " lacks records that an earlier run has passed"));
+      has_hole |= note.has_hole;
+    }
+    if (!has_hole || flags_.accepts_gaps) return absl::OkStatus();
+    return WithExitCode(absl::DataLossError("a restore cannot fill a hole; add --accept-gaps to continue, or restore "
+                                            "under another name with --topic-prefix"),
+                        ExitCode::kDivergence);
+  }
+
+  // In the next run, "2h ago" and the default would select a different moment.
   const MomentSummary* NotedMoment(const RestoreTarget::Notes& notes) const {
     for (const auto& [partition, note] : notes)
       if (flags_.at.empty() || note.words == HashOfWords(flags_.at)) return backup_.FindPoint(note.point);
@@ -93,8 +141,11 @@ class ClusterRestoreRun {
     return AddRestoredCommits(groups, flags_, order);
   }
 
-  asio::awaitable<absl::Status> RestoreTopics(const MomentSummary* noted) {
+  asio::awaitable<absl::Status> RestoreTopics(const RestoreTarget::Notes& notes) {
+    const MomentSummary* const noted = NotedMoment(notes);
     SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned, PlannedRestore::Make(backup_, flags_, noted));
+    if (noted != nullptr && noted != backup_.Choose(flags_.at))
+      SLIP_CO_RETURN_IF_ERROR(CannotStart(CheckFurtherTopics(notes, planned.plan)));
     RestoreOrder order{.point = backup_.NameOfPoint(planned.plan.summary), .words = HashOfWords(flags_.at)};
     SLIP_CO_RETURN_IF_ERROR(AddRestoredTopics(planned.plan, flags_, names_, order));
     TransactionLedger ledger;
@@ -102,6 +153,7 @@ class ClusterRestoreRun {
     RestorePointSource source(io_, *backup_.store, planned.plan, ledger);
     ClusterRestore restore(io_, config_, target_, order, source);
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
+    SLIP_CO_RETURN_IF_ERROR(ReportEarlierHoles(notes));
     if (flags_.dry_run) co_return absl::OkStatus();
 
     RestoreProgress progress(flags_, planned.costs.disk_bytes);
@@ -110,6 +162,8 @@ class ClusterRestoreRun {
     };
     SLIP_CO_RETURN_IF_ERROR(co_await restore.Run(on_progress));
     const ClusterRestoreTotals totals = restore.Totals();
+    if (totals.retention == RestoredRetention::kLimited)
+      PrintTrouble("the target refuses endless retention, so it may soon delete the oldest restored records");
     PrintEnd(totals, planned, progress.seconds());
     co_return FailureOf(totals);
   }
@@ -124,6 +178,9 @@ class ClusterRestoreRun {
                                     is_damage ? ", and with --accept-gaps it passes what is damaged" : "")),
           ExitCode::kRuntime);
     }
+    if (totals.retention == RestoredRetention::kBelowSource)
+      return absl::FailedPreconditionError(
+          "the records are written, but the target keeps less than the source did; raise the topics' retention now");
     if (totals.failed_groups == 0) return absl::OkStatus();
     return absl::AbortedError(absl::StrCat("the records are restored, but the offsets of ",
                                            Counted(totals.failed_groups, "group", "groups"), " are not"));
@@ -150,7 +207,8 @@ class ClusterRestoreRun {
     if (result.records_in_all > result.records)
       PrintTo(stdout, "{} with those of earlier runs\n", Counted(result.records_in_all, "record", "records"));
     PrintTo(stdout, "{}\n", Counted(result.groups, "group", "groups"));
-    if (is_whole) PrintTo(stdout, "The topics keep all records until you run this command with --apply-retention.\n");
+    if (is_whole && result.retention == RestoredRetention::kEndless)
+      PrintTo(stdout, "The topics keep all records until you run this command with --apply-retention.\n");
   }
 
   const RestoreFlags& flags_;

@@ -30,13 +30,19 @@ absl::Status CheckDiskSpace(const std::filesystem::path& log_dir, uint64_t bytes
       HumanBytes(static_cast<double>(bytes)), "; choose a larger disk, or fewer topics with --topic"));
 }
 
-// "2h ago" and the newest moment are others by the next run.
+// In the next run, "2h ago" and the default would select a different moment.
 absl::StatusOr<PlannedRestore> PlanOrResume(const OpenedBackup& backup, const RestoreFlags& flags) {
   std::optional<NotedPoint> noted;
   if (!flags.log_dir.empty()) {
     SLIP_ASSIGN_OR_RETURN(noted, UnfinishedRestore(SystemFileIo(), flags.log_dir).ReadPoint());
   }
   const bool resumes = noted && (flags.at.empty() || flags.at == noted->words);
+  if (resumes && backup.FindPoint(noted->name) == nullptr)
+    return WithExitCode(absl::NotFoundError(absl::StrCat(
+                            flags.log_dir,
+                            " holds an unfinished restore of a moment that this backup lacks: it was pruned, or is of "
+                            "another backup. Choose a new directory, or replace it by giving another --at")),
+                        ExitCode::kCannotStart);
   SLIP_ASSIGN_OR_RETURN(PlannedRestore restore,
                         PlannedRestore::Make(backup, flags, resumes ? backup.FindPoint(noted->name) : nullptr));
   if (noted && noted->name != backup.NameOfPoint(restore.plan.summary))

@@ -22,7 +22,7 @@ TroubleText DescribeTrouble(TroubleKind kind) {
               "To continue without them, set gap.policy for follow, or --on-gap continue for a mirror."};
     case TroubleKind::kKeepsLess:
       return {"keeps-less", "The copy has a setting that deletes records which the source keeps.",
-              "Change it at the target, or accept its value with --topic-config."};
+              "Change it at the target, or give the topic its own mirror with that value as --topic-config."};
     case TroubleKind::kLeftOut:
       return {"left-out", "The source does not list the topic, or it is not selected any more.",
               "If you still need it, check the topic patterns and the DESCRIBE permission."};
