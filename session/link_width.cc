@@ -39,8 +39,11 @@ size_t LinkWidth::Decide(const LinkLoad& load, TimePoint now) {
       static_cast<size_t>(is_long && rate_per_connection_ > 0 ? std::ceil(2 * rate_ / rate_per_connection_) : 0);
   if (needed >= connections_) needed_at_ = now;
   if (now < next_step_at_) return connections_;
+  // The first window has the handshakes and TCP's slow start. The one under way may already prove a higher rate.
+  const std::chrono::duration<double> window = std::max<TimePoint::duration>(now - window_->began, kWidenedWindowMin);
+  const double rate = std::max(rate_, static_cast<double>(window_->bytes) / window.count());
   const size_t useful = std::min({load.partitions, ConnectionsMax(load.brokers), connections_ + kStepConnections,
-                                  static_cast<size_t>(rate_ / kConnectionRateMin)});
+                                  static_cast<size_t>(rate / kConnectionRateMin)});
   if (is_long && is_limit_ && useful > connections_ && now >= widens_from_) {
     needed_at_ = now;
     Become(useful, now + kStepPause);

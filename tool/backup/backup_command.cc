@@ -2,6 +2,7 @@
 
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <malloc.h>
 
 #include <boost/asio/signal_set.hpp>
 
@@ -118,6 +119,8 @@ absl::Status RunBackup(const BackupFlags& flags) {
     return WithExitCode(
         absl::InvalidArgumentError("--bootstrap-server is required, or bootstrap.servers in a --config file"),
         ExitCode::kUsage);
+  // Over a long link responses vary in size. On the heap they would leave 50 MiB of holes.
+  (void)::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   std::atomic<bool> abort = false;
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings, &abort));
   if (!absl::StrContains(settings.location, "://"))
