@@ -110,21 +110,22 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, c
       plan.requests += before && SharesRequest(*before, *range) ? 0 : 1;
       before = range;
     }
-    if (before) plan.objects.push_back({object.name, object.size});
+    if (before) plan.objects.push_back({object.name, before->position + before->size});
   }));
   for (const auto& [name, each] : chosen) NoteHole(*each.planned, each.reached, each.planned->mark.end);
   return plan;
 }
 
-absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects) {
+absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects, bool may_be_larger) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> stored, store.List(kDataFolder, ""));
   std::vector<std::string> faults;
   for (const StoredObject& object : objects) {
     const auto found = std::ranges::lower_bound(stored, object.name, {}, &StoredObject::name);
     if (found == stored.end() || found->name != object.name)
       faults.push_back(absl::StrCat(object.name, " is missing"));
-    else if (found->size != object.size)
-      faults.push_back(absl::StrCat(object.name, " has ", found->size, " bytes instead of ", object.size));
+    else if (may_be_larger ? found->size < object.size : found->size != object.size)
+      faults.push_back(absl::StrCat(object.name, " has ", found->size, " bytes instead of ",
+                                    may_be_larger ? "at least " : "", object.size));
   }
   if (faults.empty()) return absl::OkStatus();
   const size_t more = faults.size() - std::min(faults.size(), kObjectsNamedMax);

@@ -45,8 +45,8 @@ struct RestorePlan {
   MomentSummary summary;
   SourceDescription source;                               // of the chosen topics
   std::map<TopicPartition, PlannedPartition> partitions;  // the chosen ones, and Kafka's two internal topics
-  std::vector<StoredObject> objects;
-  uint64_t requests = 0;  // that download all ranges
+  std::vector<StoredObject> objects;                      // their sizes reach to their last planned range
+  uint64_t requests = 0;                                  // that download all ranges
   // If set, readers pass a damaged range and call this, on any thread, each time they meet it. Otherwise they fail.
   std::function<void(const PlannedRange& range, const absl::Status& why)> on_damage;
 };
@@ -58,6 +58,6 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, c
 inline absl::StatusOr<bool> AnyPartition(const TopicPartition&) { return true; }
 
 // Checks by their names and sizes that the store has these objects. kDataLoss names the first few that differ.
-absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects);
+absl::Status CheckObjects(ObjectStore& store, const std::vector<StoredObject>& objects, bool may_be_larger);
 
 }  // namespace slipstream

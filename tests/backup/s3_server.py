@@ -134,9 +134,9 @@ class S3Server:
         finally:
             connection.close()
 
-    def signed_headers(self, method: str, path: str, query: str = "") -> dict[str, str]:
+    def signed_headers(self, method: str, path: str, query: str = "", more: dict[str, str] | None = None) -> dict[str, str]:
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now}
+        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now, **(more or {})}
         return {**headers, "authorization": authorization(method, urllib.parse.quote(path), headers, query)}
 
     def _responds(self) -> bool:

@@ -39,10 +39,10 @@ class Minio(S3Server):
             self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdout=log, stderr=log, env=os.environ | settings)
         wait_until(self._responds, lambda: f"MinIO to start: {self.log.read_text()}", seconds=120)
 
-    def configure(self, bucket, what, body):
-        headers = self.signed_headers("PUT", f"/{bucket}", f"{what}=") | {"Content-MD5": base64.b64encode(hashlib.md5(body).digest())}
+    def configure(self, bucket, query, body=b"", more_headers=None):
+        headers = self.signed_headers("PUT", f"/{bucket}", query, more_headers) | {"Content-MD5": base64.b64encode(hashlib.md5(body).digest())}
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
-        connection.request("PUT", f"/{bucket}?{what}=", body, headers)
+        connection.request("PUT", f"/{bucket}?{query}", body, headers)
         response = connection.getresponse()
         assert response.status == 200, response.read()
         connection.close()
@@ -54,10 +54,10 @@ class MinioTest(RestoreTestCase):
         cls.server = cls.enterClassContext(Minio())
         super().setUpClass()
         os.environ.update(cls.server.environment())
-        for bucket in ("versioned", "locked"):
-            cls.server.create_bucket(bucket)
-            cls.server.configure(bucket, "versioning", VERSIONING)
-        cls.server.configure("locked", "object-lock", LOCK)
+        cls.server.create_bucket("versioned")
+        cls.server.configure("versioned", "versioning=", VERSIONING)
+        cls.server.configure("locked", "", more_headers={"x-amz-bucket-object-lock-enabled": "true"})
+        cls.server.configure("locked", "object-lock=", LOCK)
 
     def data_objects(self, bucket):
         return re.findall(r"<Key>(east/data/[^<]+)</Key>", self.server.request("GET", f"/{bucket}")[1].decode())

@@ -80,8 +80,9 @@ absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(const BackupSet
 
 absl::Status BackupSource::CheckAllObjects() const {
   const absl::StatusOr<ObjectNeeds> needs = FindNeeds(backup_.catalog, backup_.catalog.oldest_state());
-  return WithBackupExitCode(needs.ok() ? CheckObjects(*backup_.store, needs->needed) : needs.status(),
-                            ExitCode::kRuntime);
+  return WithBackupExitCode(
+      needs.ok() ? CheckObjects(*backup_.store, needs->needed, /*may_be_larger=*/false) : needs.status(),
+      ExitCode::kRuntime);
 }
 
 std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& partitions) const {

@@ -140,11 +140,12 @@ absl::Status RefuseGaps(const RestorePlan& plan, const BackupHistory& history) {
                       ExitCode::kGap);
 }
 
-// With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other partitions.
+// With --accept-gaps or --check the readers name each range that they lack. A cluster gets the other topics.
 absl::Status CheckListing(const OpenedBackup& backup, const RestorePlan& plan, const RestoreFlags& flags) {
-  const absl::Status listed = CheckObjects(*backup.store, plan.objects);
+  const absl::Status listed = CheckObjects(*backup.store, plan.objects, /*may_be_larger=*/true);
   if (!absl::IsDataLoss(listed)) return WithBackupExitCode(listed, ExitCode::kCannotStart);
-  if (flags.accepts_gaps || ((flags.check || !flags.target.empty()) && !flags.dry_run)) {
+  const bool has_other_topics = !flags.target.empty() && plan.source.topics.size() > 1;
+  if (flags.accepts_gaps || ((flags.check || has_other_topics) && !flags.dry_run)) {
     PrintTrouble(listed.message());
     return absl::OkStatus();
   }
