@@ -73,6 +73,13 @@ TEST(ExpectedRate, OnlyKnownSmallBuffersAreAWarning) {
   EXPECT_EQ(CheckRate(FarWay(1, 8, kTunedBroker), Transfer::kToTarget).health, Health::kOk);
 }
 
+TEST(ExpectedRate, AFixedNumberOfFetchersLimitsTheConnections) {
+  WayToCluster way = FarWay(1, 8);
+  way.own_fetchers = 1;
+  EXPECT_THAT(CheckRate(way, Transfer::kFromSource).text,
+              AllOf(HasSubstr("over 1 connection."), HasSubstr("remove num.replica.fetchers")));
+}
+
 TEST(ExpectedRate, AdviceNamesEverySettingThatLimits) {
   EXPECT_THAT(CheckRate(FarWay(1, 8), Transfer::kToLinkTarget).text,
               AllOf(HasSubstr("replica.socket.receive.buffer.bytes (now 65536)"), HasSubstr("num.replica.fetchers")));

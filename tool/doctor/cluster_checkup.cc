@@ -130,12 +130,15 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
 
 void ClusterCheckup::ReportRate(size_t partitions) const {
   if (!farthest_.round_trip) return;  // ReadTopics has said why
-  const WayToCluster way{.round_trip = *farthest_.round_trip,
-                         .brokers = metadata_.brokers.size(),
-                         .partitions = partitions,
-                         .broker = farthest_.buffers,
-                         .system = ReadSystemBuffers(),
-                         .own_receive_bytes = config_.client.socket_receive_buffer_bytes};
+  const bool has_fixed_fetchers = use_ == ClusterUse::kAny && !config_.scales_fetchers;
+  const WayToCluster way{
+      .round_trip = *farthest_.round_trip,
+      .brokers = metadata_.brokers.size(),
+      .partitions = partitions,
+      .broker = farthest_.buffers,
+      .system = ReadSystemBuffers(),
+      .own_receive_bytes = config_.client.socket_receive_buffer_bytes,
+      .own_fetchers = has_fixed_fetchers ? static_cast<size_t>(config_.fetcher.num_replica_fetchers) : 0};
   report_(CheckRate(way, use_ == ClusterUse::kMirrorTarget ? Transfer::kToTarget : Transfer::kFromSource));
   if (use_ != ClusterUse::kMirrorSource && LinkWidth::IsLong(way.round_trip))
     report_(CheckRate(way, Transfer::kToLinkTarget));

@@ -49,12 +49,15 @@ Window WeReceive(const WayToCluster& way) {
                  Times(kPerSetReceiveByte, way.system.rmem_max, RateLimit::kOwnBufferCapped));
 }
 
-std::string DescribeBrokerBuffer(const BrokerBuffers& broker, Transfer transfer) {
+std::string DescribeBrokerBuffer(const WayToCluster& way, Transfer transfer) {
+  const BrokerBuffers broker = way.broker.value_or(BrokerBuffers());
+  const auto describe = [&](const char* name, int64_t bytes) {
+    return absl::StrCat(name, way.broker ? " (now " : " (assumed ", bytes, ")");
+  };
   switch (transfer) {
-    case Transfer::kFromSource: return absl::StrCat("socket.send.buffer.bytes (now ", broker.send_bytes, ")");
-    case Transfer::kToTarget: return absl::StrCat("socket.receive.buffer.bytes (now ", broker.receive_bytes, ")");
-    case Transfer::kToLinkTarget:
-      return absl::StrCat("replica.socket.receive.buffer.bytes (now ", broker.replica_receive_bytes, ")");
+    case Transfer::kFromSource: return describe("socket.send.buffer.bytes", broker.send_bytes);
+    case Transfer::kToTarget: return describe("socket.receive.buffer.bytes", broker.receive_bytes);
+    case Transfer::kToLinkTarget: return describe("replica.socket.receive.buffer.bytes", broker.replica_receive_bytes);
   }
   return "";
 }
@@ -63,8 +66,7 @@ std::string HowToRaise(const WayToCluster& way, Transfer transfer, RateLimit lim
   const bool reads = transfer == Transfer::kFromSource;
   switch (limit) {
     case RateLimit::kBrokerBuffer:
-      return absl::StrCat("set the brokers' ", DescribeBrokerBuffer(way.broker.value_or(BrokerBuffers()), transfer),
-                          " to -1");
+      return absl::StrCat("set the brokers' ", DescribeBrokerBuffer(way, transfer), " to -1");
     case RateLimit::kBrokerKernel:
       return absl::StrCat("raise the last value of net.ipv4.", reads ? "tcp_wmem" : "tcp_rmem", " on the brokers");
     case RateLimit::kOwnKernel:
@@ -91,7 +93,8 @@ ExpectedRate EstimateRate(const WayToCluster& way, Transfer transfer) {
   const size_t partitions = std::max<size_t>(way.partitions, 1);
   const size_t per_broker = transfer == Transfer::kToLinkTarget
                                 ? static_cast<size_t>(std::max<int64_t>(broker.replica_fetchers, 1))
-                                : LinkWidth::ConnectionsMax(way.brokers);
+                            : way.own_fetchers > 0 ? way.own_fetchers
+                                                   : LinkWidth::ConnectionsMax(way.brokers);
   const size_t connections = std::min(partitions, std::max<size_t>(way.brokers, 1) * per_broker);
   const Window we_send = Times(kPerTunedSendByte, way.system.tcp_wmem_max, RateLimit::kOwnKernel);
   Window window;
@@ -126,7 +129,9 @@ Finding CheckRate(const WayToCluster& way, Transfer transfer) {
     tuned.own_receive_bytes = -1;
     absl::StrAppend(&finding.text, ", then ", HowToRaise(tuned, transfer, EstimateRate(tuned, transfer).limit));
   }
-  if (is_link && rate.connections < way.partitions)
+  if (!is_link && way.own_fetchers > 0 && rate.connections < way.partitions)
+    absl::StrAppend(&finding.text, ", or remove num.replica.fetchers from this client's settings");
+  if (is_link && (rate.connections < way.partitions || way.partitions == 0))
     absl::StrAppend(&finding.text, ", or raise their num.replica.fetchers (now ",
                     way.broker.value_or(BrokerBuffers()).replica_fetchers, ")");
   const bool is_capped = transfer == Transfer::kFromSource && way.own_receive_bytes > way.system.rmem_max;

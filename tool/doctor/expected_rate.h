@@ -34,6 +34,7 @@ struct WayToCluster {
   std::optional<BrokerBuffers> broker;  // nullopt: the cluster hides its settings
   SystemBuffers system;
   int64_t own_receive_bytes = -1;  // this client's replica.socket.receive.buffer.bytes; -1: the kernel tunes it
+  size_t own_fetchers = 0;         // its num.replica.fetchers; 0: not set, so connections are added
 };
 
 enum class Transfer : uint8_t {

@@ -30,7 +30,12 @@ asio::awaitable<absl::Status> DescriptionKeeper::UpdateOnce() {
     timed_out_ = !error;
     if (timed_out_) Close();
   });
-  const absl::Status updated = co_await Update();
+  absl::Status updated = co_await Update();
+  if (absl::IsUnavailable(updated) && !closed_) {
+    // A broker that limits connections may still count those that the fetchers have just closed.
+    co_await sleep_.For(std::chrono::seconds(1));
+    if (!closed_) updated = co_await Update();
+  }
   co_return timed_out_ ? absl::DeadlineExceededError("the source did not respond in time") : updated;
 }
 

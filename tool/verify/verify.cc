@@ -142,7 +142,7 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
       ->transform(Path());
   command
       .add_option("B", options.b,
-                  "as A; a TOPIC-REGEX on one side applies to both; it matches Kafka's internal topics only if it "
+                  "as A; a cluster's TOPIC-REGEX also applies to files; it matches Kafka's internal topics only if it "
                   "begins with __")
       ->required()
       ->transform(Path());

@@ -43,8 +43,8 @@ class TopicCheckTest : protected TopicCheckClock, public LaneFixture {
     leader_.Say({{{.partition = kP0, .error = error}}});
     Pass(0);
   }
-  void Pass(int seconds) {
-    clock_.Advance(std::chrono::seconds(seconds));
+  void Pass(int64_t whole_seconds) {
+    clock_.Advance(std::chrono::seconds(whole_seconds));
     io_.restart();
     io_.poll();
   }
