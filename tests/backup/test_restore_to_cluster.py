@@ -75,7 +75,9 @@ class RestoreToClusterTest(RestoreTestCase):
         self.into_cluster("--rename", "orders=old")
         self.produce("orders", "b")
         newest = self.back_up("--topic", "orders")
-        self.assertIn("resuming an earlier run", self.into_cluster("--rename", "orders=old").stdout)
+        again = self.into_cluster("--rename", "orders=old")
+        self.assertIn("resuming an earlier run", again.stdout)
+        self.assertIn("get no newer records", again.stderr)
         self.assertIn("another moment", self.into_cluster("--rename", "orders=old", "--at", newest, expected=EXIT_CANNOT_START).stderr)
         self.assertEqual(self.consume("old"), ["a"])
 

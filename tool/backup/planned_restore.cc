@@ -22,10 +22,10 @@ constexpr std::chrono::minutes kMomentIsFarBefore{5};
 
 // Somebody who restores a topic mostly wants it as it was before it was deleted.
 absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& plan, const TopicPatterns& topics,
-                                 bool are_named) {
+                                 const std::set<std::string>& present, bool are_named) {
   for (const auto& [topic, deletion] : FindDeletedTopics(backup.history, plan.summary.entry)) {
     SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(topic));
-    const bool exists = plan.source.topics.contains(topic);
+    const bool exists = present.contains(topic);
     if (!matches || (!exists && !are_named)) continue;
     const absl::StatusOr<const MomentSummary*> last = LastMomentBefore(backup.catalog, backup.history, topic, deletion);
     if (!last.ok() || *last == nullptr) continue;
@@ -47,7 +47,7 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
   };
   SLIP_ASSIGN_OR_RETURN(RestorePlan plan,
                         noted != nullptr ? backup.Plan(*noted, is_chosen) : backup.Plan(flags.at, is_chosen));
-  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, plan, topics, !flags.topics.empty()));
+  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, plan, topics, all, !flags.topics.empty()));
   SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses, topics.ExplainMisses({{all.begin(), all.end()}, {}}));
   if (all.empty() && !misses.empty()) misses = {"the source had no topics; choose an earlier moment with --at"};
   for (const int32_t number : flags.partitions)

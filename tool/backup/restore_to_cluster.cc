@@ -110,6 +110,9 @@ class ClusterRestoreRun {
             absl::StrCat("topic ", *restored.begin(), " is already restored from an earlier moment, and topic ", topic,
                          " is not; name only the further topics with --topic, or add --at '",
                          FormatMomentTime(plan.summary.time), "'"));
+    PrintTrouble(
+        "these topics are already restored from an earlier moment, and get no newer records; for those, "
+        "choose another --topic-prefix");
     return absl::OkStatus();
   }
 
@@ -207,7 +210,7 @@ class ClusterRestoreRun {
     if (result.records_in_all > result.records)
       PrintTo(stdout, "{} with those of earlier runs\n", Counted(result.records_in_all, "record", "records"));
     PrintTo(stdout, "{}\n", Counted(result.groups, "group", "groups"));
-    if (is_whole && result.retention == RestoredRetention::kEndless)
+    if (is_whole && result.records > 0 && result.retention == RestoredRetention::kEndless)
       PrintTo(stdout, "The topics keep all records until you run this command with --apply-retention.\n");
   }
 

@@ -11,6 +11,8 @@
 #include "log/status.h"
 #include "mirror/records/outgoing_records.h"
 #include "mirror/restore/restore_target.h"
+#include "tool/backup/moment_time.h"
+#include "tool/output/print.h"
 #include "tool/run_main.h"
 #include "tool/verify/read_record.h"
 
@@ -101,10 +103,28 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartit
   co_return result;
 }
 
+// Says beforehand why restored topics may differ from this moment.
+void WarnOfOtherRestores(const RestoreTarget::Notes& notes, const BackupSource& backup, const std::string& prefix,
+                         const std::vector<TopicPartition>& partitions) {
+  const std::string point = backup.backup().NameOfPoint(backup.plan().summary);
+  for (const TopicPartition& each : partitions) {
+    const auto found = notes.find({prefix + each.topic, each.partition});
+    if (found == notes.end()) continue;
+    const auto& [copy, note] = *found;
+    if (note.step == RestoreStep::kWriting)
+      return PrintTrouble(absl::StrCat("the restore of topic ", copy.topic, " is not complete; run it again"));
+    if (note.point == point) continue;
+    const MomentSummary* const other = backup.backup().FindPoint(note.point);
+    return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored from another moment",
+                                     other == nullptr ? "" : "; add --at '" + FormatMomentTime(other->time) + "'"));
+  }
+}
+
 asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const BackupSource& backup,
                                                  const std::string& prefix, std::vector<TopicPartition>& partitions,
                                                  VerifyReport& report) {
   SLIP_CO_RETURN_IF_ERROR(co_await target.Open(/*only_looks=*/true));
+  WarnOfOtherRestores(target.notes(), backup, prefix, partitions);
   const RestorePlan& plan = backup.plan();
   const std::string point = backup.backup().NameOfPoint(plan.summary);
   const auto is_restored = [&](const TopicPartition& each) {
