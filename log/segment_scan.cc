@@ -74,7 +74,7 @@ absl::Status SegmentScan::ReadOn(FilePosition keep_from, uint64_t bytes_min) {
   if (bytes_min > window_.size()) {
     std::vector<std::byte> larger(RoundUp(bytes_min, kDirectAlignmentMax) + kDirectAlignmentMax);
     const std::span<std::byte> window = AlignedPart(larger);
-    std::ranges::copy(kept, window.begin());
+    std::copy(kept.begin(), kept.end(), window.begin());
     buffer_ = std::move(larger);
     window_ = window;
   } else {

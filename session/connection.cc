@@ -240,7 +240,7 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::ReadFrame(BufferPool&
   const size_t shift = landing.at->ShiftFor(begin, landing.version);
   SLIP_CHECK_LT(shift, kPageBytes);
   const std::span<std::byte> body = frame.buffer->span().subspan(shift, bytes);
-  std::ranges::copy(begin, body.begin());
+  std::copy(begin.begin(), begin.end(), body.begin());
   received = co_await ReadInto(body.subspan(begin.size()), bytes, begin.size());
   if (!received.ok()) co_return received;
   frame.bytes = body;
