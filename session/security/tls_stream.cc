@@ -23,7 +23,8 @@ constexpr size_t kTlsRecordBytes = 16 << 10;
 // The records of one send. A connection keeps at most these while its socket is full.
 constexpr int kRecordsPerSend = 8;
 // A client reads this much from the socket at once. A server reads less: it wipes its buffer after each request.
-constexpr size_t kClientReadBytes = 256 << 10;
+// More costs more than it saves: before each record OpenSSL moves all that it has read ahead.
+constexpr size_t kClientReadBytes = 50 << 10;
 
 // Boost's base class has no virtual destructor, and needs none: the only object is static.
 #pragma GCC diagnostic push
