@@ -79,7 +79,7 @@ def measure(section: Section, beside: pathlib.Path | None) -> list[Report]:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("sections", nargs="*", metavar="SECTION", help=f"{', '.join(SECTIONS)} (default: all)")
-    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program, for more rows in far, codecs, tls and long-backups")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="PROGRAM", help="another slipstream program, for more rows in some tables")
 
 
 def main(options: argparse.Namespace) -> None:

@@ -3,7 +3,9 @@
 import pathlib
 import sys
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("support", "released", "situations")]
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "situations"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "released"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 from client import Client
 from program_runs import EXIT_DONE, ProgramTestCase
 from proxy import Proxy
