@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <new>
 #include <utility>
 
 #include "log/snappy_stream.h"
@@ -25,6 +26,13 @@ constexpr int kLz4FastLevel = 9;       // Kafka's default, for which it takes th
 constexpr int kZstdWindowLogMax = 27;  // 128 MiB, which the highest ordinary level needs
 
 constexpr size_t kKeptZstdBytesMax = 4 << 20;
+
+// The codecs allocate with malloc. This treats its failure as operator new does.
+void RequireMemory(bool has_memory) {
+  if (has_memory) return;
+  if (const std::new_handler handler = std::get_new_handler()) handler();
+  throw std::bad_alloc();
+}
 
 struct FreeZstdDecoder {
   void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
@@ -104,7 +112,7 @@ absl::Status Corrupt(absl::string_view format, absl::string_view what) {
 // Reads several gzip members as one stream, as Java does.
 absl::Status DecompressGzip(ByteSpan input, Output& output) {
   z_stream stream{};
-  SLIP_CHECK_EQ(inflateInit2(&stream, kGzipWindowBits), Z_OK);
+  RequireMemory(inflateInit2(&stream, kGzipWindowBits) == Z_OK);
   const absl::Cleanup end = [&stream] { inflateEnd(&stream); };
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<std::byte*>(input.data()));  // zlib reads only
   stream.avail_in = static_cast<uInt>(input.size());
@@ -143,7 +151,7 @@ absl::Status CheckLz4FrameHeader(ByteSpan input) {
 absl::Status DecompressLz4(ByteSpan input, Output& output) {
   SLIP_RETURN_IF_ERROR(CheckLz4FrameHeader(input));
   LZ4F_dctx* context = nullptr;
-  SLIP_CHECK(!LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)));
+  RequireMemory(!LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)));
   const absl::Cleanup free_context = [context] { LZ4F_freeDecompressionContext(context); };
   for (;;) {
     SLIP_ASSIGN_OR_RETURN(const std::span<std::byte> room, output.Room());
@@ -163,7 +171,7 @@ absl::Status DecompressZstd(ByteSpan input, Output& output) {
   // A new context costs more than a small batch, so each thread keeps one, unless a large window has made it grow.
   thread_local ZstdDecoder kept;
   ZstdDecoder context = kept != nullptr ? std::move(kept) : ZstdDecoder(ZSTD_createDCtx());
-  SLIP_CHECK(context != nullptr);
+  RequireMemory(context != nullptr);
   const absl::Cleanup keep = [&context] {
     if (ZSTD_sizeof_DCtx(context.get()) <= kKeptZstdBytesMax) kept = std::move(context);
   };
@@ -185,7 +193,9 @@ absl::Status DecompressZstd(ByteSpan input, Output& output) {
 std::vector<std::byte> CompressGzip(ByteSpan input, int level) {
   constexpr int kMemoryLevel = 8;  // zlib's default
   z_stream stream{};
-  SLIP_CHECK_EQ(deflateInit2(&stream, level, Z_DEFLATED, kGzipWindowBits, kMemoryLevel, Z_DEFAULT_STRATEGY), Z_OK);
+  const int begun = deflateInit2(&stream, level, Z_DEFLATED, kGzipWindowBits, kMemoryLevel, Z_DEFAULT_STRATEGY);
+  RequireMemory(begun != Z_MEM_ERROR);
+  SLIP_CHECK_EQ(begun, Z_OK);
   std::vector<std::byte> output(deflateBound(&stream, input.size()));
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<std::byte*>(input.data()));  // zlib reads only
   stream.avail_in = static_cast<uInt>(input.size());
@@ -204,7 +214,7 @@ std::vector<std::byte> CompressLz4(ByteSpan input, int level) {
   preferences.frameInfo.blockSizeID = LZ4F_max64KB;
   std::vector<std::byte> output(LZ4F_compressFrameBound(input.size(), &preferences));
   const size_t bytes = LZ4F_compressFrame(output.data(), output.size(), input.data(), input.size(), &preferences);
-  SLIP_CHECK(!LZ4F_isError(bytes));
+  RequireMemory(!LZ4F_isError(bytes));  // the output has room
   output.resize(bytes);
   return output;
 }
@@ -212,7 +222,7 @@ std::vector<std::byte> CompressLz4(ByteSpan input, int level) {
 std::vector<std::byte> CompressZstd(ByteSpan input, int level) {
   std::vector<std::byte> output(ZSTD_compressBound(input.size()));
   const size_t bytes = ZSTD_compress(output.data(), output.size(), input.data(), input.size(), level);
-  SLIP_CHECK(!ZSTD_isError(bytes));
+  RequireMemory(!ZSTD_isError(bytes));  // the output has room
   output.resize(bytes);
   return output;
 }
