@@ -1,6 +1,6 @@
 """`restore --target` writes every kind of topic into running Kafka clusters, and is killed again and again.
 
-SLIPSTREAM_BACKUP_WRITER names another release, which then writes the backup.
+SLIPSTREAM_BACKUP_WRITER names the first release with backups, which then writes the backup.
 """
 
 import os
@@ -63,7 +63,9 @@ class RestoreTest(BackupTestCase):
                 driver.commit_offset(topic, f"of-{topic}", offset)
             assert cls.start(*cls.backup_args(cls, cls.location, "--until", "caught-up"), command=WRITER).wait() == EXIT_DONE
         cls.contents, cls.next_records = contents(driver, TOPICS), next_records(driver)
-        cls.settings = {topic: OF_BROKERS | driver.topic_settings(topic) for topic in TOPICS}
+        # The first release with backups stored only a topic's own settings.
+        inherited = {"retention.bytes": "-1", "retention.ms": "-1"} if WRITER else OF_BROKERS
+        cls.settings = {topic: inherited | driver.topic_settings(topic) for topic in TOPICS}
 
     def restore_with_kills(self, cluster):
         command = ("restore", self.location, "--target", cluster.bootstrap)
