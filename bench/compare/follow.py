@@ -4,7 +4,7 @@ A Kafka broker leads 8 partitions with batches of 100 KB, or of one record of 1 
 other; the table has the median of each, and the range of its MB/s. The limit is a bare loop that fetches from the same leader, checks the
 CRCs and writes, with one connection or two, whichever is faster. On a disk, fio writes as many bytes and does nothing else. CPU time is
 user and system time per GB copied, of the follower, the leader and the whole machine. A round before the first warms the JVMs up. Each copy
-of Slipstream's is compared with the leader's files.
+of Slipstream's is compared with the leader's files. From 15 rounds on, Kafka's followers and fio take part in every fifth.
 """
 
 import argparse
@@ -187,12 +187,15 @@ def fill_topic(cluster: KafkaCluster, gb: float, batches: str) -> None:
     cluster.driver.produce(TOPIC, int(gb * GB / size), size=size, text=False, properties=properties)
 
 
-def measure_rounds(listed: dict[str, Callable[[], Figures]], rounds: int, shuffled: bool = False) -> dict[str, list[Figures]]:
+def measure_rounds(listed: dict[str, Callable[[], Figures]], rounds: int, shuffled: bool = False,
+                   rare: Sequence[str] = ()) -> dict[str, list[Figures]]:
     """Measures the contenders in turns. A round before the first warms the JVMs up, and does not count. `shuffled`: each round has
-    another order, because a copy is slower while Kafka still deletes the one before."""
+    another order, because a copy is slower while Kafka still deletes the one before. `rare`: these run in every fifth round."""
     measured: dict[str, list[Figures]] = {name: [] for name in listed}
     for number in range(rounds + 1):
         for name in random.Random(number).sample(list(listed), len(listed)) if shuffled else listed:
+            if name in rare and number % 5:
+                continue
             figures = listed[name]()
             note(f"{f'round {number}' if number else 'warming up'}: {name}, {figures.mb_per_second:.0f} MB/s")
             measured[name] += [figures] if number else []
@@ -229,7 +232,9 @@ def compare(options: argparse.Namespace, directory: pathlib.Path) -> list[list[s
         cluster.start()
         cluster.driver.create_topic(TOPIC, [[1]] * PARTITIONS, file_delete_delay_ms=500)
         fill_topic(cluster, options.gb, options.batches)
-        return table_rows(measure_rounds(list_contenders(options, Contenders(cluster, directory)), options.rounds, shuffled=True))
+        listed = list_contenders(options, Contenders(cluster, directory))
+        rare = [name for name in listed if options.rounds >= 15 and name.startswith(("Kafka", "fio"))]
+        return table_rows(measure_rounds(listed, options.rounds, shuffled=True, rare=rare))
     finally:
         cluster.close()
 

@@ -23,6 +23,7 @@ class Section:
     takes_beside: bool = False  # the other program adds rows, and the peers stay
 
 
+CODEC_CASES = ("gzip-kafka", "zstd-kafka", "snappy-kafka", "lz4-kafka", "gzip-lead", "zstd-lead", "steady")
 SECTIONS = {
     "catch-up": Section("follow --gb 2 --rounds 15", "MB/s"),
     "catch-up-in-memory": Section("follow --gb 2 --dir /dev/shm --settings", "MB/s"),
@@ -33,8 +34,8 @@ SECTIONS = {
     "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm", "MB/s"),
     "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm", "MB/s"),
     "far": Section("far", "", takes_beside=True),
-    "codecs": Section("codecs", "", takes_beside=True),
-    "tls": Section("tls", "", takes_beside=True),
+    "codecs": Section("codecs " + " ".join(f"--only {case}" for case in CODEC_CASES), "", takes_beside=True),
+    "tls": Section("tls --only sasl-ssl", "", takes_beside=True),
     "long-backups": Section("restore --only ranges --only week", "", takes_beside=True),
     "growth": Section("growth", ""),
 }
