@@ -15,6 +15,7 @@ constexpr double kConnectionRateMin = 256 << 10;
 constexpr std::chrono::milliseconds kWindowMin{250}, kWidenedWindowMin{2'000};
 // The link is the limit if connections wait this part of the time. Those that remain after a catch-up wait half.
 constexpr double kWaitingPartMin = 0.7;
+constexpr int kSlowStartRoundTrips = 6;  // in which a new connection carries little, whatever the bandwidth
 constexpr std::chrono::seconds kEmptyWindowMax{5};
 constexpr std::chrono::seconds kUnusedMax{10};
 constexpr std::chrono::seconds kPauseAfterRefusal{60};
@@ -39,7 +40,7 @@ size_t LinkWidth::Decide(const LinkLoad& load, TimePoint now) {
       static_cast<size_t>(is_long && rate_per_connection_ > 0 ? std::ceil(2 * rate_ / rate_per_connection_) : 0);
   if (needed >= connections_) needed_at_ = now;
   if (now < next_step_at_) return connections_;
-  // The first window has the handshakes and TCP's slow start. The one under way may already prove a higher rate.
+  // The window under way may already prove a higher rate than the last one.
   const std::chrono::duration<double> window = std::max<TimePoint::duration>(now - window_->began, kWidenedWindowMin);
   const double rate = std::max(rate_, static_cast<double>(window_->bytes) / window.count());
   const size_t useful = std::min({load.partitions, ConnectionsMax(load.brokers), connections_ + kStepConnections,
@@ -60,7 +61,10 @@ void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
   window_->waited += load.waited;
   const std::chrono::duration<double> passed = now - window_->began;
   if (passed < (window_->bytes == 0 ? kEmptyWindowMax : is_widened() ? kWidenedWindowMin : kWindowMin)) return;
-  rate_ = static_cast<double>(window_->bytes) / passed.count();
+  const std::chrono::duration<double> slow_start = kSlowStartRoundTrips * load.round_trip;
+  const bool has_slow_start = !is_widened() && rate_ == 0 && passed > slow_start;
+  const auto carrying = has_slow_start ? std::max(passed - slow_start, passed / 2) : passed;
+  rate_ = static_cast<double>(window_->bytes) / carrying.count();
   const double waiting_connections = window_->waited / passed;
   is_limit_ = waiting_connections >= kWaitingPartMin * static_cast<double>(connections_);
   if (is_limit_) rate_per_connection_ = rate_ / waiting_connections;

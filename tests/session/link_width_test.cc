@@ -67,6 +67,13 @@ TEST_F(LinkWidthTest, AThinLinkIsNotSplitUntilRequestsTimeOut) {
   EXPECT_EQ(After(std::chrono::minutes(1)), 3u);
 }
 
+TEST_F(LinkWidthTest, ASlowStartIsNoThinLink) {
+  width_.Decide({.round_trip = round_trip_, .partitions = 8, .bytes = 1 << 20, .waited = 11 * round_trip_}, now_);
+  for (int step = 1; step <= 3; ++step)
+    width_.Decide({.round_trip = round_trip_, .partitions = 8}, now_ + step * LinkWidth::kStepPause);
+  EXPECT_EQ(width_.connections(), 8u);
+}
+
 TEST_F(LinkWidthTest, ACopyThatWaitsForSomethingElseGetsNone) {
   is_held_back_ = true;
   EXPECT_EQ(After(std::chrono::minutes(1), 2e6), 1u);
