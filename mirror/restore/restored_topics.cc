@@ -7,23 +7,20 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "mirror/topics/topic_creation.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
 namespace {
 
-constexpr int kCreationTries = 4;
 constexpr int kLooksAtNewSettings = 10;  // brokers learn of a change a few milliseconds after the controller
 
-// Hosted clusters refuse settings, and all but one number of replicas. So each further try asks for less.
-CreatableTopic CreationOf(const RestoredTopic& topic, size_t brokers, int refusals) {
+CreatableTopic CreationOf(const RestoredTopic& topic, int16_t replicas) {
   CreatableTopic creation;
   creation.name = topic.target;
   creation.num_partitions = topic.partitions;
-  creation.replication_factor =
-      refusals < 2 && std::cmp_less_equal(topic.replicas, brokers) ? topic.replicas : int16_t{-1};
-  for (const auto& [name, value] : SettingsToCreateWith(topic))
-    if (refusals == 0 || (refusals < 3 && name == kCleanupPolicy)) creation.configs.push_back({name, value});
+  creation.replication_factor = replicas;
+  for (const auto& [name, value] : SettingsToCreateWith(topic)) creation.configs.push_back({name, value});
   return creation;
 }
 
@@ -85,17 +82,21 @@ size_t RestoredTopics::refused_changes() const {
 
 asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
   std::vector<CreatableTopic> missing;
-  for (const RestoredTopic* const topic : topics)
-    if (!target_.metadata().topics.contains(topic->target))
-      missing.push_back(CreationOf(*topic, target_.metadata().brokers.size(), refused_creations_[topic->target]));
+  for (const RestoredTopic* const topic : topics) {
+    if (target_.metadata().topics.contains(topic->target)) continue;
+    const bool keeps_replicas = std::cmp_less_equal(topic->replicas, target_.metadata().brokers.size()) &&
+                                !with_default_replicas_.contains(topic->target);
+    missing.push_back(CreationOf(*topic, keeps_replicas ? topic->replicas : int16_t{-1}));
+  }
   if (missing.empty()) co_return absl::OkStatus();
-  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.admin().CreateTopics(std::move(missing)));
-  for (const CreatableTopicResult& result : results) {
-    const KafkaError error = result.error_code;
+  SLIP_CO_ASSIGN_OR_RETURN(const auto creations,
+                           co_await CreateWithAcceptedSettings(target_.admin(), std::move(missing)));
+  for (const auto& [topic, error, why] : creations) {
     if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists || IsRetriable(error)) continue;
-    if (++refused_creations_[result.name] == kCreationTries)
-      co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to create topic ", result.name, ": ",
-                                                           WordsOfRefusal(error, result.error_message),
+    // Hosted clusters refuse all but one number of replicas.
+    if (!with_default_replicas_.insert(topic.name).second)
+      co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to create topic ", topic.name, ": ",
+                                                           WordsOfRefusal(error, why),
                                                            "; create it there yourself, and run this again"));
   }
   co_return absl::UnavailableError("the target does not show the new topics yet");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,7 +42,7 @@ class RestoredTopics {
   RestoreTarget& target_;
   std::map<std::string, DescribedSettings> settings_;
   std::map<std::string, int16_t> replicas_;
-  std::map<std::string, int> refused_creations_;
+  std::set<std::string> with_default_replicas_;  // the target has refused to create them once
   RefusedSettings refused_;
 };
 

@@ -175,7 +175,8 @@ class Planner {
 DescribedSettings ReadSettings(const DescribeConfigsResult& topic) {
   DescribedSettings settings;
   for (const DescribeConfigsResourceResult& config : topic.configs) {
-    if (config.is_sensitive || config.read_only) continue;
+    // A retention that nobody can change still deletes records.
+    if (config.is_sensitive || (config.read_only && !DecidesAboutDeletion(config.name))) continue;
     DescribedSetting& setting = settings[config.name];
     setting.value = config.value;
     setting.is_own = config.config_source == kOfTopic;
@@ -200,11 +201,18 @@ std::optional<std::string> ValueAfter(const IncrementalAlterableConfig& change, 
   return change.config_operation == ConfigOperation::kSet ? change.value : before.inherited;
 }
 
-absl::StatusOr<CopiedSettings> InheritedToCreateWith(const DescribedSettings& source, const SettingRules& rules) {
+absl::StatusOr<CopiedSettings> InheritedToCreateWith(const DescribedSettings& source, const DescribedSettings& defaults,
+                                                     const SettingRules& rules) {
   SLIP_ASSIGN_OR_RETURN(const DescribedSettings followed, FollowedLimits(source, source, rules));
   CopiedSettings inherited;
-  for (const auto& [name, setting] : followed)
-    if (!setting.is_own) inherited[name] = setting.value;
+  for (const auto& [name, setting] : followed) {
+    if (setting.is_own) continue;
+    const auto there = defaults.find(name);
+    if (there == defaults.end() ||
+        Changes(WishFor(name, setting, there->second, /*was_given=*/false, rules.defaults_from), setting,
+                there->second))
+      inherited[name] = setting.value;
+  }
   return inherited;
 }
 

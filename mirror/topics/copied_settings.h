@@ -75,9 +75,10 @@ struct TargetTopic {
 // Returns the changes that give the target's topic the source's settings. Errors are those of TopicPatterns::Matches.
 absl::StatusOr<SettingPlan> PlanSettings(const DescribedSettings& source, const DescribedSettings& target,
                                          const TargetTopic& topic, const SettingRules& rules);
-// Returns the deletion settings that the source's topic has from its brokers, as far as they are copied. A new topic
-// gets them too, because some targets change nothing later. Errors as before.
-absl::StatusOr<CopiedSettings> InheritedToCreateWith(const DescribedSettings& source, const SettingRules& rules);
+// Returns the deletion settings that the source's topic has from its brokers, and that a new topic needs as its own at
+// a target with these `defaults`. One that `defaults` lacks is needed. Errors as before.
+absl::StatusOr<CopiedSettings> InheritedToCreateWith(const DescribedSettings& source, const DescribedSettings& defaults,
+                                                     const SettingRules& rules);
 // Returns the settings by which the target deletes records that the source keeps, unless the rules ask for that. Errors
 // as before.
 absl::StatusOr<CopiedSettings> FindKeptLess(const DescribedSettings& source, const DescribedSettings& target,

@@ -90,11 +90,16 @@ Admin::SettingChanges TakeSingleChanges(Admin::SettingChanges& left, const Setti
 
 }  // namespace
 
-asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadSettingsOf(Admin& cluster, std::vector<std::string> topics) {
+asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadSettingsOf(Admin& cluster, std::vector<std::string> topics,
+                                                                UndescribedTopics* undescribed) {
   SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await cluster.DescribeSettings(std::move(topics)));
   SettingsByTopic settings;
-  for (const DescribeConfigsResult& result : described)
-    if (result.error_code == KafkaError::kNone) settings[result.resource_name] = ReadSettings(result);
+  for (const DescribeConfigsResult& result : described) {
+    if (result.error_code == KafkaError::kNone)
+      settings[result.resource_name] = ReadSettings(result);
+    else if (undescribed != nullptr)
+      undescribed->emplace(result.resource_name, result.error_code);
+  }
   co_return settings;
 }
 

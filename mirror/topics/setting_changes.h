@@ -11,9 +11,11 @@
 namespace slipstream {
 
 using SettingsByTopic = std::map<std::string, DescribedSettings>;
+using UndescribedTopics = std::map<std::string, KafkaError>;
 
-// Returns the settings of those topics that the cluster describes to this client.
-asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadSettingsOf(Admin& cluster, std::vector<std::string> topics);
+// Returns the settings of those topics that the cluster describes to this client. Adds the others to `undescribed`.
+asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadSettingsOf(Admin& cluster, std::vector<std::string> topics,
+                                                                UndescribedTopics* undescribed = nullptr);
 
 struct RefusedSetting {
   IncrementalAlterableConfig change;

@@ -12,6 +12,9 @@
 namespace slipstream {
 namespace {
 
+// A broker learns of a new topic after the controller. The mirror tries again after 100 ms.
+constexpr int kDescriptionTries = 20;
+
 std::string Shown(const std::optional<std::string>& value) { return value.value_or("(none)"); }
 
 // Returns what a change means for the records, such as ": retention.ms=60000 instead of 86400000"; empty: nothing.
@@ -36,40 +39,79 @@ bool OnlyInherits(const IncrementalAlterableConfig& change, const DescribedSetti
 
 }  // namespace
 
-asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> SettingSync::Sync(const MirroredTopics& topics,
-                                                                                         const TargetTopics& known) {
-  std::map<std::string, CopiedSettings> given;
-  if (topics.empty()) co_return given;
+asio::awaitable<absl::Status> SettingSync::Sync(const MirroredTopics& topics, const TargetTopics& known,
+                                                GivenSettings& given) {
+  Differences differences;
+  absl::Status result;
+  for (auto next = topics.begin(); next != topics.end() && result.ok();) {
+    MirroredTopics some;
+    while (next != topics.end() && some.size() < kTopicsAtOnce) some.insert(*next++);
+    result = co_await SyncSome(some, known, given, differences);
+  }
+  for (const auto& [text, named] : differences.longer) notice_({.text = absl::StrCat(NameSomeTopics(named), text)});
+  for (const auto* const warnings : {&differences.shorter, &differences.undescribed})
+    for (const auto& [text, named] : *warnings)
+      notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(NameSomeTopics(named), text)});
+  co_return result;
+}
+
+asio::awaitable<absl::Status> SettingSync::SyncSome(const MirroredTopics& topics, const TargetTopics& known,
+                                                    GivenSettings& given, Differences& differences) {
   std::vector<std::string> here, there;
   for (const auto& [from, to] : topics) {
     here.push_back(from);
     there.push_back(to);
   }
-  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic source, co_await ReadSettingsOf(source_, std::move(here)));
-  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic target, co_await ReadSettingsOf(target_, std::move(there)));
+  UndescribedTopics not_here, not_there;
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic source, co_await ReadSettingsOf(source_, std::move(here), &not_here));
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic target,
+                           co_await ReadSettingsOf(target_, std::move(there), &not_there));
   std::vector<SyncedTopic> synced;
   Admin::SettingChanges changes;
   for (const auto& [from, to] : topics) {
-    if (!source.contains(from) || !target.contains(to)) continue;
+    if (!source.contains(from) || !target.contains(to)) {
+      if (not_here.contains(from))
+        NoteUndescribed(to, "source", not_here.at(from), differences);
+      else if (not_there.contains(to))
+        NoteUndescribed(to, "target", not_there.at(to), differences);
+      continue;
+    }
     SLIP_CO_ASSIGN_OR_RETURN(SettingPlan plan,
                              PlanSettings(source.at(from), target.at(to), known.at(to), config_.setting_rules));
-    const CopiedSettings& hidden = reported_[to].hidden;
+    Reported& reported = reported_[to];
+    reported.failed_descriptions = 0;
+    const CopiedSettings& hidden = reported.hidden;
     std::erase_if(plan.changes,
                   [&](const auto& each) { return hidden.contains(each.name) && hidden.at(each.name) == each.value; });
     changes[to] = plan.changes;
     synced.push_back({to, source.at(from), target.at(to), std::move(plan)});
   }
   SLIP_CO_ASSIGN_OR_RETURN(RefusedSettings refused, co_await ChangeEachSetting(target_, std::move(changes), target));
-  Differences differences;
   for (SyncedTopic& topic : synced) {
     SLIP_CO_RETURN_IF_ERROR(Conclude(topic, refused[topic.name], known.at(topic.name).given));
     NoteDifferences(topic, differences);
     given[topic.name] = std::move(topic.plan.given);
   }
-  for (const auto& [text, named] : differences.longer) notice_({.text = absl::StrCat(NameSomeTopics(named), text)});
-  for (const auto& [text, named] : differences.shorter)
-    notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(NameSomeTopics(named), text)});
-  co_return given;
+  co_return absl::OkStatus();
+}
+
+void SettingSync::NoteUndescribed(const std::string& topic, absl::string_view cluster, KafkaError error,
+                                  Differences& differences) {
+  int& failed = reported_[topic].failed_descriptions;
+  if (failed == kDescriptionTries) return;
+  failed = IsRetriable(error) ? failed + 1 : kDescriptionTries;
+  if (failed < kDescriptionTries) return;
+  differences
+      .undescribed[absl::StrCat(": the ", cluster, " does not describe the settings (", KafkaErrorName(error),
+                                "), so the copy may keep less than the source. The mirror needs the permission ",
+                                "DESCRIBE_CONFIGS in both clusters")]
+      .push_back(topic);
+}
+
+bool SettingSync::AwaitsDescription(const std::string& topic) const {
+  const auto reported = reported_.find(topic);
+  const int failed = reported == reported_.end() ? 0 : reported->second.failed_descriptions;
+  return failed > 0 && failed < kDescriptionTries;
 }
 
 absl::Status SettingSync::Conclude(SyncedTopic& topic, const std::vector<RefusedSetting>& refused,

@@ -20,9 +20,11 @@ class SettingSync {
       : config_(config), source_(source), target_(target), notice_(notice) {}
 
   using TargetTopics = std::map<std::string, TargetTopic>;
-  // Returns SettingPlan::given of each topic. REQUIRES: `known` has all of them.
-  asio::awaitable<absl::StatusOr<std::map<std::string, CopiedSettings>>> Sync(const MirroredTopics& topics,
-                                                                              const TargetTopics& known);
+  using GivenSettings = std::map<std::string, CopiedSettings>;
+  // Adds SettingPlan::given of each topic to `given`, after an error too. REQUIRES: `known` has all of them.
+  asio::awaitable<absl::Status> Sync(const MirroredTopics& topics, const TargetTopics& known, GivenSettings& given);
+  // Returns true if a cluster did not describe the topic to the last Sync, and may do so to the next one.
+  bool AwaitsDescription(const std::string& topic) const;
   // Returns an error if the topic deletes records that the source keeps, and the user has not asked for that.
   absl::Status CheckRetention(const std::string& topic) const;
   void Forget(const std::string& topic) { reported_.erase(topic); }  // it was deleted
@@ -33,10 +35,11 @@ class SettingSync {
     CopiedSettings hidden;  // the target has accepted these, and does not describe them
     std::set<std::string> refusals;
     absl::Status keeps_less;
+    int failed_descriptions = 0;  // in a row
   };
   // Topics by what is to be said about them.
   struct Differences {
-    std::map<std::string, std::vector<std::string>> longer, shorter;
+    std::map<std::string, std::vector<std::string>> longer, shorter, undescribed;
   };
   struct SyncedTopic {
     const std::string& name;
@@ -45,6 +48,9 @@ class SettingSync {
     SettingPlan plan;
   };
 
+  asio::awaitable<absl::Status> SyncSome(const MirroredTopics& topics, const TargetTopics& known, GivenSettings& given,
+                                         Differences& differences);
+  void NoteUndescribed(const std::string& topic, absl::string_view cluster, KafkaError error, Differences& differences);
   // Reports what has become of the plan's changes, and corrects the plan by those that were refused.
   absl::Status Conclude(SyncedTopic& topic, const std::vector<RefusedSetting>& refused,
                         const CopiedSettings& given_before);

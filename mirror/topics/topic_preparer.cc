@@ -134,11 +134,23 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
                  .is_empty = evidence.is_empty()};
   }
   // Before the first record is copied, because the settings decide whether it keeps its timestamp.
-  absl::StatusOr<std::map<std::string, CopiedSettings>> given = co_await settings_.Sync(to_change, known);
-  if (!given.ok() && IsRetriable(given.status())) co_return given.status();
-  for (const auto& [from, to] : may_change) has_settings_.insert(to);
-  if (given.ok())
-    for (auto& [topic, settings] : *given) origins_.NoteGivenSettings(topic, std::move(settings));
+  SettingSync::GivenSettings given;
+  const absl::Status synced = co_await settings_.Sync(to_change, known, given);
+  for (auto& [topic, settings] : given) {
+    has_settings_.insert(topic);
+    origins_.NoteGivenSettings(topic, std::move(settings));
+  }
+  if (!synced.ok() && IsRetriable(synced)) co_return synced;
+  bool all_are_described = true;
+  for (const auto& [from, to] : may_change) {
+    if (has_settings_.contains(to) || !settings_.AwaitsDescription(to)) {
+      has_settings_.insert(to);
+    } else {
+      may_write.erase(from);
+      all_are_described = false;
+    }
+  }
+  if (!all_are_described) clusters_.WantRefresh();
   co_await origins_.Store(known_copies);
   if (closed_) co_return absl::CancelledError("stopped");
   for (const auto& [from, to] : may_write) control_.SetWritable(to, true);
@@ -146,9 +158,9 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   if (config_.copy_acls && (settings_are_due || has_new)) co_await acls_.Sync(may_change);
   const absl::StatusOr<bool> added = co_await topics_.AddPartitions(may_change);
   if (added.ok() && *added) clusters_.WantRefresh();
-  are_prepared_ = all_are_compared;
+  are_prepared_ = all_are_compared && all_are_described;
   if (all_have_begun) control_.decider().EndFirstStart();
-  co_return added.ok() ? given.status() : added.status();
+  co_return added.ok() ? synced : added.status();
 }
 
 void TopicPreparer::BeginWaiting(const std::string& topic, bool is_copied) {

@@ -1,17 +1,17 @@
 #include "mirror/topics/topic_sync.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/topics/setting_changes.h"
+#include "mirror/topics/topic_creation.h"
+#include "session/admin/request_parts.h"
 #include "session/reopening_connection.h"
 
 namespace slipstream {
@@ -20,23 +20,6 @@ namespace {
 constexpr size_t kTopicsNamed = 3;
 
 TopicFilter FilterOf(const MirrorConfig& config) { return {config.topics, config.exclude}; }
-
-// Hosted clusters refuse settings. So each further try asks for fewer, and SettingSync then sends the rest singly.
-// First goes the setting that the refusal names, and last the cleanup policy. Returns false if none is left to drop.
-bool DropSomeSettings(CreatableTopic& topic, const std::string& refusal) {
-  const auto drop = [&](const auto& is_dropped) {
-    return std::erase_if(topic.configs, [&](const auto& setting) { return is_dropped(setting.name); }) > 0;
-  };
-  std::string named;  // the longest, because "delete.retention.ms" contains "retention.ms"
-  for (const auto& setting : topic.configs)
-    if (setting.name != kCleanupPolicy && setting.name.size() > named.size() &&
-        absl::StrContains(refusal, setting.name))
-      named = setting.name;
-  return drop([&](const std::string& name) { return name == named; }) ||
-         drop([](const std::string& name) { return !DecidesAboutDeletion(name); }) ||
-         drop([](const std::string& name) { return name != kCleanupPolicy; }) ||
-         drop([](const std::string&) { return true; });
-}
 
 }  // namespace
 
@@ -77,57 +60,52 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
   std::vector<std::string> missing;
   for (const auto& [from, to] : topics)
     if (!target_.metadata().topics.contains(to)) missing.push_back(from);
-  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await source_.DescribeSettings(std::move(missing)));
-  std::vector<CreatableTopic> wanted;
-  for (const DescribeConfigsResult& result : described) {
-    const auto found = source_.metadata().topics.find(result.resource_name);
-    if (found == source_.metadata().topics.end()) continue;
-    if (result.error_code != KafkaError::kNone) {
-      ReportOnce(topics.at(result.resource_name),
-                 absl::FailedPreconditionError(
-                     absl::StrCat("topic ", result.resource_name,
-                                  " is not created at the target: the source refuses to describe its "
-                                  "settings: ",
-                                  KafkaErrorName(result.error_code))));
-      continue;
-    }
-    CreatableTopic& topic = wanted.emplace_back();
-    topic.name = topics.at(result.resource_name);
-    topic.num_partitions = static_cast<int32_t>(found->second.partitions.size());
-    topic.replication_factor = config_.replication_factor;
-    const DescribedSettings settings = ReadSettings(result);
-    const absl::StatusOr<SettingPlan> plan = PlanSettings(settings, {}, {}, config_.setting_rules);
-    if (!plan.ok()) co_return plan.status();
-    for (const IncrementalAlterableConfig& config : plan->changes) topic.configs.push_back({config.name, config.value});
-    SLIP_CO_ASSIGN_OR_RETURN(const CopiedSettings inherited, InheritedToCreateWith(settings, config_.setting_rules));
-    for (const auto& [name, value] : inherited) topic.configs.push_back({name, value});
-  }
-  co_return co_await CreateWithAcceptedSettings(std::move(wanted));
-}
-
-asio::awaitable<absl::StatusOr<bool>> TopicSync::CreateWithAcceptedSettings(std::vector<CreatableTopic> wanted) {
+  if (missing.empty()) co_return false;
+  CreatableTopic example = CreationOf(missing.front(), topics.at(missing.front()));
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribedSettings defaults, co_await ReadTopicDefaults(target_, std::move(example)));
   bool changed = false;
-  while (!wanted.empty()) {
-    std::map<std::string, CreatableTopic> asked;
-    for (const CreatableTopic& topic : wanted) asked.emplace(topic.name, topic);
-    SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(std::move(wanted)));
-    wanted = {};
-    for (const CreatableTopicResult& result : results) {
-      const KafkaError error = result.error_code;
-      if (error == KafkaError::kNone) OnCreated(asked[result.name]);
+  for (std::vector<std::string>& some : DivideAmongRequests(std::move(missing), kTopicsAtOnce)) {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await source_.DescribeSettings(std::move(some)));
+    SLIP_CO_ASSIGN_OR_RETURN(std::vector<CreatableTopic> wanted, PlanCreations(described, defaults, topics));
+    SLIP_CO_ASSIGN_OR_RETURN(const auto creations, co_await CreateWithAcceptedSettings(target_, std::move(wanted)));
+    for (const auto& [topic, error, why] : creations) {
+      if (error == KafkaError::kNone) OnCreated(topic);
       if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists) {
         changed = true;
-        refused_.erase(result.name);
-      } else if ((error == KafkaError::kInvalidConfig || error == KafkaError::kPolicyViolation ||
-                  error == KafkaError::kInvalidRequest) &&
-                 DropSomeSettings(asked[result.name], result.error_message.value_or(""))) {
-        wanted.push_back(asked[result.name]);
+        refused_.erase(topic.name);
       } else {
-        Refused(result.name, "to create topic", error, result.error_message);
+        Refused(topic.name, "to create topic", error, why);
       }
     }
   }
   co_return changed;
+}
+
+CreatableTopic TopicSync::CreationOf(const std::string& from, const std::string& to) const {
+  CreatableTopic topic;
+  topic.name = to;
+  topic.num_partitions = static_cast<int32_t>(source_.metadata().topics.at(from).partitions.size());
+  topic.replication_factor = config_.replication_factor;
+  return topic;
+}
+
+absl::StatusOr<std::vector<CreatableTopic>> TopicSync::PlanCreations(
+    const std::vector<DescribeConfigsResult>& described, const DescribedSettings& defaults,
+    const MirroredTopics& topics) {
+  std::vector<CreatableTopic> wanted;
+  for (const DescribeConfigsResult& result : described) {
+    const std::string& from = result.resource_name;
+    if (!source_.metadata().topics.contains(from) || !topics.contains(from)) continue;
+    if (result.error_code != KafkaError::kNone) {
+      ReportOnce(topics.at(from), absl::FailedPreconditionError(absl::StrCat(
+                                      "topic ", from, " is not created at the target: the source refuses to describe ",
+                                      "its settings: ", KafkaErrorName(result.error_code))));
+      continue;
+    }
+    CreatableTopic& topic = wanted.emplace_back(CreationOf(from, topics.at(from)));
+    SLIP_ASSIGN_OR_RETURN(topic.configs, SettingsOfNewCopy(ReadSettings(result), defaults, config_.setting_rules));
+  }
+  return wanted;
 }
 
 void TopicSync::OnCreated(const CreatableTopic& topic) {

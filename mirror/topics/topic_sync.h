@@ -16,6 +16,9 @@ namespace slipstream {
 // The names of topics at the target, by their names at the source.
 using MirroredTopics = std::map<std::string, std::string>;
 
+// Settings are read and planned for this many topics at a time. Those of 5,000 topics would take 100 MiB.
+inline constexpr size_t kTopicsAtOnce = 500;
+
 // Returns true if the patterns ask for a topic with this name at the source.
 absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config);
 // Returns the topics that the patterns select, with their names at the target. Kafka's internal topics are never among
@@ -51,7 +54,11 @@ class TopicSync {
   absl::Status RefusalOf(const std::string& topic_at_target) const;
 
  private:
-  asio::awaitable<absl::StatusOr<bool>> CreateWithAcceptedSettings(std::vector<CreatableTopic> wanted);
+  CreatableTopic CreationOf(const std::string& from, const std::string& to) const;  // without settings
+  // Reports the topics that the source does not describe.
+  absl::StatusOr<std::vector<CreatableTopic>> PlanCreations(const std::vector<DescribeConfigsResult>& described,
+                                                            const DescribedSettings& defaults,
+                                                            const MirroredTopics& topics);
   void OnCreated(const CreatableTopic& topic);
   // `what` is refused, as in "to create topic orders".
   void Refused(const std::string& topic, absl::string_view what, KafkaError error,

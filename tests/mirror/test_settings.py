@@ -1,12 +1,14 @@
 """Topic settings at a target that refuses some, as hosted clusters do."""
 
+import itertools
+
 from two_leaders import TwoLeadersTestCase
 
 # isort: split
-from messages import CHANGE_SETTINGS, CREATE_TOPICS
+from messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS
 from program_runs import EXIT_DONE, EXIT_RUNTIME
 
-POLICY_VIOLATION = 44
+UNKNOWN_TOPIC, NOT_AUTHORIZED, POLICY_VIOLATION = 3, 29, 44
 NINETY_DAYS, WEEK = "7776000000", "604800000"
 
 
@@ -64,6 +66,32 @@ class RefusedSettingsTest(TwoLeadersTestCase):
         restore = self.check(EXIT_RUNTIME, "restore", backup, "--target", self.target.proxy.address)
         self.assertIn("the target keeps less than the source did", restore.stderr)
         self.assertNotIn("keep all records", restore.stdout)
+
+    def hide_settings(self, errors):
+        """The target responds with the next of these errors, and notes how many records it had then."""
+        records = []
+
+        def rule(call):
+            response = call.forward()
+            records.append(self.target.offset("orders", 0))
+            error = next(errors, 0)
+            return response | {"topics": [topic | {"error": error, "settings": []} for topic in response["topics"]]} if error else response
+
+        self.target.create("orders", 1)
+        self.target.proxy.rules = {DESCRIBE_SETTINGS: rule}
+        return records
+
+    def test_records_wait_until_the_target_describes_their_topic(self):
+        records = self.hide_settings(iter([UNKNOWN_TOPIC] * 5))
+        self.assertEqual(self.mirror().complaints, [])
+        self.assertEqual(records[:6], [0] * 6)
+        self.target.proxy.rules = {}
+        self.assertEqual(self.target.settings("orders")["retention.ms"], NINETY_DAYS)
+
+    def test_settings_that_cannot_be_read_are_named(self):
+        self.hide_settings(itertools.repeat(NOT_AUTHORIZED))
+        self.assert_line_of_error(self.mirror(), ["orders: the target does not describe the settings (TOPIC_AUTHORIZATION_FAILED)"])
+        self.assertEqual(self.target.offset("orders", 0), 10)
 
     def test_more_partitions_at_the_target_are_named(self):
         self.target.create("orders", 3)

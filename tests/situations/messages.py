@@ -8,14 +8,14 @@ import struct
 from typing import Any
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, SASL_HANDSHAKE, API_VERSIONS, EPOCH_END, SASL_AUTHENTICATE = 0, 1, 2, 3, 17, 18, 23, 36
-LIST_GROUPS, CREATE_TOPICS, CHANGE_SETTINGS = 16, 19, 44
+LIST_GROUPS, CREATE_TOPICS, DESCRIBE_SETTINGS, CHANGE_SETTINGS = 16, 19, 32, 44
 TEXT, BYTES, UUID = "text", "bytes", "16s"
 Message = dict[str, Any]
 Layout = list[tuple[Any, ...]]
 
 # The layouts below describe the versions up to these.
 VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, EPOCH_END: 3, SASL_AUTHENTICATE: 1,
-                LIST_GROUPS: 2, CREATE_TOPICS: 4, CHANGE_SETTINGS: 0}
+                LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_SETTINGS: 2, CHANGE_SETTINGS: 0}
 FLEXIBLE_FROM = {FETCH: 12, METADATA: 9, API_VERSIONS: 3}
 
 FETCHED_TOPIC: Layout = [("name", TEXT, 0, 12), ("id", UUID, 13)]
@@ -53,6 +53,10 @@ RESPONSES: dict[int, Layout] = {
                ("rights", "i", 8, 10)],
     LIST_GROUPS: [("throttle_ms", "i", 1), ("error", "h"), ("groups", [("name", TEXT), ("type", TEXT)])],
     CREATE_TOPICS: [("throttle_ms", "i", 2), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT, 1)])],
+    DESCRIBE_SETTINGS: [("throttle_ms", "i"), ("topics", [
+        ("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT),
+        ("settings", [("name", TEXT), ("value", TEXT), ("is_read_only", "?"), ("source", "b"), ("is_sensitive", "?"),
+                      ("synonyms", [("name", TEXT), ("value", TEXT), ("source", "b")], 1)])])],
     CHANGE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
     SASL_HANDSHAKE: [("error", "h"), ("mechanisms", (TEXT,))],
     API_VERSIONS: [("error", "h"), ("apis", [("key", "h"), ("min", "h"), ("max", "h")]), ("throttle_ms", "i", 1)],
