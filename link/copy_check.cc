@@ -24,10 +24,8 @@ asio::awaitable<absl::StatusOr<std::optional<LastBatch>>> FetchLastBatch(Partiti
       SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await reader.Read(partition, at, exchange));
       before = at;
       for (BatchWalker walker(data->records.bytes); walker.Next();) {
-        const RecordBatchView batch = walker.batch();
-        if (!last || last->is_control || !batch.is_control())
-          last = LastBatch{batch.base_offset(), batch.next_offset(), batch.crc(), batch.is_control(), Offset{}};
-        last->log_end = at = batch.next_offset();
+        NoteLastBatch(walker.batch(), last);
+        at = last->log_end;
       }
     }
     if (from == start || (last && !last->is_control)) co_return last;

@@ -16,7 +16,6 @@ constexpr std::chrono::milliseconds kRefreshPause{500};   // at least, between t
 constexpr std::chrono::milliseconds kGiveAwayPause{200};  // between two tries to hand partitions over
 constexpr std::chrono::seconds kSearchAgain{1};           // after a position was not found, or could not be used
 constexpr std::chrono::seconds kLookAnyway{1};            // at all partitions, if nothing changes in the cluster
-constexpr std::chrono::seconds kGroupsPatience{60};
 
 }  // namespace
 
@@ -33,6 +32,7 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
           parts.io, source_.metadata(),
           {config_.source.client, config_.accepted_keys, std::make_unique<KeyMarkFile>(parts.logs.online_directories()),
            [this] { return ListCopies(); }, notice_}),
+      promoted_watch_(parts.io, config_, source_.metadata(), parts.linked, notice_),
       writer_(parts.queue, parts.logs),
       source_failure_(notice_, "the source does not respond, nothing new is copied"),
       target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
@@ -52,18 +52,19 @@ asio::awaitable<absl::Status> Link::Run() {
     if (!stopping_) result_ = co_await FindTarget();
   }
   if (result_.ok() && !stopping_) tasks_.Spawn(FindSource());
-  if (parts_.linked.has_cut_over_begun())
-    notice_({.severity = NoticeSeverity::kWarning,
-             .text = "a cut-over has begun here: run slipstream mirror promote again to end it"});
+  TellOfBegunCutOver();
   parts_.member.OnClusterChanged([this] { wake_.Interrupt(); });
   auto refreshed_at = std::chrono::steady_clock::time_point::min();
   while (result_.ok() && !stopping_) {
-    if (is_handing_over()) {
+    std::erase_if(given_away_.names, [this](const std::string& topic) { return !IsLinked(topic); });
+    if (is_ending() || !given_away_.empty()) {
       absl::Status at_target;
-      if (!gives_copies_away_) at_target = co_await placement_->ClaimLeadership();
-      if (at_target.ok()) at_target = co_await placement_->GiveAway(gives_copies_away_);
+      if (is_ending() && !given_away_.all) at_target = co_await placement_->ClaimLeadership();
+      if (at_target.ok()) at_target = co_await placement_->GiveAway(given_away_);
       target_failure_.Note(at_target);
-      co_await wake_.For(kGiveAwayPause);
+    }
+    if (is_ending() || stopping_) {
+      if (!stopping_) co_await wake_.For(kGiveAwayPause);
       continue;
     }
     const auto pause = refresh_wanted_ ? kRefreshPause : config_.refresh_interval;
@@ -72,12 +73,16 @@ asio::awaitable<absl::Status> Link::Run() {
       is_refreshing_ = true;
       co_await Refresh();
       is_refreshing_ = false;
+      ++refreshes_;
       refreshed_at = std::chrono::steady_clock::now();
-      if (stopping_ || is_handing_over()) continue;
+      if (stopping_ || is_ending()) continue;
     }
     BeginWhereLeading();
     AskLeaders();
-    co_await wake_.For(refresh_wanted_ ? kRefreshPause : kLookAnyway);
+    if (given_away_.empty())
+      co_await wake_.For(refresh_wanted_ ? kRefreshPause : kLookAnyway);
+    else
+      co_await wake_.For(kGiveAwayPause);
   }
   parts_.member.OnClusterChanged([] {});
   Stop();
@@ -93,11 +98,13 @@ void Link::Stop() {
   if (target_) target_->Close();
   source_partitions_.Close();
   if (placement_) placement_->Close();
+  if (notes_) notes_->Close();
   if (groups_) groups_->Close();
   if (settings_) settings_->Close();
   if (mirror_maker_topics_) mirror_maker_topics_->Close();
   consumer_.Close();
   missing_.Close();
+  promoted_watch_.Close();
   wake_.Interrupt();
   source_pause_.Interrupt();
   room_pause_.Interrupt();
@@ -112,6 +119,8 @@ asio::awaitable<absl::Status> Link::FindTarget() {
   const absl::Status found = co_await target_->Bootstrap();
   if (!found.ok()) co_return Annotate(found, "target");
   placement_.emplace(parts_.io, config_, parts_.self, parts_.member.image(), source_, *target_, parts_.linked, notice_);
+  notes_.emplace(parts_.io, config_, parts_.self, parts_.member.image(), source_.metadata(), target_->metadata(),
+                 parts_.linked, notice_, [this] { OnMetadataNeeded(); });
   co_return absl::OkStatus();
 }
 
@@ -140,11 +149,16 @@ asio::awaitable<void> Link::FindSource() {
       parts_.io, config_, target_->metadata(), [] {}, notice_);
   const GroupSync::PartitionLookup copies{.find = [this](const TopicPartition& name) {
     const auto copied = partitions_.find(name);
-    return copied == partitions_.end() ? nullptr : &copied->second->copy;
+    const bool is_copied = copied != partitions_.end() && !parts_.linked.IsPromoted(copied->second->copy.target.topic);
+    return !is_copied ? nullptr : &copied->second->copy;
   }};
   groups_.emplace(parts_.io, config_, source_.metadata(), target_->metadata(), copies, *mirror_maker_topics_, notice_);
-  settings_.emplace(parts_.io, config_, source_.metadata(), target_->metadata(), parts_.linked, notice_);
+  settings_.emplace(
+      parts_.io, config_, source_.metadata(), target_->metadata(), parts_.linked,
+      [this](const std::string& copy) { return MayChangeSettings(copy); }, notice_);
   tasks_.Spawn(settings_->Run());
+  tasks_.Spawn(notes_->Run());
+  tasks_.Spawn(promoted_watch_.Run());
   tasks_.Spawn(missing_.Run());
   tasks_.Spawn(tombstones_.Run());
   has_source_ = true;
@@ -157,18 +171,23 @@ asio::awaitable<void> Link::Refresh() {
   absl::Status at_source;  // GCC 12 destroys the result of a conditional expression with co_await twice
   if (has_source_) at_source = co_await source_.Refresh();
   if (stopping_) co_return;
+  source_refreshed_ = at_source;
+  ForgetPromoted();
   const absl::StatusOr<MirroredTopics> topics = SelectTopics(source_.metadata(), config_);
   if (has_source_) source_failure_.Note(at_source.ok() ? topics.status() : at_source);
-  if (!is_handing_over())
-    for (const auto& [name, partition] : partitions_)
-      if (partition->copy.state() == MirrorState::kRunning) consumer_.Assign(partition->copy.cursor);
-  if (has_source_ && topics.ok() && at_target.ok()) at_target = co_await placement_->Create(*topics);
+  for (const auto& [name, partition] : partitions_)
+    if (partition->copy.state() == MirrorState::kRunning && !IsHeld(partition->copy.target.topic))
+      consumer_.Assign(partition->copy.cursor);
+  if (has_source_ && topics.ok() && at_target.ok()) {
+    const MirroredTopics to_create = WithoutHeld(*topics);
+    at_target = co_await placement_->Create(to_create);
+  }
   if (at_target.ok()) at_target = co_await placement_->ClaimLeadership();
-  if (at_target.ok()) at_target = co_await placement_->GiveAway(/*copies_too=*/false);
+  if (at_target.ok()) at_target = co_await placement_->GiveAway(given_away_);
   if (stopping_) co_return;
   target_failure_.Note(at_target);
-  if (!has_source_ || !topics.ok() || is_handing_over()) co_return;
-  AddPartitions(*topics);
+  if (!has_source_ || !topics.ok() || is_ending()) co_return;
+  AddPartitions(WithoutHeld(*topics));
   StopMissing();
   const auto is_read = [this](const TopicPartition& name) { return partitions_.contains(name); };
   if (const auto notice = leaderless_.Look(source_.metadata(), std::chrono::steady_clock::now(), is_read))
@@ -177,7 +196,7 @@ asio::awaitable<void> Link::Refresh() {
 }
 
 MirrorTotals Link::Totals() const {
-  MirrorTotals totals;
+  MirrorTotals totals = promoted_totals_;
   for (const auto& [name, partition] : partitions_) totals.Count(partition->copy);
   return totals;
 }
@@ -188,6 +207,16 @@ std::vector<TombstoneWatch::Copy> Link::ListCopies() const {
   return copies;
 }
 
+// A topic that was taken over goes back as it was if it turns out to be no copy, until the link has written to it.
+bool Link::MayChangeSettings(const std::string& copy) const {
+  if (!IsCopying(copy)) return false;
+  if (!parts_.linked.own_settings().contains(copy)) return true;
+  const std::string& topic = parts_.linked.Find(copy)->source_topic;
+  for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic; ++each)
+    if (each->second->has_changed) return true;
+  return false;
+}
+
 HostedPartition* Link::Led(const TopicPartition& target) const {
   HostedPartition* const hosted = parts_.catalog.FindPartition(target);
   return hosted == nullptr || hosted->leaving ? nullptr : hosted;
@@ -196,7 +225,8 @@ HostedPartition* Link::Led(const TopicPartition& target) const {
 void Link::BeginWhereLeading() {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, partition] : partitions_) {
-    if (!IsLinked(*partition)) continue;  // this broker may lead it until another one does
+    // This broker may lead a topic that it has given back until another one does.
+    if (!IsCopying(partition->copy.target.topic)) continue;
     HostedPartition* const hosted = Led(partition->copy.target);
     // The topic was deleted at the target, and created again.
     const bool is_new_log = hosted != nullptr && hosted->log.topic_id() != partition->copy.target_topic_id;
@@ -218,7 +248,7 @@ void Link::BeginWhereLeading() {
 asio::awaitable<void> Link::FindPosition(LinkedPartition& partition) {
   const absl::Status compared = co_await CompareLogs(partition);
   partition.is_searching = false;
-  if (stopping_ || is_handing_over() || partition.copy.needs_help()) co_return;
+  if (stopping_ || IsHeld(partition.copy.target.topic) || partition.copy.needs_help()) co_return;
   if (compared.ok()) {
     partition.copy.BecomeRunning();
     consumer_.Assign(partition.copy.cursor);
@@ -313,7 +343,7 @@ void Link::StopPartition(LinkedPartition& partition, MirrorState state, absl::St
              .severity = NoticeSeverity::kError,
              .text = absl::StrCat(partition.copy.source.ToString(), " is not mirrored any more: ", why.message()),
              .partitions = {partition.copy.source}});
-  if (!config_.failback || state != MirrorState::kDiverged || !IsLinked(partition)) return;
+  if (!config_.failback || state != MirrorState::kDiverged || !IsCopying(partition.copy.target.topic)) return;
   const std::string& topic = partition.copy.target.topic;
   std::vector<LinkedPartition*> others;
   for (const auto& [name, other] : partitions_)
@@ -332,67 +362,6 @@ void Link::StopPartition(LinkedPartition& partition, MirrorState state, absl::St
   notice_({.text = absl::StrCat("topic ", topic, " goes back to its brokers, as it was")});
   parts_.member.replicas()->OnLeadsAloneChanged();
   OnMetadataNeeded();  // the next refresh gives it away
-}
-
-asio::awaitable<absl::StatusOr<bool>> Link::HasEverything(bool producers_have_stopped) {
-  std::vector<TopicPartition> names;
-  for (const auto& [name, partition] : partitions_)
-    if (IsLinked(*partition)) names.push_back(name);
-  for (const TopicPartition& name : names) {
-    absl::StatusOr<Offset> end = Offset{0};
-    if (producers_have_stopped)
-      end = co_await source_partitions_.ReplicatedEndOf(name);
-    else
-      end = co_await source_partitions_.EndOf(name);
-    if (!end.ok()) co_return end.status();
-    LinkedPartition& partition = *partitions_.at(name);
-    partition.NoteSourceEnd(*end);
-    // The caller reports those that need help.
-    const bool is_compared = !partition.last_batch || partition.copy.needs_help();
-    if (partition.copy.copied_to < *end || !is_compared) co_return false;
-  }
-  co_return true;
-}
-
-asio::awaitable<absl::Status> Link::CopyGroups() {
-  if (!groups_ || config_.groups.size() == 0) co_return absl::OkStatus();
-  const uint64_t wanted = groups_->passes_begun() + 1;
-  const auto end = std::chrono::steady_clock::now() + kGroupsPatience;
-  InterruptibleSleep pause(parts_.io.get_executor());
-  groups_->BeginPassSoon();
-  while (!stopping_ && groups_->passes_done() < wanted && std::chrono::steady_clock::now() < end)
-    co_await pause.For(std::chrono::milliseconds(10));
-  if (groups_->passes_done() < wanted)
-    co_return absl::DeadlineExceededError(absl::StrCat("after ", kGroupsPatience.count(),
-                                                       " s the offsets of consumer groups are not copied: stderr of ",
-                                                       "the link says why; try again then"));
-  for (const auto& [name, group] : groups_->groups())
-    if (group.state == GroupState::kFailed)
-      co_return absl::FailedPreconditionError(
-          absl::StrCat("the offsets of group ", name, " are not all copied: ", group.reason,
-                       "; solve that, or start the link with another --group to leave this one out"));
-  co_return absl::OkStatus();
-}
-
-void Link::PauseCopying() {
-  pauses_ = true;
-  for (const auto& [name, partition] : partitions_) Detach(*partition);
-  parts_.member.replicas()->OnLeadsAloneChanged();
-}
-
-bool Link::has_stopped_copying() const {
-  return !is_refreshing_ && std::ranges::none_of(partitions_, [](const auto& entry) {
-    return entry.second->is_appending || entry.second->is_searching;
-  });
-}
-
-void Link::ResumeCopying() {
-  pauses_ = gives_copies_away_ = false;
-  if (is_handing_over()) return;
-  parts_.member.replicas()->OnLeadsAloneChanged();
-  for (const auto& [name, partition] : partitions_)
-    if (!partition->copy.needs_help()) SearchAgain(*partition, absl::OkStatus());
-  OnMetadataNeeded();
 }
 
 }  // namespace slipstream

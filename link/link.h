@@ -16,10 +16,13 @@
 #include "fetcher/client/tombstone_watch.h"
 #include "fetcher/follow_notice.h"
 #include "kraft/kraft_member.h"
+#include "link/chosen_topics.h"
 #include "link/link_config.h"
 #include "link/linked_log.h"
 #include "link/linked_partition.h"
 #include "link/linked_topics.h"
+#include "link/promoted_notes.h"
+#include "link/promoted_watch.h"
 #include "link/stored_settings.h"
 #include "link/topic_placement.h"
 #include "log/task_group.h"
@@ -61,45 +64,59 @@ class Link final : private Consumer::Events {
   const Partitions& partitions() const { return partitions_; }
   MirrorTotals Totals() const;
   const TombstoneWatch& tombstones() const { return tombstones_; }
-  // Whether this broker alone may be in the ISR of a topic's partitions.
-  bool LeadsAlone(const std::string& topic) const { return !is_handing_over() && parts_.linked.Find(topic) != nullptr; }
-
-  bool is_copying() const { return !is_handing_over(); }
-
-  // For the cut-over (cut_over.h).
-  HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
-  // The link uses it too until has_stopped_copying(). Before that, read only its metadata.
-  ClusterClient& source() { return source_; }
-  bool has_source() const { return has_source_; }    // false: it has not responded yet
-  SettingsKeeper& settings() { return *settings_; }  // REQUIRES: has_source()
-  Admin ConnectToSource() { return {parts_.io, config_.source.client, source_, "source"}; }
-  // Returns an error with advice if a topic is not copied, or not all of it, and was not left out on purpose.
-  // REQUIRES: has_source().
-  absl::Status CheckTopics() const;
+  const LinkedTopics& linked() const { return parts_.linked; }
+  const PromotedWatch& promoted_watch() const { return promoted_watch_; }
+  // Returns true for a copy that no cut-over has stopped. Only this broker may be in the ISR of its partitions.
+  bool IsCopying(const std::string& target_topic) const { return IsLinked(target_topic) && !IsHeld(target_topic); }
   // False: the link has given the topic back to the target's brokers, as somebody had written to it.
   bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.copy.target.topic); }
   bool IsLinked(const std::string& target_topic) const { return parts_.linked.Find(target_topic) != nullptr; }
-  // Returns true if the target has all records that the source has now, in the topics that are linked, and the last
-  // ones of each partition that it had before were compared. `producers_have_stopped`: what the source's leaders have
-  // and their in-sync replicas lack counts too. Nobody can copy that yet: kUnavailable.
-  asio::awaitable<absl::StatusOr<bool>> HasEverything(bool producers_have_stopped);
-  // Returns once the committed offsets of groups are copied that were there at the call. An error says which are not.
-  asio::awaitable<absl::Status> CopyGroups();
-  // Copies nothing more, and lets other brokers into the ISR.
-  void PauseCopying();
-  // Returns true once nothing is copied any more after PauseCopying.
+  HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
+  bool has_target() const { return notes_.has_value(); }     // false: it has not responded yet
+  bool has_source() const { return has_source_; }            // likewise
+
+  // For the cut-over (link_hand_over.cc).
+  NoteKeeper& notes() { return *notes_; }               // REQUIRES: has_target()
+  SettingsKeeper& settings() { return *settings_; }     // REQUIRES: has_source()
+  const GroupSync& groups() const { return *groups_; }  // likewise
+  PromotedWatch& promoted_watch() { return promoted_watch_; }
+  Admin ConnectToSource() { return {parts_.io, config_.source.client, source_.metadata(), "source"}; }
+  // Returns once the link has the source's present metadata. REQUIRES: has_stopped_copying().
+  asio::awaitable<absl::Status> RefreshSource();
+  // Returns an error with advice if a topic is not copied, or not all of it, and was not left out on purpose or
+  // promoted. `only`: looks at the source's topics that match; nullptr: at all. REQUIRES: has_source().
+  absl::Status CheckTopics(const TopicPatterns* only) const;
+  asio::awaitable<absl::Status> AskForEnds(const ChosenCopies& copies);  // at the source
+  // Returns true if these copies have all records that the source has now, and the last ones of each partition that
+  // they had before were compared. `producers_have_stopped`: what the source's leaders have and their in-sync replicas
+  // lack counts too. Nobody can copy that yet: kUnavailable.
+  asio::awaitable<absl::StatusOr<bool>> HasEverything(const ChosenCopies& copies, bool producers_have_stopped);
+  // Returns once the committed offsets of groups are copied that were there at the call. An error says which are not,
+  // but for the groups `ignored`.
+  asio::awaitable<absl::Status> CopyGroups(std::set<std::string> ignored);
+  // Stops copying these topics, and lets other brokers into their ISR.
+  void PauseCopying(ChosenCopies copies);
+  // Returns true once nothing changes the paused copies any more.
   bool has_stopped_copying() const;
-  // Copies again, unless LinkedTopics::BeginCutOver has succeeded.
+  // Ends the pause. The link copies these topics again, unless LinkedTopics::BeginCutOver has succeeded for them.
   void ResumeCopying();
-  // Gives the copies to the other brokers, from now on, and copies nothing more.
-  void GiveCopiesAway() {
-    pauses_ = gives_copies_away_ = true;
-    wake_.Interrupt();
-  }
-  bool gives_copies_away() const { return gives_copies_away_; }
+  // Gives these copies to the other brokers, from now on. REQUIRES: their cut-over has begun.
+  void GiveCopiesAway(const ChosenCopies& copies);
+  bool gives_all_copies_away() const { return given_away_.all; }
 
  private:
-  bool is_handing_over() const { return pauses_ || parts_.linked.has_cut_over_begun(); }
+  // Returns true while a cut-over of all topics runs, and after it.
+  bool is_ending() const { return paused_.all || given_away_.all || parts_.linked.has_cut_over_begun(); }
+  // Returns true if a cut-over has stopped the topic, for now or for good.
+  bool IsHeld(const std::string& target_topic) const {
+    return is_ending() || paused_.Has(target_topic) || parts_.linked.IsPromoted(target_topic);
+  }
+  std::vector<TopicPartition> PartitionsOf(const ChosenCopies& copies) const;  // by the source's names
+  void TellOfBegunCutOver();
+  // Forgets the partitions of promoted topics, and promoted topics that were deleted at the target.
+  void ForgetPromoted();
+  // Leaves out the topics that a cut-over has stopped, and those that may be promoted ones.
+  MirroredTopics WithoutHeld(MirroredTopics topics) const;
   asio::awaitable<absl::Status> FindTarget();
   asio::awaitable<void> FindSource();
   asio::awaitable<void> Refresh();
@@ -109,6 +126,7 @@ class Link final : private Consumer::Events {
   // Stores the id that an upgrade has given a topic of the source, once all its partitions are compared.
   void StoreFirstId(const std::string& copy, const TopicMetadata& source);
   std::vector<TombstoneWatch::Copy> ListCopies() const;
+  bool MayChangeSettings(const std::string& copy) const;
   // Begins to copy the partitions that this broker leads by now.
   void BeginWhereLeading();
   asio::awaitable<void> FindPosition(LinkedPartition& partition);
@@ -145,8 +163,9 @@ class Link final : private Consumer::Events {
   const NoticeSink notice_;
   TaskGroup tasks_;
   ClusterClient source_;
-  std::optional<ClusterClient> target_;  // this one and the next: from FindTarget on
+  std::optional<ClusterClient> target_;  // this one and the next two: from FindTarget on
   std::optional<TopicPlacement> placement_;
+  std::optional<NoteKeeper> notes_;
   PartitionReader source_partitions_;
   std::optional<MirrorMakerTopics> mirror_maker_topics_;
   std::optional<GroupSync> groups_;         // from FindSource on
@@ -155,8 +174,10 @@ class Link final : private Consumer::Events {
   MissingTopics missing_;
   LeaderlessWatch leaderless_;
   TombstoneWatch tombstones_;
+  PromotedWatch promoted_watch_;
   LinkedLogWriter writer_;
   Partitions partitions_;
+  MirrorTotals promoted_totals_;  // what this run has copied of partitions that it has forgotten
   FailureNotice source_failure_, target_failure_;
   InterruptibleSleep wake_, source_pause_;
   InterruptibleSleep room_pause_;
@@ -166,7 +187,9 @@ class Link final : private Consumer::Events {
   std::shared_ptr<HeldBytes> in_memory_;  // until the log has the records, and followers have taken the large ones
   bool has_source_ = false, patterns_are_checked_ = false, refresh_wanted_ = false, is_refreshing_ = false,
        is_freeing_room_ = false;
-  bool pauses_ = false, gives_copies_away_ = false;  // for the cut-over
+  ChosenCopies paused_, given_away_;  // by a cut-over
+  uint64_t refreshes_ = 0;            // that have ended
+  absl::Status source_refreshed_;     // by the last of them
   bool stopping_ = false;
 };
 

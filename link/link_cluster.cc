@@ -53,10 +53,11 @@ bool LinkCluster::RefuseProduce(const ProduceRequest& request, const ClientRight
   RespondWithError(request, KafkaError::kNotLeaderOrFollower, response);
   for (size_t t = 0; t < request.topic_data.size(); ++t) {
     const TopicProduceData& topic = request.topic_data[t];
+    const ClusterTopic* const known = FindTopic(topic.name, topic.topic_id);
+    const bool is_handed_over = known != nullptr && linked_.HasCutOverBegun(known->name);
     for (PartitionProduceResponse& result : response.responses[t].partition_responses) {
       // At the end of a cut-over clients may write at the new leader.
-      const bool has_moved =
-          linked_.has_cut_over_begun() && NewLeaderOf(topic.name, topic.topic_id, result.index) >= BrokerId{0};
+      const bool has_moved = is_handed_over && NewLeaderOf(topic.name, topic.topic_id, result.index) >= BrokerId{0};
       if (!is_linked(topic) || has_moved) continue;
       result.error_code = KafkaError::kPolicyViolation;
       result.error_message = kWhy;

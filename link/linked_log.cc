@@ -15,20 +15,39 @@ constexpr size_t kUncachedBytesMin = 256 << 10;
 
 bool IsEmpty(const PartitionLog& log) { return log.log_end_offset() == log.local_log_start_offset(); }
 
-// Returns the batch with the record at `offset`, or the next one.
-absl::StatusOr<LastBatch> ReadBatchAt(PartitionLog& log, Offset offset) {
+// Notes the batch with the record at `offset`, or the next one. Returns false if compaction has left none.
+absl::StatusOr<bool> NoteBatchAt(PartitionLog& log, Offset offset, std::optional<LastBatch>& last) {
   SLIP_ASSIGN_OR_RETURN(const LogSlice slice, log.Read(offset, log.log_end_offset(), 1));
   std::array<std::byte, kBatchHeaderBytes> header{};
-  if (slice.file == nullptr) return absl::DataLossError("the last batch is missing");
+  if (slice.file == nullptr) return false;
   SLIP_ASSIGN_OR_RETURN(const size_t read, slice.file->ReadAt(header, slice.position));
   if (read < header.size()) return absl::DataLossError("the last batch is truncated");
-  const RecordBatchView batch(header);
-  return LastBatch{batch.base_offset(), batch.next_offset(), batch.crc(), batch.is_control(), batch.next_offset()};
+  NoteLastBatch(RecordBatchView(header), last);
+  return true;
+}
+
+bool WasCleaned(const RecordBatchView& batch) {
+  return batch.record_count() <= batch.last_offset_delta() || batch.has_delete_horizon();
 }
 
 absl::Status NotLed() { return absl::AbortedError("this broker does not lead the partition any more"); }
 
 }  // namespace
+
+void NoteLastBatch(const RecordBatchView& batch, std::optional<LastBatch>& last) {
+  if (last && !last->is_control && batch.is_control()) {
+    last->has_holes = last->has_holes || batch.base_offset() > last->log_end;
+    last->log_end = batch.next_offset();
+    return;
+  }
+  last = {.base_offset = batch.base_offset(),
+          .next_offset = batch.next_offset(),
+          .crc = batch.crc(),
+          .is_control = batch.is_control(),
+          .log_end = batch.next_offset(),
+          .producer_id = batch.producer_id(),
+          .is_cleaned = WasCleaned(batch)};
+}
 
 absl::StatusOr<std::optional<LastBatch>> ReadLastBatch(PartitionLog& log) {
   if (IsEmpty(log)) return std::nullopt;
@@ -38,11 +57,13 @@ absl::StatusOr<std::optional<LastBatch>> ReadLastBatch(PartitionLog& log) {
     const Offset from = std::max(start, end + -back);
     std::optional<LastBatch> last;
     for (Offset at = from; at < end; at = last->log_end) {
-      SLIP_ASSIGN_OR_RETURN(const LastBatch batch, ReadBatchAt(log, at));
-      if (!last || last->is_control || !batch.is_control) last = batch;
-      last->log_end = batch.next_offset;
+      SLIP_ASSIGN_OR_RETURN(const bool found, NoteBatchAt(log, at, last));
+      if (found) continue;
+      if (!last) break;
+      last->has_holes = true;
+      last->log_end = end;
     }
-    if (!last->is_control || from == start) return last;
+    if (from == start || (last && !last->is_control)) return last;
   }
 }
 
@@ -62,11 +83,14 @@ bool IsRebuilt(const LastBatch& last, const std::optional<LastRecord>& record, c
 
 bool Continues(const LastBatch& last, const RecordBatchView& batch) {
   if (batch.base_offset() >= last.log_end) return true;
-  if (batch.base_offset() >= last.next_offset) return batch.is_control() && batch.next_offset() <= last.log_end;
+  if (batch.base_offset() >= last.next_offset)
+    return (batch.is_control() || last.has_holes) && batch.next_offset() <= last.log_end;
   if (batch.next_offset() != last.next_offset) return false;
-  const bool lost_records = batch.record_count() <= batch.last_offset_delta() || batch.has_delete_horizon();
+  // Compaction keeps the offsets and the producer of a batch.
+  const bool is_cleaned_copy =
+      last.is_cleaned && batch.base_offset() == last.base_offset && batch.producer_id() == last.producer_id;
   // After a cut-over each cluster has written an end of its own to a transaction that was open.
-  return batch.crc() == last.crc || lost_records || (last.is_control && batch.is_control());
+  return batch.crc() == last.crc || WasCleaned(batch) || is_cleaned_copy || (last.is_control && batch.is_control());
 }
 
 asio::awaitable<absl::Status> LinkedLogWriter::Append(HostedPartition& partition, Offset source_start,

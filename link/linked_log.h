@@ -22,12 +22,17 @@ struct LastBatch {
   Offset base_offset, next_offset;
   uint32_t crc = 0;
   bool is_control = false;
-  Offset log_end;  // from next_offset to here there are only markers
+  Offset log_end;  // from next_offset to here there are only markers, and holes
+  int64_t producer_id = -1;
+  bool is_cleaned = false;  // compaction has written it again, so it has another CRC
+  bool has_holes = false;   // after it: compaction has removed batches there
   bool operator==(const LastBatch&) const = default;
 };
-// Returns true if the copy can go on where it ends: the source has this batch there, or what compaction has left of it,
-// and behind it only markers up to the end. Call with each of the source's batches from the last batch's base offset
-// on.
+// Call it with a log's batches in their order. Only the header is read.
+void NoteLastBatch(const RecordBatchView& batch, std::optional<LastBatch>& last);
+// Returns true if the copy can go on where it ends: the source has this batch there, and after it only markers up to
+// the end. Compaction may have cleaned either side. Call with each of the source's batches from the last batch's base
+// offset on.
 bool Continues(const LastBatch& last, const RecordBatchView& batch);
 // Returns true if a source that builds new batches for each fetch may have the log's records in this one: it ends
 // before the last record, or has it.

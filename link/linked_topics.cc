@@ -3,6 +3,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
@@ -19,9 +20,19 @@ namespace {
 constexpr char kHeader[] =
     "# Topics that slipstream mirror --mode link writes: TOPIC SOURCE-CLUSTER SOURCE-TOPIC SOURCE-TOPIC-ID\n";
 constexpr char kChanges[] = "#changes ";  // then how often the files were written: the highest number is the newest
-constexpr char kHandingOver[] = "handing-over";  // a line of its own: a cut-over has begun
+constexpr char kHandingOver[] = "handing-over";  // a line of its own: a cut-over of all topics has begun
+// Then TOPIC END,END... and the words of PrintPromotedTopic. Releases that do not know such lines refuse the file.
+constexpr char kPromotedLine[] = "promoted";
 // Then TOPIC NAME=VALUE... Releases that do not know such lines take them for comments.
 constexpr char kOwnSettings[] = "#own-settings ";
+
+std::optional<PromotedTopic> ParsePromotedLine(const std::vector<std::string>& words) {
+  std::optional<PromotedTopic> topic = ParsePromotedTopic(absl::StrJoin(words.begin() + 3, words.end(), " "));
+  if (!topic) return std::nullopt;
+  for (const absl::string_view end : absl::StrSplit(words[2], ',', absl::SkipEmpty()))
+    if (!absl::SimpleAtoi(end, &topic->ends.emplace_back().value)) return std::nullopt;
+  return topic;
+}
 
 }  // namespace
 
@@ -54,6 +65,15 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
       continue;
     }
     const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    if (words.size() > 4 && words[0] == kPromotedLine) {
+      std::optional<PromotedTopic> promoted = ParsePromotedLine(words);
+      if (!promoted)
+        return absl::DataLossError(
+            absl::StrCat(path.string(), ": line ", number, ": '", line,
+                         "' is damaged; if you remove it, the target's note of the topic counts"));
+      found.content.promoted[words[1]] = *std::move(promoted);
+      continue;
+    }
     const absl::StatusOr<Uuid> id = words.size() == 4 ? Uuid::Parse(words[3]) : absl::InvalidArgumentError("");
     if (!id.ok())
       return absl::DataLossError(absl::StrCat(path.string(), ": line ", number, ": '", line,
@@ -107,9 +127,31 @@ absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics)
   return Replace(std::move(changed));
 }
 
-absl::Status LinkedTopics::BeginCutOver() {
+absl::Status LinkedTopics::BeginCutOver(bool of_all, const PromotedTopics& promoted) {
   Content changed = content_;
-  changed.has_cut_over_begun = true;
+  changed.has_cut_over_begun = changed.has_cut_over_begun || of_all;
+  changed.promoted.insert(promoted.begin(), promoted.end());
+  return Replace(std::move(changed));
+}
+
+absl::Status LinkedTopics::EndCutOver() {
+  Content changed{.own_settings = content_.own_settings};  // of topics that are still to be given back
+  for (const auto& [name, link] : content_.topics) changed.own_settings.erase(name);
+  return Replace(std::move(changed));
+}
+
+absl::Status LinkedTopics::AddPromoted(const PromotedTopics& complete, const PromotedTopics& begun) {
+  Content changed = content_;
+  changed.promoted.insert(complete.begin(), complete.end());
+  changed.promoted.insert(begun.begin(), begun.end());
+  for (const auto& [name, topic] : begun) changed.topics[name] = topic.link;
+  return Replace(std::move(changed));
+}
+
+absl::Status LinkedTopics::ForgetPromoted(const std::vector<std::string>& topics) {
+  if (topics.empty()) return absl::OkStatus();
+  Content changed = content_;
+  for (const std::string& name : topics) changed.promoted.erase(name);
   return Replace(std::move(changed));
 }
 
@@ -154,6 +196,11 @@ absl::Status LinkedTopics::Write(const Content& content) {
   for (const auto& [name, topic] : content.topics)
     absl::StrAppend(&text, name, " ", topic.source_cluster, " ", topic.source_topic, " ",
                     topic.source_topic_id.ToString(), "\n");
+  for (const auto& [name, topic] : content.promoted) {
+    const auto print = [](std::string* out, Offset end) { absl::StrAppend(out, end.value); };
+    absl::StrAppend(&text, kPromotedLine, " ", name, " ", absl::StrJoin(topic.ends, ",", print), " ",
+                    PrintPromotedTopic(topic), "\n");
+  }
   for (const auto& [name, settings] : content.own_settings) {
     absl::StrAppend(&text, kOwnSettings, name);
     for (const auto& [setting, value] : settings) absl::StrAppend(&text, " ", setting, "=", value);

@@ -11,16 +11,10 @@
 #include <vector>
 
 #include "broker/topic_settings.h"
+#include "link/promoted_topic.h"
 #include "log/io/file_io.h"
-#include "log/uuid.h"
 
 namespace slipstream {
-
-struct LinkedTopic {
-  std::string source_cluster, source_topic;
-  Uuid source_topic_id;
-  bool operator==(const LinkedTopic&) const = default;
-};
 
 // Used on one thread. Each change is in the files first.
 class LinkedTopics {
@@ -36,9 +30,18 @@ class LinkedTopics {
   // The key is the topic's name in this cluster.
   absl::Status Add(const std::map<std::string, LinkedTopic>& topics);
   absl::Status Remove(const std::vector<std::string>& topics);  // with their own settings
-  // Notes that a cut-over has begun: from now on the copies have what the source lacks. Holds until all are removed.
-  absl::Status BeginCutOver();
-  bool has_cut_over_begun() const { return content_.has_cut_over_begun; }
+  // Notes that a cut-over has begun: from now on the copies may have what the source lacks. `of_all`: the link ends
+  // with it; that holds until all topics are removed. `promoted`: the topics of `promote --topic`.
+  absl::Status BeginCutOver(bool of_all = true, const PromotedTopics& promoted = {});
+  bool has_cut_over_begun() const { return content_.has_cut_over_begun; }  // of all
+  bool HasCutOverBegun(const std::string& topic) const { return has_cut_over_begun() || IsPromoted(topic); }
+  absl::Status EndCutOver();  // of all: forgets the linked topics, and the promoted ones
+
+  // A promoted topic stays linked until its cut-over is complete, and promoted also after that.
+  const PromotedTopics& promoted() const { return content_.promoted; }
+  bool IsPromoted(const std::string& topic) const { return content_.promoted.contains(topic); }
+  absl::Status AddPromoted(const PromotedTopics& complete, const PromotedTopics& begun);
+  absl::Status ForgetPromoted(const std::vector<std::string>& topics);
 
   const LinkedTopic* Find(const std::string& topic) const;  // nullptr: it is not linked
   const std::map<std::string, LinkedTopic>& topics() const { return content_.topics; }
@@ -53,6 +56,7 @@ class LinkedTopics {
   struct Content {
     std::map<std::string, LinkedTopic> topics;
     std::map<std::string, TopicSettings> own_settings;  // by topic; of linked ones and others
+    PromotedTopics promoted;
     bool has_cut_over_begun = false;
     bool operator==(const Content&) const = default;
   };

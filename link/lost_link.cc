@@ -1,5 +1,6 @@
 #include "link/lost_link.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/steady_timer.hpp>
@@ -9,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "link/promoted_notes.h"
 #include "link/source_settings.h"
 #include "link/topic_placement.h"
 #include "log/status.h"
@@ -20,6 +22,7 @@ namespace {
 
 constexpr std::chrono::seconds kStepMax{60};
 constexpr std::chrono::milliseconds kTryAgain{200};
+constexpr int kTriesToReadNotes = 25;
 constexpr size_t kToldMax = 20;  // partitions that are named
 // A request of this replica id is answered by any replica, not only by the leader, and with its log end offset.
 constexpr BrokerId kDebuggingReplica{-2};
@@ -51,6 +54,11 @@ asio::awaitable<absl::Status> LostLink::Run(bool dry_run) {
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilFenced());
   FindOrphans();
+  SLIP_CO_ASSIGN_OR_RETURN(const bool had_begun, co_await CompletePromoted(dry_run));
+  if (orphans_.empty() && had_begun) {
+    if (!dry_run) co_await Unregister();
+    co_return absl::OkStatus();
+  }
   if (orphans_.empty())
     co_return absl::NotFoundError(
         absl::StrCat("broker ", config_.broker.value, " has left no topic of the target without a leader"));
@@ -288,6 +296,47 @@ asio::awaitable<void> LostLink::RestoreSettings() {
   Admin brokers(io_, config_.replicas.client, live_, "target");  // a controller knows no groups
   co_await GiveSourceSettings(brokers, std::move(copies), SettingsByTopic(), tell_);
   brokers.Close();
+}
+
+// Their followers were in the ISR, so they have leaders, and FindOrphans does not see them.
+asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
+  Admin brokers(io_, config_.replicas.client, live_, "target");  // a controller knows no groups
+  const absl::Cleanup close = [&brokers] { brokers.Close(); };
+  absl::StatusOr<PromotedNotes> notes = co_await ReadPromotedNotes(brokers, image_);
+  InterruptibleSleep pause(io_.get_executor());
+  for (int tries = 1; IsRetriable(notes.status()) && tries < kTriesToReadNotes; ++tries) {
+    co_await pause.For(kTryAgain);
+    notes = co_await ReadPromotedNotes(brokers, image_);
+  }
+  if (!notes.ok()) {  // the failover must not wait for that
+    tell_(absl::StrCat("a promote --topic that was interrupted is not completed: ", notes.status().message()));
+    co_return false;
+  }
+  std::erase_if(*notes, [this](const auto& note) {
+    return note.second.is_complete || note.second.topic.broker != config_.broker;
+  });
+  if (notes->empty()) co_return false;
+  std::vector<std::string> names;
+  std::map<TopicPartition, std::vector<BrokerId>> replicas;
+  for (auto& [name, note] : *notes) {
+    names.push_back(name);
+    note.is_complete = true;
+    for (const auto& [number, partition] : image_.FindTopic(name)->partitions) {
+      if (!partition.HasReplica(config_.broker) || DependsOnLink(partition)) continue;
+      for (const BrokerId replica : partition.replicas)
+        if (replica != config_.broker && image_.brokers().contains(replica))
+          replicas[partition.partition].push_back(replica);
+    }
+  }
+  tell_(absl::StrCat("the cut-over of ", NameSomeTopics(names), " has begun, and is completed too"));
+  if (dry_run) co_return true;
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await target_.Reassign(std::move(replicas)));
+  SLIP_CO_RETURN_IF_ERROR(FirstRefusal("reassign", refused));
+  co_await GiveSourceSettings(brokers, std::move(names), SettingsByTopic(), tell_);
+  if (const absl::Status stored = co_await StorePromotedNotes(brokers, *std::move(notes)); !stored.ok())
+    tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
+  co_return true;
 }
 
 asio::awaitable<void> LostLink::Unregister() {

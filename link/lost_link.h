@@ -59,6 +59,8 @@ class LostLink {
   // Returns true if only the link's broker was in sync, and others are replicas too.
   bool DependsOnLink(const AssignedPartition& partition) const;
   void FindOrphans();
+  // Completes the cut-overs of `promote --topic` that the link had begun. Returns whether there were any.
+  asio::awaitable<absl::StatusOr<bool>> CompletePromoted(bool dry_run);
   asio::awaitable<absl::Status> ChooseLeaders();
   asio::awaitable<absl::Status> FindProducers();
   void TellPlan() const;

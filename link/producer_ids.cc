@@ -26,6 +26,15 @@ constexpr std::chrono::milliseconds kAskAgain{10};
 
 }  // namespace
 
+ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts) {
+  const int64_t safe = std::max(facts.promised, facts.skipped);
+  // The source may give out ids later, even if the copies know none yet.
+  const bool needs_first_distance = facts.link_goes_on && safe < 0;
+  if (facts.highest <= safe && !needs_first_distance) return {};
+  return {.skip_to = std::max<int64_t>(facts.highest, 0) + (facts.link_goes_on ? kProducerIdDistance : 0),
+          .is_distance_used_up = facts.promised >= 0 && facts.skipped < 0};
+}
+
 absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self) {
   for (const auto& [id, broker] : image.brokers())
     if (id != self && broker.fenced && !broker.leaving)

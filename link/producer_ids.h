@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "kraft/cluster_image.h"
 #include "kraft/controller_connection.h"
@@ -26,6 +27,27 @@ namespace slipstream {
 // new producer that has the id of one of them.
 inline constexpr int64_t kProducerIdsOutOfReach = 50'000'000;
 
+// While a link goes on, its source gives out further ids. The target's stay this far ahead of them, so that a producer
+// which has moved can later write to topics that are promoted after it.
+inline constexpr int64_t kProducerIdDistance = 10'000'000;
+inline constexpr char kDistanceIsUsedUp[] =
+    "the source's producer ids have reached the target's. So all producers that run at the target now, also those that "
+    "have moved, need a restart or a new transactional.id before they write to topics that are promoted from now on";
+
+struct ProducerIdFacts {
+  int64_t highest = -1;  // in the copies, and within reach; -1: none
+  int64_t promised =
+      -1;                // since an earlier `promote --topic` the target gives out only higher ones; -1: there was none
+  int64_t skipped = -1;  // by this cut-over so far
+  bool link_goes_on = false;
+};
+struct ProducerIdPlan {
+  std::optional<int64_t> skip_to;  // nullopt: the target's ids are high enough
+  bool is_distance_used_up = false;
+  bool operator==(const ProducerIdPlan&) const = default;
+};
+ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts);  // pure
+
 // Returns an error if a broker of the target may later give out producer ids that the copied logs know: one that is cut
 // off keeps its block of ids. One that was shut down, or starts again, gets a new block. `self`: the link's broker.
 absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self);
@@ -42,7 +64,7 @@ class TargetProducerIds {
   asio::awaitable<absl::Status> FindNext(int64_t broker_epoch);
   // Returns whether a new producer could get this id while a log still knows it. REQUIRES: FindNext has succeeded.
   bool IsWithinReach(int64_t id) const { return id < first_ + kProducerIdsOutOfReach; }
-  // Lets the controller give out only ids above `highest`, which is within reach.
+  // Lets the controller give out only ids above `highest`, which is at most kProducerIdDistance beyond reach.
   asio::awaitable<absl::Status> SkipAtController(int64_t broker_epoch, int64_t highest);
   // The same for a broker, which still has a block of lower ids.
   asio::awaitable<absl::Status> SkipAtBroker(BrokerId id, Endpoint broker, int64_t highest);

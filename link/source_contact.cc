@@ -58,10 +58,13 @@ void Link::AddPartitions(const MirroredTopics& topics) {
   }
 }
 
-absl::Status Link::CheckTopics() const {
+absl::Status Link::CheckTopics(const TopicPatterns* only) const {
+  const auto counts = [&](const std::string& source_topic, const std::string& copy) {
+    return !parts_.linked.IsPromoted(copy) && (only == nullptr || only->Matches(source_topic).value_or(true));
+  };
   const std::map<std::string, TopicMetadata>& at_source = source_.metadata().topics;
   for (const auto& [name, link] : parts_.linked.topics()) {
-    if (!IsWanted(link.source_topic, config_).value_or(true)) continue;
+    if (!counts(link.source_topic, name) || !IsWanted(link.source_topic, config_).value_or(true)) continue;
     const auto found = at_source.find(link.source_topic);
     const bool is_whole = found != at_source.end() && std::ranges::all_of(found->second.partitions, [&](const auto& p) {
                             return partitions_.contains({link.source_topic, p.first});
@@ -74,7 +77,7 @@ absl::Status Link::CheckTopics() const {
   }
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics wanted, SelectTopics(source_.metadata(), config_));
   for (const auto& [from, to] : wanted)
-    if (parts_.linked.Find(to) == nullptr && !partitions_.contains({from, 0}))  // else it was given back
+    if (counts(from, to) && !IsLinked(to) && !partitions_.contains({from, 0}))  // else it was given back
       return absl::FailedPreconditionError(
           absl::StrCat("topic ", from, " of the source is not copied; if it is new, try again; if the target has ",
                        "another topic ", to, ", start the link with --exclude to leave this one out"));

@@ -19,7 +19,8 @@ constexpr int kTriesToGiveSettings = 20;  // the target's leaders and coordinato
 constexpr std::chrono::milliseconds kPauseBeforeGivingAgain{500};
 
 std::string KeepsSettingsOfCopy(const std::string& topic, absl::string_view why) {
-  return absl::StrCat("topic ", topic, " still has the settings of a copy, and keeps all records: ", why,
+  return absl::StrCat("topic ", topic,
+                      " still has the settings of a copy, and deletes no records by age or size: ", why,
                       ". Set its cleanup.policy first, then retention.ms, retention.bytes and min.insync.replicas");
 }
 
@@ -67,6 +68,32 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
     } else if (at_target.is_own) {
       changes.push_back({name, ConfigOperation::kDelete, std::nullopt});
     }
+  }
+  return changes;
+}
+
+bool IsForCleaner(absl::string_view setting) {
+  return setting == "delete.retention.ms" || setting == "max.compaction.lag.ms" ||
+         setting == "min.cleanable.dirty.ratio" || setting == "min.compaction.lag.ms" || setting == "segment.ms";
+}
+
+bool IsCompacted(const DescribedSettings& topic) {
+  const auto policy = topic.find(kCleanupPolicy);
+  return policy != topic.end() && absl::StrContains(policy->second.value.value_or(""), "compact");
+}
+
+std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,
+                                                              const DescribedSettings& copy) {
+  std::vector<IncrementalAlterableConfig> changes;
+  if (!IsCompacted(source)) {
+    if (IsCompacted(copy)) changes.push_back({kCleanupPolicy, ConfigOperation::kSet, "delete"});
+    return changes;
+  }
+  if (!IsCompacted(copy)) changes.push_back({kCleanupPolicy, ConfigOperation::kSet, "compact"});
+  for (const auto& [name, at_source] : source) {
+    const auto at_target = copy.find(name);
+    if (IsForCleaner(name) && at_source.value && at_target != copy.end() && at_target->second.value != at_source.value)
+      changes.push_back({name, ConfigOperation::kSet, at_source.value});
   }
   return changes;
 }

@@ -1,4 +1,5 @@
-// Gives copies the settings that their topics have at the source. Until the cut-over they have others.
+// Gives copies the settings that their topics have at the source. Until the cut-over they get only those for
+// compaction.
 #pragma once
 
 #include <absl/status/status.h>
@@ -15,6 +16,14 @@ namespace slipstream {
 // copy gets the value of the target's, unless they would delete more.
 std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSettings& source,
                                                              const DescribedSettings& copy);
+
+// Returns true for the settings that say when and how the log cleaner compacts a topic.
+bool IsForCleaner(absl::string_view setting);
+bool IsCompacted(const DescribedSettings& topic);
+// Returns what makes a copy compacted as its source is, or ends that. Pure. The copy gets no retention, because it
+// follows the source's log start offset, and no segment.bytes (README.md).
+std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,
+                                                              const DescribedSettings& copy);
 
 // Gives these copies the settings in `known`, or else those that a link has stored in the target. Calls `tell` with a
 // line for each topic and setting that stays as it is, or with one that says that all have arrived.

@@ -6,10 +6,13 @@
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "fetcher/client/same_topic.h"
+#include "link/source_settings.h"
+#include "link/state_groups.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "session/backoff.h"
@@ -17,9 +20,7 @@
 namespace slipstream {
 namespace {
 
-constexpr char kSettingsGroup[] = "slipstream-mirror-settings";
 constexpr char kOwnSetting[] = "own ", kInheritedSetting[] = "inherited ";
-constexpr size_t kStoredTopicsPerRequest = 100;  // the coordinator writes a request as one batch
 constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000};
 constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
 
@@ -28,7 +29,8 @@ constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creat
 std::string PrintStoredSettings(const DescribedSettings& source) {
   std::string text;
   for (const auto& [name, setting] : source) {
-    const bool is_needed = setting.is_own || DecidesAboutDeletion(name) || name == "min.insync.replicas";
+    const bool is_needed =
+        setting.is_own || DecidesAboutDeletion(name) || IsForCleaner(name) || name == "min.insync.replicas";
     if (is_needed && setting.value && !absl::EndsWith(name, ".throttled.replicas"))
       absl::StrAppend(&text, setting.is_own ? kOwnSetting : kInheritedSetting, name, "=",
                       absl::StrReplaceAll(*setting.value, {{"\n", " "}}), "\n");
@@ -58,31 +60,37 @@ asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& targe
 }
 
 SettingsKeeper::SettingsKeeper(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
-                               const ClusterMetadata& target, const LinkedTopics& linked,
+                               const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
                                const std::function<void(const FollowNotice&)>& notice)
     : config_(config),
       linked_(linked),
+      may_change_(std::move(may_change)),
       source_(io, config.source.client, source, "source"),
       target_(io, config.target.client, target, "target"),
       pause_(io.get_executor()),
-      failure_(notice, "the source's topic settings are not stored for a failover") {}
+      failure_(notice, "the source's topic settings are not stored for a failover"),
+      compaction_failure_(notice, "not all copies are compacted as their sources are") {}
 
 asio::awaitable<void> SettingsKeeper::Run() {
-  size_t copies = 0;
+  size_t copies = 0, changeable = 0;
   int failures = 0;
   for (std::chrono::steady_clock::time_point due; !closed_;) {
-    const bool has_new = std::exchange(copies, linked_.topics().size()) < linked_.topics().size();
-    if (!has_new && std::chrono::steady_clock::now() < due) {
+    const size_t copies_before = std::exchange(copies, linked_.topics().size());
+    const size_t changeable_before = std::exchange(changeable, CountChangeable());
+    if (copies <= copies_before && changeable <= changeable_before && std::chrono::steady_clock::now() < due) {
       co_await pause_.For(kLookForNewCopies);
       continue;
     }
     const absl::Status read = co_await ReadSource();
+    const absl::Status compacted = co_await CompactCopies();
     const absl::Status stored = co_await Store();
     if (closed_) co_return;
-    failures = IsRetriable(read) || IsRetriable(stored) ? failures + 1 : 0;
-    // The link reports a source that does not respond.
-    if (failures == 0 || failures > kQuietStoreFailures)
+    failures = IsRetriable(read) || IsRetriable(compacted) || IsRetriable(stored) ? failures + 1 : 0;
+    if (failures == 0 || failures > kQuietStoreFailures) {
+      // The link reports a source that does not respond.
       failure_.Note(stored.ok() && !IsRetriable(read) ? read : stored);
+      compaction_failure_.Note(compacted);
+    }
     due = std::chrono::steady_clock::now() + (failures > 0
                                                   ? BackoffAfter(failures, kLookForNewCopies, kStoreAgainMax, kNoJitter)
                                                   : config_.settings_interval);
@@ -124,21 +132,46 @@ asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
 asio::awaitable<absl::Status> SettingsKeeper::Store() {
   if (known_.empty() || closed_) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic stored, co_await ReadStoredSettings(target_));
-  std::vector<std::vector<OffsetCommitTopic>> requests;
+  std::vector<OffsetCommitTopic> changed;
   for (const auto& [copy, settings] : known_) {
     const std::string text = PrintStoredSettings(settings);
     if (linked_.Find(copy) == nullptr || text == PrintStoredSettings(stored[copy])) continue;
-    if (requests.empty() || requests.back().size() == kStoredTopicsPerRequest) requests.emplace_back();
-    requests.back().push_back(
-        {copy, {{.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = text}}});
+    changed.push_back({copy, {{.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = text}}});
   }
+  co_return co_await StoreInGroup(target_, kSettingsGroup, std::move(changed));
+}
+
+size_t SettingsKeeper::CountChangeable() const {
+  return static_cast<size_t>(
+      std::ranges::count_if(linked_.topics(), [this](const auto& topic) { return may_change_(topic.first); }));
+}
+
+asio::awaitable<absl::Status> SettingsKeeper::CompactCopies() {
+  std::vector<std::string> copies;
+  for (const auto& [copy, settings] : known_)
+    if (may_change_(copy)) copies.push_back(copy);
+  if (copies.empty() || closed_) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic present, co_await ReadSettingsOf(target_, copies));
   absl::Status result;
-  for (std::vector<OffsetCommitTopic>& some : requests) {
-    SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
-                             co_await target_.CommitOffsets(kSettingsGroup, std::move(some), /*keep=*/true));
-    if (!refused.empty())
-      result =
-          target_.GroupRefusal(kSettingsGroup, absl::StrCat("writing group ", kSettingsGroup), refused.front().error);
+  Admin::SettingChanges changes;
+  for (const std::string& copy : copies) {
+    if (!present.contains(copy)) {
+      if (IsCompacted(known_.at(copy))) result = absl::UnavailableError(absl::StrCat("the target lacks topic ", copy));
+    } else if (auto wanted = SettingsForCompaction(known_.at(copy), present.at(copy));
+               !wanted.empty() && may_change_(copy)) {
+      changes[copy] = std::move(wanted);
+    }
+  }
+  if (changes.empty()) co_return result;
+  is_changing_copies_ = true;
+  const auto responses = co_await target_.ChangeSettings(std::move(changes));
+  is_changing_copies_ = false;
+  SLIP_CO_RETURN_IF_ERROR(responses.status());
+  for (const AlterConfigsResourceResponse& response : *responses) {
+    if (response.error_code == KafkaError::kNone) continue;
+    const std::string why = absl::StrCat("the target refuses the settings of topic ", response.resource_name, ": ",
+                                         WordsOfRefusal(response.error_code, response.error_message));
+    result.Update(IsRetriable(response.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
   }
   co_return result;
 }

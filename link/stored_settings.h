@@ -1,5 +1,6 @@
 // Keeps the settings of the source's topics in the target, for a failover that has neither the source nor the link's
-// disk. They are the metadata of a group's offset in partition 0 of each copy.
+// disk. They are the metadata of a group's offset in partition 0 of each copy. Also lets the target compact the copies
+// of compacted topics, which would grow without limit otherwise.
 #pragma once
 
 #include <string>
@@ -22,9 +23,11 @@ asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& targe
 // Used on one thread.
 class SettingsKeeper {
  public:
-  // All outlive this.
+  using MayChange = std::function<bool(const std::string& copy)>;
+
+  // All outlive this. `may_change` says whether a copy may get other settings now.
   SettingsKeeper(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
-                 const ClusterMetadata& target, const LinkedTopics& linked,
+                 const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
                  const std::function<void(const FollowNotice&)>& notice);
 
   // Stores the settings of new copies at once, and compares all at each MirrorConfig::settings_interval, until Close.
@@ -33,17 +36,22 @@ class SettingsKeeper {
 
   asio::awaitable<absl::Status> ReadSource();
   const SettingsByTopic& known() const { return known_; }  // as the source last had them, by the names of the copies
+  bool is_changing_copies() const { return is_changing_copies_; }
 
  private:
   asio::awaitable<absl::Status> Store();
+  // Each copy gets all its changes or none: it must not be compacted with a shorter delay than its source.
+  asio::awaitable<absl::Status> CompactCopies();
+  size_t CountChangeable() const;
 
   const MirrorConfig& config_;
   const LinkedTopics& linked_;
+  const MayChange may_change_;
   Admin source_, target_;
   SettingsByTopic known_;
   InterruptibleSleep pause_;
-  FailureNotice failure_;
-  bool closed_ = false;
+  FailureNotice failure_, compaction_failure_;
+  bool is_changing_copies_ = false, closed_ = false;
 };
 
 }  // namespace slipstream

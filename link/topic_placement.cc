@@ -232,7 +232,7 @@ asio::awaitable<absl::Status> TopicPlacement::ClaimLeadership() {
   std::vector<TopicPartition> claimed;
   for (const auto& [name, link] : linked_.topics()) {
     const ClusterTopic* const topic = image_.FindTopic(name);
-    if (topic == nullptr) continue;
+    if (topic == nullptr || linked_.IsPromoted(name)) continue;
     for (const auto& [number, partition] : topic->partitions)
       if (partition.leader != self_ && absl::c_linear_search(partition.isr, self_))
         claimed.push_back(partition.partition);
@@ -284,18 +284,18 @@ asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTop
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> TopicPlacement::GiveAway(bool copies_too) {
+asio::awaitable<absl::Status> TopicPlacement::GiveAway(const ChosenCopies& copies) {
   SLIP_CO_RETURN_IF_ERROR(co_await RestoreSettings());
   std::map<TopicPartition, std::vector<BrokerId>> targets;
   bool has_place = true;
   for (const auto& [id, topic] : image_.topics()) {
     const bool is_copy = linked_.Find(topic.name) != nullptr;
-    if (is_copy && !copies_too) continue;
+    if (is_copy && !copies.Has(topic.name)) continue;
     for (const auto& [number, partition] : topic.partitions) {
       if (!partition.HasReplica(self_)) continue;
       // While a partition is on its way, its replicas are those of both places.
       const auto known = given_away_to_.find(partition.partition);
-      const bool replace = !is_copy && !given_back_.contains(topic.name);
+      const bool replace = !is_copy && !given_back_.contains(topic.name) && !linked_.IsPromoted(topic.name);
       std::vector<BrokerId> replicas = known != given_away_to_.end() ? known->second : WithoutUs(partition, replace);
       const std::vector<BrokerId> alive = LiveBrokerIds(image_, self_);
       const auto is_dead = [&alive](BrokerId replica) { return !absl::c_linear_search(alive, replica); };

@@ -13,6 +13,7 @@
 #include "fetcher/client/partition_reader.h"
 #include "fetcher/follow_notice.h"
 #include "kraft/cluster_image.h"
+#include "link/chosen_topics.h"
 #include "link/link_config.h"
 #include "link/linked_topics.h"
 #include "mirror/failure_notice.h"
@@ -33,11 +34,11 @@ class TopicPlacement {
   // Creates what the target lacks of these topics.
   asio::awaitable<absl::Status> Create(const MirroredTopics& topics);
   // Takes the lead of linked partitions that another broker leads, once this one is in sync: topics that were taken
-  // over.
+  // over. It leaves promoted ones alone, because clients may write there already.
   asio::awaitable<absl::Status> ClaimLeadership();
-  // Takes this broker off the replicas of all partitions that are no copies; of the copies too, if the cut-over wants
-  // that. Another replica leads as soon as it is in the ISR. Topics that were given back first get their own settings.
-  asio::awaitable<absl::Status> GiveAway(bool copies_too);
+  // Takes this broker off the replicas of all partitions that are no copies; of `copies` too, for a cut-over.
+  // Another replica leads as soon as it is in the ISR. Topics that were given back first get their own settings.
+  asio::awaitable<absl::Status> GiveAway(const ChosenCopies& copies);
   // Returns a topic that was taken over to its brokers, and does not take it again.
   absl::Status GiveBack(const std::string& topic);
   // Returns why a topic of the target was not taken over: it is no copy. OK: it was, or may be later.

@@ -78,8 +78,9 @@ constexpr char kMirrorExamples[] =
     "  slipstream mirror --source east1:9092 --target west1:9092 --topic 'orders.*'\n"
     "  slipstream mirror --mode link --source east1:9092 --target-config server.properties --topic 'orders.*'\n";
 constexpr char kPromoteExamples[] =
-    "Example:\n"
-    "  slipstream mirror promote --target-config server.properties\n";
+    "Examples:\n"
+    "  slipstream mirror promote --target-config server.properties\n"
+    "  slipstream mirror promote --target-config server.properties --topic 'billing.*'\n";
 constexpr char kTranslateExamples[] =
     "Example, with files such as {\"orders\":{\"0\":1200}}:\n"
     "  slipstream mirror translate --source east1:9092 --target west1:9092 < east.json > west.json\n";

@@ -98,10 +98,14 @@ void GroupSync::Close() {
   pause_.Interrupt();
 }
 
-absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const {
+bool GroupSync::MayBeCopied(const ListedGroup& group) {
   const std::string& type = group.protocol_type;
   if (!type.empty() && type != "consumer" && type != "streams") return false;
-  if (absl::StartsWith(group.group_id, kMirrorGroups)) return false;  // each cluster has its own
+  return !absl::StartsWith(group.group_id, kMirrorGroups);  // each cluster has its own
+}
+
+absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const {
+  if (!MayBeCopied(group)) return false;
   SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.groups.Matches(group.group_id));
   SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.groups_exclude.Matches(group.group_id));
   return is_included && !is_excluded;

@@ -8,9 +8,9 @@
 
 #include "log/status.h"
 #include "mirror/groups/commit_metadata.h"
+#include "mirror/groups/group_members.h"
 #include "mirror/groups/group_refusal.h"
 #include "mirror/restore/record_restore.h"
-#include "session/wire/messages/describe_groups.h"
 
 namespace slipstream {
 namespace {
@@ -47,35 +47,13 @@ void NoteGroupAsSet(const std::string& group, RestoredPartition& partition) {
   partition.is_note_stored = false;
 }
 
-// For brokers before Kafka 2.6, whose list of groups has no states.
-asio::awaitable<absl::StatusOr<bool>> HasMembers(Admin& admin, std::string group) {
-  DescribeGroupsRequest request;
-  request.groups.push_back(group);
-  DescribeGroupsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(admin.CoordinatorOf(group), request, response));
-  co_return !response.groups.empty() && !response.groups.front().members.empty();
-}
-
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(RestoreTarget& target,
                                                                              std::set<std::string> groups) {
   std::set<std::string> with_members;
-  const Admin::GroupFilter lacks_state = [&](const ListedGroup& group) -> absl::StatusOr<bool> {
-    if (!groups.contains(group.group_id)) return false;
-    const std::string& state = group.group_state;
-    if (!state.empty() && state != "Empty" && state != "Dead") with_members.insert(group.group_id);
-    return state.empty();
-  };
   const RestoreTarget::Step find = [&]() -> asio::awaitable<absl::Status> {
-    const std::vector<BrokerId> brokers = target.admin().LiveBrokers();
-    for (const BrokerId broker : brokers) {
-      SLIP_CO_ASSIGN_OR_RETURN(const auto unknown, co_await target.admin().ListGroups(broker, lacks_state));
-      for (const std::string& group : unknown) {
-        SLIP_CO_ASSIGN_OR_RETURN(const bool has_members, co_await HasMembers(target.admin(), group));
-        if (has_members) with_members.insert(group);
-      }
-    }
+    SLIP_CO_ASSIGN_OR_RETURN(with_members, co_await FindGroupsWithMembers(target.admin(), groups));
     co_return absl::OkStatus();
   };
   if (!groups.empty()) SLIP_CO_RETURN_IF_ERROR(co_await target.Persist(find));

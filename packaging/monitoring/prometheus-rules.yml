@@ -44,6 +44,14 @@ groups:
           summary: "{{ $value }} partitions that {{ $labels.instance }} copies may keep keys that the source has deleted"
           runbook: "SlipstreamMissedTombstones in /usr/share/doc/slipstream/operate/monitoring.md"
 
+      - alert: SlipstreamWrittenAfterPromote
+        expr: slipstream_records_after_promote > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source of {{ $labels.instance }} has got {{ $value }} records in promoted topics, which the target lacks"
+          runbook: "SlipstreamWrittenAfterPromote in /usr/share/doc/slipstream/operate/monitoring.md"
+
       - alert: SlipstreamLag
         expr: max without (partition) (slipstream_partition_lag_seconds) > 300
         for: 5m

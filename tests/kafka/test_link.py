@@ -61,12 +61,23 @@ class LinkTestCase(MirrorTestCase):
         producer.wait()
         producer.stdin.close()
 
+    def write_as(self, address, topic, producer_id):
+        """Writes the first record of a producer: a client cannot choose its id."""
+        now = int64(int(time.time() * 1000))
+        record = int8(0) + varint(0) + varint(0) + varint(-1) + varint(1) + b"x" + varint(0)
+        content = int16(0) + int32(0) + now + now + int64(producer_id) + int16(0) + int32(0) + int32(1) + varint(len(record)) + record
+        batch = int64(0) + int32(9 + len(content)) + int32(0) + int8(2) + crc32c(content).to_bytes(4, "big") + content
+        topics = array([string(topic) + array([int32(0) + data(batch)])])
+        with WireClient(address) as client:
+            response = client.call(request(PRODUCE, 3, int16(-1) + int16(-1) + int32(10000) + topics))
+        self.assertEqual(response[14 + len(topic):16 + len(topic)], int16(0), "the error of the only partition")
+
     def assert_copied(self, topic, copy=None):
         """Every replica at the target has the source's bytes."""
         for partition in range(len(self.driver.leaders(topic))):
             name = f"{copy or topic}-{partition}"
             theirs = self.without_epochs(read_log(self.cluster.leader_dir(topic, partition)))
-            for broker in (1, 2):
+            for broker in range(1, self.target_brokers + 1):
                 directory = self.target.data_dir(broker) / name
 
                 def is_equal(directory=directory, theirs=theirs):
@@ -381,14 +392,3 @@ class PromoteTest(LinkTestCase):
         self.target.driver.produce("aged", 10, properties={"enable.idempotence": "true"})
         self.assertEqual(self.target.driver.end_offsets("aged"), [111])
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
-
-    def write_as(self, address, topic, producer_id):
-        """Writes the first record of a producer: a client cannot choose its id."""
-        now = int64(int(time.time() * 1000))
-        record = int8(0) + varint(0) + varint(0) + varint(-1) + varint(1) + b"x" + varint(0)
-        content = int16(0) + int32(0) + now + now + int64(producer_id) + int16(0) + int32(0) + int32(1) + varint(len(record)) + record
-        batch = int64(0) + int32(9 + len(content)) + int32(0) + int8(2) + crc32c(content).to_bytes(4, "big") + content
-        topics = array([string(topic) + array([int32(0) + data(batch)])])
-        with WireClient(address) as client:
-            response = client.call(request(PRODUCE, 3, int16(-1) + int16(-1) + int32(10000) + topics))
-        self.assertEqual(response[14 + len(topic):16 + len(topic)], int16(0), "the error of the only partition")

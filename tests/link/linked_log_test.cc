@@ -104,6 +104,26 @@ TEST(LinkedLog, GoesOnOnlyWhereTheSourceHasTheSameRecords) {
   EXPECT_TRUE(continues({.base_offset = 15, .record_count = 1})) << "compaction took all of it";
 }
 
+TEST(LinkedLog, GoesOnWhereOnlyTheCopyWasCompacted) {
+  const auto last_of = [](const std::vector<BatchSpec>& copy) {
+    std::optional<LastBatch> last;
+    for (const BatchSpec& spec : copy) NoteLastBatch(RecordBatchView(MakeBatch(spec)), last);
+    return *last;
+  };
+  const auto continues = [](const LastBatch& last, const BatchSpec& source) {
+    return Continues(last, RecordBatchView(MakeBatch(source)));
+  };
+  const LastBatch thinned = last_of({{.base_offset = 10, .record_count = 3, .last_offset_delta = 4}});
+  EXPECT_TRUE(continues(thinned, {.base_offset = 10, .record_count = 5}));
+  EXPECT_FALSE(continues(thinned, {.base_offset = 11, .record_count = 4}));
+  EXPECT_FALSE(continues(thinned, {.base_offset = 10, .record_count = 5, .producer_id = 4, .producer_epoch = 0}));
+  const LastBatch before_hole =
+      last_of({{.base_offset = 10, .record_count = 5},
+               {.base_offset = 20, .producer_id = 4, .producer_epoch = 0, .control_type = 0}});
+  EXPECT_TRUE(continues(before_hole, {.base_offset = 15, .record_count = 5})) << "aborted records";
+  EXPECT_FALSE(continues(before_hole, {.base_offset = 15, .record_count = 9}));
+}
+
 // What happened: both clusters had a marker at the same offset, and other records before it.
 TEST_F(LinkedLogTest, ComparesTheLastRecordsAndNotTheMarkersBehind) {
   const auto records = [](int64_t offset, uint8_t fill) { return MakeBatch({.base_offset = offset, .fill = fill}); };

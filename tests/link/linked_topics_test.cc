@@ -43,6 +43,30 @@ TEST(LinkedTopics, ACutOverIsOnUntilAllTopicsHaveLeft) {
   EXPECT_FALSE(linked.has_cut_over_begun());
 }
 
+TEST(LinkedTopics, APromotedTopicIsKnownUntilTheLinkEnds) {
+  const TempDir dir;
+  const LinkedTopic orders{"cluster-1", "orders", Uuid{1, 2}}, other{"cluster-1", "promoted", Uuid{3, 4}};
+  const PromotedTopics promoted = {{"orders", {orders, Uuid{5, 6}, BrokerId{100}, 10'000'000, {Offset{7}, Offset{0}}}}};
+  {
+    LinkedTopics linked;
+    ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+    ASSERT_EQ(linked.Add({{"orders", orders}, {"promoted", other}}), absl::OkStatus());
+    ASSERT_EQ(linked.BeginCutOver(/*of_all=*/false, promoted), absl::OkStatus());
+  }
+  const std::string content = ReadWholeFile(SystemFileIo(), dir.path() / LinkedTopics::kFile).value();
+  EXPECT_NE(content.find("\npromoted orders 7,0 cluster-1 orders "), std::string::npos)
+      << "older releases refuse a line of more than four words";
+  LinkedTopics linked;
+  ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(linked.topics().size(), 2);
+  EXPECT_TRUE(linked.HasCutOverBegun("orders"));
+  EXPECT_FALSE(linked.HasCutOverBegun("promoted"));
+  ASSERT_EQ(linked.Remove({"orders"}), absl::OkStatus());
+  EXPECT_EQ(linked.promoted(), promoted);
+  ASSERT_EQ(linked.EndCutOver(), absl::OkStatus());
+  EXPECT_TRUE(linked.topics().empty() && linked.promoted().empty());
+}
+
 TEST(LinkedTopics, KeepWhatATopicHadBeforeUntilItIsRestored) {
   const TempDir dir;
   const LinkedTopic orders{"cluster-1", "orders", Uuid{1, 2}};

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "link/stored_settings.h"
+
 namespace slipstream {
 namespace {
 
@@ -30,6 +32,32 @@ TEST(SettingsAfterCutOver, DeleteNoMoreThanTheSourceDid) {
                                     {"retention.ms", own("-1", "3600000")}}),
               ElementsAre(set("cleanup.policy", "compact"), set("min.insync.replicas", "2"), remove("retention.bytes"),
                           set("retention.ms", "86400000")));
+}
+
+TEST(SettingsForCompaction, AreTheCleanersButNoRetentionAndNoSegmentSize) {
+  const auto topic = [](const char* policy, const char* number) {
+    DescribedSettings settings = {{"cleanup.policy", {.value = policy}}};
+    for (const char* name : {"min.compaction.lag.ms", "retention.bytes", "retention.ms", "segment.bytes", "segment.ms"})
+      settings[name].value = number;
+    return settings;
+  };
+  const auto set = [](const char* name, const char* value) {
+    return IncrementalAlterableConfig{name, ConfigOperation::kSet, value};
+  };
+  EXPECT_THAT(SettingsForCompaction(topic("delete, compact", "5"), topic("delete", "9")),
+              ElementsAre(set("cleanup.policy", "compact"), set("min.compaction.lag.ms", "5"), set("segment.ms", "5")));
+  EXPECT_THAT(SettingsForCompaction(topic("compact", "5"), topic("compact", "5")), ElementsAre());
+  EXPECT_THAT(SettingsForCompaction(topic("delete", "5"), topic("delete", "9")), ElementsAre());
+  EXPECT_THAT(SettingsForCompaction(topic("delete", "5"), topic("compact", "5")),
+              ElementsAre(set("cleanup.policy", "delete")));
+}
+
+// Otherwise a failover would leave them as settings of the topic itself.
+TEST(StoredSettings, IncludeInheritedOnesThatACompactedCopyGets) {
+  const DescribedSettings source = {{"flush.ms", {.value = "1"}}, {"segment.ms", {.value = "5"}}};
+  const DescribedSettings copy = {{"segment.ms", {.value = "5", .is_own = true, .inherited = "9"}}};
+  EXPECT_THAT(SettingsAfterCutOver(ParseStoredSettings(PrintStoredSettings(source)), copy),
+              ElementsAre(IncrementalAlterableConfig{"segment.ms", ConfigOperation::kDelete, std::nullopt}));
 }
 
 }  // namespace

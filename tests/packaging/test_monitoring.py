@@ -83,8 +83,11 @@ class MonitoringTest(KafkaTestCase):
         standby.wait_for_output("joined cluster")
         self.driver.create_topic("replicated", [[1, 2]])
         joined = wait_until(lambda: "slipstream_partition_in_isr{" in (text := read()) and text, "a replica in the metrics of join")
+        config = write_config(self.work, "linked", f"127.0.0.1:{self.cluster.port}", 3)
+        _, linked = self.metrics_of("mirror", "--mode", "link", "--source", target, "--target-config", config, "--topic", "served",
+                                    enough="slipstream_partition_lag_records{")
         labels = {}
-        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored + backed_up + joined, re.MULTILINE):
+        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored + backed_up + joined + linked, re.MULTILINE):
             labels.setdefault(name, {"instance"}).update(re.findall(r'(\w+)="', text))
         for where, expression in expressions():
             for selector in selectors(expression):

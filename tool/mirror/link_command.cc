@@ -1,7 +1,6 @@
 #include "tool/mirror/link_command.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/strip.h>
 
 #include <chrono>
 #include <cstdio>
@@ -25,7 +24,6 @@
 namespace slipstream {
 namespace {
 
-constexpr char kPromote[] = "promote", kDryRun[] = " --dry-run", kWithoutSource[] = " --without-source";
 // After the cut-over, so that consumers which still ask this broker learn of the new leaders.
 constexpr std::chrono::seconds kSendConsumersOn{5};
 
@@ -84,21 +82,19 @@ class LinkTask final : public BrokerTask {
 
   bool leaves_for_good() const override { return promoted_; }
 
-  bool LeadsAlone(const std::string& topic) const { return link_->LeadsAlone(topic); }
+  bool LeadsAlone(const std::string& topic) const { return link_->IsCopying(topic); }
 
  private:
   asio::awaitable<absl::Status> Promote(std::string command, LinkControl::Tell tell) {
-    absl::string_view flags = command;
-    const bool is_known = absl::ConsumePrefix(&flags, kPromote);
-    const bool without_source = absl::ConsumePrefix(&flags, kWithoutSource);
-    const bool dry_run = absl::ConsumePrefix(&flags, kDryRun);
-    if (!is_known || !flags.empty())
-      co_return absl::InvalidArgumentError("unknown command: use the link's own release");
+    SLIP_CO_ASSIGN_OR_RETURN(const PromoteFlags flags, ParsePromoteCommand(command));
+    SLIP_CO_ASSIGN_OR_RETURN(TopicPatterns topics, TopicPatterns::Parse(flags.topics));
+    const bool dry_run = flags.dry_run;
     if (promoted_) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to end");
-    CutOver cut_over(*parts_, *link_, without_source, [this, tell = std::move(tell)](const std::string& line) {
-      progress_.Notice({.text = line});
-      tell(line);
-    });
+    CutOver cut_over(*parts_, *link_, {std::move(topics), flags.without_source},
+                     [this, tell = std::move(tell)](const std::string& line) {
+                       progress_.Notice({.text = line});
+                       tell(line);
+                     });
     is_promoting_ = true;
     absl::Status result;  // GCC 12 destroys the result of a conditional expression with co_await twice
     if (dry_run)
@@ -106,7 +102,7 @@ class LinkTask final : public BrokerTask {
     else
       result = co_await cut_over.Run();
     is_promoting_ = false;
-    promoted_ = result.ok() && !dry_run;
+    promoted_ = result.ok() && !dry_run && cut_over.ends_link();
     if (!promoted_) co_return result;
     end_->expires_after(kSendConsumersOn);
     end_->async_wait([this](const boost::system::error_code& error) {
@@ -172,13 +168,13 @@ absl::Status RunLink(const MirrorFlags& flags) {
 }
 
 absl::Status RunPromote(const PromoteFlags& flags) {
+  const absl::StatusOr<std::string> command = PrintPromoteCommand(flags);
+  if (!command.ok()) return WithExitCode(command.status(), ExitCode::kUsage);
   const absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
-  const std::string command =
-      absl::StrCat(kPromote, flags.without_source ? kWithoutSource : "", flags.dry_run ? kDryRun : "");
   absl::Status called;
   for (const std::filesystem::path& log_dir : settings->logs.log_dirs) {  // the first one may be offline
-    called = CallLink(log_dir, command);
+    called = CallLink(log_dir, *command);
     if (!absl::IsNotFound(called)) break;
   }
   if (!absl::IsNotFound(called)) return called;

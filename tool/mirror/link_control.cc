@@ -1,6 +1,8 @@
 #include "tool/mirror/link_control.h"
 
+#include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -16,6 +18,7 @@
 #include <exception>
 #include <utility>
 
+#include "log/status.h"
 #include "tool/output/print.h"
 
 namespace slipstream {
@@ -26,6 +29,8 @@ using Socket = asio::local::stream_protocol;
 constexpr char kName[] = "slipstream-link.socket";
 constexpr size_t kLineBytesMax = 64 << 10;
 constexpr absl::string_view kDone = "done", kFailed = "failed: ";
+constexpr absl::string_view kPromote = "promote", kDryRun = " --dry-run", kWithoutSource = " --without-source";
+constexpr absl::string_view kTopicInCommand = " --topic=";  // then a pattern in Base64, as it may have any character
 
 // The address of a socket has room for about 100 characters. A path through a descriptor of the directory fits always.
 class SocketAddress {
@@ -87,6 +92,33 @@ asio::awaitable<void> LinkControl::Serve(std::shared_ptr<LinkControl> self) {
     std::ranges::replace(message, '\n', ' ');
     tell(result.ok() ? std::string(kDone) : absl::StrCat(kFailed, message));
   }
+}
+
+absl::StatusOr<std::string> PrintPromoteCommand(const PromoteFlags& flags) {
+  const absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(flags.topics);
+  if (!patterns.ok()) return Annotate(patterns.status(), "--topic");
+  // Without a pattern all topics would be handed over.
+  if (!flags.topics.empty() && patterns->size() == 0) return absl::InvalidArgumentError("--topic names no topic");
+  std::string command =
+      absl::StrCat(kPromote, flags.without_source ? kWithoutSource : "", flags.dry_run ? kDryRun : "");
+  for (const std::string& topic : flags.topics) absl::StrAppend(&command, kTopicInCommand, absl::Base64Escape(topic));
+  if (command.size() >= kLineBytesMax)
+    return absl::InvalidArgumentError("--topic: the patterns are too long; use fewer, such as 'billing.*'");
+  return command;
+}
+
+absl::StatusOr<PromoteFlags> ParsePromoteCommand(absl::string_view command) {
+  PromoteFlags flags;
+  bool is_known = absl::ConsumePrefix(&command, kPromote);
+  flags.without_source = absl::ConsumePrefix(&command, kWithoutSource);
+  flags.dry_run = absl::ConsumePrefix(&command, kDryRun);
+  if (absl::ConsumePrefix(&command, kTopicInCommand))
+    for (const absl::string_view topic : absl::StrSplit(command, kTopicInCommand))
+      is_known = is_known && absl::Base64Unescape(topic, &flags.topics.emplace_back());
+  else
+    is_known = is_known && command.empty();
+  if (!is_known) return absl::InvalidArgumentError("unknown command: use the link's own release");
+  return flags;
 }
 
 absl::Status CallLink(const std::filesystem::path& log_dir, const std::string& command) {

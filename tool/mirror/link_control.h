@@ -1,4 +1,4 @@
-// How `slipstream mirror promote` talks to the link that it ends: by a socket in the link's log dir, which only its
+// How `slipstream mirror promote` talks to the link: by a socket in the link's log dir, which only its
 // user can open. One line is the command, every line of the response is text for the user, and the last one is the
 // result.
 #pragma once
@@ -14,6 +14,7 @@
 #include <string>
 
 #include "log/asio.h"
+#include "tool/mirror/mirror_flags.h"
 
 namespace slipstream {
 
@@ -38,6 +39,10 @@ class LinkControl {
   const Handler handler_;
   asio::local::stream_protocol::acceptor acceptor_;
 };
+
+// Returns the line that tells the link these flags. kInvalidArgument: a pattern is wrong.
+absl::StatusOr<std::string> PrintPromoteCommand(const PromoteFlags& flags);
+absl::StatusOr<PromoteFlags> ParsePromoteCommand(absl::string_view command);
 
 // Sends the command to the link with this log dir and prints its response. kNotFound: no link runs there.
 absl::Status CallLink(const std::filesystem::path& log_dir, const std::string& command);

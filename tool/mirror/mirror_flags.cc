@@ -107,8 +107,16 @@ void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
   command.add_option("--target-config", flags.target_config, "the file that the link was started with")
       ->required()
       ->transform(Path());
-  command.add_flag("--without-source", flags.without_source,
-                   "the source is lost: hand over what was copied, without waiting for more");
+  CLI::Option* const without_source =
+      command.add_flag("--without-source", flags.without_source,
+                       "the source is lost: hand over what was copied, without waiting for more");
+  command
+      .add_option("--topic", flags.topics,
+                  "hand over only these topics, written as for mirror --topic, while the link goes on for the others; "
+                  "may be repeated")
+      ->excludes(without_source)
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
   command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
 }
 

@@ -37,6 +37,7 @@ struct MirrorFlags {
 // Of `slipstream mirror promote`.
 struct PromoteFlags {
   std::string target_config;
+  std::vector<std::string> topics;  // none: all
   bool dry_run = false, without_source = false;
 };
 

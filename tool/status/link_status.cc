@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -59,6 +60,36 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   AddSilence(linked.heard_at.value_or(listening_since), now, known, status);
 }
 
+std::vector<PartitionStatus> StatusOfPromoted(const LinkedTopics& linked,
+                                              const std::map<TopicPartition, PromotedWatch::Written>& written) {
+  std::vector<PartitionStatus> all;
+  for (const auto& [name, topic] : linked.promoted()) {
+    const bool is_complete = linked.Find(name) == nullptr;
+    for (int32_t number = 0; static_cast<size_t>(number) < topic.ends.size(); ++number)
+      if (!written.contains({name, number}))
+        all.push_back({.partition = {name, number},
+                       .state = is_complete ? "promoted" : "promoting",
+                       .reason = is_complete ? "" : "if promote --topic was interrupted, run it again",
+                       .source_offset = topic.ends[static_cast<size_t>(number)].value,
+                       .lag = 0});
+  }
+  for (const auto& [name, records] : written) {
+    const auto topic = linked.promoted().find(name.topic);
+    if (topic == linked.promoted().end()) continue;
+    const std::vector<Offset>& ends = topic->second.ends;
+    const auto index = static_cast<size_t>(name.partition);
+    all.push_back({.partition = name,
+                   .state = linked.Find(name.topic) == nullptr ? "promoted" : "promoting",
+                   .severity = NoticeSeverity::kError,
+                   .reason = records.Describe(),
+                   .since = records.since,
+                   .source_offset = index < ends.size() ? ends[index].value : 0,
+                   .lag = records.offsets,
+                   .known_trouble = TroubleKind::kWrittenAfterPromote});
+  }
+  return all;
+}
+
 RunStatus LinkStatus::Summary() const {
   const MirrorTotals totals = link_.Totals();
   RunStatus status{.command = "lead",
@@ -66,10 +97,10 @@ RunStatus LinkStatus::Summary() const {
                    .bytes = totals.bytes,
                    .records = totals.records,
                    .counts = CopyCountsOf(totals)};
-  if (!link_.is_copying()) return status;
   const TimePoint now = std::chrono::system_clock::now();
   for (const auto& [name, copy] : link_.partitions())
-    status.counts.failed += FailsBySilence(*copy, started_, now) ? 1 : 0;
+    status.counts.failed += FailsBySilence(*copy, started_, now) && link_.IsCopying(copy->copy.target.topic) ? 1 : 0;
+  status.counts.failed += link_.promoted_watch().written().size();
   return status;
 }
 
@@ -83,7 +114,8 @@ RunStatus LinkStatus::Status() {
   for (PartitionStatus& shown : status.partitions) {
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
       // During a cut-over nothing is copied, and the source is not asked.
-      if (link_.is_copying()) AddSourceStatus(*copy->second, status.started, now, shown);
+      if (link_.IsCopying(shown.partition.topic) || !link_.IsLinked(shown.partition.topic))
+        AddSourceStatus(*copy->second, status.started, now, shown);
       shown.keys_in_doubt = link_.tombstones().IsInDoubt(copy->second->copy.source);
       copies.erase(copy);
     } else if (!link_.IsLinked(shown.partition.topic)) {
@@ -103,6 +135,10 @@ RunStatus LinkStatus::Status() {
     shown.target = std::nullopt;
     status.partitions.push_back(std::move(shown));
   }
+  std::erase_if(status.partitions,
+                [this](const PartitionStatus& shown) { return link_.linked().IsPromoted(shown.partition.topic); });
+  std::ranges::move(StatusOfPromoted(link_.linked(), link_.promoted_watch().written()),
+                    std::back_inserter(status.partitions));
   std::ranges::sort(status.partitions, {}, &PartitionStatus::partition);
   return status;
 }

@@ -1,7 +1,9 @@
 // The status of a running `mirror --mode link`.
 #pragma once
 
+#include <map>
 #include <utility>
+#include <vector>
 
 #include "link/link.h"
 #include "tool/status/lead_status.h"
@@ -13,6 +15,10 @@ namespace slipstream {
 // A source that has been silent for 30 s is an error.
 void AddSourceStatus(const LinkedPartition& copy, std::chrono::system_clock::time_point listening_since,
                      std::chrono::system_clock::time_point now, PartitionStatus& status);
+
+// Returns the partitions of the topics that `promote --topic` has handed over, or has begun to.
+std::vector<PartitionStatus> StatusOfPromoted(const LinkedTopics& linked,
+                                              const std::map<TopicPartition, PromotedWatch::Written>& written);
 
 class LinkStatus final : public StatusSource {
  public:

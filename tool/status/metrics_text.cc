@@ -94,6 +94,15 @@ void WriteTargetLag(MetricsWriter& metrics) {
                        &PartitionStatus::lag);
 }
 
+void WriteLink(MetricsWriter& metrics, const RunStatus& status) {
+  WriteTargetLag(metrics);
+  int64_t offsets = 0;
+  for (const PartitionStatus& partition : status.partitions)
+    if (partition.known_trouble == TroubleKind::kWrittenAfterPromote) offsets += partition.lag.value_or(0);
+  metrics.Single("slipstream_records_after_promote", "gauge",
+                 "Offsets that the source has got in promoted topics, and that the target lacks.", offsets);
+}
+
 void WriteMirror(MetricsWriter& metrics) {
   metrics.OfPartitions("kafka_connect_mirror_mirrorsourceconnector_record_count", "counter",
                        "Records copied to the target.", &PartitionStatus::records);
@@ -183,7 +192,7 @@ std::string MetricsText(const RunStatus& status) {
   if (status.command == "follow") WriteFollow(metrics);
   if (status.replicas) WriteReplicas(metrics, status, *status.replicas);
   if (status.backup) WriteBackup(metrics, *status.backup);
-  if (status.command == "lead" && status.has_source) WriteTargetLag(metrics);  // mirror --mode link
+  if (status.command == "lead" && status.has_source) WriteLink(metrics, status);
   metrics.OfPartitions("slipstream_partition_lag_bytes", "gauge", "Bytes that the copy lacks, estimated.",
                        &PartitionStatus::lag_bytes);
   metrics.OfPartitions("slipstream_partition_lag_seconds", "gauge",

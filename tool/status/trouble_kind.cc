@@ -65,6 +65,10 @@ TroubleText DescribeTrouble(TroubleKind kind) {
               "Check the store and its free space; the backup resumes by itself."};
     case TroubleKind::kUnderMinIsr:
       return {"under-min-isr", "Fewer replicas are in sync than min.insync.replicas.", "Bring the other brokers back."};
+    case TroubleKind::kWrittenAfterPromote:
+      return {"written-after-promote",
+              "The source's topic has got records since it was promoted; the target lacks them.",
+              "Move the producer to the target, and write these records there."};
   }
   return {};
 }

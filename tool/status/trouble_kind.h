@@ -29,6 +29,7 @@ enum class TroubleKind : uint8_t {
   kSourceSilent,
   kStoreStalled,
   kUnderMinIsr,
+  kWrittenAfterPromote,
 };
 
 struct TroubleText {

@@ -1,0 +1,197 @@
+"""A link between real Kafka clusters: `promote --topic`, compacted copies, and the settings after a failover."""
+
+import re
+import shutil
+import time
+import urllib.request
+
+from harness import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
+from kafka_cluster import wait_until
+from test_link import OURS, LinkTestCase
+
+NOTES = "slipstream-mirror-promoted"
+DAY_MS = 86_400_000
+
+
+class TopicsTestCase(LinkTestCase):
+    """The target deletes and compacts at once, the source never."""
+
+    properties = ("log.cleaner.backoff.ms=3600000",)
+    target_brokers = 1
+    target_properties = ("log.cleaner.backoff.ms=200", "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0",
+                         "broker.session.timeout.ms=6000")
+
+    def setUp(self):
+        super().setUp()
+        self.target.driver.committed_offsets("any")  # else the link could die while it has partitions of a new __consumer_offsets
+
+    def promote(self, config, *topics, expected=EXIT_DONE, extra=()):
+        return self.check(expected, *self.promote_args(config, *topics), *extra)
+
+    def promote_args(self, config, *topics):
+        return ["mirror", "promote", "--target-config", config, *(word for topic in topics for word in ("--topic", topic))]
+
+    def wait_until_caught_up(self, link, partitions):
+        seen = len(link.stdout)
+        wait_until(lambda: f"{partitions}/{partitions} partitions caught up" in link.stdout[seen:], lambda: f"all records: {link}")
+
+    def assert_promoted(self, topic):
+        wait_until(lambda: all(p["replicas"] == [1] for p in self.target.driver.describe(topic)), f"{topic} without the link's broker")
+
+
+class PromoteByTopicTest(TopicsTestCase):
+    def test_applications_move_one_by_one(self):
+        self.driver.create_topic("billing", [[1]] * 2, retention_ms=90 * DAY_MS)
+        self.driver.produce("billing", 1000)
+        self.driver.create_topic("shop", [[1]])
+        self.driver.start_load("shop", 200, properties={"enable.idempotence": "true"})
+        in_transaction = self.begin_transaction("stock")
+        for topic in ("billing", "shop"):
+            self.driver.commit_offset(topic, "both", 3)
+        self.driver.start_reader("lingering", ["billing"], 1)
+        wait_until(lambda: self.driver.committed_offsets("lingering"), "a commit of the member")
+        config = self.config("one-by-one")
+        link = self.link(config, "billing", "shop", "stock", extra=("--group", ".*", "--http", "127.0.0.1:0"))
+        page = link.wait_for_output(r"status on http://(\S+)/")[1]
+        self.assert_copied("billing")
+        self.assert_copied("stock")
+
+        self.assertIn("--topic", self.promote(config, "(", expected=EXIT_USAGE).stderr)
+        self.promote(config, "billing", extra=("--without-source",), expected=EXIT_USAGE)
+        self.assertIn("'biling' matches no topic", self.promote(config, "stock", "biling", expected=EXIT_RUNTIME).stderr)
+        self.assertRegex(self.promote(config, "stock", expected=EXIT_RUNTIME).stderr, r"still open at the source: producer \d+ \(stock\) in stock")
+        in_transaction.stdin.close()
+        self.assertEqual(in_transaction.wait(60), EXIT_DONE)
+        self.assertRegex(self.promote(config, "shop", expected=EXIT_RUNTIME).stderr, r"records still arrive at the source in shop, from producer \d+")
+        self.assertIn("the link would go on for 2 topics", self.promote(config, "bill.*", extra=("--dry-run",)).stdout)
+
+        first = self.promote(config, "bill.*").stdout
+        self.assertIn("group lingering still has members at the source", first)
+        self.assertIn("group both also reads shop", first)
+        self.assertGreaterEqual(int(re.search(r"get ids above (\d+)", first)[1]), 10_000_000)
+        self.driver.stop_reader("lingering")
+        self.assert_promoted("billing")
+        wait_until(lambda: self.target.driver.topic_settings("billing") == self.driver.topic_settings("billing"), "the source's settings")
+        self.target.driver.produce("billing", 100, properties={"enable.idempotence": "true"})
+        self.assertEqual(sum(self.target.driver.end_offsets("billing")), 1100)
+        self.assertEqual(self.target.driver.describe("shop")[0]["isr"], [OURS])
+        with self.assertRaisesRegex(RuntimeError, "copy of another cluster"):
+            self.target.driver.produce("shop", 1)
+        self.assertIn("promoted already: billing", self.promote(config, "billing").stdout)
+        for topic in ("billing", "shop"):
+            self.driver.commit_offset(topic, "both", 7)
+        wait_until(lambda: self.target.driver.committed_offset("shop", "both") == 7, "the offset in the topic that is still copied")
+        self.assertEqual(self.target.driver.committed_offset("billing", "both"), 3)
+
+        def late_records():
+            with urllib.request.urlopen(f"http://{page}/metrics", timeout=30) as response:
+                return int(re.search(r"\nslipstream_records_after_promote (\d+)", response.read().decode())[1])
+
+        self.assertEqual(late_records(), 0)
+        self.driver.produce("billing", 5, partition=1)
+        wait_until(lambda: late_records() == 5, "the records of a producer that has not moved")
+        self.assertIn("written-after-promote", self.check(EXIT_RUNTIME, "status", "--http", page).stdout)
+        self.driver.delete_topic("billing")
+
+        self.assertNotIn("get ids above", self.promote(config, "stock").stdout, "the distance is not used up")
+        self.assertEqual(self.target.driver.consume("stock", isolation="read_committed")[0]["records"], 10)
+        wait_until(lambda: late_records() == 0, "no trouble about a topic that the source has deleted")
+        self.assertEqual(set(self.target.driver.committed_offsets(NOTES)), {"billing-0", "billing-1", "stock-0"})
+        written = self.driver.stop_load("shop")
+        self.write_as(self.cluster.bootstrap, "shop", 10_500_000)
+        self.assertIn("the source's producer ids have reached the target's", self.promote(config, "shop").stdout)
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+        self.assertEqual(self.target.driver.consume("shop"), self.driver.consume("shop"))
+        self.assertEqual(self.target.driver.consume("shop")[0]["records"], written + 1)
+        self.assertEqual(self.target.driver.committed_offsets(NOTES), {})
+
+    def test_no_start_takes_a_promoted_topic_back(self):
+        for topic in ("moved", "staying"):
+            self.driver.create_topic(topic, [[1]], retention_ms=90 * DAY_MS)
+            self.driver.produce(topic, 100)
+        config = self.config("interrupted")
+        link = self.link(config, "moved", "staying")
+        self.wait_until_caught_up(link, 2)
+        promote = self.start(*self.promote_args(config, "moved"))
+        promote.wait_for_output("the target's own brokers have them too")
+        link.kill()
+        promote.wait()
+        link = self.link(config, "moved", "staying", extra=("--failback",))
+        self.promote(config, "moved")
+        self.assert_promoted("moved")
+        wait_until(lambda: self.target.driver.topic_settings("moved") == self.driver.topic_settings("moved"), "the source's settings")
+        # The topic still equals the source's, so only its note keeps a link from taking it over.
+        link.kill()
+        shutil.rmtree(self.work / "interrupted")
+        self.promote(config, extra=("--without-source",))
+        link = self.link(config, "moved", "staying", extra=("--failback",))
+        self.driver.produce("staying", 100, first=100)
+        self.assert_copied("staying")
+        self.assertNotIn("topic moved", link.output)
+        self.assert_promoted("moved")
+        self.target.driver.delete_topic("moved")
+        link.wait_for_output("created topic moved")
+        self.wait_until_caught_up(link, 2)
+        self.promote(config)
+        self.assertEqual(self.target.driver.consume("moved"), self.driver.consume("moved"))
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+
+
+class StandbyTest(TopicsTestCase):
+    def test_a_failover_keeps_the_settings_and_the_keys(self):
+        """What happened: copies of compacted topics kept every value, and after a failover they lost their old keys."""
+        month_ago = int(time.time() * 1000) - 30 * DAY_MS
+        self.driver.create_topic("schemas", [[1]], cleanup_policy="compact", segment_ms=1000, min_cleanable_dirty_ratio="0.01")
+        self.driver.create_topic("kept", [[1]], retention_ms=90 * DAY_MS, max_message_bytes=2_000_000)
+        self.driver.create_topic("expiring", [[1]], retention_ms=90 * DAY_MS)
+        for topic in ("kept", "expiring"):
+            self.driver.produce(topic, 100, first_timestamp=month_ago)
+        config = self.config("standby", log_cleaner_backoff_ms=200)
+        topics = ("schemas", "kept", "expiring")
+        link = self.link(config, *topics)
+        wait_until(lambda: "schemas" in self.target.driver.topics(), "the copy")
+        wait_until(lambda: self.target.driver.topic_settings("schemas").get("cleanup.policy") == "compact", "a compacted copy")
+
+        def write(number):
+            """A segment with a value of each key."""
+            self.driver.produce("schemas", 100, keys=100, first=100 * number, first_timestamp=month_ago + 60_000 * number)
+
+        def values(cluster):
+            return {key: value for _, _, key, value, _ in cluster.driver.read("schemas", isolation="read_committed")}
+
+        for number in range(6):
+            write(number)
+            wait_until(lambda: self.target.driver.end_offsets("schemas") == self.driver.end_offsets("schemas"), "the next segment")
+        wait_until(lambda: self.target.driver.consume("schemas")[0]["records"] <= 200, "the link's log compacted")
+        # The copy's last records are aborted ones. Their marker begins a new segment, so the link removes them, and the source still has them.
+        self.driver.produce_transactions("schemas", [(10, False)], "undone", keys=100, first_timestamp=month_ago + 600_000)
+        wait_until(lambda: self.target.driver.end_offsets("schemas") == [611] and self.target.driver.consume("schemas")[0]["records"] == 100,
+                   "all but the marker compacted")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        self.driver.produce("schemas", 10, keys=100, first=1000, first_timestamp=month_ago + 700_000)
+        self.driver.alter_topic("expiring", retention_ms=DAY_MS, cleanup_policy="compact")
+        link = self.link(config, *topics)
+        self.wait_until_caught_up(link, 3)
+        self.assertNotIn("not mirrored any more", link.stderr)
+
+        expected, settings = values(self.cluster), {topic: self.driver.topic_settings(topic) for topic in topics}
+        self.cluster.kill(1)
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        link = self.link(config, *topics)  # knows the settings from the target only
+        self.assertIn("the topics have the source's settings", self.promote(config, extra=("--without-source",)).stdout)
+        for topic in topics:
+            # What the source's topic had from its brokers may become a setting of the copy.
+            wanted = {"retention.ms": str(7 * DAY_MS)} | settings[topic]
+            wait_until(lambda: {"retention.ms": str(7 * DAY_MS)} | self.target.driver.topic_settings(topic) == wanted,
+                       lambda: f"{wanted} for {topic}, which has {self.target.driver.topic_settings(topic)}")
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+        # A topic with the brokers' 7 days shows that the retention check has run, and fewer records that the cleaner has.
+        self.target.driver.create_topic("witness", [[1]])
+        self.target.driver.produce("witness", 10, first_timestamp=month_ago)
+        wait_until(lambda: self.target.driver.start_offsets("witness") == [10], "the retention check")
+        self.target.driver.produce("schemas", 1, keys=1, first=5000, first_timestamp=int(time.time() * 1000) + 60_000)
+        wait_until(lambda: self.target.driver.consume("schemas")[0]["records"] <= 101, "the cleaner")
+        newest = self.target.driver.read("schemas")[-1]
+        self.assertEqual(len(expected), 100)
+        self.assertEqual(values(self.target), expected | {newest[2]: newest[3]})
+        self.assertEqual(self.target.driver.consume("kept")[0]["records"], 100)
