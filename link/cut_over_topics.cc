@@ -6,6 +6,7 @@
 
 #include "link/cut_over.h"
 #include "log/status.h"
+#include "mirror/groups/group_choice.h"
 #include "mirror/groups/group_members.h"
 
 namespace slipstream {
@@ -16,7 +17,7 @@ constexpr std::chrono::milliseconds kPersistPause{200};
 // Leaves out groups whose offsets the source does not tell.
 asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& sync,
                                                std::vector<GroupAtSource>& groups) {
-  const Admin::GroupFilter is_of_consumers = [](const ListedGroup& group) { return GroupSync::MayBeCopied(group); };
+  const Admin::GroupFilter is_of_consumers = [](const ListedGroup& group) { return MayBeCopied(group); };
   const GroupsWithOffsets found = co_await source.ReadGroups(is_of_consumers, std::set<std::string>());
   SLIP_CO_RETURN_IF_ERROR(found.incomplete);
   std::set<std::string> ids;

@@ -134,6 +134,7 @@ constexpr char kConsumeExamples[] =
 constexpr char kDoctorExamples[] =
     "Examples:\n"
     "  slipstream doctor --bootstrap-server broker1:9092 --topic 'orders.*' --log-dir /data/copy\n"
+    "  slipstream doctor --source east1:9092 --target west1:9092 --topic 'orders.*' --group '.*'\n"
     "  slipstream doctor --config copy.properties\n";
 constexpr char kDumpExamples[] =
     "Example:\n"
@@ -141,7 +142,8 @@ constexpr char kDumpExamples[] =
 
 // The flags of every subcommand, and what the command line has chosen.
 struct CommandLine {
-  FollowOptions follow, doctor;
+  FollowOptions follow;
+  DoctorFlags doctor;
   MirrorFlags mirror;
   PromoteFlags promote;
   TranslateFlags translate;
@@ -282,7 +284,7 @@ void AddFileCommands(CLI::App& app, CommandLine& chosen) {
 
 void AddSettingsCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const doctor =
-      app.add_subcommand("doctor", "check the system, the disk and the connection to a cluster, and say what to fix");
+      app.add_subcommand("doctor", "check the system, the disk and the connection to a cluster, or plan a migration");
   AddDoctorFlags(*doctor, chosen.doctor);
   doctor->footer(kDoctorExamples);
   doctor->callback([&chosen] {

@@ -8,6 +8,7 @@
 
 #include "log/status.h"
 #include "mirror/groups/commit_metadata.h"
+#include "mirror/groups/group_choice.h"
 #include "mirror/groups/group_refusal.h"
 #include "mirror/groups/target_place.h"
 #include "mirror/position/position_store.h"
@@ -98,18 +99,7 @@ void GroupSync::Close() {
   pause_.Interrupt();
 }
 
-bool GroupSync::MayBeCopied(const ListedGroup& group) {
-  const std::string& type = group.protocol_type;
-  if (!type.empty() && type != "consumer" && type != "streams") return false;
-  return !absl::StartsWith(group.group_id, kMirrorGroups);  // each cluster has its own
-}
-
-absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const {
-  if (!MayBeCopied(group)) return false;
-  SLIP_ASSIGN_OR_RETURN(const bool is_included, config_.groups.Matches(group.group_id));
-  SLIP_ASSIGN_OR_RETURN(const bool is_excluded, config_.groups_exclude.Matches(group.group_id));
-  return is_included && !is_excluded;
-}
+absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const { return IsCopiedGroup(group, config_); }
 
 asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
   const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsWanted(group); };
@@ -124,7 +114,7 @@ asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
     }
   }
   const Admin::GroupFilter is_wanted_at_source = [this](const ListedGroup& group) {
-    if (group.protocol_type == "share") ReportShareGroup(group.group_id);
+    if (IsShareGroup(group)) ReportShareGroup(group.group_id);
     return IsWanted(group);
   };
   GroupsWithOffsets found = co_await source_.ReadGroups(is_wanted_at_source, expected_);

@@ -79,8 +79,6 @@ class GroupSync {
   uint64_t passes_begun() const { return passes_begun_; }
   uint64_t passes_done() const { return passes_done_; }
   bool has_found_all() const { return has_found_all_; }  // groups of the source, in the last pass
-  // Returns true for a group of consumers. It is wanted if the patterns select it too.
-  static bool MayBeCopied(const ListedGroup& group);
   absl::StatusOr<bool> IsWanted(const ListedGroup& group) const;
 
  private:

@@ -56,8 +56,9 @@ absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, 
 // Writes some records again, as one batch: those from offset `from` to before `to`. Its record count is 0 if there are
 // none.
 absl::StatusOr<OutgoingRecords> WriteSome(std::span<const RecordBatchView> batches, Offset from, Offset to,
-                                          bool only_with_key) {
-  const auto compression = static_cast<Compression>(batches.front().compression_code());
+                                          const OutgoingLimits& limits) {
+  const auto compression =
+      limits.without_compression ? Compression::kNone : static_cast<Compression>(batches.front().compression_code());
   size_t bytes = 0;
   for (const RecordBatchView& batch : batches) bytes += batch.bytes().size();
   std::vector<std::byte> joined_memory;
@@ -68,7 +69,7 @@ absl::StatusOr<OutgoingRecords> WriteSome(std::span<const RecordBatchView> batch
   SourceRuns runs;
   for (const RecordBatchView& batch : batches) {
     SLIP_RETURN_IF_ERROR(ForEachRecord(batch, from, storage, [&](const Record& record) {
-      if (record.offset >= to || (only_with_key && !record.key)) return;
+      if (record.offset >= to || (limits.only_with_key && !record.key)) return;
       headers.clear();
       for (RecordHeaders left = record.headers; std::optional<RecordHeader> header = left.Next();)
         headers.push_back(*header);
@@ -90,7 +91,8 @@ class Preparation {
       : fetch_offset_(fetch_offset), frame_(frame), limits_(limits) {}
 
   absl::Status Add(const RecordBatchView& batch) {
-    if (batch.bytes().size() > limits_.batch_bytes_max && batch.record_count() > 1) {
+    const bool is_unpacked = limits_.without_compression && batch.compression_code() != 0;
+    if (is_unpacked || (batch.bytes().size() > limits_.batch_bytes_max && batch.record_count() > 1)) {
       SLIP_RETURN_IF_ERROR(Join());
       return AddPieces(batch, std::max(batch.base_offset(), fetch_offset_), batch.next_offset());
     }
@@ -117,7 +119,7 @@ class Preparation {
     if (batches.empty()) return absl::OkStatus();
     if (limits_.only_with_key) {
       SLIP_ASSIGN_OR_RETURN(OutgoingRecords keyed,
-                            WriteSome(batches, fetch_offset_, batches.back().next_offset(), true));
+                            WriteSome(batches, fetch_offset_, batches.back().next_offset(), limits_));
       if (keyed.record_count > 0) result_.push_back(std::move(keyed));
       return absl::OkStatus();
     }
@@ -135,8 +137,10 @@ class Preparation {
 
   // Halves the records from offset `from` to before `to` until each piece fits.
   absl::Status AddPieces(const RecordBatchView& batch, Offset from, Offset to) {
-    SLIP_ASSIGN_OR_RETURN(OutgoingRecords piece, WriteSome({&batch, 1}, from, to, limits_.only_with_key));
-    if (piece.batch.size() > limits_.batch_bytes_max && piece.record_count > 1) {
+    SLIP_ASSIGN_OR_RETURN(OutgoingRecords piece, WriteSome({&batch, 1}, from, to, limits_));
+    const size_t bytes_max =
+        std::min(limits_.batch_bytes_max, limits_.without_compression ? limits_.joined_bytes_max : SIZE_MAX);
+    if (piece.batch.size() > bytes_max && piece.record_count > 1) {
       const Offset middle = from + (to - from) / 2;
       piece.memory = nullptr;
       SLIP_RETURN_IF_ERROR(AddPieces(batch, from, middle));

@@ -49,6 +49,7 @@ struct OutgoingLimits {
   size_t joined_bytes_max = kJoinedBytesMax;  // 0 joins nothing
   size_t batch_bytes_max = SIZE_MAX;  // a larger one fits into no request, and is split if it has several records
   bool only_with_key = false;         // leaves out records without a key, which compacted topics refuse
+  bool without_compression = false;   // unpacks compressed batches, into pieces of at most joined_bytes_max
 };
 
 struct OutgoingResponse {

@@ -217,7 +217,8 @@ void RecordPump::SendWaiting(Flow& flow) {
     std::optional<OutgoingRecords> next = flow.waiting.Next(LimitsOf(flow).joined_bytes_max);
     if (!next) break;
     flow.unconfirmed.push_back({std::move(next->source_runs), next->source_next, next->source_epoch, next->record_count,
-                                next->batch.size(), next->is_final});
+                                next->batch.size(), next->is_final,
+                                RecordBatchView(next->batch).compression_code() != 0});
     sender_.Send(*flow.partition.sender, {.bytes = next->batch, .memory = std::move(next->memory)});
   }
   CountUnconfirmed(flow);
@@ -309,6 +310,14 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
         Warn(partition,
              absl::StrCat(
                  text, "; records without a key are left out, because the cleaner of a compacted topic removes them"));
+      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
+    // Event Hubs takes gzip or no codec at all, and Kafka before 2.1 takes no zstd.
+    case KafkaError::kUnsupportedCompressionType:
+    case KafkaError::kUnsupportedForMessageFormat:
+      if (flow.unconfirmed.empty() || !flow.unconfirmed.front().is_compressed) break;
+      flow.limits.without_compression = true;
+      if (!std::exchange(has_reported_codec_, true))
+        Warn(partition, absl::StrCat(text, "; partitions whose codec it refuses are written without compression"));
       return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
     case KafkaError::kInvalidTimestamp:
       return owner_.StopPartition(

@@ -73,6 +73,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     int32_t records = 0;
     size_t bytes = 0;
     bool is_final = false;  // as in OutgoingRecords
+    bool is_compressed = false;
   };
   struct Flow {
     Flow(RecordPump& pump, MirroredPartition& copied)
@@ -117,6 +118,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   std::shared_ptr<HeldBytes> in_memory_;  // until the target has confirmed the records
   int64_t unconfirmed_bytes_ = 0;
   InterruptibleSleep pause_;
+  bool has_reported_codec_ = false;
   bool is_drained_ = false, closed_ = false;
 };
 

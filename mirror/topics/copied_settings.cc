@@ -13,6 +13,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "session/admin/setting_values.h"
 
 namespace slipstream {
 namespace {
@@ -20,8 +21,6 @@ namespace {
 // With LogAppendTime the target would overwrite the timestamps, and the next run could not find the copied records in
 // the source.
 constexpr char kTimestampType[] = "message.timestamp.type", kCreateTime[] = "CreateTime";
-
-constexpr char kCenturyMs[] = "3153600000000";  // Kafka adds it to a timestamp, so the largest number would overflow
 
 // Of one cluster, whatever the rules say: lists of its brokers, and tiered storage, which the target may lack.
 constexpr std::array<absl::string_view, 7> kNeverCopied = {"follower.replication.throttled.replicas",
@@ -178,14 +177,12 @@ DescribedSettings ReadSettings(const DescribeConfigsResult& topic) {
     // A retention that nobody can change still deletes records.
     if (config.is_sensitive || (config.read_only && !DecidesAboutDeletion(config.name))) continue;
     DescribedSetting& setting = settings[config.name];
-    setting.value = config.value;
+    setting.value = AsValueOfKafka(config.name, config.value);
     setting.is_own = config.config_source == kOfTopic;
     setting.is_dynamic = config.config_source >= kOfTopic && config.config_source <= kOfAllBrokers;
-    // Redpanda writes "for ever" so, and Kafka refuses it.
-    if (config.name == "delete.retention.ms" && config.value == "-1") setting.value = kCenturyMs;
     if (!setting.is_own) setting.inherited = setting.value;
     const auto below = std::ranges::find_if(config.synonyms, [](const auto& each) { return each.source > kOfTopic; });
-    if (setting.is_own && below != config.synonyms.end()) setting.inherited = below->value;
+    if (setting.is_own && below != config.synonyms.end()) setting.inherited = AsValueOfKafka(config.name, below->value);
   }
   return settings;
 }

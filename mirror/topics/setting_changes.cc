@@ -41,14 +41,15 @@ bool DependsOn(const IncrementalAlterableConfig& change, const IncrementalAltera
 }
 
 // Sends one request. Returns the changes that are worth sending singly, and adds other refused ones to `refused`.
-asio::awaitable<absl::StatusOr<Admin::SettingChanges>> SendChanges(Admin& target, Admin::SettingChanges changes,
+asio::awaitable<absl::StatusOr<Admin::SettingChanges>> SendChanges(const SendSettings& send,
+                                                                   Admin::SettingChanges changes,
                                                                    RefusedSettings& refused) {
   const auto refuse = [&](const std::string& topic, const std::string& why, bool is_retriable) {
     for (const IncrementalAlterableConfig& change : changes.at(topic))
       refused[topic].push_back({change, why, is_retriable});
   };
   Admin::SettingChanges to_split;
-  const auto results = co_await target.ChangeSettings(changes);
+  const auto results = co_await send(changes);
   if (absl::IsUnimplemented(results.status())) {
     for (const auto& [topic, settings] : changes) refuse(topic, std::string(results.status().message()), false);
     co_return to_split;
@@ -114,11 +115,18 @@ std::string WordsOfRefusal(KafkaError error, const std::optional<std::string>& w
 
 asio::awaitable<absl::StatusOr<RefusedSettings>> ChangeEachSetting(Admin& target, Admin::SettingChanges changes,
                                                                    const SettingsByTopic& present) {
+  const SendSettings send = [&target](Admin::SettingChanges some) { return target.ChangeSettings(std::move(some)); };
+  co_return co_await ChangeEachSetting(send, std::move(changes), present);
+}
+
+asio::awaitable<absl::StatusOr<RefusedSettings>> ChangeEachSetting(const SendSettings& send,
+                                                                   Admin::SettingChanges changes,
+                                                                   const SettingsByTopic& present) {
   RefusedSettings refused;
-  SLIP_CO_ASSIGN_OR_RETURN(Admin::SettingChanges left, co_await SendChanges(target, std::move(changes), refused));
+  SLIP_CO_ASSIGN_OR_RETURN(Admin::SettingChanges left, co_await SendChanges(send, std::move(changes), refused));
   while (!left.empty()) {
     Admin::SettingChanges singles = TakeSingleChanges(left, present, refused);
-    const auto sent = co_await SendChanges(target, std::move(singles), refused);
+    const auto sent = co_await SendChanges(send, std::move(singles), refused);
     SLIP_CO_RETURN_IF_ERROR(sent.status());
   }
   std::erase_if(refused, [](const auto& topic) { return topic.second.empty(); });

@@ -1,6 +1,7 @@
 // Changes the settings of topics so that a refused one blocks no other, for mirrors, links and restores.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -33,6 +34,11 @@ std::string WordsOfRefusal(KafkaError error, const std::optional<std::string>& w
 // then the cleanup policy, then shorter limits. It leaves out a change that would delete records without a refused one,
 // such as the retention of a topic that could not become compacted. `present` outlives the call; topics may be missing.
 asio::awaitable<absl::StatusOr<RefusedSettings>> ChangeEachSetting(Admin& target, Admin::SettingChanges changes,
+                                                                   const SettingsByTopic& present);
+// The same with another way to send changes than Admin::ChangeSettings. `send` outlives the call.
+using SendSettings = std::function<Admin::Result<std::vector<AlterConfigsResourceResponse>>(Admin::SettingChanges)>;
+asio::awaitable<absl::StatusOr<RefusedSettings>> ChangeEachSetting(const SendSettings& send,
+                                                                   Admin::SettingChanges changes,
                                                                    const SettingsByTopic& present);
 
 }  // namespace slipstream

@@ -9,6 +9,7 @@
 #include "log/status.h"
 #include "session/admin/admin.h"
 #include "session/admin/request_parts.h"
+#include "session/admin/setting_values.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/messages/alter_partition_reassignments.h"
 
@@ -111,6 +112,9 @@ Admin::Result<std::vector<DescribeConfigsResult>> Admin::DescribeSettings(std::v
     SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
     std::ranges::move(response.results, std::back_inserter(results));
   }
+  for (DescribeConfigsResult& topic : results)
+    for (DescribeConfigsResourceResult& setting : topic.configs)
+      setting.value = AsValueOfKafka(setting.name, std::move(setting.value));
   co_return results;
 }
 

@@ -6,6 +6,7 @@
 #include <absl/strings/strip.h>
 #include <openssl/pem.h>
 
+#include <algorithm>
 #include <initializer_list>
 #include <utility>
 
@@ -179,6 +180,14 @@ absl::StatusOr<LoginSource> ReadKerberosClient(const LoginSettings& settings) {
   return KerberosLogin(std::move(client));
 }
 
+// Returns true for an address such as "localhost:14293/token".
+bool IsLocalWithoutScheme(absl::string_view url) {
+  absl::string_view port = url.substr(0, url.find('/'));
+  const bool is_local = absl::ConsumePrefix(&port, "localhost:") || absl::ConsumePrefix(&port, "127.0.0.1:") ||
+                        absl::ConsumePrefix(&port, "[::1]:");
+  return is_local && !port.empty() && std::ranges::all_of(port, absl::ascii_isdigit);
+}
+
 // Returns nullopt for a token that another program keeps in a file.
 absl::StatusOr<std::optional<LoginSource>> ReadBearerLogin(const LoginSettings& settings, SaslConfig& sasl) {
   const std::string url = settings.Text(kTokenUrl, {"oauth.token.endpoint.uri"});
@@ -192,6 +201,8 @@ absl::StatusOr<std::optional<LoginSource>> ReadBearerLogin(const LoginSettings& 
     return std::nullopt;
   }
   if (absl::StartsWith(url, "https://") || absl::StartsWith(url, "http://")) return ReadOauthClient(settings, url);
+  // librdkafka assumes http://, and Google's files rely on that. To another machine it would send the secret in clear.
+  if (IsLocalWithoutScheme(url)) return ReadOauthClient(settings, "http://" + url);
   if (url.empty() && absl::StrContains(handler, "software.amazon.msk."))
     return ReadMskClient(settings, /*is_bearer=*/true);
   return WrongSetting(kTokenUrl, url.empty() ? " is missing" : " is no URL",

@@ -100,10 +100,11 @@ absl::StatusOr<Credential> FetchOauthToken(const OauthClient& client, const WebS
   if (status >= 500 || status == 408 || status == 429) return absl::UnavailableError(refusal);
   if (status != 200)
     return absl::UnauthenticatedError(absl::StrCat(refusal, ": ", AdviceForRefusal(status, fields["error"])));
-  const Secret token(fields["access_token"]);
+  // Kafka's client, too, takes the id_token of a server that sends no other.
+  const Secret token(fields[fields["access_token"].empty() ? "id_token" : "access_token"]);
   if (token.empty())
     return absl::UnauthenticatedError(
-        absl::StrCat(who, " responds without an access_token: check sasl.oauthbearer.token.endpoint.url"));
+        absl::StrCat(who, " responds without an access_token or id_token: check sasl.oauthbearer.token.endpoint.url"));
   std::map<std::string, std::string> claims = ClaimsOf(token.Reveal());
   std::string known_as;  // what brokers check
   for (const char* const claim : {"sub", "aud", "iss"})

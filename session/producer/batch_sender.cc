@@ -1,5 +1,6 @@
 #include "session/producer/batch_sender.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -277,8 +278,11 @@ void BatchSender::Reject(const std::shared_ptr<Partition>& partition, uint64_t n
   const bool is_first = number == partition->first_number;
   const bool may_be_doubled = config_.owner_finds_position && batch.batch.may_be_appended &&
                               MayBeForgotten(RecordBatchView(batch.batch.bytes).max_timestamp());
-  if (is_first && (!IsRetriable(outcome.error) || batch.failures++ >= config_.retries || may_be_doubled))
-    partition->refusal = outcome;
+  // Hosted clusters throttle with POLICY_VIOLATION. The copies of a link refuse all writes with it, and say so.
+  const bool is_throttled = config_.owner_finds_position && outcome.error == KafkaError::kPolicyViolation &&
+                            !absl::StrContains(outcome.why, "--mode link");
+  const bool may_pass = IsRetriable(outcome.error) || is_throttled;
+  if (is_first && (!may_pass || batch.failures++ >= config_.retries || may_be_doubled)) partition->refusal = outcome;
   if (NeedsMetadataRefresh(outcome.error)) NeedMetadata();
 }
 

@@ -22,6 +22,7 @@ constexpr KafkaError kBeforeAppend[] = {
     KafkaError::kTransactionalIdAuthorizationFailed,
     KafkaError::kUnsupportedVersion,
     KafkaError::kInvalidRequest,
+    KafkaError::kPolicyViolation,
     // The records.
     KafkaError::kCorruptMessage,
     KafkaError::kMessageTooLarge,

@@ -48,6 +48,9 @@ class DoctorTest(KafkaTestCase):
         self.assertRegex(found, "(?m)^failed   describe: this client may not describe hidden: allow it with kafka-acls")
         self.assertRegex(found, "(?m)^ok       read: allowed")
 
+    def lead(self, name, *flags):
+        return self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
+
     def follow_advice(self, found):
         for advice in re.findall("allow it with kafka-acls (.*)", found):
             arguments = shlex.split(advice.replace("ADMIN.properties", str(self.work / "admin.properties")))
@@ -76,8 +79,9 @@ class DoctorTest(KafkaTestCase):
         self.driver.allow("east.free", "User:alice", "READ")
         secrets, config = self.work / "secret.properties", self.work / "mm2.properties"
         secrets.write_text("pw=secret\n")
+        east = self.lead("east", "--generate", "free:1:10KB", "--generate", "named:1:10KB")
         config.write_text("\n".join([
-            "clusters = east, west", "east->west.enabled = true", "topics = free, named", f"east.bootstrap.servers = {self.cluster.bootstrap}",
+            "clusters = east, west", "east->west.enabled = true", "topics = free, named", f"east.bootstrap.servers = {east}",
             f"west.bootstrap.servers = {self.cluster.address(self.cluster.brokers + 1)}", "west.security.protocol = SASL_PLAINTEXT",
             "west.sasl.mechanism = PLAIN", f'west.sasl.jaas.config = {PLAIN} username="alice" password="${{file:{secrets}:pw}}";']))
         found = self.check(EXIT_RUNTIME, "doctor", "--config", config).stdout
@@ -92,6 +96,17 @@ class DoctorTest(KafkaTestCase):
         self.assertNotRegex(found, "(?m)^warning")
         self.assertRegex(found, "(?m)^ok       east->west, west: create: the mirror can create the missing copies: 1$")
         self.assertNotIn("east.named", self.driver.topics())
+
+    def test_kafka_as_the_source_of_a_plan(self):
+        found = self.check(EXIT_DONE, "doctor", "--source", self.cluster.bootstrap, "--target", self.lead("west"), "--topic", "free,named").stdout
+        self.assertNotRegex(found, "(?m)^warning")
+        self.assertRegex(found, "(?m)^ok       source: size: .* in 20 offsets; each replica at the target needs that room$")
+
+    def test_kafka_names_a_setting_that_it_would_refuse(self):
+        source = self.lead("planned", "--generate", "planned:1:10KB")
+        found = self.check(EXIT_DONE, "doctor", "--source", source, "--target", self.cluster.bootstrap, "--topic-config", "segment.bytes=1000").stdout
+        self.assertRegex(found, "(?m)^warning  target: topic settings: planned: the copy will not get segment.bytes .*INVALID_CONFIG")
+        self.assertNotIn("planned", self.driver.topics())
 
     def test_a_topic_that_does_not_exist_is_not_created(self):
         self.assertIn("warning  topics: no topic of the cluster matches 'fre'", self.check(

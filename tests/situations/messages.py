@@ -9,13 +9,14 @@ from typing import Any
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, SASL_HANDSHAKE, API_VERSIONS, EPOCH_END, SASL_AUTHENTICATE = 0, 1, 2, 3, 17, 18, 23, 36
 LIST_GROUPS, CREATE_TOPICS, DESCRIBE_SETTINGS, CHANGE_SETTINGS = 16, 19, 32, 44
+REPLACE_SETTINGS, LOG_DIRS, ADD_PARTITIONS = 33, 35, 37
 TEXT, BYTES, UUID = "text", "bytes", "16s"
 Message = dict[str, Any]
 Layout = list[tuple[Any, ...]]
 
 # The layouts below describe the versions up to these.
 VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, EPOCH_END: 3, SASL_AUTHENTICATE: 1,
-                LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_SETTINGS: 2, CHANGE_SETTINGS: 0}
+                LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_SETTINGS: 2, CHANGE_SETTINGS: 0, REPLACE_SETTINGS: 1, ADD_PARTITIONS: 1}
 FLEXIBLE_FROM = {FETCH: 12, METADATA: 9, API_VERSIONS: 3}
 
 FETCHED_TOPIC: Layout = [("name", TEXT, 0, 12), ("id", UUID, 13)]
@@ -32,6 +33,7 @@ REQUESTS: dict[int, Layout] = {
                                 ("settings", [("name", TEXT), ("value", TEXT)])]), ("timeout_ms", "i"), ("only_checks", "?", 1)],
     CHANGE_SETTINGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("operation", "b"), ("value", TEXT)])]),
                       ("only_checks", "?")],
+    REPLACE_SETTINGS: [("topics", [("type", "b"), ("name", TEXT), ("settings", [("name", TEXT), ("value", TEXT)])]), ("only_checks", "?")],
     SASL_HANDSHAKE: [("mechanism", TEXT)],
     SASL_AUTHENTICATE: [("token", BYTES)],
 }
@@ -58,6 +60,8 @@ RESPONSES: dict[int, Layout] = {
         ("settings", [("name", TEXT), ("value", TEXT), ("is_read_only", "?"), ("source", "b"), ("is_sensitive", "?"),
                       ("synonyms", [("name", TEXT), ("value", TEXT), ("source", "b")], 1)])])],
     CHANGE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
+    REPLACE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
+    ADD_PARTITIONS: [("throttle_ms", "i"), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT)])],
     SASL_HANDSHAKE: [("error", "h"), ("mechanisms", (TEXT,))],
     API_VERSIONS: [("error", "h"), ("apis", [("key", "h"), ("min", "h"), ("max", "h")]), ("throttle_ms", "i", 1)],
     EPOCH_END: [("throttle_ms", "i"),

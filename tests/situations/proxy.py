@@ -39,6 +39,7 @@ class Call:
     def __init__(self, frame: bytes, broker: socket.socket) -> None:
         self.api, version, self._number, name_bytes = struct.unpack_from(">hh4sh", frame)
         self._frame, self._broker, self._codec = frame, broker, Codec(self.api, version)
+        self.request_bytes = len(frame)
         self._header = frame[:10 + max(name_bytes, 0) + self._codec.is_flexible]
         self._response_header = self._number + bytes(self._codec.is_flexible and self.api != API_VERSIONS)
         self.request = self._codec.decode(REQUESTS[self.api], io.BytesIO(frame[len(self._header):])) if self.api in REQUESTS else {}
@@ -50,6 +51,11 @@ class Call:
             self._frame = self._header + self._codec.encode(REQUESTS[FETCH], self.request | session)
         self._broker.sendall(data(self._frame))
         return self._codec.decode(RESPONSES[self.api], io.BytesIO(read_frame(self._broker)[len(self._response_header):]))
+
+    def forward_changed(self, **fields: object) -> Message:
+        """Forwards the request with other values in these fields."""
+        self._frame = self._header + self._codec.encode(REQUESTS[self.api], self.request | fields)
+        return self.forward()
 
     def frame_of(self, response: Message) -> bytes:
         return self._response_header + self._codec.encode(RESPONSES[self.api], response)
@@ -65,6 +71,7 @@ class Proxy:
         self.port = free_port_range(1)
         self.address = f"127.0.0.1:{self.port}"
         self.release: str | None = None  # of RELEASES; None: one with topic ids
+        self.lacks: set[int] = set()  # API keys that new connections are not offered
         self.rules: Rules = {}
         self.mistakes: list[str] = []  # exceptions of rules
         self._broker_port: int | None = None
@@ -126,6 +133,8 @@ class Proxy:
 
     def _highest_version(self, api: int, offered: int) -> int:
         """Returns -1 if the release lacks the request."""
+        if api in self.lacks:
+            return -1
         if release := self.release:
             offered = min(offered, dict(enumerate(RELEASES[release])).get(api, -1))
         return min(offered, VERSIONS_MAX.get(api, offered))

@@ -39,6 +39,19 @@ absl::Status ClusterCheckup::Ask(const Step& step) {
   return result;
 }
 
+absl::Status ClusterCheckup::AskAdmin(const std::function<asio::awaitable<absl::Status>(Admin& admin)>& step) {
+  ReopeningConnection any_broker(io_, config_.client);
+  Admin admin(io_, config_.client, metadata_, "cluster", [&] { return any_broker.To(address()); });
+  absl::Status result;
+  const auto run = [&]() -> asio::awaitable<void> {
+    result = co_await step(admin);
+    admin.Close();
+    any_broker.Close();
+  };
+  Complete(run());
+  return result;
+}
+
 bool ClusterCheckup::Find() {
   if (const std::shared_ptr<Login>& login = security().sasl.login;
       login != nullptr && !UsesPassword(security().sasl.mechanism)) {
@@ -108,8 +121,16 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
       (led == topic.partitions.end() ? leaderless : partly_leaderless).push_back(name);
     if (led != topic.partitions.end())
       leaders[led->second.leader].topics[name] = {.id = topic.topic_id, .partition = led->first, .end = {}};
+    std::vector<SurveyedPartition>& partitions = partitions_[name];
+    for (const auto& [index, partition] : topic.partitions)
+      partitions.push_back({.name = {name, index}, .topic_id = topic.topic_id});
+    for (SurveyedPartition& partition : partitions)
+      if (const auto leader = leaders.find(topic.partitions.at(partition.name.partition).leader);
+          leader != leaders.end())
+        leader->second.partitions.push_back(&partition);
   }
-  for (auto& [id, leader] : leaders) asio::co_spawn(io_, ReadFromLeader(io_, config_, leader), RethrowException{});
+  for (auto& [id, leader] : leaders)
+    asio::co_spawn(io_, ReadFromLeader(io_, config_, use_, leader), RethrowException{});
   io_.run();
   io_.restart();
   ReportBrokers(leaders);
@@ -123,38 +144,57 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
              .text = absl::StrCat("some partitions have no leader in ", ListTopics(partly_leaderless),
                                   ": start their brokers")});
   ReportRights(leaders);
-  ReportOldFormats(leaders);
+  if (use_ != ClusterUse::kMirrorTarget) ReportOldFormats();
   for (const auto& [id, leader] : leaders)
     if (leader.way.round_trip > farthest_.round_trip) farthest_ = leader.way;
 }
 
+WayToCluster ClusterCheckup::DescribeWay(size_t partitions) const {
+  const bool has_fixed_fetchers = use_ == ClusterUse::kAny && !config_.scales_fetchers;
+  return {.round_trip = *farthest_.round_trip,
+          .brokers = metadata_.brokers.size(),
+          .partitions = partitions,
+          .broker = farthest_.buffers,
+          .system = ReadSystemBuffers(),
+          .own_receive_bytes = config_.client.socket_receive_buffer_bytes,
+          .own_fetchers = has_fixed_fetchers ? static_cast<size_t>(config_.fetcher.num_replica_fetchers) : 0};
+}
+
 void ClusterCheckup::ReportRate(size_t partitions) const {
   if (!farthest_.round_trip) return;  // ReadTopics has said why
-  const bool has_fixed_fetchers = use_ == ClusterUse::kAny && !config_.scales_fetchers;
-  const WayToCluster way{
-      .round_trip = *farthest_.round_trip,
-      .brokers = metadata_.brokers.size(),
-      .partitions = partitions,
-      .broker = farthest_.buffers,
-      .system = ReadSystemBuffers(),
-      .own_receive_bytes = config_.client.socket_receive_buffer_bytes,
-      .own_fetchers = has_fixed_fetchers ? static_cast<size_t>(config_.fetcher.num_replica_fetchers) : 0};
-  report_(CheckRate(way, use_ == ClusterUse::kMirrorTarget ? Transfer::kToTarget : Transfer::kFromSource));
+  const WayToCluster way = DescribeWay(partitions);
+  report_(CheckRate(way, transfer()));
   if (use_ != ClusterUse::kMirrorSource && LinkWidth::IsLong(way.round_trip))
     report_(CheckRate(way, Transfer::kToLinkTarget));
 }
 
-void ClusterCheckup::ReportOldFormats(const std::map<BrokerId, LeaderCheckup>& leaders) {
-  std::vector<std::string> topics;
-  for (const auto& [id, leader] : leaders)
-    topics.insert(topics.end(), leader.old_formats.begin(), leader.old_formats.end());
-  if (topics.empty()) return;
-  std::ranges::sort(topics);
-  report_({.check = "formats",
-           .health = use_ == ClusterUse::kMirrorSource ? Health::kOk : Health::kWarning,
-           .text = absl::StrCat("records of ", ListTopics(topics),
-                                " have message format 0 or 1 (before Kafka 0.11): mirror, consume and verify --records "
-                                "convert them; follow, link and backup cannot copy them")});
+std::optional<ExpectedRate> ClusterCheckup::ExpectRate(size_t partitions) const {
+  if (!farthest_.round_trip || !LinkWidth::IsLong(*farthest_.round_trip)) return std::nullopt;
+  return EstimateRate(DescribeWay(partitions), transfer());
+}
+
+void ClusterCheckup::ReportOldFormats() const {
+  std::vector<std::string> old, unread;
+  for (const auto& [topic, partitions] : partitions_) {
+    const RecordSample sample = JoinSamples(partitions);
+    if (sample.has_old_format)
+      old.push_back(topic);
+    else if (sample.offsets == 0 && std::ranges::any_of(partitions, &SurveyedPartition::has_records))
+      unread.push_back(topic);
+  }
+  if (!old.empty())
+    report_(
+        {.check = "formats",
+         .health = use_ == ClusterUse::kMirrorSource ? Health::kOk : Health::kWarning,
+         .text = absl::StrCat("records of ", ListTopics(old),
+                              " have message format 0 or 1 (before Kafka 0.11): mirror, consume and verify --records "
+                              "convert them; follow, link and backup cannot copy them"),
+         .topics = old});
+  if (!unread.empty())
+    report_({.check = "formats",
+             .text = absl::StrCat("the records of ", ListTopics(unread),
+                                  " were not looked at: check fewer topics at a time"),
+             .topics = unread});
 }
 
 void ClusterCheckup::ReportBrokers(const std::map<BrokerId, LeaderCheckup>& leaders) {

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,11 +33,17 @@ class ClusterCheckup {
   void ReadTopics(const std::vector<std::string>& topics);
   // Says what rate to expect for this many partitions. REQUIRES: ReadTopics has run.
   void ReportRate(size_t partitions) const;
+  // Returns that rate; nullopt: the cluster is so near that no socket buffer limits it.
+  std::optional<ExpectedRate> ExpectRate(size_t partitions) const;
+  // Returns all partitions of a topic, as ReadTopics has found them; none if it was not among its topics.
+  std::vector<SurveyedPartition> TakePartitions(const std::string& topic) { return std::move(partitions_[topic]); }
 
   using Step = std::function<asio::awaitable<absl::Status>(ClusterClient& cluster)>;
   // Runs a step that asks for more.
   absl::Status Ask(const Step& step);
-  Admin MakeAdmin(ClusterClient& cluster) { return {io_, config_.client, cluster, "cluster"}; }  // within a step
+  // The same for a step whose calls may overlap.
+  absl::Status AskAdmin(const std::function<asio::awaitable<absl::Status>(Admin& admin)>& step);
+  asio::io_context& io() { return io_; }  // on which steps run
 
   const ClusterMetadata& metadata() const { return metadata_; }
   const Endpoint& address() const { return working_.front(); }  // one that works
@@ -48,7 +55,9 @@ class ClusterCheckup {
   void CheckAddresses();
   asio::awaitable<absl::Status> FetchMetadata(ClusterClient& cluster);
   void ReportBrokers(const std::map<BrokerId, LeaderCheckup>& leaders);
-  void ReportOldFormats(const std::map<BrokerId, LeaderCheckup>& leaders);
+  void ReportOldFormats() const;
+  WayToCluster DescribeWay(size_t partitions) const;  // REQUIRES: the round trip is known
+  Transfer transfer() const { return use_ == ClusterUse::kMirrorTarget ? Transfer::kToTarget : Transfer::kFromSource; }
   void ReportRights(const std::map<BrokerId, LeaderCheckup>& leaders);
 
   const FollowConfig& config_;
@@ -58,6 +67,7 @@ class ClusterCheckup {
   std::vector<Endpoint> working_;  // bootstrap servers
   ClusterMetadata metadata_;
   WayToBroker farthest_;
+  std::map<std::string, std::vector<SurveyedPartition>> partitions_;  // by topic
 };
 
 }  // namespace slipstream

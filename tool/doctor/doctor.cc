@@ -4,11 +4,15 @@
 #include <absl/strings/string_view.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <span>
 #include <string>
 #include <utility>
 
+#include "log/status.h"
 #include "settings/follow_settings.h"
 #include "settings/mirror/mirror_properties.h"
 #include "settings/paths.h"
@@ -19,6 +23,7 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/mirror/flow_conflicts.h"
+#include "tool/mirror/mirror_command.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
@@ -35,53 +40,108 @@ const char* HealthName(Health health) {
   return "";
 }
 
+// Returns text such as "east->west, west: write: allowed".
+std::string DescribeFinding(const Finding& finding) {
+  return absl::StrCat(finding.flow, finding.flow.empty() ? "" : ", ", finding.cluster,
+                      finding.cluster.empty() ? "" : ": ", finding.check, ": ", finding.text);
+}
+
+nlohmann::json FindingAsJson(const Finding& finding) {
+  nlohmann::json line = {
+      {"type", "check"}, {"check", finding.check}, {"result", HealthName(finding.health)}, {"text", finding.text}};
+  if (!finding.flow.empty()) line["flow"] = finding.flow;
+  if (!finding.cluster.empty()) line["cluster"] = finding.cluster;
+  if (!finding.topics.empty()) line["topics"] = finding.topics;
+  if (!finding.groups.empty()) line["groups"] = finding.groups;
+  for (const auto& [name, value] : finding.figures) line[name] = value;
+  return line;
+}
+
 // Prints what is found, and remembers the worst.
 class DoctorReport {
  public:
-  explicit DoctorReport(bool json) : json_(json) {}
+  enum class Style : uint8_t { kHuman, kJson, kOnlyTroubles };
+  explicit DoctorReport(Style style) : style_(style) {}
+  explicit DoctorReport(const std::string& format) : style_(format == "json" ? Style::kJson : Style::kHuman) {}
 
   void Add(const Finding& finding) {
     if (finding.health == Health::kFailed && worst_ != Health::kFailed) exit_code_ = finding.exit_code;
     worst_ = std::max(worst_, finding.health);
-    const std::string result = HealthName(finding.health);
-    if (json_) {
-      nlohmann::json line = {{"type", "check"}, {"check", finding.check}, {"result", result}, {"text", finding.text}};
-      if (!finding.flow.empty()) line.update({{"flow", finding.flow}, {"cluster", finding.cluster}});
-      PrintJsonLine(line);
-    } else {
-      const std::string place = finding.flow.empty() ? "" : absl::StrCat(finding.flow, ", ", finding.cluster, ": ");
-      PrintTo(stdout, "{:<8} {}{}: {}\n", result, Printable(place), finding.check, Printable(finding.text));
-    }
+    if (style_ == Style::kJson)
+      PrintJsonLine(FindingAsJson(finding));
+    else if (style_ == Style::kHuman)
+      PrintTo(stdout, "{:<8} {}\n", HealthName(finding.health), Printable(DescribeFinding(finding)));
+    else if (finding.health >= (finding.topics.empty() ? Health::kFailed : Health::kWarning))
+      PrintTrouble(Printable(DescribeFinding(finding)));
     (void)std::fflush(stdout);  // the next check may take seconds
   }
 
   absl::Status Finish() {
-    if (json_) PrintJsonLine({{"type", "end"}, {"outcome", HealthName(worst_)}});
+    if (style_ == Style::kJson) PrintJsonLine({{"type", "end"}, {"outcome", HealthName(worst_)}});
     if (worst_ != Health::kFailed) return absl::OkStatus();
     return MarkReported(WithExitCode(absl::FailedPreconditionError("a check has failed"), exit_code_));
   }
 
  private:
-  const bool json_;
+  const Style style_;
   Health worst_ = Health::kOk;
   ExitCode exit_code_ = ExitCode::kRuntime;
 };
 
-absl::Status CheckMirrors(const FollowOptions& options, const std::string& path) {
+absl::Status WrongDoctorFlag(const std::string& text) {
+  return WithExitCode(absl::InvalidArgumentError(text), ExitCode::kUsage);
+}
+
+absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string& path) {
   for (const auto& [flag, is_there] :
        {std::pair("--bootstrap-server", !options.bootstrap_server.empty()),
         std::pair("--topic", !options.topics.empty()), std::pair("--log-dir", !options.log_dirs.empty()),
         std::pair("--property", !options.properties.empty())})
     if (is_there)
-      return WithExitCode(absl::InvalidArgumentError(absl::StrCat(
-                              flag, " is for follow, and ", path,
-                              " is the file of a mirror, which says itself what to check: remove one of the two")),
-                          ExitCode::kUsage);
-  absl::StatusOr<MirrorFlows> flows;
-  if (const WipeFreedMemory wipe; true) flows = ReadMirrorProperties(path);
+      return WrongDoctorFlag(
+          absl::StrCat(flag, " is for follow, and ", path,
+                       " is the file of a mirror, which says itself what to check: remove one of the two"));
+  return absl::OkStatus();
+}
+
+// The mirror's other flags need --source.
+absl::Status RefuseFlagsOfMirror(const MirrorFlags& flags) {
+  for (const auto& [flag, is_there] :
+       {std::pair("--follow-deletes", !flags.follow_deletes.empty()), std::pair("--start-at", !flags.start_at.empty()),
+        std::pair("--throttle", !flags.throttle.empty())})
+    if (is_there) return WrongDoctorFlag(absl::StrCat(flag, " needs --source and --target, or the file of a mirror"));
+  return absl::OkStatus();
+}
+
+// Adds the flags of `mirror` that change its plan. Returns those that its file replaces.
+std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
+  const std::set<std::string> kept = {
+      "--source",         "--target",       "--source-config", "--target-config",      "--exclude",
+      "--group",          "--topic-prefix", "--rename",        "--replication-factor", "--topic-config",
+      "--follow-deletes", "--start-at",     "--throttle"};
+  const size_t own = command.get_options().size();
+  AddMirrorFlags(command, flags);
+  const std::vector<CLI::Option*> all = command.get_options();
+  CLI::Option* const file = command.get_option("--config");
+  std::vector<CLI::Option*> replaced, unused;
+  for (CLI::Option* const option : std::span(all).subspan(own)) {
+    if (!kept.contains(option->get_name()))
+      unused.push_back(option);
+    else if (option->get_excludes().contains(file))
+      replaced.push_back(option);
+  }
+  for (CLI::Option* const option : unused) command.remove_option(option);
+  command.get_option("--source")->description("HOST:PORT of one or more brokers: plans a mirror from this cluster");
+  command.get_option("--target-config")->description("file that says how to connect to the target");
+  command.get_option("--replication-factor")->description("replication factor of new topics at the target");
+  return replaced;
+}
+
+absl::Status CheckMirrors(const MirrorFlags& flags, const std::string& format) {
+  absl::StatusOr<MirrorFlows> flows = ReadFlows(flags);
   if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
   for (const std::string& notice : flows->notices) PrintTrouble(notice);
-  DoctorReport report(options.format == "json");
+  DoctorReport report(format);
   if (const absl::Status apart = CheckThatFlowsStayApart(*flows); !apart.ok())
     report.Add({.check = "flows",
                 .health = Health::kFailed,
@@ -93,36 +153,63 @@ absl::Status CheckMirrors(const FollowOptions& options, const std::string& path)
 
 }  // namespace
 
-void AddDoctorFlags(CLI::App& command, FollowOptions& options) {
-  command
-      .add_option("--bootstrap-server", options.bootstrap_server,
-                  "HOST:PORT of one or more brokers, separated by commas: checks the way to this cluster")
-      ->check(NotEmpty());
-  command.add_option("--topic", options.topics, "topics that must be readable, as for follow (default: all)")
+void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
+  FollowOptions& options = flags.follow;
+  const std::array of_follow = {
+      command
+          .add_option("--bootstrap-server", options.bootstrap_server,
+                      "HOST:PORT of one or more brokers, separated by commas: checks the way to this cluster")
+          ->check(NotEmpty()),
+      command.add_option("--log-dir", options.log_dirs, "checks the disk of this directory; may be repeated")
+          ->allow_extra_args(false)
+          ->check(NotEmpty()),
+      command.add_option("--property", options.properties, "KEY=VALUE, as for follow")->allow_extra_args(false)};
+  const std::vector<CLI::Option*> of_mirror = AddPlanFlags(command, flags.mirror);
+  command.add_option("--topic", options.topics, "topics to check, as for follow and mirror (default: all)")
       ->allow_extra_args(false)
       ->check(NotEmpty());
-  command.add_option("--log-dir", options.log_dirs, "checks the disk of this directory; may be repeated")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
-  command.add_option("--property", options.properties, "KEY=VALUE, as for follow")->allow_extra_args(false);
-  command
-      .add_option(
-          "--config", options.config,
-          "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
-          "checks both clusters of each flow")
-      ->check(NotEmpty());
+  CLI::Option* const config =
+      command
+          .add_option(
+              "--config", options.config,
+              "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
+              "plans each flow")
+          ->check(NotEmpty());
   command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
+  CLI::Option* const source = command.get_option("--source");
+  source->needs(command.get_option("--target"))->excludes(config);
+  for (CLI::Option* const option : of_follow) source->excludes(option);
+  for (CLI::Option* const option : of_mirror)
+    if (option != source) option->needs(source);
 }
 
-absl::Status RunDoctor(const FollowOptions& options) {
-  if (const std::string path = ExpandHome(options.config); IsMirrorFile(path)) return CheckMirrors(options, path);
+absl::Status CheckThatMirrorsCanWork(MirrorFlows flows) {
+  DoctorReport report(DoctorReport::Style::kOnlyTroubles);
+  for (MirrorFlow& flow : flows.flows) CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
+  return report.Finish();
+}
+
+absl::Status RunDoctor(const DoctorFlags& flags) {
+  const FollowOptions& options = flags.follow;
+  MirrorFlags mirror = flags.mirror;
+  if (!mirror.source.empty()) {
+    mirror.topics = options.topics;
+    if (mirror.topics.empty()) mirror.topics.emplace_back(".*");
+    return CheckMirrors(mirror, options.format);
+  }
+  mirror.config = ExpandHome(options.config);
+  if (IsMirrorFile(mirror.config)) {
+    SLIP_RETURN_IF_ERROR(RefuseFlagsOfFollow(options, mirror.config));
+    return CheckMirrors(mirror, options.format);
+  }
+  SLIP_RETURN_IF_ERROR(RefuseFlagsOfMirror(mirror));
   FollowSettings settings;
   absl::Status read = RefuseSecretFlags(options.properties);
   if (const WipeFreedMemory wipe; read.ok()) read = ReadSomeSettings(options, settings);
   if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
 
-  DoctorReport report(options.format == "json");
+  DoctorReport report(options.format);
   const ReportFinding add = [&report](const Finding& finding) { report.Add(finding); };
   add(CheckKernel());
   add(CheckIoUring());

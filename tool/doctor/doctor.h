@@ -5,13 +5,22 @@
 
 #include <CLI/App.hpp>
 
+#include "settings/mirror/mirror_properties.h"
 #include "tool/follow/follow.h"
+#include "tool/mirror/mirror_flags.h"
 
 namespace slipstream {
 
-// Adds those flags of `follow` that say what to check.
-void AddDoctorFlags(CLI::App& command, FollowOptions& options);
+struct DoctorFlags {
+  FollowOptions follow;  // also has --topic, --config and --format
+  MirrorFlags mirror;
+};
+
+// Adds those flags of `follow` and `mirror` that say what to check.
+void AddDoctorFlags(CLI::App& command, DoctorFlags& flags);
 // Prints a line for each check. The error has the exit code of the first check that has failed, and is told already.
-absl::Status RunDoctor(const FollowOptions& options);
+absl::Status RunDoctor(const DoctorFlags& flags);
+// Runs the same checks for `mirror --dry-run`. Prints only failures and the warnings about topics, on stderr.
+absl::Status CheckThatMirrorsCanWork(MirrorFlows flows);
 
 }  // namespace slipstream

@@ -1,8 +1,11 @@
 // What a check of `slipstream doctor` has found.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "tool/exit_code.h"
 
@@ -15,7 +18,9 @@ struct Finding {
   Health health = Health::kOk;
   std::string text;                         // what was seen and, unless it is ok, what to do
   ExitCode exit_code = ExitCode::kRuntime;  // of the program, if this has failed
-  std::string flow, cluster;                // of a mirror: "east->west" and "west"; else ""
+  std::string flow, cluster;  // of a mirror's file: "east->west" and "west"; of its flags: "" and "target"; else ""
+  std::vector<std::string> topics, groups;  // all that a line of the plan is about; `text` names only a few
+  std::map<std::string, int64_t> figures;   // those in `text`, by their names in JSON
 };
 
 using ReportFinding = std::function<void(const Finding&)>;

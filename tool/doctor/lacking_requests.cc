@@ -36,6 +36,10 @@ constexpr NeededRequest kNeededRequests[] = {
      "mirror cannot add partitions here"},
     {ClusterUse::kMirrorTarget, ApiKey::kDescribeConfigs, 1, "1.1", Health::kWarning,
      "mirror cannot check the settings of its copies here"},
+    {ClusterUse::kMirrorTarget, ApiKey::kIncrementalAlterConfigs, 0, "2.3", Health::kOk,
+     "mirror and restore use AlterConfigs, which can undo a change that somebody makes at the same time"},
+    {ClusterUse::kMirrorTarget, ApiKey::kDeleteRecords, 0, "0.11", Health::kOk,
+     "mirror --follow-deletes cannot delete records here"},
     {ClusterUse::kMirrorTarget, ApiKey::kOffsetCommit, 2, "0.9", Health::kWarning,
      "mirror cannot store its positions or the offsets of consumer groups here"},
     {ClusterUse::kMirrorTarget, ApiKey::kJoinGroup, 2, "0.11", Health::kWarning,
@@ -52,11 +56,19 @@ std::vector<Finding> FindLackingRequests(ClusterUse use, absl::FunctionRef<bool(
   for (const NeededRequest& needed : kNeededRequests) {
     if ((use != ClusterUse::kAny && use != needed.use) || offers(needed.key, needed.version)) continue;
     const bool is_other_use = use == ClusterUse::kAny && needed.use == ClusterUse::kMirrorTarget;
+    const bool changes_no_settings =
+        needed.key == ApiKey::kIncrementalAlterConfigs && !offers(ApiKey::kAlterConfigs, 0);
+    const char* const effect =
+        changes_no_settings
+            ? "without AlterConfigs too, mirror and restore can give a topic its settings only when they create it"
+            : needed.effect;
     findings.push_back({.check = "requests",
-                        .health = is_other_use ? Health::kOk : needed.without,
+                        .health = is_other_use          ? Health::kOk
+                                  : changes_no_settings ? Health::kWarning
+                                                        : needed.without,
                         .text = absl::StrCat("the cluster lacks ", ApiKeyName(needed.key),
                                              needed.version > 0 ? absl::StrCat(" version ", needed.version) : "",
-                                             " (Kafka ", needed.kafka, "): ", needed.effect)});
+                                             " (Kafka ", needed.kafka, "): ", effect)});
   }
   return findings;
 }

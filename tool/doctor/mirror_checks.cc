@@ -1,9 +1,11 @@
 #include "tool/doctor/mirror_checks.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,9 +14,14 @@
 #include "mirror/position/position_store.h"
 #include "mirror/topics/kept_names.h"
 #include "mirror/topics/topic_origins.h"
+#include "mirror/topics/topic_sync.h"
 #include "tool/doctor/advice.h"
+#include "tool/doctor/ask_at_once.h"
 #include "tool/doctor/cluster_checks.h"
+#include "tool/doctor/first_copy.h"
+#include "tool/doctor/migration_plan.h"
 #include "tool/doctor/mirror_rights.h"
+#include "tool/doctor/target_trial.h"
 
 namespace slipstream {
 namespace {
@@ -38,48 +45,131 @@ const char* NameOf(AclOperation operation) {
   }
 }
 
+// Returns what all copies have in front of their source's name; "": they are not named so.
+std::string PrefixOfCopies(const std::vector<MovedTopic>& topics) {
+  if (topics.empty()) return "";
+  const std::string prefix(absl::StripSuffix(topics.front().target, topics.front().source));
+  const auto has_prefix = [&prefix](const MovedTopic& topic) { return topic.target == prefix + topic.source; };
+  return std::ranges::all_of(topics, has_prefix) ? prefix : "";
+}
+
 class MirrorCheckup {
  public:
   MirrorCheckup(MirrorConfig& config, const ReportFinding& of_source, const ReportFinding& of_target)
       : config_(config),
+        of_source_(of_source),
+        of_target_(of_target),
         way_to_source_(WayTo(config.source)),
         way_to_target_(WayTo(config.target)),
         source_(way_to_source_, of_source, ClusterUse::kMirrorSource),
         target_(way_to_target_, of_target, ClusterUse::kMirrorTarget) {}
 
   void Run() {
-    std::vector<std::string> topics;
-    if (source_.Find()) {
-      topics = ChooseTopics(source_, {.patterns = config_.topics, .exclude = config_.exclude});
-      if (topics.empty())
-        source_.Report(
-            {.check = "topics", .health = Health::kWarning, .text = "none is copied: see topics in the file"});
-      source_.ReadTopics(topics);
-      source_.ReportRate(CountPartitions(source_.metadata(), topics));
-      CheckSourceRights(topics);
-    }
+    if (source_.Find()) CheckSource();
     if (!target_.Find()) return;
     if (const std::optional<std::string> kept = KeepNamesOfCopies(source_.metadata(), target_.metadata(), config_))
       target_.Report({.check = "topics", .health = Health::kWarning, .text = *kept});
-    std::vector<std::string> copies;
-    for (const std::string& topic : topics) copies.push_back(config_.topic_prefix + topic);
-    std::vector<std::string> existing;
-    std::ranges::copy_if(copies, std::back_inserter(existing),
-                         [this](const std::string& copy) { return target_.metadata().topics.contains(copy); });
-    target_.ReadTopics(existing);
-    target_.ReportRate(CountPartitions(source_.metadata(), topics));
-    CheckTargetRights(copies);
-    std::vector<std::string> groups = {kOriginsGroup};
-    if (const std::string& source = source_.metadata().cluster_id; !source.empty())
-      groups.push_back(absl::StrCat(kMirrorGroups, "positions.", source, ".", target_.metadata().cluster_id));
-    CheckGroups(target_, groups, /*describe=*/false);
+    ChooseCopies();
+    CheckTarget();
+    if (topics_.empty()) return;
+    ReadSourceSettings();
+    PlanTarget();
+    PlanOffsets(topics_, config_, of_source_);
+    PlanSourceGroups();
+    const FirstCopy copy = MeasureFirstCopy(topics_, config_.start_at);
+    source_.Report(DescribeCopySize(copy));
+    target_.Report(DescribeCopyTime(copy, source_.ExpectRate(copy.partitions_left),
+                                    target_.ExpectRate(copy.partitions_left), config_.bytes_per_second));
   }
 
  private:
+  void CheckSource() {
+    const std::vector<std::string> topics =
+        ChooseTopics(source_, {.patterns = config_.topics, .exclude = config_.exclude});
+    const char* const where = config_.mirror_maker.source.empty() ? "--topic and --exclude" : "topics in the file";
+    if (topics.empty())
+      source_.Report(
+          {.check = "topics", .health = Health::kWarning, .text = absl::StrCat("none is copied: see ", where)});
+    source_.ReadTopics(topics);
+    source_.ReportRate(CountPartitions(source_.metadata(), topics));
+    CheckSourceRights(topics);
+  }
+
+  void ChooseCopies() {
+    const absl::StatusOr<MirroredTopics> names = SelectTopics(source_.metadata(), config_);
+    if (!names.ok())
+      return target_.Report(
+          {.check = "topics", .health = Health::kFailed, .text = std::string(names.status().message())});
+    for (const auto& [from, to] : *names)
+      topics_.push_back({.source = from, .target = to, .at_source = source_.TakePartitions(from)});
+  }
+
+  void CheckTarget() {
+    const std::string& source_id = source_.metadata().cluster_id;
+    if (!source_id.empty() && source_id == target_.metadata().cluster_id)
+      target_.Report(
+          {.check = "clusters",
+           .health = Health::kFailed,
+           .text = absl::StrCat("source and target are the same cluster, ", source_id, ", which a mirror refuses")});
+    std::vector<std::string> copies, existing;
+    size_t partitions = 0;
+    for (const MovedTopic& topic : topics_) {
+      copies.push_back(topic.target);
+      if (target_.metadata().topics.contains(topic.target)) existing.push_back(topic.target);
+      partitions += topic.at_source.size();
+    }
+    target_.ReadTopics(existing);
+    for (MovedTopic& topic : topics_) topic.at_target = target_.TakePartitions(topic.target);
+    target_.ReportRate(partitions);
+    CheckTargetRights(copies);
+    std::vector<std::string> groups = {kOriginsGroup};
+    if (!source_id.empty())
+      groups.push_back(absl::StrCat(kMirrorGroups, "positions.", source_id, ".", target_.metadata().cluster_id));
+    CheckGroups(target_, groups, /*describe=*/false);
+  }
+
+  void ReadSourceSettings() {
+    std::vector<std::string> names;
+    for (const MovedTopic& topic : topics_) names.push_back(topic.source);
+    const absl::Status asked = source_.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
+      SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic settings, co_await ReadSettingsAtOnce(source_.io(), admin, names));
+      for (MovedTopic& topic : topics_)
+        if (settings.contains(topic.source)) topic.source_settings = std::move(settings.at(topic.source));
+      co_return absl::OkStatus();
+    });
+    if (!asked.ok()) ReportSilence(source_, "topic settings", asked);
+  }
+
+  void PlanTarget() {
+    const absl::Status tried =
+        target_.AskAdmin([&](Admin& admin) { return TryTarget(target_.io(), admin, config_, topics_); });
+    const bool has_missing = std::ranges::any_of(topics_, &MovedTopic::is_missing);
+    if (!tried.ok()) return ReportSilence(target_, has_missing ? "create" : "topic settings", tried);
+    if (has_missing) ReportCreation();
+    PlanCopies(topics_, config_, of_target_);
+  }
+
+  void PlanSourceGroups() {
+    std::vector<ListedGroup> groups;
+    const Admin::GroupFilter collect = [&groups](const ListedGroup& group) {
+      groups.push_back(group);
+      return false;
+    };
+    const absl::Status asked = source_.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
+      const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
+        const auto listed = co_await admin.ListGroups(broker, collect);
+        co_return listed.status();
+      };
+      co_return co_await AskAtOnce(source_.io(), admin.LiveBrokers(), ask);
+    });
+    if (!asked.ok()) ReportSilence(source_, "consumer groups", asked);
+    PlanGroups(std::move(groups), config_, of_source_);
+  }
+
   void CheckSourceRights(const std::vector<std::string>& topics) {
     TopicRights rights;
     const absl::Status asked = source_.Ask([&](ClusterClient& cluster) {
-      return AskForRights(cluster, topics, {AclOperation::kDescribeConfigs}, rights);
+      return AskForRights(source_.io(), cluster, topics, {AclOperation::kDescribeConfigs}, rights);
     });
     if (!asked.ok()) return ReportSilence(source_, "settings", asked);
     for (const auto& [operation, refused] : rights.refused)
@@ -96,8 +186,8 @@ class MirrorCheckup {
     TopicRights rights;
     std::vector<AclOperation> operations = {AclOperation::kWrite, AclOperation::kAlter};
     if (config_.copy_settings) operations.push_back(AclOperation::kAlterConfigs);
-    const absl::Status asked =
-        target_.Ask([&](ClusterClient& cluster) { return AskForRights(cluster, copies, operations, rights); });
+    const absl::Status asked = target_.Ask(
+        [&](ClusterClient& cluster) { return AskForRights(target_.io(), cluster, copies, operations, rights); });
     if (!asked.ok()) return ReportSilence(target_, "write", asked);
     if (!rights.hidden.empty())
       target_.Report({.check = "describe",
@@ -122,45 +212,39 @@ class MirrorCheckup {
       target_.Report({.check = "write",
                       .text = rights.are_told ? absl::StrCat("allowed for all copies that are there: ", there)
                                               : "this cluster does not tell clients what they may do"});
-    CheckCreation(rights.missing);
+    hidden_ = {rights.hidden.begin(), rights.hidden.end()};
   }
 
-  void CheckCreation(const std::vector<std::string>& missing) {
-    if (missing.empty()) return;
-    std::vector<CreatableTopic> topics;
-    for (const std::string& copy : missing) {
-      const TopicMetadata& topic = source_.metadata().topics.at(copy.substr(config_.topic_prefix.size()));
-      topics.push_back({.name = copy,
-                        .num_partitions = static_cast<int32_t>(topic.partitions.size()),
-                        .replication_factor = config_.replication_factor});
-    }
-    std::vector<CreatableTopicResult> refused;
-    const absl::Status asked =
-        target_.Ask([&](ClusterClient& cluster) { return TryToCreate(target_, cluster, topics, refused); });
-    if (!asked.ok()) return ReportSilence(target_, "create", asked);
+  void ReportCreation() {
+    size_t missing = 0;
     std::vector<std::string> forbidden;
-    std::map<std::string, std::vector<std::string>> others;  // by the target's reason
-    for (const CreatableTopicResult& topic : refused) {
-      if (topic.error_code == KafkaError::kTopicAuthorizationFailed ||
-          topic.error_code == KafkaError::kClusterAuthorizationFailed)
-        forbidden.push_back(topic.name);
-      else
-        others[absl::StrCat(KafkaErrorName(topic.error_code), topic.error_message ? ": " : "",
-                            topic.error_message.value_or(""))]
-            .push_back(topic.name);
+    std::map<KafkaError, std::pair<std::string, std::vector<std::string>>> others;  // with the first one's words
+    for (const MovedTopic& topic : topics_) {
+      if (!topic.is_missing() || hidden_.contains(topic.target)) continue;
+      ++missing;
+      if (!topic.refused_creation) continue;
+      const auto& [error, words] = *topic.refused_creation;
+      if (error == KafkaError::kTopicAuthorizationFailed || error == KafkaError::kClusterAuthorizationFailed) {
+        forbidden.push_back(topic.target);
+        continue;
+      }
+      if (!others.contains(error)) others[error].first = words;
+      others[error].second.push_back(topic.target);
     }
     if (!forbidden.empty())
       target_.Report({.check = "create",
                       .health = Health::kFailed,
                       .text = absl::StrCat("this client may not create ", ListTopics(forbidden), ": ",
-                                           Allow(AllOperations(), forbidden))});
-    for (const auto& [reason, names] : others)
-      target_.Report({.check = "create",
-                      .health = Health::kFailed,
-                      .text = absl::StrCat("the cluster would refuse to create ", ListTopics(names), ": ", reason)});
-    if (refused.empty())
+                                           Allow(AllOperations(), forbidden)),
+                      .topics = forbidden});
+    for (const auto& [error, refusal] : others)
       target_.Report(
-          {.check = "create", .text = absl::StrCat("the mirror can create the missing copies: ", missing.size())});
+          {.check = "create",
+           .health = IsRetriable(error) ? Health::kWarning : Health::kFailed,
+           .text = absl::StrCat("the cluster would refuse to create ", ListTopics(refusal.second), ": ", refusal.first),
+           .topics = refusal.second});
+    if (missing > 0 && forbidden.empty() && others.empty())
+      target_.Report({.check = "create", .text = absl::StrCat("the mirror can create the missing copies: ", missing)});
   }
 
   static void CheckGroups(ClusterCheckup& cluster, const std::vector<std::string>& groups, bool describe) {
@@ -189,15 +273,18 @@ class MirrorCheckup {
 
   // With a prefix one rule is enough for all copies, later ones too.
   std::string Allow(const std::vector<std::string>& operations, const std::vector<std::string>& copies) const {
-    const std::string& prefix = config_.topic_prefix;
+    const std::string prefix = PrefixOfCopies(topics_);
     return HowToAllow(
         target_.address(), target_.security(), operations,
         {.names = prefix.empty() ? copies : std::vector<std::string>{prefix}, .are_prefixes = !prefix.empty()});
   }
 
   MirrorConfig& config_;
+  const ReportFinding &of_source_, &of_target_;
   const FollowConfig way_to_source_, way_to_target_;
   ClusterCheckup source_, target_;
+  std::vector<MovedTopic> topics_;
+  std::set<std::string> hidden_;  // copies that this client may not describe
 };
 
 }  // namespace
@@ -210,8 +297,9 @@ void CheckMirror(MirrorFlow& flow, const ReportFinding& report) {
       report(finding);
     };
   };
-  const ReportFinding of_source = about(flow.config.mirror_maker.source),
-                      of_target = about(flow.config.mirror_maker.target);
+  const bool has_names = !flow.name.empty();
+  const ReportFinding of_source = about(has_names ? flow.config.mirror_maker.source : "source"),
+                      of_target = about(has_names ? flow.config.mirror_maker.target : "target");
   MirrorCheckup(flow.config, of_source, of_target).Run();
 }
 

@@ -1,4 +1,4 @@
-// Checks both clusters of a mirror, and what its users may do there. Changes nothing.
+// Checks both clusters of a mirror and what its users may do there, and plans the copy. Changes nothing.
 #pragma once
 
 #include "settings/mirror/mirror_properties.h"

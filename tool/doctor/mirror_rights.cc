@@ -5,15 +5,15 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/admin/request_parts.h"
 #include "session/connection.h"
 #include "session/wire/messages/describe_groups.h"
 #include "session/wire/messages/heartbeat.h"
 #include "session/wire/messages/metadata.h"
+#include "tool/doctor/ask_at_once.h"
 
 namespace slipstream {
 namespace {
-
-constexpr size_t kTopicsPerRequest = 500;
 
 void Take(const MetadataResponseTopic& topic, const std::vector<AclOperation>& operations, TopicRights& rights) {
   const std::string name = topic.name.value_or("");
@@ -32,36 +32,22 @@ void Take(const MetadataResponseTopic& topic, const std::vector<AclOperation>& o
 
 }  // namespace
 
-asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::vector<std::string>& topics,
-                                           std::vector<AclOperation> operations, TopicRights& rights) {
+asio::awaitable<absl::Status> AskForRights(asio::io_context& io, ClusterClient& cluster,
+                                           const std::vector<std::string>& topics, std::vector<AclOperation> operations,
+                                           TopicRights& rights) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
-  for (size_t begin = 0; begin < topics.size(); begin += kTopicsPerRequest) {
+  const auto ask = [&](const std::vector<std::string>& some) -> asio::awaitable<absl::Status> {
     MetadataRequest request;
     request.allow_auto_topic_creation = false;
     request.include_topic_authorized_operations = true;
     request.topics.emplace();
-    for (size_t i = begin; i < std::min(begin + kTopicsPerRequest, topics.size()); ++i)
-      request.topics->push_back({.topic_id = {}, .name = topics[i]});
+    for (const std::string& topic : some) request.topics->push_back({.topic_id = {}, .name = topic});
     MetadataResponse response;
     const absl::Status called = co_await broker->Call(request, response);
-    if (!called.ok()) co_return called;
     for (const MetadataResponseTopic& topic : response.topics) Take(topic, operations, rights);
-  }
-  co_return absl::OkStatus();
-}
-
-asio::awaitable<absl::Status> TryToCreate(ClusterCheckup& checkup, ClusterClient& cluster,
-                                          const std::vector<CreatableTopic>& topics,
-                                          std::vector<CreatableTopicResult>& refused) {
-  SLIP_CO_RETURN_IF_ERROR(co_await cluster.Refresh());  // finds the controller
-  Admin admin = checkup.MakeAdmin(cluster);
-  absl::StatusOr<std::vector<CreatableTopicResult>> results = co_await admin.CreateTopics(topics, /*only_check=*/true);
-  admin.Close();
-  if (!results.ok()) co_return results.status();
-  for (CreatableTopicResult& topic : *results)
-    if (topic.error_code != KafkaError::kNone && topic.error_code != KafkaError::kTopicAlreadyExists)
-      refused.push_back(std::move(topic));
-  co_return absl::OkStatus();
+    co_return called;
+  };
+  co_return co_await AskAtOnce(io, DivideAmongRequests(topics, kTopicsAskedAtOnce), ask);
 }
 
 // Any broker checks the right first, and then says that it is not the group's coordinator, or that we are no member. To

@@ -10,9 +10,7 @@
 #include "log/asio.h"
 #include "session/cluster_client.h"
 #include "session/wire/kafka_error.h"
-#include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/describe_acls.h"
-#include "tool/doctor/cluster_checkup.h"
 
 namespace slipstream {
 
@@ -23,13 +21,9 @@ struct TopicRights {
   bool are_told = true;  // false: the brokers are older than Kafka 2.3, or have no ACLs
 };
 // Asks for the rights to do `operations` with these topics.
-asio::awaitable<absl::Status> AskForRights(ClusterClient& cluster, const std::vector<std::string>& topics,
-                                           std::vector<AclOperation> operations, TopicRights& rights);
-
-// Asks whether these topics could be created, and adds those that could not.
-asio::awaitable<absl::Status> TryToCreate(ClusterCheckup& checkup, ClusterClient& cluster,
-                                          const std::vector<CreatableTopic>& topics,
-                                          std::vector<CreatableTopicResult>& refused);
+asio::awaitable<absl::Status> AskForRights(asio::io_context& io, ClusterClient& cluster,
+                                           const std::vector<std::string>& topics, std::vector<AclOperation> operations,
+                                           TopicRights& rights);
 
 // Adds the groups that this client may not read; with `describe`, those that it may not describe.
 asio::awaitable<absl::Status> AskForGroups(ClusterClient& cluster, const std::vector<std::string>& groups,

@@ -7,7 +7,6 @@
 #include <map>
 #include <string>
 
-#include "log/old_message.h"
 #include "log/record_batch.h"
 #include "log/status.h"
 #include "log/topic_partition.h"
@@ -70,41 +69,6 @@ class LeaderReading {
     co_return called;
   }
 
-  // Reads the oldest records. Asks again for topics that found no room in a response, 20 times at most.
-  asio::awaitable<absl::Status> FindOldFormats() {
-    constexpr int kFetchesMax = 20;
-    ListOffsetsRequest question;
-    for (const auto& [name, topic] : checkup_.topics)
-      question.topics.push_back({name, {{.partition_index = topic.partition, .timestamp = kEarliestTimestamp}}});
-    ListOffsetsResponse starts;
-    SLIP_CO_RETURN_IF_ERROR(co_await connection_.Call(question, starts));
-    FetchRequest request;
-    request.max_bytes = kReadBytesMax;
-    for (const ListOffsetsTopicResponse& start : starts.topics) {
-      const auto topic = checkup_.topics.find(start.name);
-      if (topic == checkup_.topics.end() || start.partitions.empty() || checkup_.refused.contains(start.name)) continue;
-      const FetchPartition oldest{.partition = topic->second.partition,
-                                  .fetch_offset = start.partitions.front().offset,
-                                  .partition_max_bytes = kReadPartitionBytesMax};
-      if (oldest.fetch_offset < topic->second.end) request.topics.push_back({start.name, topic->second.id, {oldest}});
-    }
-    for (int i = 0; i < kFetchesMax && !request.topics.empty(); ++i) {
-      FetchResponse response;
-      ReceivedFrame frame;
-      SLIP_CO_RETURN_IF_ERROR(co_await connection_.Call(request, response, frames_, frame, version_max_));
-      request.topics.erase(request.topics.begin());  // the first one always has room
-      for (const FetchableTopicResponse& topic : response.responses) {
-        if (topic.partitions.empty()) continue;
-        const ByteSpan records = topic.partitions.front().records.bytes;
-        const std::string& name = NameOf(topic);
-        if (IsOldMessage(records)) checkup_.old_formats.insert(name);
-        if (IsOldMessage(records) || BatchWalker(records).Next())
-          std::erase_if(request.topics, [&name](const FetchTopic& asked) { return asked.topic == name; });
-      }
-    }
-    co_return absl::OkStatus();
-  }
-
  private:
   const std::string& NameOf(const FetchableTopicResponse& topic) {
     return topic.topic.empty() ? names_[topic.topic_id] : topic.topic;
@@ -117,7 +81,6 @@ class LeaderReading {
 
   void Take(const std::string& topic, const PartitionData& partition, Timestamp now, bool just_written) {
     NoteError(topic, partition.error_code);
-    if (IsOldMessage(partition.records.bytes)) checkup_.old_formats.insert(topic);
     BatchWalker walker(partition.records.bytes);
     while (walker.Next()) {
       const RecordBatchView batch = walker.batch();
@@ -139,7 +102,8 @@ class LeaderReading {
 
 }  // namespace
 
-asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, LeaderCheckup& checkup) {
+asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, ClusterUse use,
+                                     LeaderCheckup& checkup) {
   const std::shared_ptr<Connection> connection = Connection::Create(io.get_executor(), checkup.endpoint, config.client);
   checkup.connected = co_await connection->Open();
   if (checkup.connected.ok() && !checkup.topics.empty()) {
@@ -147,8 +111,10 @@ asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& c
     checkup.read = co_await reading.FindEnds();
     for (const bool wait : {false, true})
       if (checkup.read.ok()) checkup.read = co_await reading.Read(wait);
-    if (checkup.read.ok()) checkup.read = co_await reading.FindOldFormats();
   }
+  if (checkup.connected.ok() && checkup.read.ok())
+    checkup.read =
+        co_await SurveyPartitions(*connection, static_cast<int16_t>(config.fetch_version_max), use, checkup.partitions);
   if (checkup.connected.ok() && checkup.read.ok()) checkup.way = co_await MeasureWay(*connection, checkup.id);
   connection->Close();
 }

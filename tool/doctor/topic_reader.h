@@ -4,7 +4,6 @@
 #include <absl/status/status.h>
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "session/endpoint.h"
 #include "session/wire/kafka_error.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/partition_survey.h"
 #include "tool/doctor/way_measurement.h"
 
 namespace slipstream {
@@ -34,11 +34,12 @@ struct LeaderCheckup {
   std::map<std::string, KafkaError> refused;  // topics that cannot be read
   WayToBroker way;
   std::vector<ClockSample> clocks;
-  std::set<std::string> old_formats;  // topics whose oldest or newest record has message format 0 or 1
+  std::vector<SurveyedPartition*> partitions;  // all that it leads of the topics, sorted
 };
 
 // Connects to a leader, reads the newest record of each topic, and then waits for new ones for one second.
-// Reads the oldest record too, and measures the way to the leader.
-asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, LeaderCheckup& checkup);
+// Then it surveys the partitions, and measures the way to the leader.
+asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, ClusterUse use,
+                                     LeaderCheckup& checkup);
 
 }  // namespace slipstream

@@ -17,6 +17,7 @@
 #include "mirror/mirror.h"
 #include "settings/follow_settings.h"
 #include "settings/mirror/mirror_properties.h"
+#include "tool/doctor/doctor.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
@@ -48,6 +49,8 @@ absl::Status WithMirrorExitCode(absl::Status status, bool started) {
   return WithTroubleExitCode(status);
 }
 
+}  // namespace
+
 absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
   const WipeFreedMemory wipe;
   MirrorFlows flows;
@@ -72,6 +75,8 @@ absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
   }
   return flows;
 }
+
+namespace {
 
 // One run of the command: a mirror for each flow, all on one thread.
 class MirrorRun {
@@ -313,8 +318,9 @@ absl::Status RunMirror(const MirrorFlags& flags) {
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   if (!flows->other_defaults.empty()) PrintLogLine({.text = flows->other_defaults, .level = LogLevel::kInfo});
   SLIP_RETURN_IF_ERROR(WithExitCode(CheckThatFlowsStayApart(*flows), ExitCode::kUsage));
-  MirrorRun run(flags, *std::move(flows));
-  return flags.dry_run ? run.PrintPlan() : run.Run();
+  if (!flags.dry_run) return MirrorRun(flags, *std::move(flows)).Run();
+  SLIP_RETURN_IF_ERROR(MirrorRun(flags, *flows).PrintPlan());
+  return CheckThatMirrorsCanWork(*std::move(flows));
 }
 
 }  // namespace slipstream

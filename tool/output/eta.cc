@@ -17,11 +17,12 @@ std::optional<double> EtaEstimator::SecondsFor(int64_t left) const {
   return seconds * static_cast<double>(left) / static_cast<double>(last.done - first.done);
 }
 
-std::string EtaSuffix(std::optional<double> seconds) {
-  if (!seconds) return "";
-  if (*seconds < 90) return fmt::format(", ETA {:.0f} s", *seconds);
-  if (*seconds < 5400) return fmt::format(", ETA {:.0f} min", *seconds / 60);
-  return fmt::format(", ETA {:.1f} h", *seconds / 3600);
+std::string RoughDuration(double seconds) {
+  if (seconds < 90) return fmt::format("{:.0f} s", seconds);
+  if (seconds < 5400) return fmt::format("{:.0f} min", seconds / 60);
+  return fmt::format("{:.1f} h", seconds / 3600);
 }
+
+std::string EtaSuffix(std::optional<double> seconds) { return seconds ? ", ETA " + RoughDuration(*seconds) : ""; }
 
 }  // namespace slipstream

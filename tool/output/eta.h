@@ -28,6 +28,8 @@ class EtaEstimator {
   std::deque<Sample> samples_;  // oldest first; never empty
 };
 
+// Returns text such as "40 s", "3 min" or "2.5 h".
+std::string RoughDuration(double seconds);
 // Returns text such as ", ETA 3 min", or "" without an estimate.
 std::string EtaSuffix(std::optional<double> seconds);
 

@@ -1,0 +1,41 @@
+// What `doctor` has found out about one topic of a mirror. Plain data.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "mirror/topics/copied_settings.h"
+#include "mirror/topics/setting_changes.h"
+#include "session/wire/kafka_error.h"
+#include "tool/doctor/partition_survey.h"
+
+namespace slipstream {
+
+struct TargetRefusal {
+  KafkaError error = KafkaError::kNone;
+  std::string words;  // as of WordsOfRefusal
+};
+
+struct MovedTopic {
+  std::string source, target;  // its names
+  std::vector<SurveyedPartition> at_source;
+  std::vector<SurveyedPartition> at_target;          // none: the mirror has to create it
+  std::optional<DescribedSettings> source_settings;  // nullopt: the source hides them
+
+  // What the target has responded in a trial.
+  std::optional<DescribedSettings> target_settings;  // once the mirror has given it all that it takes; nullopt: hidden
+  std::vector<RefusedSetting> refused_settings;
+  std::optional<TargetRefusal> refused_creation, refused_partitions;
+
+  bool is_missing() const { return at_target.empty(); }
+  bool has_records_at_target() const { return std::ranges::any_of(at_target, &SurveyedPartition::has_records); }
+};
+
+// Returns a setting's value; "": it is not known.
+inline std::string ValueIn(const std::optional<DescribedSettings>& settings, const std::string& name) {
+  return settings && settings->contains(name) ? settings->at(name).value.value_or("") : "";
+}
+
+}  // namespace slipstream
