@@ -72,7 +72,7 @@ void CutOver::TellOfOthers() const {
   if (!chosen_.all) return;
   std::set<std::string> topics;
   for (const auto& [name, partition] : link_.partitions())
-    if (!link_.IsLinked(*partition)) topics.insert(partition->copy.target.topic);
+    if (!link_.IsLinked(*partition) && partition->copy.name_refusal.ok()) topics.insert(partition->copy.target.topic);
   for (const std::string& topic : topics)
     tell_(absl::StrCat(topic, " stays as it is: the link has given it back to the target's brokers already"));
 }

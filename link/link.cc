@@ -145,6 +145,10 @@ asio::awaitable<void> Link::FindSource() {
     Stop();
     co_return;
   }
+  if (const absl::StatusOr<MirroredTopics> topics = SelectTopics(source_.metadata(), config_);
+      is_first_run && topics.ok())
+    result_.Update(naming_.CheckRules(*topics, {}));
+  if (!result_.ok()) co_return Stop();
   mirror_maker_topics_.emplace(
       parts_.io, config_, target_->metadata(), [] {}, notice_);
   const GroupSync::PartitionLookup copies{.find = [this](const TopicPartition& name) {
@@ -173,7 +177,7 @@ asio::awaitable<void> Link::Refresh() {
   if (stopping_) co_return;
   source_refreshed_ = at_source;
   ForgetPromoted();
-  const absl::StatusOr<MirroredTopics> topics = SelectTopics(source_.metadata(), config_);
+  const absl::StatusOr<MirroredTopics> topics = NameTopics();
   if (has_source_) source_failure_.Note(at_source.ok() ? topics.status() : at_source);
   for (const auto& [name, partition] : partitions_)
     if (partition->copy.state() == MirrorState::kRunning && !IsHeld(partition->copy.target.topic))

@@ -30,6 +30,7 @@
 #include "mirror/groups/group_sync.h"
 #include "mirror/mirror_totals.h"
 #include "mirror/records/held_response.h"
+#include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "session/cluster_client.h"
 
@@ -121,6 +122,8 @@ class Link final : private Consumer::Events {
   asio::awaitable<void> FindSource();
   asio::awaitable<void> Refresh();
   void AddPartitions(const MirroredTopics& topics);
+  // Returns the topics to copy. Those that get no name have partitions that show their trouble.
+  absl::StatusOr<MirroredTopics> NameTopics();
   // Stops the partitions whose topics the source has deleted, or hides.
   void StopMissing();
   // Stores the id that an upgrade has given a topic of the source, once all its partitions are compared.
@@ -161,6 +164,7 @@ class Link final : private Consumer::Events {
   const LinkParts parts_;
   const LinkConfig config_;
   const NoticeSink notice_;
+  CopyNaming naming_{config_, notice_};
   TaskGroup tasks_;
   ClusterClient source_;
   std::optional<ClusterClient> target_;  // this one and the next two: from FindTarget on

@@ -22,6 +22,28 @@ void TranslateOneToOne(CopiedOffsets& offsets) {
 
 }  // namespace
 
+absl::StatusOr<MirroredTopics> Link::NameTopics() {
+  if (!has_source_) return MirroredTopics();
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(source_.metadata(), config_));
+  TopicOwners owners;
+  for (const auto& [copy, link] : parts_.linked.topics())
+    if (parts_.member.image().FindTopic(copy) != nullptr) owners.emplace(copy, link.source_topic);
+  MirroredTopics topics = naming_.Decide(selected, owners);
+  for (const auto& [name, partition] : partitions_)
+    if (!partition->copy.name_refusal.ok() && partition->copy.is_copied_here() && !selected.contains(name.topic))
+      partition->copy.BecomeLeftOut(absl::NotFoundError(absl::StrCat("the source has no topic ", name.topic, " now")));
+  for (const auto& [topic, why] : naming_.refused()) {
+    for (const auto& [number, leader] : source_.metadata().topics.at(topic).partitions) {
+      std::unique_ptr<LinkedPartition>& partition = partitions_[{topic, number}];
+      if (partition == nullptr)
+        partition = std::make_unique<LinkedPartition>(TopicPartition{topic, number}, TopicPartition{"", number});
+      partition->copy.name_refusal = why;
+      partition->copy.BecomeTroubled(MirrorState::kFailed, why);
+    }
+  }
+  return topics;
+}
+
 void Link::AddPartitions(const MirroredTopics& topics) {
   for (const auto& [from, to] : topics) {
     const auto topic = source_.metadata().topics.find(from);
@@ -63,8 +85,15 @@ absl::Status Link::CheckTopics(const TopicPatterns* only) const {
     return !parts_.linked.IsPromoted(copy) && (only == nullptr || only->Matches(source_topic).value_or(true));
   };
   const std::map<std::string, TopicMetadata>& at_source = source_.metadata().topics;
+  for (const auto& [topic, why] : naming_.refused())
+    if (counts(topic, "")) return why;
   for (const auto& [name, link] : parts_.linked.topics()) {
     if (!counts(link.source_topic, name) || !IsWanted(link.source_topic, config_).value_or(true)) continue;
+    if (const std::string now = config_.names.Of(link.source_topic);
+        now != name && parts_.member.image().FindTopic(name) != nullptr)
+      return absl::FailedPreconditionError(absl::StrCat(
+          name, " lacks the newer records of topic ", link.source_topic, ", which the link now copies to ", now,
+          "; if that name is meant, delete ", name, " at the target, else start the link with the earlier names"));
     const auto found = at_source.find(link.source_topic);
     const bool is_whole = found != at_source.end() && std::ranges::all_of(found->second.partitions, [&](const auto& p) {
                             return partitions_.contains({link.source_topic, p.first});
@@ -99,6 +128,7 @@ void Link::StoreFirstId(const std::string& copy, const TopicMetadata& source) {
 void Link::StopMissing() {
   std::set<std::string> missing;
   for (const auto& [name, partition] : partitions_) {
+    if (!partition->copy.name_refusal.ok()) continue;
     if (partition->copy.needs_help() || source_.metadata().topics.contains(name.topic)) continue;
     missing.insert(name.topic);
     if (const TopicFate fate = missing_.FateOf(name.topic); fate == TopicFate::kForbidden) {

@@ -112,8 +112,8 @@ asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
     // A topic that was created again has other records than the copy, so its retention must not apply to that.
     if (topic == source_.metadata().topics.end() || AreDifferentTopics(topic->second.topic_id, link.source_topic_id))
       continue;
-    copies[link.source_topic] = copy;
-    names.push_back(link.source_topic);
+    if (copies.try_emplace(link.source_topic, copy).second) names.push_back(link.source_topic);
+    if (config_.names.Of(link.source_topic) == copy) copies[link.source_topic] = copy;  // not one of an earlier rule
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await source_.DescribeSettings(std::move(names)));
   absl::Status refused;

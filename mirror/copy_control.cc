@@ -18,10 +18,10 @@ CopyControl::CopyControl(asio::io_context& io, const MirrorConfig& config, Mirro
       notes_(io, config, clusters, notice, *this),
       decider_(io, config, clusters, notes_, notice),
       searches_(io, decider_, notes_, *this),
-      tombstones_(
-          io, clusters.source(),
-          {config.source.client, config.accepted_keys, std::make_unique<KeyMarkGroup>(io, config, clusters.target()),
-           [this] { return ListCopies(); }, notice}) {}
+      tombstones_(io, clusters.source(),
+                  {config.source.client, config.accepted_keys,
+                   std::make_unique<KeyMarkGroup>(io, config, clusters.source(), clusters.target()),
+                   [this] { return ListCopies(); }, notice}) {}
 
 void CopyControl::Start(TaskGroup& tasks) {
   tasks.Spawn(searches_.Run());
@@ -43,6 +43,10 @@ CopyControl::Controlled& CopyControl::Of(const MirroredPartition& partition) {
 }
 
 void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition lost) {
+  if (!partition.name_refusal.ok()) {
+    if (!partition.needs_help()) partition.BecomeFindingPosition();  // it may come from another mirror
+    return partition.BecomeTroubled(MirrorState::kFailed, partition.name_refusal);
+  }
   Detach(partition);
   if (lost.must_jump) notes_.RequireJump(partition);
   if (lost.is_fenced) {

@@ -51,11 +51,17 @@ std::vector<std::vector<TopicPartition>> ShareOut(const std::vector<std::vector<
 }
 
 Membership::Membership(asio::io_context& io, ClientConfig client, const ClusterMetadata& target,
-                       const std::function<void(const FollowNotice&)>& notice, Events& events)
-    : admin_(io, std::move(client), target, "target"), notice_(notice), events_(events), pause_(io.get_executor()) {}
+                       const std::function<void(const FollowNotice&)>& notice, Events& events,
+                       const TopicRenaming& names)
+    : admin_(io, std::move(client), target, "target"),
+      notice_(notice),
+      events_(events),
+      names_(names),
+      pause_(io.get_executor()) {}
 
 asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
   group_id_ = std::move(group_id);
+  may_have_other_prefixes_ = !may_go_alone;  // else the prefix is a part of the group's id
   FailureNotice failure(notice_,
                         absl::StrCat("this mirror gets no partitions, because it cannot join group ", group_id_));
   auto last_joined = std::chrono::steady_clock::now();
@@ -123,6 +129,17 @@ bool Membership::is_heard() const {
   return is_alone_ || std::chrono::steady_clock::now() - heard_at_ < kSessionTimeout;
 }
 
+absl::Status Membership::Disagreement() const {
+  return absl::FailedPreconditionError(absl::StrCat("the members of group ", group_id_,
+                                                    " have other rules for the names of topics, or are no mirrors; ",
+                                                    "give all the same rules in the same order"));
+}
+
+absl::Status Membership::CheckAgreement() const {
+  const bool lasts = refused_since_ && std::chrono::steady_clock::now() - *refused_since_ > kSessionTimeout * 3 / 2;
+  return lasts ? Disagreement() : absl::OkStatus();
+}
+
 asio::awaitable<absl::Status> Membership::FindCoordinator() {
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await admin_.CoordinatorOf(group_id_));
   coordinator_ = coordinator;
@@ -138,7 +155,12 @@ asio::awaitable<absl::Status> Membership::Join() {
   request.rebalance_timeout_ms = static_cast<int32_t>(kRebalanceTimeout.count());
   request.protocol_type = kProtocolType;
   const std::string selection = events_.Selection();
-  request.protocols = {{.name = kProtocol, .metadata = {selection.begin(), selection.end()}}, {.name = kOlderProtocol}};
+  const std::vector<int8_t> metadata(selection.begin(), selection.end());
+  const std::string with_names = absl::StrCat(kProtocol, "-names-", names_.Fingerprint());
+  request.protocols = {
+      {.name = with_names, .metadata = metadata}, {.name = kProtocol, .metadata = metadata}, {.name = kOlderProtocol}};
+  // The coordinator refuses a member that has no protocol in common with the others. Earlier releases have no rules.
+  if (names_.has_rules()) request.protocols.resize(1);
   for (;;) {
     request.member_id = member_id_;
     JoinGroupResponse response;
@@ -147,10 +169,19 @@ asio::awaitable<absl::Status> Membership::Join() {
     if (response.error_code == KafkaError::kNone) {
       member_id_ = response.member_id;
       generation_ = response.generation_id;
+      refused_since_ = std::nullopt;
+      if (response.protocol_name != with_names && std::exchange(may_have_other_prefixes_, false))
+        notice_(
+            {.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("other members of group ", group_id_, " are of an earlier release, or have another ",
+                                  "prefix for topics. With another prefix each copy gets only some partitions")});
       co_return co_await GetAssignment(response);
     }
     if (response.error_code == KafkaError::kUnknownMemberId) {
       member_id_.clear();
+    } else if (response.error_code == KafkaError::kInconsistentGroupProtocol) {
+      if (!refused_since_) refused_since_ = std::chrono::steady_clock::now();
+      co_return Disagreement();
     } else if (response.error_code == kInvalidSessionTimeout) {
       co_return absl::UnimplementedError("the target's group.min.session.timeout.ms is above 10 s");
     } else if (response.error_code == KafkaError::kMemberIdRequired) {

@@ -8,12 +8,14 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "log/async_event.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
+#include "mirror/topic_renaming.h"
 #include "session/admin/admin.h"
 #include "session/wire/messages/join_group.h"
 
@@ -44,9 +46,10 @@ class Membership {
     virtual asio::awaitable<void> EndCopying() = 0;
   };
 
-  // `target`, `notice` and `events` outlive this.
+  // `target`, `notice`, `events` and `names` outlive this. Only mirrors with the same rules for names get into one
+  // group.
   Membership(asio::io_context& io, ClientConfig client, const ClusterMetadata& target,
-             const std::function<void(const FollowNotice&)>& notice, Events& events);
+             const std::function<void(const FollowNotice&)>& notice, Events& events, const TopicRenaming& names);
 
   // Runs until Close, then leaves the group. `may_go_alone`: if the target does not allow the group, this mirror copies
   // everything, and a notice says so.
@@ -62,8 +65,13 @@ class Membership {
   bool is_only_member() const { return is_only_member_; }  // when the partitions were last shared
   // Returns true if OnAssigned has named this member's partitions, and they are not about to be shared again.
   bool has_share() const { return has_share_ && !share_again_; }
+  // Returns false while other members may have other rules for names.
+  bool agrees_on_names() const { return is_alone_ || (!refused_since_ && (generation_ >= 0 || !names_.has_rules())); }
+  // Returns an error if they have other rules, and have lived for longer than a killed mirror stays a member.
+  absl::Status CheckAgreement() const;
 
  private:
+  absl::Status Disagreement() const;
   asio::awaitable<void> CopyAlone(const absl::Status& why);
   asio::awaitable<absl::Status> FindCoordinator();
   asio::awaitable<absl::Status> Join();
@@ -76,13 +84,16 @@ class Membership {
   std::string group_id_;
   const std::function<void(const FollowNotice&)>& notice_;
   Events& events_;
+  const TopicRenaming& names_;
   InterruptibleSleep pause_;
   std::shared_ptr<Connection> coordinator_;
   std::string member_id_;
   std::map<std::string, size_t>
       others_;  // selections that differ from ours, with their partitions; for the leader only
   int32_t generation_ = -1;
-  std::chrono::steady_clock::time_point heard_at_;  // or later
+  std::chrono::steady_clock::time_point heard_at_;                      // or later
+  std::optional<std::chrono::steady_clock::time_point> refused_since_;  // for its rules
+  bool may_have_other_prefixes_ = false;                                // and the user has not heard of it
   bool joining_ = false;
   bool is_only_member_ = false, is_alone_ = false;
   bool share_again_ = false, has_share_ = false;

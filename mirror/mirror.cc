@@ -30,6 +30,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       notice_(std::move(notice)),
       clusters_(io, config_, notice_, [this] { WantRefresh(); }),
       origins_(io, config_, clusters_.source(), clusters_.target(), notice_),
+      naming_(config_, notice_),
       control_(io, config_, clusters_, origins_, notice_),
       preparer_(io, config_, clusters_, origins_, partitions_, control_, notice_),
       roster_(io, config_, clusters_, partitions_, control_, preparer_, notice_),
@@ -59,11 +60,23 @@ asio::awaitable<absl::Status> Mirror::FindClusters() {
 
 asio::awaitable<absl::Status> Mirror::Begin() {
   SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
+  if (config_.names.has_rules()) {
+    SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics topics, co_await LookAtTopics());
+    SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(topics, origins_.NotedOwners()));
+  }
   for (;;) {
     const absl::Status given = co_await control_.notes().GetProducerId(BrokerId());
     if (!absl::IsAborted(given) || is_ending()) co_return given;
     co_await pause_.For(kRefreshPause);
   }
+}
+
+asio::awaitable<absl::StatusOr<MirroredTopics>> Mirror::LookAtTopics() {
+  SLIP_CO_ASSIGN_OR_RETURN(MirroredTopics topics, SelectTopics(clusters_.source(), config_));
+  co_await origins_.Look();
+  co_await origins_.LookAtTarget();
+  std::erase_if(topics, [this](const auto& topic) { return origins_.IsLeftOut(topic.first); });
+  co_return topics;
 }
 
 asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
@@ -115,6 +128,8 @@ asio::awaitable<absl::Status> Mirror::RefreshUntilEnd(bool until_caught_up) {
     refresh_at = std::chrono::steady_clock::now() +
                  (is_unfinished ? std::min(config_.refresh_interval, kRefreshAgain) : config_.refresh_interval);
     if (until_caught_up && !why_no_topics_.empty()) co_return absl::NotFoundError(why_no_topics_);
+    if (const Membership* const group = roster_.membership(); until_caught_up && group != nullptr)
+      SLIP_CO_RETURN_IF_ERROR(group->CheckAgreement());
     if (had_topics && !why_no_topics_.empty())
       notice_({.severity = NoticeSeverity::kWarning,
                .text = absl::StrCat(why_no_topics_, "; waiting for a topic that matches")});
@@ -144,17 +159,18 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   if (const auto notice = leaderless_.Look(clusters_.source(), std::chrono::steady_clock::now(), is_read))
     notice_(*notice);
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
-  co_await origins_.Look();
-  MirroredTopics without_circles = selected;
+  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics wanted, co_await LookAtTopics());
+  const MirroredTopics topics = copied_ = naming_.Decide(wanted, origins_.NotedOwners());
+  MirroredTopics without_circles = topics;
   std::erase_if(without_circles, [this](const auto& topic) { return origins_.CircleOf(topic.first) != Circle::kNone; });
-  // Under the same names a circle is a trouble. With a prefix the topics that came from the target are just left out.
-  const MirroredTopics& topics = config_.topic_prefix.empty() ? selected : without_circles;
-  SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_circles));
+  const bool may_write = roster_.membership() == nullptr || roster_.membership()->agrees_on_names();
+  if (may_write) SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_circles));
   if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
-  roster_.Update(topics);
+  roster_.Update(topics, naming_.refused());
   SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
-  if (topics.empty() && !selected.empty() && config_.mirror_maker.source.empty())
+  if (wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty())
     why_no_topics_ = "source: every topic that matches came from the target, and is not copied back";
+  if (!may_write) co_return absl::OkStatus();
   const absl::Status prepared = co_await preparer_.Prepare(topics, roster_.membership());
   control_.UseLeaders();
   ReportOtherOffsets();
@@ -204,9 +220,8 @@ void Mirror::Stop() {
 // So that the next start has nothing to count.
 asio::awaitable<void> Mirror::NoteAndClose() {
   co_await control_.EndCopying();
-  const absl::StatusOr<MirroredTopics> topics = SelectTopics(clusters_.source(), config_);
   const bool is_last = roster_.membership() == nullptr || roster_.membership()->is_only_member();
-  if (topics.ok() && config_.topic_prefix.empty() && is_last) co_await origins_.StoreEnd(*topics);
+  if (is_last) co_await origins_.StoreEnd(copied_);
   co_await control_.tombstones().Finish();
   end_pause_.Interrupt();
 }
@@ -230,9 +245,13 @@ void Mirror::Close() {
 
 asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan() {
   SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
-  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics topics, SelectTopics(clusters_.source(), config_));
-  SLIP_CO_RETURN_IF_ERROR(CheckPatterns(topics));
-  if (topics.empty()) notice_({.severity = NoticeSeverity::kWarning, .text = why_no_topics_});
+  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
+  SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
+  if (selected.empty()) notice_({.severity = NoticeSeverity::kWarning, .text = why_no_topics_});
+  origins_.ChangeNothing();
+  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics wanted, co_await LookAtTopics());
+  SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(wanted, origins_.NotedOwners()));
+  const MirroredTopics topics = naming_.Decide(wanted, origins_.NotedOwners());
   std::vector<PlannedTopic> plan;
   for (const auto& [from, to] : topics) {
     const auto there = clusters_.target().topics.find(to);

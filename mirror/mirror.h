@@ -9,6 +9,7 @@
 #include "fetcher/client/leaderless_watch.h"
 #include "mirror/groups/group_sync.h"
 #include "mirror/partition_roster.h"
+#include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "mirror/topics/purge_follower.h"
 
@@ -73,6 +74,8 @@ class Mirror {
   // Finds both clusters, and decides the names of the copies.
   asio::awaitable<absl::Status> FindClusters();
   asio::awaitable<absl::Status> Begin();
+  // Reads the notes of both clusters. Returns the selected topics, except those that are left out as the target's own.
+  asio::awaitable<absl::StatusOr<MirroredTopics>> LookAtTopics();
   asio::awaitable<absl::Status> RefreshUntilEnd(bool until_caught_up);
   asio::awaitable<absl::Status> Refresh();
   // Reports the patterns that match no topic, and sets why_no_topics_.
@@ -92,6 +95,7 @@ class Mirror {
   const NoticeSink notice_;
   MirrorClusters clusters_;
   TopicOrigins origins_;
+  CopyNaming naming_;
   MirroredPartitions partitions_;
   CopyControl control_;
   TopicPreparer preparer_;
@@ -102,6 +106,7 @@ class Mirror {
   LeaderlessWatch leaderless_;
   InterruptibleSleep wake_, pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
+  MirroredTopics copied_;                     // as of the last refresh
   std::optional<uint64_t> last_group_pass_;   // the run ends when this pass is done
   std::string why_no_topics_;                 // "": topics are selected
   std::set<std::string> with_other_offsets_;  // topics that were reported

@@ -3,12 +3,16 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "fetcher/topic_patterns.h"
 #include "mirror/start_at.h"
+#include "mirror/topic_renaming.h"
 #include "mirror/topics/copied_settings.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
@@ -40,6 +44,10 @@ struct CopyNames {
   std::string topic_prefix, checkpoint_topic;
 };
 
+// The cluster from which a flow writes a topic, by the cluster that has the topic and its name there.
+using FlowSources = std::map<std::pair<std::string, std::string>, std::string>;
+
+inline constexpr char kHeartbeatsTopic[] = "heartbeats";  // of MirrorMaker 2
 inline constexpr int32_t kProduceBytesMax = 8 << 20;
 
 struct MirrorConfig {
@@ -51,10 +59,11 @@ struct MirrorConfig {
   bool copy_acls = false;
   bool copy_settings = true;  // also those that change later
   SettingRules setting_rules;
-  std::string selection;     // `topics` and `exclude` as text, a line each, for other mirrors that share the partitions
-  std::string group_id;      // mirrors that have the same one share the partitions
-  bool may_share = false;    // without a group_id: with others between the same clusters, if the target allows it
-  std::string topic_prefix;  // of the target's topics
+  std::string selection;   // `topics` and `exclude` as text, a line each, for other mirrors that share the partitions
+  std::string group_id;    // mirrors that have the same one share the partitions
+  bool may_share = false;  // without a group_id: with others between the same clusters, if the target allows it
+  TopicRenaming names;     // of the target's topics
+  std::shared_ptr<FlowSources> flow_sources;  // shared by the flows of a process; nullptr: this is the only one
   // Set if source.cluster.alias changes the names. Earlier releases ignored it, so copies with these may exist.
   std::optional<CopyNames> names_without_alias = std::nullopt;
   MirrorGapPolicy gap_policy = MirrorGapPolicy::kStop;

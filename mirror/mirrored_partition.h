@@ -73,6 +73,7 @@ class MirroredPartition {
   MirroredPartition(TopicPartition from, TopicPartition to) : source(std::move(from)), target(std::move(to)) {}
 
   const TopicPartition source, target;
+  absl::Status name_refusal;  // why its topic gets no name at the target; `target` has an empty one then
   Uuid source_topic_id;
   std::optional<Uuid> target_topic_id;  // when its position was last looked for; nullopt: never, or there was no topic
 

@@ -85,8 +85,8 @@ asio::awaitable<absl::Status> OffsetTranslator::ReadNotes() {
 absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartition& name,
                                                              const TopicPartition& copy) const {
   if (!target_.metadata().LeaderOf(copy))
-    return absl::NotFoundError(
-        absl::StrCat("the target has no ", copy.ToString(), "; give the mirror's --topic-prefix, if it has one"));
+    return absl::NotFoundError(absl::StrCat("the target has no ", copy.ToString(),
+                                            "; give the mirror's --topic-prefix and --rename, if it has any"));
   if (notes_.count(copy) > 1)
     return absl::FailedPreconditionError("mirrors from several clusters have written it; name one with --source");
   const auto found = notes_.find(copy);
@@ -105,7 +105,7 @@ absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartitio
 }
 
 asio::awaitable<absl::StatusOr<TargetPlace>> OffsetTranslator::PlaceOf(TopicPartition name, Offset offset) {
-  const TopicPartition copy{config_.topic_prefix + name.topic, name.partition};
+  const TopicPartition copy = config_.names.Of(name);
   SLIP_CO_ASSIGN_OR_RETURN(const PositionNote* const note, NoteOf(name, copy));
   const Offset copied_to = note->next.source;
   if (offset > copied_to && has_source()) co_return co_await ExplainUncopied(name, offset, copied_to);

@@ -18,7 +18,7 @@ class OffsetTranslator {
   using Offsets = std::map<TopicPartition, Offset>;
   using Places = std::map<TopicPartition, absl::StatusOr<TargetPlace>>;  // by the source's names
 
-  // Uses the clusters and the prefix of `config`. Without brokers of the source only the notes count. `notice` hears of
+  // Uses the clusters and the names of `config`. Without brokers of the source only the notes count. `notice` hears of
   // records that the target lacks. Both outlive this.
   OffsetTranslator(asio::io_context& io, const MirrorConfig& config, const MirrorNotices& notice);
 

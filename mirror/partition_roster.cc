@@ -45,7 +45,7 @@ PartitionRoster::PartitionRoster(asio::io_context& io, const MirrorConfig& confi
                          [&clusters] { clusters.WantRefresh(); }) {
   if (config.group_id.empty() && !config.may_share) return;
   Membership::Events& events = *this;
-  membership_.emplace(io, config.target.client, clusters.target(), notice, events);
+  membership_.emplace(io, config.target.client, clusters.target(), notice, events, config.names);
   control.ShareWith([this] { return membership_->is_heard(); });
 }
 
@@ -61,7 +61,7 @@ void PartitionRoster::Close() {
   if (membership_) membership_->Close();
 }
 
-void PartitionRoster::Update(const MirroredTopics& topics) {
+void PartitionRoster::Update(const MirroredTopics& topics, const std::map<std::string, absl::Status>& refused) {
   const size_t before = partitions_.size();
   awaits_creation_ = false;
   std::set<std::string> missing;
@@ -70,12 +70,17 @@ void PartitionRoster::Update(const MirroredTopics& topics) {
     const TopicMetadata& topic = clusters_.source().topics.at(from);
     for (const auto& [index, leader] : topic.partitions) AddPartition({from, index}, {to, index}, topic.topic_id);
   }
+  MirroredTopics selected = topics;
+  for (const auto& [topic, why] : refused) {
+    selected.emplace(topic, "");
+    for (const auto& [index, leader] : clusters_.source().topics.at(topic).partitions) AddRefused({topic, index}, why);
+  }
   missing_at_target_.Watch(missing);
   if (membership_ && partitions_.size() == before)
     membership_->LookAtOthers();
   else if (membership_)
     membership_->ShareAgain();
-  LeaveOutOthers(topics);
+  LeaveOutOthers(selected);
   ForgetDeleted();
 }
 
@@ -109,6 +114,16 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
              std::chrono::system_clock::now() - partition.since() > config_.failed_partition_backoff) {
     control_.LookForPosition(partition, {.why = partition.reason()});
   }
+}
+
+void PartitionRoster::AddRefused(const TopicPartition& source, const absl::Status& why) {
+  std::unique_ptr<MirroredPartition>& entry = partitions_[source];
+  if (entry == nullptr) {
+    entry = std::make_unique<MirroredPartition>(source, TopicPartition{"", source.partition});
+    entry->name_refusal = why;
+    if (membership_) entry->BecomeElsewhere();
+  }
+  if (entry->state() != MirrorState::kElsewhere) entry->BecomeTroubled(MirrorState::kFailed, why);
 }
 
 void PartitionRoster::MarkMissingAtTarget(MirroredPartition& partition) {
@@ -202,7 +217,7 @@ void PartitionRoster::ForgetDeleted() {
 std::string PartitionRoster::GroupId() const {
   if (!config_.group_id.empty()) return config_.group_id;
   return absl::StrCat(kMirrorGroups, "copiers.", clusters_.source().cluster_id, ".", clusters_.target().cluster_id,
-                      config_.topic_prefix.empty() ? "" : ".", config_.topic_prefix);
+                      config_.names.prefix().empty() ? "" : ".", config_.names.prefix());
 }
 
 std::vector<TopicPartition> PartitionRoster::PartitionsOf(const std::string& selection) const {
@@ -226,6 +241,7 @@ std::vector<TopicPartition> PartitionRoster::PartitionsOf(const std::string& sel
 void PartitionRoster::OnAssigned(std::vector<TopicPartition> partitions) {
   const absl::flat_hash_set<TopicPartition> own_share(partitions.begin(), partitions.end());
   if (!is_ending_) control_.pump().Refill();
+  if (config_.names.has_rules()) clusters_.WantRefresh();  // topics are created only once the group agrees on names
   for (const auto& [name, partition] : partitions_) {
     const bool is_ours = own_share.contains(name);
     if (is_ours && partition->state() == MirrorState::kElsewhere) {

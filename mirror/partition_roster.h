@@ -23,7 +23,8 @@ class PartitionRoster : private Membership::Events {
   // Stops sending to topics that were deleted at the target, before they are created again without their records.
   void DetachDeletedCopies();
   // Copies the partitions of these topics, and leaves out the others. Call it after each refresh of the metadata.
-  void Update(const MirroredTopics& topics);
+  // `refused`: see CopyNaming. These topics get partitions that show their trouble.
+  void Update(const MirroredTopics& topics, const std::map<std::string, absl::Status>& refused);
   void OnSelectionChanged();
   void FailAll(const absl::Status& why);
   bool awaits_creation() const { return awaits_creation_; }  // the target does not have all partitions yet
@@ -36,6 +37,7 @@ class PartitionRoster : private Membership::Events {
 
  private:
   void AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id);
+  void AddRefused(const TopicPartition& source, const absl::Status& why);
   void MarkMissingAtTarget(MirroredPartition& partition);
   void LeaveOutOthers(const MirroredTopics& topics);
   void ForgetDeleted();

@@ -193,7 +193,7 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
     chosen.result_is_printed = promote->parsed() || translate->parsed() || chosen.mirror.dry_run;
   });
   // Before `translate` these would be the mirror's flags, and have no effect.
-  for (const char* flag : {"--source", "--source-config", "--target-config", "--topic-prefix", "--config"})
+  for (const char* flag : {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config"})
     translate->excludes(mirror->get_option(flag));
 
   CLI::App* const verify = app.add_subcommand("verify", "compare log dirs, clusters and backups, batch by batch");

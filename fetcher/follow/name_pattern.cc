@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "fetcher/follow/capturing_pattern.h"
 #include "log/status.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
@@ -105,6 +106,11 @@ std::shared_ptr<const pcre2_code> CompileCode(const std::string& text, uint32_t 
   return {code, [](const pcre2_code* unused) { pcre2_code_free(const_cast<pcre2_code*>(unused)); }};
 }
 
+absl::Status TakesTooLong(absl::string_view pattern, absl::string_view name) {
+  return absl::ResourceExhaustedError(absl::StrCat("the pattern '", pattern, "' takes too long to match with '", name,
+                                                   "'; write it with fewer repeated groups"));
+}
+
 }  // namespace
 
 std::vector<std::string> SplitPatterns(absl::string_view text) {
@@ -184,11 +190,50 @@ absl::StatusOr<bool> NamePattern::Matches(absl::string_view name) const {
       if (result < 0 && result != PCRE2_ERROR_NOMATCH) result = match(code.get(), kSteps);
     }
     if (result >= 0) return true;
-    if (result != PCRE2_ERROR_NOMATCH)
-      return absl::ResourceExhaustedError(absl::StrCat("the pattern '", text_, "' takes too long to match with '", name,
-                                                       "'; write it with fewer repeated groups"));
+    if (result != PCRE2_ERROR_NOMATCH) return TakesTooLong(text_, name);
   }
   return false;
+}
+
+absl::StatusOr<CapturingPattern> CapturingPattern::Parse(absl::string_view text) {
+  SLIP_ASSIGN_OR_RETURN(NamePattern whole, NamePattern::Parse(text));
+  int error = 0;
+  size_t position = 0;
+  std::shared_ptr<const pcre2_code> code = CompileCode(FromEcmaScript(text), 0, error, position);
+  if (code == nullptr) return absl::InvalidArgumentError("the pattern is too long; divide it into several");
+  return CapturingPattern(std::move(whole), std::move(code));
+}
+
+absl::StatusOr<std::vector<absl::string_view>> CapturingPattern::Match(absl::string_view name) const {
+  std::vector<absl::string_view> groups;
+  SLIP_ASSIGN_OR_RETURN(const bool matches, whole_.Matches(name));
+  if (!matches) return groups;
+  const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> data(
+      pcre2_match_data_create_from_pattern(code_.get(), nullptr), &pcre2_match_data_free);
+  const std::unique_ptr<pcre2_match_context, decltype(&pcre2_match_context_free)> limits(
+      pcre2_match_context_create(nullptr), &pcre2_match_context_free);
+  pcre2_set_match_limit(limits.get(), kSteps);
+  const auto subject = reinterpret_cast<PCRE2_SPTR>(name.data());
+  if (pcre2_match(code_.get(), subject, name.size(), 0, 0, data.get(), limits.get()) < 0)
+    return TakesTooLong(whole_.text(), name);
+  const PCRE2_SIZE* const bounds = pcre2_get_ovector_pointer(data.get());
+  for (size_t i = 0; i <= group_count(); ++i) {
+    const PCRE2_SIZE begin = bounds[2 * i], end = bounds[2 * i + 1];
+    groups.push_back(begin == PCRE2_UNSET ? "" : name.substr(begin, end - begin));
+  }
+  return groups;
+}
+
+size_t CapturingPattern::group_count() const {
+  uint32_t count = 0;
+  pcre2_pattern_info(code_.get(), PCRE2_INFO_CAPTURECOUNT, &count);
+  return count;
+}
+
+std::optional<size_t> CapturingPattern::FindGroup(const std::string& name) const {
+  const int number = pcre2_substring_number_from_name(code_.get(), reinterpret_cast<PCRE2_SPTR>(name.c_str()));
+  if (number < 0) return std::nullopt;
+  return static_cast<size_t>(number);
 }
 
 }  // namespace slipstream

@@ -28,7 +28,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(
                                                                                 Offset noted) {
   const TopicPartition from = partition.source, to = partition.target;
   const Uuid source_id = partition.source_topic_id, target_id = partition.target_topic_id.value_or(Uuid{});
-  if (!config_.topic_prefix.empty()) co_return std::nullopt;
+  if (config_.names.GetsPrefix(from.topic)) co_return std::nullopt;
   if (!opposite_notes_are_read_) {
     const absl::Status read = co_await opposite_positions_.Read();
     if (!read.ok()) co_return read;

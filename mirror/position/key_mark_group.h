@@ -1,8 +1,7 @@
 // Keeps a mirror's key marks in the target, like its notes: as metadata of committed offsets.
 #pragma once
 
-#include <absl/strings/strip.h>
-
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,17 +16,24 @@ namespace slipstream {
 
 class KeyMarkGroup final : public KeyMarkStore {
  public:
-  // `target` outlives this.
-  KeyMarkGroup(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& target)
-      : prefix_(config.topic_prefix), target_(io, config.target.client, target, "target") {}
+  // All outlive this.
+  KeyMarkGroup(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+               const ClusterMetadata& target)
+      : names_(config.names), source_(source), target_(io, config.target.client, target, "target") {}
 
   asio::awaitable<absl::StatusOr<KeyMarks>> Read() override {
     SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.ReadOffsets(kGroup));
     KeyMarks marks;
-    for (const FetchedOffsetsOfTopic& topic : topics)
-      if (absl::string_view name = topic.name; absl::ConsumePrefix(&name, prefix_))
+    std::map<std::string, std::vector<std::string>> sources;  // by the names of copies; no rule can be inverted
+    for (const auto& [name, topic] : source_.topics)
+      if (names_.IsRenamedByRule(name)) sources[names_.Of(name)].push_back(name);
+    for (const FetchedOffsetsOfTopic& topic : topics) {
+      if (const std::optional<std::string> name = names_.WithoutPrefix(topic.name))
+        sources[topic.name].push_back(*name);
+      for (const std::string& name : sources[topic.name])
         for (const FetchedOffset& stored : topic.partitions)
-          marks[{std::string(name), stored.partition_index}] = ParseKeyMark(stored.metadata.value_or(""));
+          marks[{name, stored.partition_index}] = ParseKeyMark(stored.metadata.value_or(""));
+    }
     co_return marks;
   }
 
@@ -36,7 +42,7 @@ class KeyMarkGroup final : public KeyMarkStore {
     for (auto mark = changed.begin(); mark != changed.end();) {
       std::vector<OffsetCommitTopic> offsets;
       for (size_t count = 0; mark != changed.end() && count < kMarksPerRequest; ++mark, ++count)
-        EntryOf(prefix_ + mark->first.topic, offsets)
+        EntryOf(names_.Of(mark->first.topic), offsets)
             .partitions.push_back({mark->first.partition, Offset{0}, LeaderEpoch{-1}, PrintKeyMark(mark->second)});
       SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
                                co_await target_.CommitOffsets(kGroup, std::move(offsets), /*keep=*/true));
@@ -51,7 +57,8 @@ class KeyMarkGroup final : public KeyMarkStore {
   static constexpr char kGroup[] = "slipstream-mirror-state";
   static constexpr size_t kMarksPerRequest = 1'000;  // the coordinator writes a request as one batch
 
-  const std::string& prefix_;  // KeepNamesOfCopies may change it at the start
+  const TopicRenaming& names_;  // KeepNamesOfCopies may change them at the start
+  const ClusterMetadata& source_;
   Admin target_;
 };
 

@@ -88,7 +88,7 @@ asio::awaitable<absl::Status> MirrorMakerTopics::WriteAll() {
   if (config_.mirror_maker.heartbeats) {
     Records heartbeat;
     heartbeat.push_back(EncodeHeartbeat(source, config_.mirror_maker.target, std::chrono::system_clock::now()));
-    SLIP_CO_RETURN_IF_ERROR(co_await Write(absl::StrCat(config_.topic_prefix, "heartbeats"), std::move(heartbeat)));
+    SLIP_CO_RETURN_IF_ERROR(co_await Write(config_.names.prefix() + kHeartbeatsTopic, std::move(heartbeat)));
   }
   while (!unwritten_.empty()) {
     const auto end = unwritten_.begin() + static_cast<std::ptrdiff_t>(std::min(unwritten_.size(), kRecordsMax));

@@ -33,7 +33,7 @@ bool HaveSameClusters(const Origins& a, const Origins& b) {
   return std::ranges::equal(a, b, {}, &Origins::value_type::first, &Origins::value_type::first);
 }
 
-constexpr char kEnded[] = "ended", kStopped[] = "stopped";  // in notes
+constexpr char kEnded[] = "ended", kStopped[] = "stopped", kCopyOf[] = "topic";  // in notes
 
 }  // namespace
 
@@ -61,6 +61,7 @@ std::string PrintNote(const TopicNote& note) {
   for (const std::string& cluster : note.ended) absl::StrAppend(&text, ",", kEnded, "=", cluster);
   if (const auto seconds = note.stopped.time_since_epoch().count(); seconds != 0)
     absl::StrAppend(&text, ",", kStopped, "=", seconds);
+  for (const auto& [cluster, topic] : note.copy_of) absl::StrAppend(&text, ",", kCopyOf, "=", topic, "@", cluster);
   return text;
 }
 
@@ -71,6 +72,8 @@ TopicNote ParseNote(absl::string_view text) {
     if (DecidesAboutDeletion(setting.first))
       note.given[std::string(setting.first)] = absl::StrReplaceAll(setting.second, {{"+", ","}});
     if (setting.first == kEnded) note.ended.emplace(setting.second);
+    if (const size_t at = setting.second.find('@'); setting.first == kCopyOf && at != absl::string_view::npos)
+      note.copy_of.emplace(setting.second.substr(at + 1), setting.second.substr(0, at));
     if (int64_t seconds = 0; setting.first == kStopped && absl::SimpleAtoi(setting.second, &seconds))
       note.stopped = std::chrono::sys_seconds(std::chrono::seconds(seconds));
   }
@@ -105,22 +108,34 @@ asio::awaitable<void> TopicOrigins::Look() {
   const auto is_copied_back = [&](const auto& topic) { return topic.second.origins.contains(target_.cluster_id); };
   if (std::ranges::any_of(at_source_, is_copied_back)) co_await LookAtTarget();  // which has `stopped`
   circles_.clear();
+  left_out_.clear();
   for (const auto& [topic, note] : at_source_) {
     const auto target = note.origins.find(target_.cluster_id);
     if (target == note.origins.end()) continue;
-    const Circle circle = config_.topic_prefix.empty() ? Watch(topic, note, target->second) : Circle::kClosed;
+    if (config_.names.Of(topic) != topic && !GoesBack(topic, note)) left_out_.insert(topic);
+    const Circle circle = IsLeftOut(topic) ? Circle::kClosed : Watch(topic, note, target->second);
     if (circle != Circle::kNone) circles_[topic] = circle;
   }
+}
+
+bool TopicOrigins::GoesBack(const std::string& topic, const TopicNote& note) const {
+  if (config_.names.GetsPrefix(topic)) return false;
+  const std::string copy = config_.names.Of(topic);
+  if (const auto first = note.copy_of.find(target_.cluster_id); first != note.copy_of.end())
+    return first->second == copy;
+  return copy == topic || target_.topics.contains(copy);
 }
 
 Circle TopicOrigins::Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign) {
   const auto now = std::chrono::steady_clock::now();
   Sign& sign = signs_.try_emplace(topic, last_sign, now).first->second;
   if (sign.last != last_sign) sign = {last_sign, now, true};
-  const auto ours = at_target_.find(topic);
+  const std::string copy = config_.names.Of(topic);
+  const auto ours = at_target_.find(copy);
   const bool is_known = ours != at_target_.end() && ours->second.stopped == last_sign;
-  if (note.ended.contains(target_.cluster_id) || is_known || now - sign.seen_at >= kMirrorIsRunning) {
-    at_target_[topic].stopped = last_sign;  // for the next Store
+  const bool has_ended = note.ended.contains(target_.cluster_id) && GoesBack(topic, note);
+  if (has_ended || is_known || now - sign.seen_at >= kMirrorIsRunning) {
+    at_target_[copy].stopped = last_sign;  // for the next Store
     return Circle::kNone;
   }
   return sign.has_changed ? Circle::kClosed : Circle::kUnclear;
@@ -147,6 +162,15 @@ bool TopicOrigins::IsNotedCopy(const std::string& topic_at_target) const {
   return note != at_target_.end() && note->second.origins.contains(source_.cluster_id);
 }
 
+TopicOwners TopicOrigins::NotedOwners() const {
+  TopicOwners owners;
+  for (const auto& [copy, note] : at_target_)
+    if (const auto owner = note.copy_of.find(source_.cluster_id);
+        owner != note.copy_of.end() && target_.topics.contains(copy))
+      owners.emplace(copy, owner->second);
+  return owners;
+}
+
 const CopiedSettings& TopicOrigins::GivenSettings(const std::string& topic_at_target) const {
   static const CopiedSettings kNone;
   const auto note = at_target_.find(topic_at_target);
@@ -163,7 +187,9 @@ asio::awaitable<void> TopicOrigins::Store(const MirroredTopics& topics) {
 }
 
 asio::awaitable<void> TopicOrigins::StoreEnd(const MirroredTopics& topics) {
-  if (has_stored_ && !stored_.empty()) (void)co_await Commit(topics, true);  // else others wait until they are sure
+  MirroredTopics copies = topics;
+  std::erase_if(copies, [this](const auto& topic) { return !stored_.contains(topic.second); });  // they may be foreign
+  if (has_stored_ && !copies.empty()) (void)co_await Commit(copies, true);  // else others wait until they are sure
 }
 
 asio::awaitable<absl::Status> TopicOrigins::Try(const Attempt& attempt, bool& tried_before) {
@@ -184,8 +210,15 @@ void TopicOrigins::Report(const absl::Status& result) {
   notice_({.text = absl::StrCat("circles of mirrors over a third cluster are not recognised: ", result.message())});
 }
 
-asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(Admin& cluster) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await cluster.ReadOffsets(kOriginsGroup));
+asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(Admin& cluster) const {
+  std::vector<FetchedOffsetsOfTopic> topics;
+  if (changes_nothing_) {
+    const Admin::GroupFilter has_notes = [](const ListedGroup& group) { return group.group_id == kOriginsGroup; };
+    GroupsWithOffsets listed = co_await cluster.ReadGroups(has_notes, std::set<std::string>());
+    if (!listed.groups.empty()) topics = std::move(listed.groups.front().topics);
+  } else {
+    SLIP_CO_ASSIGN_OR_RETURN(topics, co_await cluster.ReadOffsets(kOriginsGroup));
+  }
   NotesByTopic all;
   for (const FetchedOffsetsOfTopic& topic : topics) {
     for (const FetchedOffset& partition : topic.partitions) {
@@ -193,6 +226,7 @@ asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(A
       Merge(note.origins, all[topic.name].origins);
       all[topic.name].given.merge(note.given);
       all[topic.name].ended.merge(note.ended);
+      all[topic.name].copy_of.merge(note.copy_of);
       all[topic.name].stopped = std::max(all[topic.name].stopped, note.stopped);
     }
   }
@@ -209,6 +243,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     TopicNote& note = wanted[to];
     if (const auto found = at_source_.find(from); found != at_source_.end()) note.origins = found->second.origins;
     note.origins[source_.cluster_id] = Now();
+    note.copy_of[source_.cluster_id] = from;
     note.given = GivenSettings(to);
     if (const auto known = at_target_.find(to); known != at_target_.end()) note.stopped = known->second.stopped;
     const auto stored = stored_.find(to);
@@ -225,6 +260,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     TopicNote& merged = at_target[topic];
     Merge(wanted[topic].origins, merged.origins);
     merged.stopped = wanted[topic].stopped;
+    merged.copy_of[source_.cluster_id] = wanted[topic].copy_of[source_.cluster_id];
     if (has_ended)
       merged.ended.insert(source_.cluster_id);
     else
@@ -232,6 +268,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     if (at_target_.contains(topic)) merged.given = wanted[topic].given;  // else an earlier run may know more
     while (merged.origins.size() > kOriginsMax)
       merged.origins.erase(std::ranges::min_element(merged.origins, {}, &Origins::value_type::second));
+    std::erase_if(merged.copy_of, [&](const auto& each) { return !merged.origins.contains(each.first); });
     offsets.push_back(
         {.name = topic,
          .partitions = {

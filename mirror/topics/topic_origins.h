@@ -35,10 +35,11 @@ Origins ParseOrigins(absl::string_view text);  // leaves out what it does not un
 // What the mirrors to a cluster have noted about one of its topics.
 struct TopicNote {
   Origins origins;
-  // The rest is written behind the origins: "ID TIME,ID TIME,retention.ms=60000,ended=ID,stopped=TIME".
+  // The rest is written behind the origins: "ID TIME,ID TIME,retention.ms=60000,ended=ID,stopped=TIME,topic=NAME@ID".
   CopiedSettings given;              // SettingPlan::given
   std::set<std::string> ended;       // origins whose mirror has ended as it should
   std::chrono::sys_seconds stopped;  // the last sign of a mirror in the other direction, which has stopped; 0: none
+  std::map<std::string, std::string> copy_of = {};  // the topic's name in each cluster that a mirror copies it from
 };
 
 // Whether a topic's records would go round in a circle.
@@ -67,6 +68,10 @@ class TopicOrigins {
   void ForgetTarget(const std::string& topic_at_target);  // which was deleted
   // Returns true if a mirror has noted in the target that this topic comes from the source.
   bool IsNotedCopy(const std::string& topic_at_target) const;
+  // Returns the target's topics that are noted as copies of the source's. Earlier releases have noted no names.
+  TopicOwners NotedOwners() const;
+  // From now on it reads only notes that are listed. Asking for others would make a new cluster create a topic.
+  void ChangeNothing() { changes_nothing_ = true; }
   // The settings that the mirrors have given to the topic, as far as they decide about deletion.
   const CopiedSettings& GivenSettings(const std::string& topic_at_target) const;
   void NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given);  // for the next Store
@@ -76,17 +81,21 @@ class TopicOrigins {
   asio::awaitable<void> Store(const MirroredTopics& topics);
   // Notes that this mirror has ended, so that one in the other direction can begin at once.
   asio::awaitable<void> StoreEnd(const MirroredTopics& topics);
-  // Says whether the target is among the clusters that the topic's records came through. Where topics keep their names,
+  // Says whether the target is among the clusters that the topic's records came through. Unless the topic IsLeftOut,
   // only a mirror counts that is running: after a failover the way back is no circle.
   Circle CircleOf(const std::string& topic) const {
     const auto circle = circles_.find(topic);
     return circle == circles_.end() ? Circle::kNone : circle->second;
   }
+  // Returns true if its records came from the target, and would arrive there in yet another topic.
+  bool IsLeftOut(const std::string& topic) const { return left_out_.contains(topic); }
   void Close();
 
  private:
   using NotesByTopic = std::map<std::string, TopicNote>;
-  static asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster);
+  asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster) const;
+  // Returns true if a topic that came from the target would be copied into the one that it came from.
+  bool GoesBack(const std::string& topic, const TopicNote& note) const;
   // `has_ended`: this mirror has.
   asio::awaitable<absl::Status> Commit(const MirroredTopics& topics, bool has_ended);
   Circle Watch(const std::string& topic, const TopicNote& note, std::chrono::sys_seconds last_sign);
@@ -103,6 +112,7 @@ class TopicOrigins {
   Admin source_groups_, target_groups_;
   NotesByTopic at_source_, at_target_;
   std::map<std::string, Circle> circles_;  // by the source's topics
+  std::set<std::string> left_out_;         // likewise
   struct Sign {
     std::chrono::sys_seconds last;  // of a mirror in the other direction
     std::chrono::steady_clock::time_point seen_at;
@@ -112,7 +122,7 @@ class TopicOrigins {
   NotesByTopic stored_;                             // by the target's topics
   std::chrono::steady_clock::time_point store_at_;  // next, if nothing changes
   bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;
-  bool reported_ = false, closed_ = false;
+  bool reported_ = false, changes_nothing_ = false, closed_ = false;
 };
 
 }  // namespace slipstream

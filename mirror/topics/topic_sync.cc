@@ -37,7 +37,7 @@ absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& conf
 absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const MirrorConfig& config) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, FilterOf(config).Select(source));
   MirroredTopics selected;
-  for (const std::string& name : names) selected.emplace(name, absl::StrCat(config.topic_prefix, name));
+  for (const std::string& name : names) selected.emplace(name, config.names.Of(name));
   return selected;
 }
 

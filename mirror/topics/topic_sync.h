@@ -13,16 +13,13 @@
 
 namespace slipstream {
 
-// The names of topics at the target, by their names at the source.
-using MirroredTopics = std::map<std::string, std::string>;
-
 // Settings are read and planned for this many topics at a time. Those of 5,000 topics would take 100 MiB.
 inline constexpr size_t kTopicsAtOnce = 500;
 
 // Returns true if the patterns ask for a topic with this name at the source.
 absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config);
 // Returns the topics that the patterns select, with their names at the target. Kafka's internal topics are never among
-// them, because each cluster writes its own.
+// them, because each cluster writes its own. CopyNaming says which of the names may be used.
 absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const MirrorConfig& config);
 // Warns in one line of the patterns that match no topic.
 absl::Status ReportMisses(const ClusterMetadata& source, const MirrorConfig& config,

@@ -75,6 +75,9 @@ void AddFlowNames(PropertyTable& table, WrittenFlow& flow) {
                   flow.source_alias);
   AddClusterAlias(table, "target.cluster.alias",
                   "another name of the target: topics with this prefix are not copied back to it", flow.target_alias);
+  table.AddText("topics.rename", "rules as for --rename, separated by commas; they win over the policy", flow.renames)
+      .Holds(ValueKind::kVerbatim)
+      .MayBeEmpty();
 }
 
 void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {

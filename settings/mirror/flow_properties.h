@@ -17,6 +17,7 @@ struct WrittenFlow {
   std::string groups = ".*", groups_exclude = "console-consumer-.*, connect-.*, __.*";
   int32_t replication_factor = -1;
   std::string policy = "DefaultReplicationPolicy", separator = ".";
+  std::string renames = {};
   bool own_topics_have_separator = true;
   std::string source_alias = from, target_alias = to;
   std::string offset_reset = "earliest";

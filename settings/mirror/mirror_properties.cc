@@ -310,7 +310,11 @@ class FlowReader {
     SLIP_RETURN_IF_ERROR(ReadStart(written, config));
     const CopyNames names = NamesOfCopies(written, written.source_alias);
     if (written.source_alias != from) config.names_without_alias = NamesOfCopies(written, from);
-    config.topic_prefix = names.topic_prefix;
+    std::vector<std::string> rules = SplitPatterns(written.renames);
+    std::erase(rules, "");
+    absl::StatusOr<TopicRenaming> renaming = TopicRenaming::Parse(rules, names.topic_prefix);
+    if (!renaming.ok()) return Wrong(written, "topics.rename", renaming.status().message());
+    config.names = *std::move(renaming);
     config.mirror_maker.checkpoint_topic = names.checkpoint_topic;
     config.mirror_maker.source = written.source_alias.empty() ? from : written.source_alias;
     config.mirror_maker.target = written.target_alias.empty() ? to : written.target_alias;
@@ -401,7 +405,7 @@ class FlowReader {
       const std::vector<std::string> ends = absl::StrSplit(flow.name, "->");
       const std::string back = absl::StrCat(ends[1], "->", ends[0]);
       const auto other = std::ranges::find(flows, back, &MirrorFlow::name);
-      if (other != flows.end() && flow.config.topic_prefix.empty() && other->config.topic_prefix.empty())
+      if (other != flows.end() && flow.config.names.prefix().empty() && other->config.names.prefix().empty())
         return absl::InvalidArgumentError(
             absl::StrCat(file_.path(), ": ", flow.name, " and ", back,
                          " both keep the names of topics: records would go round in a circle; enable one of them, or "

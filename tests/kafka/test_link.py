@@ -193,6 +193,29 @@ class LinkTest(AuthorizedLinkTestCase):
         self.target.driver.produce("half", 1000)
         self.assertEqual(sum(p["records"] for p in self.target.driver.consume("half")), 2000)
 
+    def test_renamed_copies_have_one_source_and_one_name(self):
+        self.driver.create_topic("team.bills", [[1]])
+        self.driver.produce("team.bills", 100)
+        self.driver.read_in_group("team.bills", "payers", 40)
+        config, rule = self.config("renamer"), ("--rename", r"team\..*(bills)=$1")
+        link = self.link(config, "team.*", extra=("--rename", "team.bills=first-bills"))
+        self.assert_copied("team.bills", "first-bills")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        link = self.link(config, "team.*", extra=(*rule, "--group", "payers"))
+        self.assert_copied("team.bills", "bills")
+        self.assertIn("team.bills (was first-bills, is now bills)", link.stderr)
+        self.driver.create_topic("team.all-bills", [[1]])
+        link.wait_for_output("team.all-bills cannot be named bills")
+        promote = ("mirror", "promote", "--target-config", config)
+        self.assertIn("cannot be named bills", self.check(EXIT_RUNTIME, *promote).stderr)
+        self.driver.delete_topic("team.all-bills")
+        wait_until(lambda: "first-bills lacks the newer records" in self.check(EXIT_RUNTIME, *promote).stderr, "the next refusal")
+        self.target.driver.delete_topic("first-bills")
+        self.check(EXIT_DONE, "verify", f"kafka://{self.cluster.bootstrap}/team.bills", f"kafka://{self.target.bootstrap}/bills", *rule)
+        self.check(EXIT_DONE, *promote)
+        self.assertEqual(self.target.driver.committed_offset("bills", "payers"), 40)
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+
     def test_failback_leaves_records_alone_that_the_source_lacks(self):
         """The source has deleted all that the target's last batch could be compared with, or the beginning of that."""
         before = {}

@@ -7,6 +7,7 @@
 #include "tool/backup/restore_to_cluster.h"
 #include "tool/backup/restore_to_log_dir.h"
 #include "tool/flag_checks.h"
+#include "tool/rename_flag.h"
 
 namespace slipstream {
 
@@ -52,9 +53,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   command.add_option("--topic-prefix", flags.topic_prefix, "prefix for topic names at the target, such as restored.")
       ->check(NotEmpty())
       ->needs(target);
-  command.add_option("--rename", flags.renames, "OLD=NEW: another name for a topic at the target; may be repeated")
-      ->allow_extra_args(false)
-      ->needs(target);
+  AddRenameFlag(command, flags.renames)->needs(target);
   command.add_flag("--no-groups", flags.no_groups, "leave the offsets of the target's groups as they are")
       ->excludes(group)
       ->needs(target);

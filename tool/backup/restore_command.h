@@ -19,7 +19,7 @@ struct RestoreFlags {
   bool accepts_gaps = false, dry_run = false, check = false;
   // For a running cluster.
   std::string target, target_config, topic_prefix;
-  std::vector<std::string> renames;  // OLD=NEW
+  std::vector<std::string> renames;
   bool no_groups = false, acls = false, applies_retention = false;
 };
 

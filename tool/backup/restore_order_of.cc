@@ -4,13 +4,13 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <set>
 
 #include "log/status.h"
 #include "mirror/position/position_store.h"
 #include "settings/printable.h"
 #include "tool/backup/planned_restore.h"
 #include "tool/output/print.h"
+#include "tool/rename_flag.h"
 
 namespace slipstream {
 namespace {
@@ -33,33 +33,18 @@ std::vector<AclCreation> AclsOfRestored(const DescribedTopic& topic, const std::
 
 }  // namespace
 
-absl::StatusOr<RestoredNames> RestoredNames::Parse(const RestoreFlags& flags) {
-  RestoredNames names{.prefix = flags.topic_prefix, .renamed = {}};
-  for (const std::string& text : flags.renames) {
-    const size_t equals = text.find('=');
-    if (equals == std::string::npos || equals == 0)
-      return WrongRestoreFlag(absl::StrCat("--rename '", Printable(text), "' is not OLD=NEW"));
-    if (!names.renamed.emplace(text.substr(0, equals), text.substr(equals + 1)).second)
-      return WrongRestoreFlag(absl::StrCat("--rename names topic ", Printable(text.substr(0, equals)), " twice"));
-  }
-  return names;
-}
-
-absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flags, const RestoredNames& names,
+absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flags, const TopicRenaming& names,
                                RestoreOrder& order) {
-  for (const auto& [from, to] : names.renamed)
+  for (const std::string& from : names.PlainNames())
     if (!plan.source.topics.contains(from))
       return WrongRestoreFlag(absl::StrCat("--rename: topic ", Printable(from), " is not among the restored ones"));
-  std::set<std::string> taken;
+  std::vector<std::string> topics;
+  for (const auto& [name, described] : plan.source.topics) topics.push_back(name);
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameAll(names, topics));
   bool lacks_acls = false;
   for (const auto& [name, described] : plan.source.topics) {
     RestoredTopic& topic = order.topics[name];
-    topic.target = names.Of(name);
-    if (const absl::Status valid = ValidateTopicName(topic.target); !valid.ok())
-      return WrongRestoreFlag(absl::StrCat("the new name of topic ", name, ": ", valid.message()));
-    if (IsInternalTopic(topic.target) || !taken.insert(topic.target).second)
-      return WrongRestoreFlag(
-          absl::StrCat("topic ", name, " cannot be named ", topic.target, ": that name is already used"));
+    topic.target = renamed.at(name);
     topic.partitions = described.partitions;
     topic.replicas = described.replicas;
     for (const auto& [setting, value] : SettingsToBeginWith(described)) topic.settings[setting] = value;

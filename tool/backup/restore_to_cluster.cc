@@ -20,6 +20,7 @@
 #include "tool/output/cpu_seconds.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
+#include "tool/rename_flag.h"
 #include "tool/run_main.h"
 #include "tool/status/progress_printer.h"
 #include "tool/wipe_freed_memory.h"
@@ -43,7 +44,7 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
 class ClusterRestoreRun {
  public:
   // `flags` and `backup` outlive this.
-  ClusterRestoreRun(const RestoreFlags& flags, MirrorConfig config, RestoredNames names, const OpenedBackup& backup)
+  ClusterRestoreRun(const RestoreFlags& flags, MirrorConfig config, TopicRenaming names, const OpenedBackup& backup)
       : flags_(flags),
         config_(std::move(config)),
         names_(std::move(names)),
@@ -216,7 +217,7 @@ class ClusterRestoreRun {
 
   const RestoreFlags& flags_;
   const MirrorConfig config_;
-  const RestoredNames names_;
+  const TopicRenaming names_;
   const OpenedBackup& backup_;
   asio::io_context io_{1};
   RestoreTarget target_;
@@ -227,7 +228,7 @@ class ClusterRestoreRun {
 absl::Status RestoreToCluster(const RestoreFlags& flags) {
   absl::StatusOr<MirrorConfig> config = ReadRestoreTarget(flags);
   if (!config.ok()) return WithExitCode(config.status(), ExitCode::kUsage);
-  SLIP_ASSIGN_OR_RETURN(RestoredNames names, RestoredNames::Parse(flags));
+  SLIP_ASSIGN_OR_RETURN(TopicRenaming names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   SLIP_RETURN_IF_ERROR(ParsePatternFlag("--group", flags.groups).status());
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));

@@ -1,7 +1,6 @@
 #include "tool/doctor/mirror_checks.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <map>
@@ -45,14 +44,6 @@ const char* NameOf(AclOperation operation) {
   }
 }
 
-// Returns what all copies have in front of their source's name; "": they are not named so.
-std::string PrefixOfCopies(const std::vector<MovedTopic>& topics) {
-  if (topics.empty()) return "";
-  const std::string prefix(absl::StripSuffix(topics.front().target, topics.front().source));
-  const auto has_prefix = [&prefix](const MovedTopic& topic) { return topic.target == prefix + topic.source; };
-  return std::ranges::all_of(topics, has_prefix) ? prefix : "";
-}
-
 class MirrorCheckup {
  public:
   MirrorCheckup(MirrorConfig& config, const ReportFinding& of_source, const ReportFinding& of_target)
@@ -65,11 +56,11 @@ class MirrorCheckup {
         target_(way_to_target_, of_target, ClusterUse::kMirrorTarget) {}
 
   void Run() {
-    if (source_.Find()) CheckSource();
+    const std::vector<std::string> topics = source_.Find() ? CheckSource() : std::vector<std::string>();
     if (!target_.Find()) return;
     if (const std::optional<std::string> kept = KeepNamesOfCopies(source_.metadata(), target_.metadata(), config_))
       target_.Report({.check = "topics", .health = Health::kWarning, .text = *kept});
-    ChooseCopies();
+    ChooseCopies(topics);
     CheckTarget();
     if (topics_.empty()) return;
     ReadSourceSettings();
@@ -83,8 +74,9 @@ class MirrorCheckup {
   }
 
  private:
-  void CheckSource() {
-    const std::vector<std::string> topics =
+  // Returns the topics that the mirror would copy.
+  std::vector<std::string> CheckSource() {
+    std::vector<std::string> topics =
         ChooseTopics(source_, {.patterns = config_.topics, .exclude = config_.exclude});
     const char* const where = config_.mirror_maker.source.empty() ? "--topic and --exclude" : "topics in the file";
     if (topics.empty())
@@ -93,14 +85,20 @@ class MirrorCheckup {
     source_.ReadTopics(topics);
     source_.ReportRate(CountPartitions(source_.metadata(), topics));
     CheckSourceRights(topics);
+    return topics;
   }
 
-  void ChooseCopies() {
-    const absl::StatusOr<MirroredTopics> names = SelectTopics(source_.metadata(), config_);
-    if (!names.ok())
-      return target_.Report(
-          {.check = "topics", .health = Health::kFailed, .text = std::string(names.status().message())});
-    for (const auto& [from, to] : *names)
+  void ChooseCopies(const std::vector<std::string>& topics) {
+    const AssignedNames assigned = config_.names.Assign(topics);
+    for (const auto& [topic, why] : assigned.refused)
+      target_.Report({.check = "names",
+                      .health = Health::kFailed,
+                      .text = absl::StrCat(topic, " would not be copied: ", why.message()),
+                      .exit_code = ExitCode::kUsage});
+    if (!topics.empty())
+      for (const std::string& sentence : config_.names.ExplainIdleRules(topics))
+        target_.Report({.check = "names", .health = Health::kWarning, .text = sentence});
+    for (const auto& [from, to] : assigned.names)
       topics_.push_back({.source = from, .target = to, .at_source = source_.TakePartitions(from)});
   }
 
@@ -273,7 +271,7 @@ class MirrorCheckup {
 
   // With a prefix one rule is enough for all copies, later ones too.
   std::string Allow(const std::vector<std::string>& operations, const std::vector<std::string>& copies) const {
-    const std::string prefix = PrefixOfCopies(topics_);
+    const std::string prefix = config_.names.has_rules() ? "" : config_.names.prefix();
     return HowToAllow(
         target_.address(), target_.security(), operations,
         {.names = prefix.empty() ? copies : std::vector<std::string>{prefix}, .are_prefixes = !prefix.empty()});

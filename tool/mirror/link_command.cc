@@ -73,6 +73,7 @@ class LinkTask final : public BrokerTask {
     InterruptibleSleep pause(parts_->io.get_executor());
     while (is_promoting_) co_await pause.For(std::chrono::milliseconds(10));
     progress_.Finish(status_->Summary(), result.ok() ? "stopped" : "failed");
+    if (absl::IsInvalidArgument(result) && config_.names.has_rules()) co_return WithExitCode(result, ExitCode::kUsage);
     co_return result.ok() || absl::IsCancelled(result) ? absl::OkStatus() : CannotStart(result);
   }
 

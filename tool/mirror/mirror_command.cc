@@ -98,7 +98,9 @@ class MirrorRun {
     else
       reload_signal_.add(SIGHUP);
     const bool several = flows.flows.size() > 1;
+    const std::shared_ptr<FlowSources> sources = several ? std::make_shared<FlowSources>() : nullptr;
     for (MirrorFlow& flow : flows.flows) {
+      flow.config.flow_sources = sources;
       const auto notice = [this, name = several ? flow.name + ": " : ""](FollowNotice event) {
         event.text = name + event.text;
         progress_.Notice(event);

@@ -17,6 +17,7 @@
 #include "tool/http/status_server.h"
 #include "tool/mirror/start_at_flag.h"
 #include "tool/output/print.h"
+#include "tool/rename_flag.h"
 #include "tool/time_limit.h"
 
 namespace slipstream {
@@ -89,7 +90,7 @@ absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config) {
   config.selection = absl::StrCat(absl::StrJoin(flags.topics, ","), "\n", absl::StrJoin(flags.exclude, ","));
   if (!flags.groups.empty()) SLIP_RETURN_IF_ERROR(Take("--group", TopicPatterns::Parse(flags.groups), config.groups));
   SLIP_RETURN_IF_ERROR(ReadThrottle(flags, config));
-  config.topic_prefix = flags.topic_prefix;
+  SLIP_ASSIGN_OR_RETURN(config.names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   config.copy_acls = flags.acls;
   config.replication_factor = static_cast<int16_t>(flags.replication_factor);
   return absl::OkStatus();
@@ -177,6 +178,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
   command.add_option("--topic-prefix", flags.topic_prefix, "prefix for topic names at the target, such as east.")
       ->excludes(config)
       ->check(NotEmpty());
+  AddRenameFlag(command, flags.renames)->excludes(config);
   command.add_flag("--acls", flags.acls, "copy the rules about who may use a topic, but no permission to write to it")
       ->excludes(config);
   command

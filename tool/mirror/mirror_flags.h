@@ -17,7 +17,7 @@ struct MirrorFlags {
   std::string config;                        // MirrorMaker's file; then no other flag says what to copy
   std::string source, target;                // HOST:PORT lists
   std::string source_config, target_config;  // files that say how to connect
-  std::vector<std::string> topics, exclude, groups;
+  std::vector<std::string> topics, exclude, groups, renames;
   std::string topic_prefix, group_id;
   std::string throttle;  // "" or bytes per second
   std::string until;     // "" or "caught-up"

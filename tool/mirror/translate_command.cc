@@ -16,6 +16,7 @@
 #include "tool/mirror/mirror_flags.h"
 #include "tool/output/counted.h"
 #include "tool/output/print.h"
+#include "tool/rename_flag.h"
 #include "tool/run_main.h"
 #include "tool/status/progress_printer.h"
 #include "tool/time_limit.h"
@@ -56,12 +57,12 @@ absl::StatusOr<MirrorConfig> ReadTranslatedClusters(const TranslateFlags& flags)
   if (!flags.source.empty())
     SLIP_RETURN_IF_ERROR(ReadCluster("--source", flags.source, flags.source_config, config.source));
   SLIP_RETURN_IF_ERROR(ReadCluster("--target", flags.target, flags.target_config, config.target));
-  config.topic_prefix = flags.topic_prefix;
+  SLIP_ASSIGN_OR_RETURN(config.names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   return config;
 }
 
 absl::Status PrintTranslated(const SparkOffsets& offsets, const OffsetTranslator::Places& places,
-                             const TranslateFlags& flags) {
+                             const TopicRenaming& names, const TranslateFlags& flags) {
   nlohmann::json translated = nlohmann::json::object();
   size_t failed = 0;
   for (const auto& [name, offset] : offsets) {
@@ -74,7 +75,7 @@ absl::Status PrintTranslated(const SparkOffsets& offsets, const OffsetTranslator
                                ? "a consumer may read some records again"
                                : "its exact place is not known; --allow-repeats gives one that skips no record"));
     if (place.ok() && (place->is_exact || flags.allows_repeats))
-      translated[flags.topic_prefix + name.topic][absl::StrCat(name.partition)] = place->offset.value;
+      translated[names.Of(name.topic)][absl::StrCat(name.partition)] = place->offset.value;
     else
       ++failed;
   }
@@ -86,13 +87,13 @@ absl::Status PrintTranslated(const SparkOffsets& offsets, const OffsetTranslator
 }
 
 asio::awaitable<absl::Status> OpenAndTranslate(OffsetTranslator& translator, const SparkOffsets& offsets,
-                                               const TranslateFlags& flags) {
+                                               const TopicRenaming& names, const TranslateFlags& flags) {
   absl::Status result = CannotStart(co_await translator.Open());
   if (result.ok()) {
     SparkOffsets real = offsets;
     std::erase_if(real, [](const auto& each) { return each.second < Offset{0}; });
     const OffsetTranslator::Places places = co_await translator.Translate(std::move(real), TimeLimit(flags.timeout));
-    result = PrintTranslated(offsets, places, flags);
+    result = PrintTranslated(offsets, places, names, flags);
   }
   translator.Close();
   co_return result;
@@ -112,6 +113,7 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
       ->transform(Path());
   command.add_option("--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names")
       ->check(NotEmpty());
+  AddRenameFlag(command, flags.renames);
   command.add_flag("--allow-repeats", flags.allows_repeats,
                    "where the exact offset is not known, print an earlier one instead of failing");
   command.add_option("--timeout", flags.timeout, "how long to wait for a mirror that has not copied an offset yet")
@@ -124,10 +126,14 @@ absl::Status RunTranslate(const TranslateFlags& flags) {
   if (!config.ok()) return WithExitCode(config.status(), ExitCode::kUsage);
   const absl::StatusOr<SparkOffsets> offsets = ReadSparkOffsets();
   if (!offsets.ok()) return WithExitCode(offsets.status(), ExitCode::kUsage);
+  std::vector<std::string> topics;
+  for (const auto& [name, offset] : *offsets)
+    if (topics.empty() || topics.back() != name.topic) topics.push_back(name.topic);
+  if (config->names.has_rules()) SLIP_RETURN_IF_ERROR(RenameAll(config->names, topics).status());
   asio::io_context io(1);
   const MirrorNotices notice = PrintNoticeLine;
   OffsetTranslator translator(io, *config, notice);
-  return RunMain(io, OpenAndTranslate(translator, *offsets, flags));
+  return RunMain(io, OpenAndTranslate(translator, *offsets, config->names, flags));
 }
 
 }  // namespace slipstream

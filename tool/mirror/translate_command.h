@@ -6,6 +6,7 @@
 #include <CLI/App.hpp>
 
 #include <string>
+#include <vector>
 
 namespace slipstream {
 
@@ -13,6 +14,7 @@ struct TranslateFlags {
   std::string source, target;  // HOST:PORT lists
   std::string source_config, target_config;
   std::string topic_prefix;
+  std::vector<std::string> renames;
   std::string timeout = "30s";
   bool allows_repeats = false;
 };

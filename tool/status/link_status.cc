@@ -110,7 +110,8 @@ RunStatus LinkStatus::Status() {
   status.partitions = leader_.Status().partitions;
   status.clusters = {clusters_};
   std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
-  for (const auto& [name, partition] : link_.partitions()) copies.emplace(partition->copy.target, partition.get());
+  for (const auto& [name, partition] : link_.partitions())
+    if (partition->copy.name_refusal.ok()) copies.emplace(partition->copy.target, partition.get());
   for (PartitionStatus& shown : status.partitions) {
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
       // During a cut-over nothing is copied, and the source is not asked.
@@ -139,6 +140,8 @@ RunStatus LinkStatus::Status() {
                 [this](const PartitionStatus& shown) { return link_.linked().IsPromoted(shown.partition.topic); });
   std::ranges::move(StatusOfPromoted(link_.linked(), link_.promoted_watch().written()),
                     std::back_inserter(status.partitions));
+  for (const auto& [name, partition] : link_.partitions())
+    if (!partition->copy.name_refusal.ok()) status.partitions.push_back(StatusOf(partition->copy, now));
   std::ranges::sort(status.partitions, {}, &PartitionStatus::partition);
   return status;
 }

@@ -56,6 +56,7 @@ PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system
                          .bytes = partition.bytes,
                          .records = partition.records,
                          .reason_code = reason.code()};
+  if (!partition.name_refusal.ok()) status.target = std::nullopt;
   if (partition.copied_to.value >= 0) status.source_offset = partition.copied_to.value;
   if (partition.target_end.value >= 0) status.log_end_offset = partition.target_end.value;
   if (partition.latency.count() >= 0) status.latency_seconds = std::chrono::duration<double>(partition.latency).count();

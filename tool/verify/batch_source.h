@@ -66,7 +66,7 @@ class BatchSource {
   virtual const std::string& name() const = 0;                        // for messages
   virtual const std::vector<TopicPartition>& partitions() const = 0;  // sorted
   // Names the partitions that will be opened, in this order, so that a cluster can fetch ahead; it REQUIRES this call.
-  // `reads_all`: their batches will be read. REQUIRES: they are sorted.
+  // `reads_all`: their batches will be read. They are opened in this order.
   virtual void Expect(const std::vector<TopicPartition>& /*partitions*/, bool /*reads_all*/) {}
   // Opens a partition. REQUIRES: it is one of partitions(); no other stream is open.
   virtual absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) = 0;

@@ -34,6 +34,7 @@ absl::Status WithoutPartition(const absl::Status& status, const TopicPartition& 
 ComparedCluster::ComparedCluster(asio::io_context& io, std::vector<Endpoint> bootstrap, const ClientConfig& config,
                                  std::string name, ReadMode mode)
     : mode_(mode),
+      client_(config),
       cluster_(io, std::move(bootstrap), config),
       reader_(io, config, cluster_.metadata(), std::move(name), mode),
       offsets_(io, cluster_.metadata(), reader_, expected_),
@@ -64,8 +65,9 @@ asio::awaitable<void> ComparedCluster::Expect(std::vector<TopicPartition> partit
 
 asio::awaitable<absl::Status> ComparedCluster::Begin(TopicPartition partition, TimePoint not_before,
                                                      PartitionBounds& bounds) {
-  const auto expected = std::ranges::lower_bound(expected_, partition);
-  SLIP_CHECK(expected != expected_.end() && *expected == partition);
+  const auto expected =
+      std::find(expected_.begin() + static_cast<std::ptrdiff_t>(present_), expected_.end(), partition);
+  SLIP_CHECK(expected != expected_.end());
   present_ = static_cast<size_t>(expected - expected_.begin());
   SLIP_CO_RETURN_IF_ERROR(CheckTopicId(partition.topic));
   const std::optional<PartitionBounds> known = co_await offsets_.BoundsOf(present_, not_before, fetch_range_);

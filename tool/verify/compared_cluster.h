@@ -28,10 +28,11 @@ class ComparedCluster {
   // Errors carry ExitCode::kCannotStart.
   asio::awaitable<absl::Status> Open();
   const ClusterMetadata& metadata() const { return cluster_.metadata(); }
+  const ClientConfig& client() const { return client_; }
   bool online() const { return online_; }  // at the last request for metadata; for any thread
 
   // Names the partitions that will be compared, and looks up the first ones. `reads_all`: their records will be read.
-  // Call it once. REQUIRES: they are sorted.
+  // Call it once.
   asio::awaitable<void> Expect(std::vector<TopicPartition> partitions, bool reads_all);
   // Makes it the present partition, and finds bounds that were asked for at `not_before` or later.
   // REQUIRES: it is expected, and comes after the last one.
@@ -44,6 +45,8 @@ class ComparedCluster {
   // `fetched` may begin below `from`. It has no records only if an open transaction hides them. kOutOfRange: they were
   // deleted. REQUIRES: `from` was below the high watermark.
   asio::awaitable<absl::Status> Read(Offset from, FetchedStretch& fetched);
+  // The same without reading ahead, so also for offsets that were read before.
+  asio::awaitable<absl::Status> ReadAlone(Offset from, FetchedStretch& fetched);
 
   // Returns kNotFound if the partition's topic is not the one that Open has seen.
   asio::awaitable<absl::Status> CheckTopic(TopicPartition partition);
@@ -54,13 +57,13 @@ class ComparedCluster {
 
   // `which`: kEarliestTimestamp or kLatestTimestamp.
   asio::awaitable<absl::Status> LookUpAlone(Timestamp which, Offset& offset);
-  asio::awaitable<absl::Status> ReadAlone(Offset from, FetchedStretch& fetched);
   // Repeats an attempt whose error may pass, after a pause and a refresh of the metadata.
   asio::awaitable<absl::Status> Retry(const TopicPartition& partition, const Attempt& attempt);
   asio::awaitable<void> Refresh();
   absl::Status CheckTopicId(const std::string& topic) const;
 
   const ReadMode mode_;
+  const ClientConfig client_;
   ClusterClient cluster_;
   PartitionReader reader_;
   std::vector<TopicPartition> expected_;

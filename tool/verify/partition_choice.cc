@@ -11,6 +11,7 @@
 #include "log/status.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
+#include "tool/rename_flag.h"
 
 namespace slipstream {
 namespace {
@@ -59,9 +60,14 @@ void LeaveOutInternal(PartitionChoice& choice) {
 
 }  // namespace
 
-absl::Status SidePatterns::Add(const std::string& pattern) {
+std::vector<std::string> SidePatterns::OfSide::SpellingsOf(const std::string& topic) const {
+  if (names != nullptr && names->IsRenamedByRule(topic)) return {topic, names->Of(topic)};
+  return {topic};
+}
+
+absl::Status SidePatterns::Add(const std::string& pattern, const TopicRenaming* names) {
   SLIP_ASSIGN_OR_RETURN(TopicPatterns patterns, TopicPatterns::Parse({pattern}));
-  patterns_.push_back(std::move(patterns));
+  patterns_.push_back({std::move(patterns), names});
   for (const std::string& part : SplitPatterns(pattern))
     names_internal_ = names_internal_ || absl::StartsWith(part, "__");
   return absl::OkStatus();
@@ -70,8 +76,10 @@ absl::Status SidePatterns::Add(const std::string& pattern) {
 absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
   // A copy made with .* has no internal topics, so a comparison with .* must not expect them.
   if (!patterns_.empty() && IsInternalTopic(topic) && !names_internal_) return false;
-  for (const TopicPatterns& patterns : patterns_) {
-    const absl::StatusOr<bool> matches = patterns.Matches(topic);
+  for (const OfSide& side : patterns_) {
+    absl::StatusOr<bool> matches = false;
+    for (const std::string& name : side.SpellingsOf(topic))
+      if (matches.ok() && !*matches) matches = side.patterns.Matches(name);
     if (!matches.ok()) return WithExitCode(matches.status(), ExitCode::kUsage);
     if (!*matches) return false;
   }
@@ -80,10 +88,13 @@ absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
 
 std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) const {
   std::string text;
-  for (const TopicPatterns& patterns : patterns_)
-    for (const std::string& miss :
-         patterns.ExplainMisses({{topics.begin(), topics.end()}, {}}).value_or(std::vector<std::string>{}))
+  for (const OfSide& side : patterns_) {
+    TopicNames names;
+    for (const std::string& topic : topics)
+      std::ranges::move(side.SpellingsOf(topic), std::back_inserter(names.offered));
+    for (const std::string& miss : side.patterns.ExplainMisses(names).value_or(std::vector<std::string>{}))
       if (!absl::StrContains(text, miss)) absl::StrAppend(&text, "; ", miss);
+  }
   return text;
 }
 
@@ -103,6 +114,16 @@ absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const Bat
   std::ranges::move(FindLacking(in_b, in_a, /*side_is_a=*/false), std::back_inserter(choice.one_sided));
   if (!filter.names_internal()) LeaveOutInternal(choice);
   return choice;
+}
+
+absl::StatusOr<MirroredTopics> RenameCompared(const std::vector<TopicPartition>& partitions, const SidePatterns& filter,
+                                              const TopicRenaming& names) {
+  if (!names.has_rules()) return MirroredTopics();
+  SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> wanted, WantedOf(partitions, filter));
+  std::vector<std::string> topics;
+  for (const TopicPartition& each : wanted)
+    if (!IsInternalTopic(each.topic) && (topics.empty() || topics.back() != each.topic)) topics.push_back(each.topic);
+  return RenameAll(names, topics);
 }
 
 std::vector<Difference> FindLacking(const std::vector<TopicPartition>& side, const std::vector<TopicPartition>& other,

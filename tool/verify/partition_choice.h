@@ -9,6 +9,7 @@
 
 #include "fetcher/topic_patterns.h"
 #include "log/topic_partition.h"
+#include "mirror/topic_renaming.h"
 #include "tool/verify/batch_difference.h"
 #include "tool/verify/batch_source.h"
 
@@ -17,7 +18,8 @@ namespace slipstream {
 // Chooses topics by the TOPIC-REGEX of each side that is a cluster: every pattern must match the whole name.
 class SidePatterns {
  public:
-  absl::Status Add(const std::string& pattern);
+  // `names`: of the second side, whose pattern may also match the name that a rule gives. They outlive this.
+  absl::Status Add(const std::string& pattern, const TopicRenaming* names = nullptr);
   // Returns true if topics such as __consumer_offsets are to be compared: a pattern begins with __.
   bool names_internal() const { return names_internal_; }
   // An error, with ExitCode::kUsage, says that a pattern cannot be applied to this name.
@@ -27,7 +29,13 @@ class SidePatterns {
   void WarnOfMisses(const std::set<std::string>& topics) const;  // prints the same, if any pattern misses
 
  private:
-  std::vector<TopicPatterns> patterns_;
+  struct OfSide {
+    TopicPatterns patterns;
+    const TopicRenaming* names;
+    std::vector<std::string> SpellingsOf(const std::string& topic) const;
+  };
+
+  std::vector<OfSide> patterns_;
   bool names_internal_ = false;
 };
 
@@ -40,6 +48,11 @@ struct PartitionChoice {
 // Chooses among the partitions of both sides. An error says that neither side has a wanted topic.
 absl::StatusOr<PartitionChoice> ChoosePartitions(const BatchSource& a, const BatchSource& b,
                                                  const SidePatterns& filter);
+
+// Returns the names that rules give to the wanted topics of the first side; none if there are no rules. Errors and
+// warnings are those of RenameAll. REQUIRES: the partitions are sorted.
+absl::StatusOr<MirroredTopics> RenameCompared(const std::vector<TopicPartition>& partitions, const SidePatterns& filter,
+                                              const TopicRenaming& names);
 
 // Returns what `other` lacks: one difference for each topic of which it has no partition, and for each single partition
 // of the other topics. REQUIRES: both lists are sorted.

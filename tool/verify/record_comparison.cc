@@ -15,6 +15,7 @@
 #include "session/cluster_client.h"
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
+#include "tool/verify/key_comparison.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/read_record.h"
 
@@ -180,7 +181,7 @@ absl::StatusOr<WantedPartitions> FindWanted(const ComparedClusters& clusters, co
     SLIP_ASSIGN_OR_RETURN(const bool wanted, clusters.patterns.Wants(name));
     if (!wanted) continue;
     for (const auto& [index, leader] : topic.partitions) found.in_a.push_back({name, index});
-    const auto copy = b.topics.find(absl::StrCat(clusters.prefix_in_b, name));
+    const auto copy = b.topics.find(clusters.names.Of(name));
     if (copy == b.topics.end()) continue;
     for (const auto& [index, leader] : copy->second.partitions) found.in_b.push_back({name, index});
   }
@@ -189,6 +190,7 @@ absl::StatusOr<WantedPartitions> FindWanted(const ComparedClusters& clusters, co
                                             clusters.patterns.ExplainMisses(topics)),
                         ExitCode::kCannotStart);
   clusters.patterns.WarnOfMisses(topics);
+  SLIP_RETURN_IF_ERROR(RenameCompared(found.in_a, clusters.patterns, clusters.names).status());
   return found;
 }
 
@@ -212,7 +214,8 @@ asio::awaitable<absl::Status> OpenBoth(asio::io_context& io, ComparedCluster& a,
 
 // Compares all partitions that both have. Fails if a cluster cannot be reached any more.
 asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedClusters& clusters, ComparedCluster& a,
-                                      ComparedCluster& b, RecordComparison& comparison, VerifyReport& report) {
+                                      ComparedCluster& b, RecordComparison& comparison, KeyComparison& keys,
+                                      VerifyReport& report) {
   SLIP_CO_RETURN_IF_ERROR(co_await OpenBoth(io, a, b));
   SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(clusters, a.metadata(), b.metadata()));
   std::vector<TopicPartition> common;
@@ -221,14 +224,21 @@ asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedCluste
   for (const Difference& difference : FindLacking(wanted.in_a, wanted.in_b, /*side_is_a=*/true))
     report.AddDifference(difference);
   std::vector<TopicPartition> copies = common;
-  for (TopicPartition& copy : copies) copy.topic.insert(0, clusters.prefix_in_b);
+  for (TopicPartition& copy : copies) copy = clusters.names.Of(copy);
+  MirroredTopics topics;
+  for (size_t i = 0; i < common.size(); ++i) topics.try_emplace(common[i].topic, copies[i].topic);
+  co_await keys.Prepare(std::move(topics));
   TaskGroup both(io);
   both.Spawn(a.Expect(common, /*reads_all=*/true));
   both.Spawn(b.Expect(copies, /*reads_all=*/true));
   co_await both.WaitForAll();
   for (size_t i = 0; i < common.size(); ++i) {
     const TopicPartition &partition = common[i], &in_b = copies[i];
-    const absl::StatusOr<std::optional<Difference>> compared = co_await comparison.Run(partition, in_b);
+    absl::StatusOr<std::optional<Difference>> compared;
+    if (keys.IsCompacted(partition.topic))
+      compared = co_await keys.Run(partition, in_b);
+    else
+      compared = co_await comparison.Run(partition, in_b);
     if (compared.ok()) {
       if (*compared) report.AddDifference(**compared);
       continue;
@@ -249,7 +259,9 @@ absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int6
   ComparedCluster a(io, clusters.a, clusters.client_a, "first cluster", ReadMode::kCommittedRecords);
   ComparedCluster b(io, clusters.b, clusters.client_b, "second cluster", ReadMode::kCommittedRecords);
   RecordComparison comparison(a, b, lag_max, report);
-  const absl::Status compared = RunMain(io, Compare(io, clusters, a, b, comparison, report));
+  KeyComparison keys(io, a, b, lag_max, report);
+  const absl::Status compared = RunMain(io, Compare(io, clusters, a, b, comparison, keys, report));
+  keys.PrintRemedy();
   a.Close();
   b.Close();
   io.restart();

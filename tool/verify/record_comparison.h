@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "fetcher/client/record_fingerprint.h"
+#include "mirror/topic_renaming.h"
 #include "session/endpoint.h"
 #include "tool/verify/batch_difference.h"
 #include "tool/verify/compared_cluster.h"
@@ -37,13 +38,14 @@ class RecordComparison {
 // Where the records of a comparison come from.
 struct ComparedClusters {
   std::vector<Endpoint> a, b;
-  std::string prefix_in_b;  // of B's topics
+  const TopicRenaming& names;  // of B's topics
   const SidePatterns& patterns;
   ClientConfig client_a, client_b;
 };
 
 // Compares all wanted topics of A with B's. The report gets the first difference of each partition, and what B lacks.
-// What A lacks is no difference, because the target of a mirror may have topics of its own.
+// Topics that A lacks are no difference, because the target of a mirror may have its own. KeyComparison has compacted
+// ones.
 absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int64_t> lag_max, VerifyReport& report);
 
 }  // namespace slipstream

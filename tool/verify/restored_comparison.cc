@@ -104,11 +104,11 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartit
 }
 
 // Says beforehand why restored topics may differ from this moment.
-void WarnOfOtherRestores(const RestoreTarget::Notes& notes, const BackupSource& backup, const std::string& prefix,
+void WarnOfOtherRestores(const RestoreTarget::Notes& notes, const BackupSource& backup, const TopicRenaming& names,
                          const std::vector<TopicPartition>& partitions) {
   const std::string point = backup.backup().NameOfPoint(backup.plan().summary);
   for (const TopicPartition& each : partitions) {
-    const auto found = notes.find({prefix + each.topic, each.partition});
+    const auto found = notes.find(names.Of(each));
     if (found == notes.end()) continue;
     const auto& [copy, note] = *found;
     if (note.step == RestoreStep::kWriting)
@@ -121,14 +121,14 @@ void WarnOfOtherRestores(const RestoreTarget::Notes& notes, const BackupSource& 
 }
 
 asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const BackupSource& backup,
-                                                 const std::string& prefix, std::vector<TopicPartition>& partitions,
+                                                 const TopicRenaming& names, std::vector<TopicPartition>& partitions,
                                                  VerifyReport& report) {
   SLIP_CO_RETURN_IF_ERROR(co_await target.Open(/*only_looks=*/true));
-  WarnOfOtherRestores(target.notes(), backup, prefix, partitions);
+  WarnOfOtherRestores(target.notes(), backup, names, partitions);
   const RestorePlan& plan = backup.plan();
   const std::string point = backup.backup().NameOfPoint(plan.summary);
   const auto is_restored = [&](const TopicPartition& each) {
-    const auto note = target.notes().find({prefix + each.topic, each.partition});
+    const auto note = target.notes().find(names.Of(each));
     return note != target.notes().end() && note->second.point == point;
   };
   std::vector<TopicPartition> restored;
@@ -137,7 +137,7 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
   SLIP_CO_ASSIGN_OR_RETURN(const TransactionLedger ledger, ReadLedger(*backup.backup().store, plan));
   std::erase_if(partitions, is_restored);
   for (const TopicPartition& partition : restored) {
-    const TopicPartition copy{prefix + partition.topic, partition.partition};
+    const TopicPartition copy = names.Of(partition);
     CommittedReader reader(*backup.backup().store, plan, ledger);
     RestorableRecords expected(reader, plan, partition, target.notes().at(copy).first);
     const auto compared = co_await CompareRestoredPartition(target.reader(), partition, copy, expected, report);
@@ -153,12 +153,12 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
 
 }  // namespace
 
-void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const std::string& prefix,
+void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const TopicRenaming& names,
                                std::vector<TopicPartition>& partitions, VerifyReport& report) {
   asio::io_context io(1);
   RestoreTarget target(io, cluster, [](const FollowNotice&) {});
   // The partitions stay in the list then, and their comparison meets the same error.
-  RunMain(io, CompareAllRestored(target, backup, prefix, partitions, report)).IgnoreError();
+  RunMain(io, CompareAllRestored(target, backup, names, partitions, report)).IgnoreError();
   target.Close();
 }
 

@@ -2,7 +2,6 @@
 // the n-th committed record lies n offsets after the first one.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "mirror/mirror_config.h"
@@ -13,7 +12,7 @@ namespace slipstream {
 
 // Compares those of `partitions` that the cluster's notes call restored from this moment, and removes them from the
 // list. Records that the cluster has deleted, compacted or added since are no difference. Blocks.
-void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const std::string& prefix,
+void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const TopicRenaming& names,
                                std::vector<TopicPartition>& partitions, VerifyReport& report);
 
 }  // namespace slipstream

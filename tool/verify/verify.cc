@@ -13,16 +13,17 @@
 #include "log/status.h"
 #include "settings/follow_settings.h"
 #include "tool/backup/backup_source.h"
-#include "tool/backup/prefixed_source.h"
 #include "tool/end_on_signal.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/output/print.h"
+#include "tool/rename_flag.h"
 #include "tool/verify/cluster_source.h"
 #include "tool/verify/comparison.h"
 #include "tool/verify/log_dir_source.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/record_comparison.h"
+#include "tool/verify/renamed_source.h"
 #include "tool/verify/restored_comparison.h"
 #include "tool/verify/verify_report.h"
 #include "tool/wipe_freed_memory.h"
@@ -50,7 +51,7 @@ std::optional<BackupSettings> ReadAsBackupFile(const std::string& config, Backup
 }
 
 absl::StatusOr<Side> ParseSide(const std::string& text, const std::string& config, const BackupFlags& store,
-                               SidePatterns& filter) {
+                               SidePatterns& filter, const TopicRenaming* names = nullptr) {
   Side side{.text = text, .brokers = {}, .client = {}, .backup = ReadAsBackupFile(config, store)};
   if (NamesBackup(text)) {
     if (!side.backup) SLIP_RETURN_IF_ERROR(ReadSettings(store, side.backup.emplace()));
@@ -75,7 +76,7 @@ absl::StatusOr<Side> ParseSide(const std::string& text, const std::string& confi
     return absl::InvalidArgumentError(
         absl::StrCat("'", text, "' names no topics: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX is expected"));
   SLIP_ASSIGN_OR_RETURN(side.brokers, ParseEndpoints(rest.substr(0, slash)));
-  SLIP_RETURN_IF_ERROR(filter.Add(std::string(rest.substr(slash + 1))));
+  SLIP_RETURN_IF_ERROR(filter.Add(std::string(rest.substr(slash + 1)), names));
   if (of_backup) {
     side.client = of_backup->backup.client;
     return side;
@@ -119,14 +120,15 @@ absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
   return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
 }
 
-absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Side& b, const SidePatterns& filter) {
+absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Side& b, const SidePatterns& filter,
+                           const TopicRenaming& names) {
   if (a.brokers.empty() || b.brokers.empty())
     return WithExitCode(
         absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX"),
         ExitCode::kUsage);
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
-  const ComparedClusters clusters{a.brokers, b.brokers, options.topic_prefix, filter, a.client, b.client};
+  const ComparedClusters clusters{a.brokers, b.brokers, names, filter, a.client, b.client};
   return Conclude(CompareRecords(clusters, options.lag_max, report), report);
 }
 
@@ -150,15 +152,16 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
       .add_option("--max-lag", options.lag_max,
                   "exit with code 4 if one side is behind the other by more than this many offsets (default: no limit)")
       ->check(NotNegative());
-  CLI::Option* records = command.add_flag("--records", options.records,
-                                          "for mirrors: compare keys, values, headers, timestamps and order of the "
-                                          "records of two clusters, but not their offsets; A is the source, B the "
-                                          "target. For a backup: download its records and compare them, also with "
-                                          "those of `restore --target` in B; otherwise "
-                                          "only names, sizes and offsets are checked");
+  command.add_flag("--records", options.records,
+                   "for mirrors: compare keys, values, headers, timestamps and order of the "
+                   "records of two clusters, but not their offsets; A is the source, B the "
+                   "target; of compacted topics the last value of each key. For a backup: "
+                   "download its records and compare them, also with "
+                   "those of `restore --target` in B; otherwise "
+                   "only names, sizes and offsets are checked");
   command.add_option("--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A")
-      ->needs(records)
       ->check(NotEmpty());
+  AddRenameFlag(command, options.renames);
   command
       .add_option("--config", options.configs,
                   "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
@@ -172,11 +175,12 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
 }
 
 absl::Status RunVerify(const VerifyOptions& options) {
+  SLIP_ASSIGN_OR_RETURN(const TopicRenaming names, ReadRenameFlags(options.renames, options.topic_prefix));
   SidePatterns filter;
   const std::vector<std::string> configs = options.configs.empty() ? std::vector<std::string>{""} : options.configs;
   const absl::StatusOr<Side> side_a = ParseSide(options.a, configs.front(), options.store, filter);
   if (!side_a.ok()) return WithExitCode(side_a.status(), ExitCode::kUsage);
-  const absl::StatusOr<Side> side_b = ParseSide(options.b, configs.back(), options.store, filter);
+  const absl::StatusOr<Side> side_b = ParseSide(options.b, configs.back(), options.store, filter, &names);
   if (!side_b.ok()) return WithExitCode(side_b.status(), ExitCode::kUsage);
   const bool has_backup = side_a->backup || side_b->backup;
   if (!options.at.empty() && !has_backup)
@@ -185,14 +189,15 @@ absl::Status RunVerify(const VerifyOptions& options) {
   if (!options.age_max.empty() && !has_backup)
     return WithExitCode(absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one"),
                         ExitCode::kUsage);
-  if (options.records && !has_backup) return VerifyRecords(options, *side_a, *side_b, filter);
+  if (options.records && !has_backup) return VerifyRecords(options, *side_a, *side_b, filter, names);
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
   std::vector<const BackupSource*> backups;
   std::unique_ptr<ClusterSource> cluster_b = ConnectTo(*side_b);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(*side_a, ConnectTo(*side_a), options, backups));
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(*side_b, std::move(cluster_b), options, backups));
-  if (!options.topic_prefix.empty()) b = std::make_unique<PrefixedSource>(std::move(b), options.topic_prefix);
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names));
+  if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
   SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
   absl::Status are_recent;
   for (const BackupSource* const backup : backups) {
@@ -204,8 +209,7 @@ absl::Status RunVerify(const VerifyOptions& options) {
   report.Begin(choice.common.size(), std::move(choice.left_out));
   for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
   if (options.records && side_a->backup && !side_b->brokers.empty())
-    CompareRestoredPartitions(*backups.front(), {side_b->brokers, side_b->client}, options.topic_prefix, choice.common,
-                              report);
+    CompareRestoredPartitions(*backups.front(), {side_b->brokers, side_b->client}, names, choice.common, report);
   for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
   if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a->brokers.empty() && !side_b->brokers.empty())

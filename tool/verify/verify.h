@@ -15,10 +15,11 @@
 namespace slipstream {
 
 struct VerifyOptions {
-  std::string a, b;                  // log dirs of a node, a backup, or kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX
-  std::optional<int64_t> lag_max;    // in offsets: a side that is further behind differs
-  bool records = false;              // compare records, not batches; of a backup: read them
-  std::string topic_prefix;          // of B's topics, with `records`
+  std::string a, b;                // log dirs of a node, a backup, or kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX
+  std::optional<int64_t> lag_max;  // in offsets: a side that is further behind differs
+  bool records = false;            // compare records, not batches; of a backup: read them
+  std::string topic_prefix;        // of B's topics
+  std::vector<std::string> renames;
   std::string format = "human";      // or "json"
   std::vector<std::string> configs;  // files that say how to connect to clusters; a second one is for `b`
   std::string at;                    // the moment of a backup; "": its newest

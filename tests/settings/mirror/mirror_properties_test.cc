@@ -43,7 +43,7 @@ TEST(MirrorProperties, OneFlowWithMirrorMakersDefaults) {
   EXPECT_EQ(read.flows[0].name, "east->west");
   EXPECT_THAT(config.source.bootstrap, SizeIs(2));
   EXPECT_EQ(config.target.bootstrap[0].host, "w1");
-  EXPECT_EQ(config.topic_prefix, "east.");
+  EXPECT_EQ(config.names.prefix(), "east.");
   EXPECT_EQ(config.replication_factor, -1);
   EXPECT_EQ(config.groups.size(), 0u);
   EXPECT_TRUE(*config.topics.Matches("orders"));
@@ -118,9 +118,9 @@ TEST(MirrorProperties, TheSeparatorMayBeEmptyOrAnother) {
   };
   const MirrorConfig empty = read("replication.policy.separator ="),
                      underscore = read("replication.policy.separator = _");
-  EXPECT_EQ(empty.topic_prefix, "east");
+  EXPECT_EQ(empty.names.prefix(), "east");
   EXPECT_FALSE(*empty.exclude.Matches("western"));
-  EXPECT_EQ(underscore.topic_prefix, "east_");
+  EXPECT_EQ(underscore.names.prefix(), "east_");
   for (const char* topic : {"west_orders", "east_checkpoints_internal", "mm2-offset-syncs_west_internal",
                             "east.checkpoints.internal", "mm2-configs.east.internal"})
     EXPECT_TRUE(*underscore.exclude.Matches(topic)) << topic;
@@ -210,7 +210,7 @@ TEST(MirrorProperties, TheFlowsOwnSettingWins) {
   EXPECT_TRUE(*config.topics.Matches("b"));
   EXPECT_FALSE(*config.topics.Matches("a1"));
   EXPECT_EQ(config.replication_factor, 3);
-  EXPECT_EQ(config.topic_prefix, "");
+  EXPECT_EQ(config.names.prefix(), "");
   EXPECT_EQ(config.refresh_interval, std::chrono::seconds(60));
   EXPECT_TRUE(*config.groups.Matches("readers"));
   EXPECT_TRUE(*config.groups_exclude.Matches("console-consumer-1"));
@@ -311,11 +311,11 @@ TEST(MirrorProperties, TheAliasOfTheSourceNamesTheCopies) {
                                                        {"east->west.source.cluster.alias = c\neast.alias = b", "c."}};
   for (const auto& [lines, prefix] : cases) {
     const MirrorFlows read = ReadFlows(OneFlowWith(lines));
-    EXPECT_EQ(read.flows.at(0).config.topic_prefix, prefix);
+    EXPECT_EQ(read.flows.at(0).config.names.prefix(), prefix);
     EXPECT_THAT(read.notices, SizeIs(0));
   }
   const MirrorFlows quoted = ReadFlows(OneFlowWith("source.cluster.alias = \"\""));
-  EXPECT_EQ(quoted.flows.at(0).config.topic_prefix, "east.");
+  EXPECT_EQ(quoted.flows.at(0).config.names.prefix(), "east.");
   EXPECT_THAT(quoted.notices, ElementsAre(HasSubstr("not as an alias")));
   EXPECT_TRUE(*ReadFlows(OneFlowWith("target.cluster.alias = w")).flows.at(0).config.exclude.Matches("w.orders"));
 }

@@ -1,0 +1,44 @@
+// Decides under which names a mirror or a link copies its topics, as they appear. A copy has one source topic.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "fetcher/follow_notice.h"
+#include "mirror/mirror_config.h"
+
+namespace slipstream {
+
+// What it has decided about a topic holds for the whole run. Used on one thread.
+//
+// `selected`: as SelectTopics returns them. `noted`: the target's topics that earlier runs have copied from this
+// source.
+class CopyNaming {
+ public:
+  // Both outlive this.
+  CopyNaming(const MirrorConfig& config, const std::function<void(const FollowNotice&)>& notice)
+      : config_(config), notice_(notice) {}
+
+  // Returns kInvalidArgument if the rules give a topic an illegal name, or two topics a name that has no owner yet.
+  absl::Status CheckRules(const MirroredTopics& selected, const TopicOwners& noted) const;
+  // Returns the topics that may be copied. Reports the others once, and also idle rules and names that have changed.
+  MirroredTopics Decide(const MirroredTopics& selected, const TopicOwners& noted);
+  // Why selected topics are not copied, by the source's names; as of the last Decide.
+  const std::map<std::string, absl::Status>& refused() const { return refused_; }
+
+ private:
+  AssignedNames AssignNewTopics(const MirroredTopics& selected, const TopicOwners& noted) const;
+  // Takes the name for this flow, unless the mirror's own records or another flow's go there.
+  absl::Status Claim(const std::string& topic, const std::string& copy);
+  void ReportOtherCopies(const MirroredTopics& topics, const TopicOwners& noted) const;
+
+  const MirrorConfig& config_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  std::map<std::string, absl::Status> decided_, refused_;  // by the source's names
+  TopicOwners owners_;                                     // in this run
+};
+
+}  // namespace slipstream

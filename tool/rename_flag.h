@@ -1,0 +1,42 @@
+// --rename, which mirror, translate, verify and restore share.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <CLI/App.hpp>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "log/status.h"
+#include "mirror/topic_renaming.h"
+#include "tool/exit_code.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+
+inline CLI::Option* AddRenameFlag(CLI::App& command, std::vector<std::string>& rules) {
+  return command
+      .add_option("--rename", rules,
+                  "OLD=NEW, or a regular expression as in 'prod[.](.*)=$1': a topic's name at the target. May be "
+                  "repeated; the first rule that matches a whole name wins, and --topic-prefix is for the other topics")
+      ->allow_extra_args(false);
+}
+
+// An error names the flag, and has ExitCode::kUsage.
+inline absl::StatusOr<TopicRenaming> ReadRenameFlags(const std::vector<std::string>& rules, const std::string& prefix) {
+  absl::StatusOr<TopicRenaming> names = TopicRenaming::Parse(rules, prefix);
+  if (!names.ok()) return WithExitCode(Annotate(names.status(), "--rename"), ExitCode::kUsage);
+  return names;
+}
+
+// Returns the new names for a command that needs all of them, and warns of idle rules. An error has ExitCode::kUsage.
+inline absl::StatusOr<MirroredTopics> RenameAll(const TopicRenaming& names, const std::vector<std::string>& topics) {
+  AssignedNames assigned = names.Assign(topics);
+  if (!assigned.refused.empty()) return WithExitCode(assigned.refused.begin()->second, ExitCode::kUsage);
+  for (const std::string& sentence : names.ExplainIdleRules(topics)) PrintTrouble(sentence);
+  return std::move(assigned.names);
+}
+
+}  // namespace slipstream

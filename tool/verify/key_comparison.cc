@@ -1,0 +1,247 @@
+#include "tool/verify/key_comparison.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <map>
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "log/task_group.h"
+#include "mirror/records/outgoing_records.h"
+#include "mirror/topics/topic_sync.h"
+#include "settings/printable.h"
+#include "tool/output/counted.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kKeyBytesShown = 60;
+constexpr int kLaterEndsMax = 5;  // for a source that grows all the time
+constexpr Offset kBeyondAnyEnd{std::numeric_limits<int64_t>::max()};
+
+// Adds to `compacted` what the cluster tells about its topics. `topics`: A's names, by those in this cluster.
+asio::awaitable<void> FindCompacted(Admin& cluster, const TopicOwners& topics, std::map<std::string, bool>& compacted) {
+  for (auto next = topics.begin(); next != topics.end();) {
+    std::vector<std::string> some;
+    for (; next != topics.end() && some.size() < kTopicsAtOnce; ++next) some.push_back(next->first);
+    const auto results = co_await cluster.DescribeSettings(std::move(some));
+    if (!results.ok()) co_return;
+    for (const DescribeConfigsResult& result : *results) {
+      if (result.error_code != KafkaError::kNone || !topics.contains(result.resource_name)) continue;
+      bool& is_compacted = compacted[topics.at(result.resource_name)];
+      for (const DescribeConfigsResourceResult& setting : result.configs)
+        is_compacted |= setting.name == kCleanupPolicy && absl::StrContains(setting.value.value_or(""), "compact");
+    }
+  }
+}
+
+// Returns a text such as "5 keys ('a', 'b', 'c', ...)". Leaves out keys whose records were cleaned meanwhile.
+asio::awaitable<std::string> NameKeys(ComparedCluster& cluster, const DifferentKeys& keys) {
+  std::vector<std::string> names;
+  for (const Offset offset : keys.named) {
+    FetchedStretch fetched;
+    const absl::Status read = co_await cluster.ReadAlone(offset, fetched);
+    if (!read.ok()) break;
+    ForEachCopiedRecord(*fetched.data, fetched.from, [&](const Record& record) {
+      if (record.offset != offset || !record.key) return;
+      const absl::string_view key = AsText(*record.key);
+      names.push_back(
+          absl::StrCat("'", Printable(key.substr(0, kKeyBytesShown)), key.size() > kKeyBytesShown ? "...'" : "'"));
+    }).IgnoreError();
+  }
+  if (std::cmp_less(names.size(), keys.count)) names.emplace_back("...");
+  co_return absl::StrCat(Counted(keys.count, "key", "keys"), " (", absl::StrJoin(names, ", "), ")");
+}
+
+}  // namespace
+
+// Reads the committed records of a cluster's present partition, once for each slice of the keys.
+class KeyComparison::LogScan {
+ public:
+  LogScan(ComparedCluster& cluster, const PartitionBounds& bounds)
+      : cluster_(cluster), start_(bounds.start), at_(bounds.start), end_(bounds.end), asked_at_(bounds.received_at) {
+    if (start_ > Offset{0}) first_hole_ = Offset{0};
+  }
+
+  // Reads on to the end, or to an open transaction.
+  asio::awaitable<absl::Status> Read(const std::function<void(const Record&)>& visit) {
+    FetchedStretch fetched;
+    while (at_ < end_) {
+      if (is_first_time_)
+        SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Read(at_, fetched));
+      else
+        SLIP_CO_RETURN_IF_ERROR(co_await cluster_.ReadAlone(at_, fetched));
+      if (fetched.next <= at_) break;
+      FindHole(fetched);
+      SLIP_CO_RETURN_IF_ERROR(ForEachCopiedRecord(*fetched.data, fetched.from, [&](const Record& record) {
+        if (record.offset >= at_ && record.offset < end_) visit(record);
+      }));
+      at_ = std::min(fetched.next, end_);
+    }
+    co_return absl::OkStatus();
+  }
+  // Moves the end to where the log ended at `not_before` or later.
+  asio::awaitable<absl::Status> Extend(ComparedCluster::TimePoint not_before) {
+    return cluster_.LookUpLaterEnd(not_before, kBeyondAnyEnd, end_);
+  }
+  asio::awaitable<absl::Status> Rewind() {
+    is_first_time_ = false;
+    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUpStart(start_));
+    if (start_ > Offset{0}) first_hole_ = Offset{0};
+    at_ = start_;
+    co_return absl::OkStatus();
+  }
+
+  bool FollowsHole(const Record& record) const { return record.offset >= first_hole_; }
+  bool is_first_time() const { return is_first_time_; }
+  Offset start() const { return start_; }
+  Offset at() const { return at_; }
+  Offset end() const { return end_; }
+  ComparedCluster::TimePoint first_end_known_at() const { return asked_at_; }
+
+ private:
+  void FindHole(const FetchedStretch& fetched) {
+    Offset expected = at_;
+    for (BatchWalker walker(fetched.data->records.bytes); walker.Next();) {
+      const RecordBatchView& batch = walker.batch();
+      if (batch.base_offset() > expected || batch.record_count() <= batch.last_offset_delta())
+        first_hole_ = std::min({first_hole_, expected, batch.base_offset()});
+      expected = std::max(expected, batch.next_offset());
+    }
+  }
+
+  ComparedCluster& cluster_;
+  Offset start_, at_, end_;
+  const ComparedCluster::TimePoint asked_at_;
+  Offset first_hole_ = kBeyondAnyEnd;
+  bool is_first_time_ = true;
+};
+
+asio::awaitable<void> KeyComparison::Prepare(MirroredTopics topics) {
+  TopicOwners in_a, in_b;
+  for (const auto& [from, to] : topics) in_a[from] = in_b[to] = from;
+  Admin a(io_, a_.client(), a_.metadata(), "first cluster"), b(io_, b_.client(), b_.metadata(), "second cluster");
+  std::map<std::string, bool> described;
+  TaskGroup both(io_);
+  both.Spawn(FindCompacted(a, in_a, described));
+  both.Spawn(FindCompacted(b, in_b, described));
+  co_await both.WaitForAll();
+  std::vector<std::string> unknown;
+  for (const auto& [from, to] : topics) {
+    if (!described.contains(from))
+      unknown.push_back(from);
+    else if (described.at(from))
+      compacted_.insert(from);
+  }
+  if (!unknown.empty())
+    PrintTrouble(absl::StrCat("no cluster shows the settings of ", NameSomeTopics(unknown),
+                              ", so keys are not compared; for compacted topics this user needs DESCRIBE_CONFIGS"));
+  if (!compacted_.empty()) {
+    const std::string group = PositionsGroup(a_.metadata().cluster_id, b_.metadata().cluster_id);
+    // Asking for a group that is not listed would make a new cluster create a topic.
+    const Admin::GroupFilter has_notes = [&](const ListedGroup& listed) { return listed.group_id == group; };
+    const GroupsWithOffsets listed = co_await b.ReadGroups(has_notes, std::set<std::string>());
+    if (!listed.groups.empty()) {
+      absl::StatusOr<NotesByPartition> notes = co_await ReadPositionNotes(b, group);
+      if (notes.ok()) notes_ = *std::move(notes);
+    }
+  }
+  a.Close();
+  b.Close();
+}
+
+Offset KeyComparison::NotedEnd(const TopicPartition& in_a, const TopicPartition& in_b, Offset end_of_b) const {
+  const auto found = notes_.find(in_b);
+  if (found == notes_.end() || found->second.next.target > end_of_b) return Offset{0};
+  const auto is_same = [](const Uuid& noted, const ClusterMetadata& cluster, const std::string& name) {
+    const auto topic = cluster.topics.find(name);
+    return topic != cluster.topics.end() && !AreDifferentTopics(noted, topic->second.topic_id);
+  };
+  const PositionNote& note = found->second;
+  const bool is_valid = is_same(note.source_topic_id, a_.metadata(), in_a.topic) &&
+                        is_same(note.target_topic_id, b_.metadata(), in_b.topic);
+  return is_valid ? note.next.source : Offset{0};
+}
+
+asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(TopicPartition in_a,
+                                                                              TopicPartition in_b) {
+  PartitionBounds of_a, of_b;
+  SLIP_CO_RETURN_IF_ERROR(co_await a_.Begin(in_a, ComparedCluster::TimePoint(), of_a));
+  SLIP_CO_RETURN_IF_ERROR(co_await b_.Begin(in_b, of_a.received_at, of_b));  // an earlier end would look like a lag
+  LogScan a(a_, of_a), b(b_, of_b);
+  LastValues values(NotedEnd(in_a, in_b, of_b.end), of_a.end);
+  KeyVerdict verdict;
+  for (;;) {
+    SLIP_CO_RETURN_IF_ERROR(co_await CompareSlice(in_a, a, b, values, verdict));
+    if (!values.NextSlice()) break;
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Rewind());
+    SLIP_CO_RETURN_IF_ERROR(co_await b.Rewind());
+  }
+  if (verdict.only_in_copy.count > 0) with_further_keys_.insert(in_a.topic);
+  if (verdict.differs()) co_return co_await Describe(in_a, verdict);
+  const int64_t held_back = std::max<int64_t>(0, of_a.end - a.at());  // by an open transaction
+  const int64_t lag = (verdict.pending > 0 ? values.lag() : 0) + held_back;
+  if (lag > lag_max_.value_or(lag))
+    co_return Difference{in_a, b.at(), lag == held_back ? "open transaction" : "end",
+                         absl::StrCat("has ", lag, " more records"), absl::StrCat("ends at ", b.at().value)};
+  if (lag > 0) report_.AddBehind(in_a, /*in_a=*/false, b.at(), lag);
+  report_.CountPartition();
+  co_return std::nullopt;
+}
+
+asio::awaitable<absl::Status> KeyComparison::CompareSlice(const TopicPartition& in_a, LogScan& a, LogScan& b,
+                                                          LastValues& values, KeyVerdict& verdict) {
+  const std::function<void(const Record&)> add_of_b = [&](const Record& record) { values.AddOfCopy(record); };
+  const std::function<void(const Record&)> add_of_a = [&](const Record& record) {
+    values.AddOfSource(record, a.FollowsHole(record));
+    const size_t bytes = record.key.value_or(ByteSpan()).size() + record.value.value_or(ByteSpan()).size();
+    if (a.is_first_time()) report_.CountRecords(in_a, 1, static_cast<int64_t>(bytes));
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await b.Read(add_of_b));
+  SLIP_CO_RETURN_IF_ERROR(co_await a.Extend(b.first_end_known_at()));  // B may have copies of newer records
+  const KeyVerdict before = verdict;
+  for (int round = 0;; ++round) {
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Read(add_of_a));
+    verdict = before;
+    values.Judge(a.start(), b.start(), verdict);
+    if (!verdict.differs() || round == kLaterEndsMax) co_return absl::OkStatus();
+    // While A was read, its cleaner may have removed a record because of a newer one beyond the end.
+    const Offset end = a.end();
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Extend(std::chrono::steady_clock::now()));
+    if (a.end() <= end) co_return absl::OkStatus();
+  }
+}
+
+asio::awaitable<Difference> KeyComparison::Describe(TopicPartition in_a, const KeyVerdict& verdict) {
+  Difference difference{.partition = std::move(in_a), .offset = std::nullopt, .field = "keys", .a = "", .b = ""};
+  if (verdict.only_in_source.count > 0) {
+    const std::string keys = co_await NameKeys(a_, verdict.only_in_source);
+    difference.a = absl::StrCat("has ", keys, " that B lacks");
+  }
+  if (verdict.other_value.count > 0) {
+    const std::string keys = co_await NameKeys(a_, verdict.other_value);
+    absl::StrAppend(&difference.a, difference.a.empty() ? "has" : " and", " another last value for ", keys);
+  }
+  if (verdict.only_in_copy.count > 0) {
+    const std::string keys = co_await NameKeys(b_, verdict.only_in_copy);
+    difference.b = absl::StrCat("has ", keys, " that A lacks");
+  }
+  co_return difference;
+}
+
+void KeyComparison::PrintRemedy() const {
+  for (const std::string& topic : with_further_keys_)
+    PrintTrouble(absl::StrCat(topic, ": B has missed tombstones, or others have written to it. If B is a mirror's ",
+                              "copy of A, `slipstream mirror --repair-keys ", topic,
+                              "` deletes the keys that A lacks"));
+}
+
+}  // namespace slipstream
