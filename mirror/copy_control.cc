@@ -2,9 +2,11 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <limits>
 #include <utility>
 
 #include "mirror/position/key_mark_group.h"
+#include "mirror/position/repair_header.h"
 
 namespace slipstream {
 
@@ -21,7 +23,7 @@ CopyControl::CopyControl(asio::io_context& io, const MirrorConfig& config, Mirro
       tombstones_(io, clusters.source(),
                   {config.source.client, config.accepted_keys,
                    std::make_unique<KeyMarkGroup>(io, config, clusters.source(), clusters.target()),
-                   [this] { return ListCopies(); }, notice}) {}
+                   [this] { return ListCopies(); }, notice, /*may_repair=*/true}) {}
 
 void CopyControl::Start(TaskGroup& tasks) {
   tasks.Spawn(searches_.Run());
@@ -109,6 +111,10 @@ void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
 
 void CopyControl::OnNoted(MirroredPartition& partition) {
   if (partition.sender != nullptr) return pump_.OnEpochNoted(partition);
+  if (Of(partition).hold == Holding::kAwaitsNote) {
+    Of(partition).hold = Holding::kReserved;
+    return;
+  }
   if (pump_.is_drained()) return;
   if (!IsHeardByGroup()) {
     searches_.NoteFailure();
@@ -184,6 +190,7 @@ void CopyControl::StopPartition(MirroredPartition& partition, MirrorState state,
 
 void CopyControl::Detach(MirroredPartition& partition) {
   Of(partition).found = std::nullopt;
+  Of(partition).hold = Holding::kNone;
   notes_.BeforeDetach(partition);
   pump_.Detach(partition);
 }
@@ -191,12 +198,50 @@ void CopyControl::Detach(MirroredPartition& partition) {
 void CopyControl::SetPaused(MirroredPartition& partition, bool paused) {
   Of(partition).is_to_pause = paused;
   if (paused && partition.is_copied_here() && !partition.needs_help()) {
+    Of(partition).hold = Holding::kNone;
     partition.StopFetching();
     partition.BecomePaused();
   } else if (!paused && (partition.state() == MirrorState::kPaused || partition.needs_help())) {
     if (partition.sender != nullptr) return partition.BecomeRunning();
     LookForPosition(partition, {});
   }
+}
+
+void CopyControl::Hold(MirroredPartition& partition) {
+  Of(partition).hold = Holding::kAttached;
+  partition.StopFetching();
+  partition.BecomeFindingPosition();
+}
+
+bool CopyControl::IsHeld(const MirroredPartition& partition) const {
+  const auto found = partitions_.find(partition.source);
+  return found != partitions_.end() && found->second.hold != Holding::kNone && !pump_.is_drained() && IsHeardByGroup();
+}
+
+absl::StatusOr<ProducerStamp> CopyControl::ReserveEpoch(MirroredPartition& partition) {
+  // A mirror that misses the note jumps to the next epoch. It must not count a late tombstone as one of its records.
+  constexpr int kEpochsAhead = 10;
+  ProducerStamp producer = notes_.Find(partition)->producer;
+  if (producer.producer_id < 0 || producer.producer_epoch >= std::numeric_limits<int16_t>::max() - kEpochsAhead)
+    return absl::FailedPreconditionError("the mirror's producer has no epoch left for the tombstones");
+  producer = {producer.producer_id, static_cast<int16_t>(producer.producer_epoch + kEpochsAhead), 0};
+  Detach(partition);
+  Of(partition).hold = Holding::kAwaitsNote;
+  notes_.Begin(partition, JumpAfterRepair(partition.copied_to, partition.copied_epoch, partition.target_end, producer));
+  return producer;
+}
+
+void CopyControl::Release(MirroredPartition& partition, std::optional<Offset> target_end) {
+  const Holding hold = std::exchange(Of(partition).hold, Holding::kNone);
+  if (hold == Holding::kNone) return;
+  if (hold == Holding::kAttached) {
+    partition.BecomeRunning();
+    return UseLeaders();
+  }
+  if (!target_end) return LookForPosition(partition, {});
+  Of(partition).found =
+      JumpAfterRepair(partition.copied_to, partition.copied_epoch, *target_end, notes_.Find(partition)->producer);
+  Begin(partition);
 }
 
 bool CopyControl::Forget(MirroredPartition& partition) {

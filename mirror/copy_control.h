@@ -44,6 +44,17 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   }
   void Begin(MirroredPartition& partition);
 
+  // Stops fetching a running partition for a repair. The hold ends with Release, or when anything else detaches or
+  // pauses the partition.
+  void Hold(MirroredPartition& partition);
+  bool IsHeld(const MirroredPartition& partition) const;
+  // Returns the producer for tombstones, which may be used once IsEpochReserved: every later mirror then has a higher
+  // epoch. REQUIRES: IsHeld, and the target has confirmed all records.
+  absl::StatusOr<ProducerStamp> ReserveEpoch(MirroredPartition& partition);
+  bool IsEpochReserved(MirroredPartition& partition) { return Of(partition).hold == Holding::kReserved; }
+  // Resumes copying, unless the hold has ended. `target_end`: after the tombstones; nullopt: not known.
+  void Release(MirroredPartition& partition, std::optional<Offset> target_end);
+
   void UseLeaders() override { pump_.UseLeaders(); }
   // `is_heard` tells whether the group that shares the partitions still counts this mirror as a member.
   void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
@@ -61,9 +72,11 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   const TombstoneWatch& tombstones() const { return tombstones_; }
 
  private:
+  enum class Holding : uint8_t { kNone, kAttached, kAwaitsNote, kReserved };
   struct Controlled {
     const MirroredPartition& partition;
     std::optional<MirrorPosition> found;
+    Holding hold = Holding::kNone;
     bool is_to_pause = false;    // the user wants it so, also after another mirror of the group has had it
     bool was_in_circle = false;  // or perhaps; it resumes by itself when that is over
   };

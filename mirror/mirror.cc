@@ -45,6 +45,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
                .note_of = [this](const MirroredPartition& partition) { return control_.notes().NoteNow(partition); }},
               mirror_maker_topics_, notice_),
       purges_(io, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
+      repair_(io, config_, clusters_, partitions_, control_, notice_),
       wake_(io.get_executor()),
       pause_(io.get_executor()),
       end_pause_(io.get_executor()) {}
@@ -94,6 +95,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
     roster_.Start(tasks_);
     if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());
+    if (config_.repaired_keys.size() > 0) tasks_.Spawn(repair_.Run());
     if (!config_.start_at.empty()) co_await LookForEarlierRuns();
     result = co_await RefreshUntilEnd(until_caught_up);
     ReportOtherOffsets();
@@ -107,6 +109,8 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   if (result.ok() && clusters_.is_replaced()) result = absl::FailedPreconditionError(clusters_.trouble());
   for (const auto& [name, partition] : partitions_)
     if (partition->is_copied_here()) result.Update(CheckRetention(*partition));
+  result.Update(repair_.refusal());
+  result.Update(repair_misses_);
   Stop();
   co_await tasks_.WaitForAll();
   co_return result;
@@ -168,6 +172,9 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
   roster_.Update(topics, naming_.refused());
   SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
+  if (const absl::Status misses = CheckRepairPatterns(selected);
+      std::exchange(repair_misses_, misses) != misses && !misses.ok())
+    notice_({.severity = NoticeSeverity::kWarning, .text = std::string(misses.message())});
   if (wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty())
     why_no_topics_ = "source: every topic that matches came from the target, and is not copied back";
   if (!may_write) co_return absl::OkStatus();
@@ -184,6 +191,17 @@ absl::Status Mirror::CheckPatterns(const MirroredTopics& topics) {
   if (Totals().partitions > 0) return absl::OkStatus();  // their topics are missing, but not known to be deleted
   SLIP_ASSIGN_OR_RETURN(why_no_topics_, ExplainNoTopics(clusters_.source(), config_));
   return absl::OkStatus();
+}
+
+absl::Status Mirror::CheckRepairPatterns(const MirroredTopics& topics) const {
+  // The topic may belong to another flow of the file.
+  if (config_.repaired_keys.size() == 0 || !config_.mirror_maker.source.empty()) return absl::OkStatus();
+  std::vector<std::string> names;
+  for (const auto& [from, to] : topics) names.push_back(from);
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config_.repaired_keys.FindMisses(names));
+  if (misses.empty()) return absl::OkStatus();
+  return absl::NotFoundError(
+      absl::StrCat("--repair-keys: no mirrored topic matches '", misses.front(), "'; use its name at the source"));
 }
 
 asio::awaitable<void> Mirror::LookForEarlierRuns() {
@@ -236,6 +254,7 @@ void Mirror::Close() {
   clusters_.Close();
   groups_.Close();
   purges_.Close();
+  repair_.Close();
   mirror_maker_topics_.Close();
   origins_.Close();
   roster_.Close();
@@ -243,7 +262,7 @@ void Mirror::Close() {
   control_.Close();
 }
 
-asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan() {
+asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan(StaleKeySink stale_keys) {
   SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
   SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
@@ -257,6 +276,14 @@ asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan() {
     const auto there = clusters_.target().topics.find(to);
     plan.push_back({from, to, clusters_.source().topics.at(from).partitions.size(),
                     there == clusters_.target().topics.end() ? 0 : there->second.partitions.size()});
+  }
+  SLIP_CO_RETURN_IF_ERROR(CheckRepairPatterns(topics));
+  for (const PlannedTopic& topic : plan) {
+    if (!stale_keys || !config_.repaired_keys.Matches(topic.source).value_or(false)) continue;
+    for (int32_t index = 0; std::cmp_less(index, std::min(topic.partitions, topic.target_partitions)); ++index) {
+      const TopicPartition source{topic.source, index}, target{topic.target, index};
+      SLIP_CO_RETURN_IF_ERROR(co_await repair_.List(source, target, stale_keys));
+    }
   }
   Stop();
   co_return plan;
@@ -306,8 +333,10 @@ bool Mirror::Done() {
 
 bool Mirror::RecordsAreDone() const {
   return has_share() && preparer_.are_prepared() && !partitions_.empty() &&
-         std::ranges::all_of(partitions_, [](const auto& entry) {
-           return entry.second->caught_up() || entry.second->needs_help() || !entry.second->is_copied_here();
+         std::ranges::all_of(partitions_, [this](const auto& entry) {
+           const MirroredPartition& partition = *entry.second;
+           return (partition.caught_up() && !repair_.IsDue(partition)) || partition.needs_help() ||
+                  !partition.is_copied_here();
          });
 }
 

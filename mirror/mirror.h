@@ -8,6 +8,7 @@
 
 #include "fetcher/client/leaderless_watch.h"
 #include "mirror/groups/group_sync.h"
+#include "mirror/keys/key_repair.h"
 #include "mirror/partition_roster.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
@@ -32,13 +33,14 @@ class Mirror {
 
   // Copies until Stop, and then notes how far it has come. With `until_caught_up` it also ends when the target has
   // everything that the source had when the copy of each partition began; it does not wait for partitions that need
-  // help. An error says why the mirror could not start, or names the first partition that needs help or keeps less than
-  // its source.
+  // help. An error says why the mirror could not start, or names the first partition that needs help, keeps less than
+  // its source, or cannot be repaired.
   asio::awaitable<absl::Status> Run(bool until_caught_up);
   // Run returns soon afterwards, at the latest after a few seconds.
   void Stop();
-  // Looks at both clusters and changes nothing. Call it instead of Run.
-  asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Plan();
+  // Looks at both clusters and changes nothing. Call it instead of Run. `stale_keys` gets the keys that a run would
+  // remove.
+  asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Plan(StaleKeySink stale_keys = nullptr);
 
   // Pauses the partitions of these topics of the source, or lets them go on. What is fetched already still reaches the
   // target. Resuming also tries those in trouble again at once. Returns how many partitions it has of them.
@@ -80,6 +82,8 @@ class Mirror {
   asio::awaitable<absl::Status> Refresh();
   // Reports the patterns that match no topic, and sets why_no_topics_.
   absl::Status CheckPatterns(const MirroredTopics& topics);
+  // Returns an error if a pattern of --repair-keys matches none of the topics.
+  absl::Status CheckRepairPatterns(const MirroredTopics& topics) const;
   void WantRefresh();  // soon, not at the next interval
   void ReportOtherOffsets();
   // Ends the first start if the target names an earlier mirror, even one whose notes are deleted.
@@ -103,6 +107,7 @@ class Mirror {
   MirrorMakerTopics mirror_maker_topics_;
   GroupSync groups_;
   PurgeFollower purges_;
+  KeyRepair repair_;
   LeaderlessWatch leaderless_;
   InterruptibleSleep wake_, pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
@@ -110,6 +115,7 @@ class Mirror {
   std::optional<uint64_t> last_group_pass_;   // the run ends when this pass is done
   std::string why_no_topics_;                 // "": topics are selected
   std::set<std::string> with_other_offsets_;  // topics that were reported
+  absl::Status repair_misses_;
   bool patterns_are_checked_ = false;
   bool refresh_wanted_ = false;
 };

@@ -70,6 +70,7 @@ struct MirrorConfig {
   TopicPatterns with_gaps;      // topics that have kContinue in any case
   TopicPatterns purged;         // topics whose copies follow the source's log start; they have kContinue too
   TopicPatterns accepted_keys;  // topics whose copies may keep keys that the source has deleted
+  TopicPatterns repaired_keys;  // topics whose copies lose these keys
   std::vector<StartAt> start_at;
   std::string uncopied_dir = "uncopied";  // where records are kept that only the target has, after a failover
   int16_t replication_factor = -1;        // of new topics; -1: the target's default
@@ -83,6 +84,7 @@ struct MirrorConfig {
   int32_t fetch_bytes = 8 << 20;              // per response
   int32_t produce_bytes = kProduceBytesMax;   // max.request.size; more counts as kProduceBytesMax
   size_t join_threads_max = 4;                // that compress batches again; 0: the mirror's own thread does
+  size_t repair_keys_max = 0;                 // that a repair compares at once; 0: KeyTable's default
 
   bool PassesGaps(const std::string& topic) const {
     return gap_policy == MirrorGapPolicy::kContinue || with_gaps.Matches(topic).value_or(false) ||

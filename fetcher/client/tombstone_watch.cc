@@ -42,6 +42,16 @@ void TombstoneWatch::OnHole(const TopicPartition& partition, int64_t open_produc
     pause_.Interrupt();
 }
 
+void TombstoneWatch::OnRepaired(const TopicPartition& partition, Timestamp whole_at) {
+  Watched& watched = partitions_[partition];
+  watched.is_repaired = true;
+  watched.now.is_in_doubt = false;
+  watched.hole_at = {};
+  watched.now.whole_at = std::max(watched.now.whole_at, whole_at);
+  watched.seen_whole_at = std::max(watched.seen_whole_at, whole_at);  // in case the mark is not read yet
+  pause_.Interrupt();
+}
+
 bool TombstoneWatch::IsInDoubt(const TopicPartition& partition) const {
   const auto found = partitions_.find(partition);
   return found != partitions_.end() && found->second.now.is_in_doubt;
@@ -171,7 +181,8 @@ asio::awaitable<absl::Status> TombstoneWatch::ReadMarks() {
   for (auto& [partition, watched] : partitions_) {
     if (std::exchange(watched.is_read, true) || !marks.ok() || !marks->contains(partition)) continue;
     watched.now = watched.stored = marks->at(partition);
-    if (options_.accepted.Matches(partition.topic).value_or(false)) watched.now.is_in_doubt = false;
+    if (watched.is_repaired || options_.accepted.Matches(partition.topic).value_or(false))
+      watched.now.is_in_doubt = false;
     if (watched.now.is_in_doubt) Warn(partition, -1);
   }
   co_return absl::OkStatus();
@@ -187,14 +198,15 @@ void TombstoneWatch::Judge(const TopicPartition& partition, Watched& watched, co
 }
 
 void TombstoneWatch::Warn(const TopicPartition& partition, int64_t open_producer) {
-  reporter_.Report(partition,
-                   {NoticeKind::kGap, NoticeSeverity::kWarning,
-                    "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
-                    "delete.retention.ms",
-                    absl::StrCat("copy the topic again, or accept that with --accept-keys ", partition.topic)},
-                   open_producer < 0
-                       ? ""
-                       : absl::StrCat("the open transaction of producer ", open_producer, " may lack its marker"));
+  reporter_.Report(
+      partition,
+      {NoticeKind::kGap, NoticeSeverity::kWarning,
+       "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
+       "delete.retention.ms",
+       absl::StrCat(options_.may_repair ? "remove them with --repair-keys " + partition.topic : "copy the topic again",
+                    ", or accept that with --accept-keys ", partition.topic)},
+      open_producer < 0 ? ""
+                        : absl::StrCat("the open transaction of producer ", open_producer, " may lack its marker"));
 }
 
 }  // namespace slipstream

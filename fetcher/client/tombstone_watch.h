@@ -1,5 +1,5 @@
 // Notices that a copy of a compacted partition may have missed tombstones, warns, and keeps a mark until the user
-// accepts the keys or the partition is copied again.
+// accepts or repairs the keys, or the partition is copied again.
 #pragma once
 
 #include <functional>
@@ -29,6 +29,7 @@ class TombstoneWatch {
     std::unique_ptr<KeyMarkStore> store;
     std::function<std::vector<Copy>()> list_copies;  // that this process writes now
     NoticeReporter::Sink notice;
+    bool may_repair = false;  // the command has --repair-keys
   };
 
   // `source` outlives this.
@@ -38,6 +39,8 @@ class TombstoneWatch {
   // Takes note that the source lacks offsets which the copy has not read. `open_producer`: of a transaction that is
   // open there in a byte-exact copy; -1: none is.
   void OnHole(const TopicPartition& partition, int64_t open_producer = -1);
+  // Removes the mark. `whole_at`: when the copy had everything, before the repair; -1: it had not.
+  void OnRepaired(const TopicPartition& partition, Timestamp whole_at);
   bool IsInDoubt(const TopicPartition& partition) const;
 
   // Updates the marks every 5 seconds, and at once after a hole, until Finish or Close.
@@ -53,6 +56,7 @@ class TombstoneWatch {
     Timestamp hole_at;        // -1: none since the last update
     int64_t open_producer = -1;
     bool is_read = false;  // from the store, or the copy is new
+    bool is_repaired = false;
   };
   struct Cleaning {
     bool is_compacted = true;  // for a topic whose settings cannot be read

@@ -3,6 +3,7 @@
 #include "log/status.h"
 #include "mirror/position/noted_position.h"
 #include "mirror/position/position_finder.h"
+#include "mirror/position/repair_header.h"
 #include "mirror/position/same_offsets.h"
 
 namespace slipstream {
@@ -41,7 +42,8 @@ asio::awaitable<absl::StatusOr<std::optional<CopyEnd>>> FindWithoutRecords(Parti
 asio::awaitable<absl::StatusOr<CopyEnd>> FindCopyEnd(PartitionReader& source, TopicPartition from,
                                                      PartitionReader& target, TopicPartition to,
                                                      std::optional<MirrorPosition> way_back,
-                                                     std::optional<PositionNote> note) {
+                                                     std::optional<PositionNote> note, std::string copy_id) {
+  const ProducerStamp noted = note ? note->producer : ProducerStamp{};
   std::optional<CopyEnd> end;
   if (way_back) {
     end = CopyEnd{.position = *way_back, .is_way_back = true};
@@ -52,6 +54,9 @@ asio::awaitable<absl::StatusOr<CopyEnd>> FindCopyEnd(PartitionReader& source, To
     end = *found;
   }
   if (end && IsSure(*end)) co_return *end;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<MirrorPosition> repaired,
+                           co_await FindRepairedPosition(source, from, target, to, copy_id, noted));
+  if (repaired) co_return CopyEnd{.position = *repaired};
   SLIP_CO_ASSIGN_OR_RETURN(const MirrorPosition compared, co_await CompareLogs(source, from, target, to));
   if (end && !IsBetter(compared, *end)) co_return *end;
   co_return CopyEnd{.position = compared};

@@ -4,6 +4,7 @@
 #include <absl/status/statusor.h>
 
 #include <optional>
+#include <string>
 
 #include "fetcher/client/partition_reader.h"
 #include "mirror/position/mirror_position.h"
@@ -21,10 +22,11 @@ struct CopyEnd {
 // 1. `way_back`, from the notes of a mirror in the other direction: see way_back.h
 // 2. `note`, of a mirror in this direction: see noted_position.h
 // 3. batches at equal offsets, without a note: see same_offsets.h
-// 4. equal records: see position_finder.h
+// 4. the tombstones of a repair of the copy with this `copy_id`: see repair_header.h
+// 5. equal records: see position_finder.h
 asio::awaitable<absl::StatusOr<CopyEnd>> FindCopyEnd(PartitionReader& source, TopicPartition from,
                                                      PartitionReader& target, TopicPartition to,
                                                      std::optional<MirrorPosition> way_back,
-                                                     std::optional<PositionNote> note);
+                                                     std::optional<PositionNote> note, std::string copy_id);
 
 }  // namespace slipstream

@@ -10,6 +10,7 @@
 #include "mirror/position/copy_end.h"
 #include "mirror/position/noted_position.h"
 #include "mirror/position/open_question.h"
+#include "mirror/position/repair_header.h"
 
 namespace slipstream {
 
@@ -88,8 +89,10 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
   if (const PositionNote* const known = notes_.Find(partition)) note = *known;
   const Offset noted = note ? note->next.source : Offset{};
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<MirrorPosition> way_back, co_await failback_.LookUp(partition, noted));
+  const std::string copy_id =
+      RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, partition.source_topic_id);
   SLIP_CO_ASSIGN_OR_RETURN(const CopyEnd end, co_await FindCopyEnd(readers_.source, partition.source, readers_.target,
-                                                                   partition.target, way_back, note));
+                                                                   partition.target, way_back, note, copy_id));
   MirrorPosition position = end.position;
   if (searched.must_compare && end.follows_note && searched.question == OpenQuestion::kNone)
     SLIP_CO_RETURN_IF_ERROR(co_await CompareLastRecords(partition, *note, position));

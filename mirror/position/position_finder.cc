@@ -128,7 +128,8 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
   std::optional<Search> search;
   for (const int64_t count : kComparedOffsets) {
     const Offset from_offset = std::max(target_start, position.target_end + -count);
-    SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail, co_await ReadRecords(target, to, from_offset, position.target_end));
+    SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail,
+                             co_await ReadRecords(target, to, from_offset, position.target_end, /*only_copies=*/true));
     position.producer = tail.next_producer;
     const bool is_last = from_offset == target_start || count == kComparedOffsets.back();
     if (!is_last && !HaveTwoTimestamps(tail.records)) continue;

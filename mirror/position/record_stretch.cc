@@ -2,11 +2,12 @@
 
 #include "fetcher/client/committed_batches.h"
 #include "log/status.h"
+#include "mirror/position/repair_header.h"
 
 namespace slipstream {
 
 asio::awaitable<absl::StatusOr<Stretch>> ReadRecords(PartitionReader& reader, TopicPartition partition, Offset start,
-                                                     Offset end) {
+                                                     Offset end, bool only_copies) {
   Stretch read;
   CommittedBatches batches(reader, std::move(partition), start, kFirstReadBytes);
   for (Offset at = start; at < end;) {
@@ -17,7 +18,8 @@ asio::awaitable<absl::StatusOr<Stretch>> ReadRecords(PartitionReader& reader, To
     }
     const RecordBatchView batch = next->view;
     SLIP_CO_RETURN_IF_ERROR(batches.VisitRecords([&](const Record& record) {
-      if (record.offset < end) read.records.push_back(RecordFingerprint::Of(record));
+      if (record.offset < end && !(only_copies && IsRepairTombstone(record)))
+        read.records.push_back(RecordFingerprint::Of(record));
     }));
     read.has_holes = read.has_holes || batch.base_offset() > at || batch.record_count() <= batch.last_offset_delta();
     at = batch.next_offset();

@@ -25,7 +25,8 @@ struct Stretch {
 };
 
 // Reads the records from `start` to `end`. kUnavailable: an open transaction hides some of them.
+// `only_copies`: leaves out the tombstones of repairs.
 asio::awaitable<absl::StatusOr<Stretch>> ReadRecords(PartitionReader& reader, TopicPartition partition, Offset start,
-                                                     Offset end);
+                                                     Offset end, bool only_copies = false);
 
 }  // namespace slipstream

@@ -6,24 +6,40 @@
 #include "fetcher/client/committed_batches.h"
 #include "log/status.h"
 #include "mirror/position/noted_position.h"
+#include "mirror/position/repair_header.h"
 
 namespace slipstream {
 namespace {
 
-// Returns where the records end that this producer has written from `start` on.
-asio::awaitable<absl::StatusOr<Offset>> EndOfProducer(PartitionReader& reader, TopicPartition partition, Offset start,
-                                                      int64_t producer_id) {
+struct WrittenByMirror {
+  Offset end;
+  int64_t tombstones = 0;  // of a repair that was killed, which are no copies
+};
+
+// Returns what the mirror has written after its note.
+asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterNote(PartitionReader& reader, TopicPartition partition,
+                                                               Offset start, ProducerStamp producer) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
   CommittedBatches batches(reader, std::move(partition), start);
-  for (Offset at = start; at < end;) {
+  WrittenByMirror written{start};
+  while (written.end < end) {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
-    // An open transaction is a client's. Other offsets without a batch have lost theirs to compaction.
-    if (next == nullptr) co_return batches.IsOpenBelow(end) ? at : end;
+    if (next == nullptr) {
+      // An open transaction is a client's. Other offsets without a batch have lost theirs to compaction.
+      if (!batches.IsOpenBelow(end)) written.end = end;
+      break;
+    }
     const RecordBatchView batch = next->view;
-    if (batch.producer_id() != producer_id || batch.base_offset() > at) co_return at;
-    at = batch.next_offset();
+    if (batch.producer_id() != producer.producer_id || batch.base_offset() > written.end) break;
+    if (batch.producer_epoch() != producer.producer_epoch) {
+      bool is_repair = batch.record_count() == 0;  // in doubt, more records of the old source count as never copied
+      SLIP_CO_RETURN_IF_ERROR(
+          batches.VisitRecords([&](const Record& record) { is_repair = IsRepairTombstone(record); }));
+      if (is_repair) written.tombstones += batch.next_offset() - written.end;
+    }
+    written.end = batch.next_offset();
   }
-  co_return end;
+  co_return written;
 }
 
 }  // namespace
@@ -58,14 +74,13 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindWayBack(Parti
   if (source_start > there.next.target) {
     position.has_gap = true;  // nobody knows how many of the deleted records were copied from the target
   } else {
-    const absl::StatusOr<Offset> copied_to =
-        co_await EndOfProducer(source, from, there.next.target, there.producer.producer_id);
-    if (!copied_to.ok()) co_return copied_to.status();
+    SLIP_CO_ASSIGN_OR_RETURN(const WrittenByMirror written,
+                             co_await ReadAfterNote(source, from, there.next.target, there.producer));
     const absl::StatusOr<CountedPlace> place =
-        co_await CountCopied(target, to, there.next.source, *copied_to - there.next.target);
+        co_await CountCopied(target, to, there.next.source, written.end - there.next.target - written.tombstones);
     if (absl::IsOutOfRange(place.status())) co_return std::nullopt;
     if (!place.ok()) co_return place.status();
-    position.source_next = *copied_to;
+    position.source_next = written.end;
     common_end = place->next;
   }
   const Offset rest = std::max(common_end, target_start);  // the target may have deleted some of its own records

@@ -4,7 +4,7 @@ import io
 import struct
 import sys
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeVar
 
@@ -93,10 +93,11 @@ def only_partition(topic: str, partition: int, fields: bytes) -> bytes:
     return array([string(topic) + array([int32(partition) + fields])])
 
 
-def record_batch(keys_and_values: list[tuple[str, str]]) -> bytes:
+def record_batch(keys_and_values: Sequence[tuple[str, str | None]]) -> bytes:
     records = b""
     for delta, pair in enumerate(keys_and_values):
-        record = int8(0) + varint(0) + varint(delta) + b"".join(varint(len(text)) + text.encode() for text in pair) + varint(0)
+        fields = (varint(-1) if text is None else varint(len(text)) + text.encode() for text in pair)
+        record = int8(0) + varint(0) + varint(delta) + b"".join(fields) + varint(0)
         records += varint(len(record)) + record
     count, now = len(keys_and_values), int64(time.time_ns() // 1_000_000)
     no_producer = int64(-1) + int16(-1) + int32(-1)
@@ -155,11 +156,15 @@ class Client:
 
     def produce(self, topic: str, partition: int, numbers: range) -> None:
         """Writes one batch with acks=all. The key is the number's last digit. REQUIRES: the log ends at the first number."""
-        batch = record_batch([(str(number % 10), value) for number, value in numbered(topic, partition, numbers).items()])
+        offset = self.put(topic, partition, [(str(number % 10), value) for number, value in numbered(topic, partition, numbers).items()])
+        assert offset == numbers[0], f"{topic}-{partition} ended at {offset}, not at {numbers[0]}"
+
+    def put(self, topic: str, partition: int, keys_and_values: Sequence[tuple[str, str | None]]) -> int:
+        """Writes one batch with acks=all, and returns its offset. A value of None is a tombstone."""
+        batch = record_batch(keys_and_values)
         response = self._call(PRODUCE, 3, int16(-1) + int16(-1) + int32(TIMEOUT_MS) + only_partition(topic, partition, data(batch)))
         response.check_only_partition()
-        offset = response.number("q")
-        assert offset == numbers[0], f"{topic}-{partition} ended at {offset}, not at {numbers[0]}"
+        return response.number("q")
 
     def offset(self, topic: str, partition: int, which: int = LATEST) -> int:
         response = self._call(LIST_OFFSETS, 1, int32(-1) + only_partition(topic, partition, int64(which)))

@@ -28,6 +28,11 @@ namespace {
 constexpr std::chrono::seconds kSendConsumersOn{5};
 
 absl::Status CheckFlags(const MirrorFlags& flags) {
+  if (!flags.repair_keys.empty())
+    return absl::InvalidArgumentError(
+        "--repair-keys cannot be used with --mode link, whose copies keep the source's offsets. If the source still "
+        "has "
+        "the topic and --source is the right cluster, delete the topic at the target: the link copies it again");
   for (const auto& [flag, is_missing] :
        {std::pair("--source", flags.source.empty()), std::pair("--target-config", flags.target_config.empty()),
         std::pair("--topic", flags.topics.empty())})

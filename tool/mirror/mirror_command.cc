@@ -1,5 +1,6 @@
 #include "tool/mirror/mirror_command.h"
 
+#include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -161,10 +162,18 @@ class MirrorRun {
 
   absl::Status PrintPlan() {
     for (const NamedMirror& each : mirrors_) {
-      const absl::StatusOr<std::vector<PlannedTopic>> plan = RunMain(io_, each.mirror->Plan());
+      size_t keys = 0;
+      const StaleKeySink print = [&](const TopicPartition& partition, const Record& last) {
+        ++keys;
+        PrintStaleKey(each.name, partition, last);
+      };
+      const absl::StatusOr<std::vector<PlannedTopic>> plan = RunMain(io_, each.mirror->Plan(print));
       io_.restart();
       if (!plan.ok()) return WithMirrorExitCode(plan.status(), false);
       for (const PlannedTopic& topic : *plan) Print(each.name, topic);
+      if (!flags_.repair_keys.empty() && !json_)
+        PrintTo(stdout, "{}{} would be removed\n", each.name.empty() ? "" : each.name + ": ",
+                Counted(keys, "key", "keys"));
     }
     return absl::OkStatus();
   }
@@ -193,6 +202,22 @@ class MirrorRun {
                                    : "is there";
     PrintTo(stdout, "{}{} ({}) -> {} ({})\n", flow.empty() ? "" : flow + ": ", topic.source,
             PartitionsAtTerminal(topic.partitions), topic.target, change);
+  }
+
+  void PrintStaleKey(const std::string& flow, const TopicPartition& partition, const Record& last) const {
+    const absl::string_view key = AsText(*last.key);
+    if (json_) {
+      PrintJsonLine({{"type", "stale_key"},
+                     {"flow", flow},
+                     {"topic", partition.topic},
+                     {"partition", partition.partition},
+                     {"target_offset", last.offset.value},
+                     {"key", std::string(key)},
+                     {"key_base64", absl::Base64Escape(key)}});
+      return;
+    }
+    PrintTo(stdout, "{}{}: would remove key \"{}\"\n", flow.empty() ? "" : flow + ": ", partition.ToString(),
+            absl::CHexEscape(key));
   }
 
   // At the end of a run that somebody may take for a complete one.

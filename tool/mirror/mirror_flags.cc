@@ -206,6 +206,12 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
       ->check(NotEmpty());
   AddAcceptKeysFlag(command, flags.accept_keys);
   command
+      .add_option("--repair-keys", flags.repair_keys,
+                  "compacted topics whose copies lose the keys that the source has deleted, after missed tombstones; "
+                  "--dry-run lists these keys; may be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  command
       .add_option("--start-at", flags.start_at,
                   "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "
                   "TOPIC-PARTITION=... for one of them, which may also be an offset. common-end resumes a stopped "
@@ -251,6 +257,7 @@ absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config) {
   }
   SLIP_RETURN_IF_ERROR(Take("--on-gap", TopicPatterns::Parse(with_gaps), config.with_gaps));
   SLIP_RETURN_IF_ERROR(Take("--follow-deletes", TopicPatterns::Parse(flags.follow_deletes), config.purged));
+  SLIP_RETURN_IF_ERROR(Take("--repair-keys", TopicPatterns::Parse(flags.repair_keys), config.repaired_keys));
   absl::StatusOr<TopicPatterns> accepted = TopicPatterns::Parse(flags.accept_keys);
   if (!accepted.ok()) return Annotate(accepted.status(), "--accept-keys");
   config.accepted_keys = *std::move(accepted);

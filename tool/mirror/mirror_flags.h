@@ -22,7 +22,7 @@ struct MirrorFlags {
   std::string throttle;  // "" or bytes per second
   std::string until;     // "" or "caught-up"
   std::string timeout;   // of that; "": none
-  std::vector<std::string> accept_keys;
+  std::vector<std::string> accept_keys, repair_keys;
   std::vector<std::string> on_gap, follow_deletes;
   std::vector<std::string> start_at, topic_configs;
   std::string uncopied_dir;      // "": see UncopiedDir
@@ -58,7 +58,7 @@ absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config);
 // Reads the target too.
 absl::Status ReadMirrorFlags(const MirrorFlags& flags, MirrorConfig& config);
 
-// Reads --on-gap, --follow-deletes and --accept-keys, which hold with and without a file.
+// Reads --on-gap, --follow-deletes, --accept-keys and --repair-keys, which hold with and without a file.
 absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config);
 
 }  // namespace slipstream

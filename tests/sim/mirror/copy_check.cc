@@ -50,6 +50,10 @@ void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
                                              RecordBatchView(batch).producer_epoch());
   if (std::exchange(last_producer_, producer) == producer) next_ = after_last_batch_;
   for (const ModelRecord& copy : RecordsOf(batch)) {
+    if (!copy.tombstone_header.empty() && copy.tombstone_header != kRowHeader) {
+      OnRepaired(copy);
+      continue;
+    }
     const size_t source = SourceOf(copy);
     const auto at = static_cast<int64_t>(copies_.size());
     copies_.push_back(source);
@@ -69,6 +73,36 @@ void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
         trace_.Report("ALL", absl::StrCat(of, ", but ", written_[skipped].record.offset.value, " was skipped"));
     after_last_batch_ = next_ = source + 1;
   }
+}
+
+// The source must have deleted the key since its last copied record. It may have written it again: that is still to be
+// copied.
+void CopyCheck::OnRepaired(const ModelRecord& tombstone) {
+  const std::string what = absl::StrCat(name_, ": offset ", copies_.size(), " of the target removes ", tombstone.key);
+  const auto last = std::find_if(copies_.rbegin(), copies_.rend(), [&](size_t source) {
+    return source != kNone && written_[source].record.key == tombstone.key;
+  });
+  const size_t copied = last == copies_.rend() ? kNone : *last;
+  copies_.push_back(kNone);
+  ++repaired_;
+  if (copied == kNone || !written_[copied].record.tombstone_header.empty())
+    return trace_.Report("NEEDED", absl::StrCat(what, ", which the target does not have"));
+  const bool is_deleted =
+      std::any_of(written_.begin() + static_cast<ptrdiff_t>(copied), written_.end(), [&](const Written& later) {
+        return later.record.key == tombstone.key && !later.record.tombstone_header.empty() &&
+               later.fate == Fate::kCommitted;
+      });
+  if (!is_deleted) trace_.Report("LIVE", absl::StrCat(what, ", which the source has not deleted"));
+}
+
+void CopyCheck::CheckKeys(const std::map<std::string, std::string>& at_target) {
+  std::map<std::string, std::string> wanted;  // "": deleted
+  for (const Written& written : written_)
+    if (written.fate == Fate::kCommitted)
+      wanted[written.record.key] = written.record.tombstone_header.empty() ? written.record.value : "";
+  for (const auto& [key, value] : wanted)
+    if (const std::string there = at_target.contains(key) ? at_target.at(key) : ""; there != value)
+      trace_.Report("KEYS", absl::StrCat(name_, ": ", key, " is '", there, "' at the target, not '", value, "'"));
 }
 
 void CopyCheck::OnGroupMoved(Offset read, Offset target, const std::vector<Offset>& left) {
@@ -96,6 +130,7 @@ int64_t CopyCheck::CountMissing(Offset from, Offset to) const {
 void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
   // The next mirror may have read the notes before a late one arrives.
   const Offset noted = std::exchange(noted_, is_late ? std::min(noted_, note.next.source) : note.next.source);
+  const bool has_compared = std::exchange(may_lack_position_, may_lack_position_ && is_late);
   // A note of an older epoch may arrive late. The next mirror sees that it no longer counts.
   const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
   const auto later = std::next(producer);
@@ -109,7 +144,7 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
                                         [this](const Written& written) { return IsMissing(written); });
   const Offset from = std::min(noted, note.next.source);
   const int64_t missing = CountMissing(from, copied_to());
-  if (doubled > missing)
+  if (doubled > missing && !has_compared)
     trace_.Report("ONCE", absl::StrCat(name_, ": a note goes back to ", note.next.source.value, " from ",
                                        copied_to().value, ", though only ", missing, " offsets are missing"));
   next_ = static_cast<size_t>(next - written_.begin());

@@ -27,10 +27,16 @@ class CopyCheck {
   // The mirror has written down how far it is.
   void OnNoted(const PositionNote& note, bool is_late);  // is_late: it came over a closed connection
 
+  // Somebody has deleted the note. A mirror that starts before the next one compares records.
+  void OnPositionDeleted() { may_lack_position_ = true; }
+
   // At the target.
   void OnProduced(ByteSpan batch, const ModelLog::Appended& appended);  // REQUIRES: it was appended
   // A group that has read the source up to `read` gets an offset of the target, before which these records are left.
   void OnGroupMoved(Offset read, Offset target, const std::vector<Offset>& left);
+
+  // Reports a key whose value at the target is not the last one that the source has committed.
+  void CheckKeys(const std::map<std::string, std::string>& at_target);
 
   bool has_all() const;
   Offset copied_to() const;  // of the source: after the last copied record
@@ -41,6 +47,7 @@ class CopyCheck {
   int64_t CountUncopied(Offset read, Offset end) const;
   bool is_whole() const { return CountMissing(Offset{0}, copied_to()) == 0; }  // the source has removed nothing
   uint64_t records() const { return copies_.size(); }
+  uint64_t repaired() const { return repaired_; }
   uint64_t doubles() const { return doubles_; }
 
  private:
@@ -54,6 +61,7 @@ class CopyCheck {
   };
   static constexpr size_t kNone = static_cast<size_t>(-1);
 
+  void OnRepaired(const ModelRecord& tombstone);
   size_t SourceOf(const ModelRecord& copy) const;
   int64_t CountMissing(Offset from, Offset to) const;  // offsets that the source has removed
   bool IsMissing(const Written& written) const { return written.fate == Fate::kCommitted && !written.is_removed; }
@@ -65,9 +73,10 @@ class CopyCheck {
   size_t after_last_batch_ = 0;                // next_, without the notes since that batch
   std::vector<Written> written_;
   std::map<Offset, size_t> by_offset_;
-  std::vector<size_t> copies_;  // by their offsets: of which record
+  std::vector<size_t> copies_;  // by their offsets: of which record; kNone: a repair wrote it
   size_t next_ = 0;             // after the last one that was copied
-  uint64_t doubles_ = 0;
+  uint64_t doubles_ = 0, repaired_ = 0;
+  bool may_lack_position_ = false;
   Offset noted_{0};                                  // of the source
   Offset start_{0};                                  // of the source's log
   std::set<std::pair<int64_t, int16_t>> producers_;  // with their epochs, that notes have named

@@ -18,10 +18,11 @@ std::vector<ApiVersion> VersionsOf() {
 
 }  // namespace
 
-ModelCluster::ModelCluster(std::string name, int32_t partitions, Age age, Events events)
+ModelCluster::ModelCluster(std::string name, int32_t partitions, Age age, bool is_compacted, Events events)
     : name_(std::move(name)),
       endpoint_{name_, 9092},
       age_(age),
+      is_compacted_(is_compacted),
       topic_id_{0x1234, static_cast<uint64_t>(name_.size())},
       events_(std::move(events)),
       logs_(static_cast<size_t>(partitions)) {}
@@ -43,6 +44,7 @@ std::optional<std::vector<std::byte>> ModelCluster::Answer(ByteSpan frame, std::
   switch (header->api_key) {
     case ApiKey::kApiVersions: return AnswerTo<ApiVersionsRequest>(*header, body);
     case ApiKey::kMetadata: return AnswerTo<MetadataRequest>(*header, body);
+    case ApiKey::kDescribeConfigs: return AnswerTo<DescribeConfigsRequest>(*header, body);
     case ApiKey::kProduce: return AnswerTo<ProduceRequest>(*header, body);
     case ApiKey::kListOffsets: return AnswerTo<ListOffsetsRequest>(*header, body);
     case ApiKey::kOffsetForLeaderEpoch: return AnswerTo<OffsetForLeaderEpochRequest>(*header, body);
@@ -72,6 +74,7 @@ void ModelCluster::Fill(const ApiVersionsRequest&, ApiVersionsResponse& response
   response.api_keys = VersionsOf<ApiVersionsRequest, MetadataRequest, FetchRequest, ProduceRequest, ListOffsetsRequest,
                                  OffsetForLeaderEpochRequest, InitProducerIdRequest, FindCoordinatorRequest,
                                  ListGroupsRequest, OffsetFetchRequest, OffsetCommitRequest>();
+  if (is_compacted_) response.api_keys.push_back(VersionsOf<DescribeConfigsRequest>().front());
   if (age_ == Age::kNew) return;
   for (ApiVersion& api : response.api_keys) {
     if (api.api_key == ApiKey::kFetch) api.max_version = 11;
@@ -95,6 +98,15 @@ void ModelCluster::Fill(const MetadataRequest& request, MetadataResponse& respon
                                 .replica_nodes = {kBroker},
                                 .isr_nodes = {kBroker}});
   response.topics.push_back(std::move(topic));
+}
+
+void ModelCluster::Fill(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) {
+  for (const DescribeConfigsResource& resource : request.resources) {
+    DescribeConfigsResult& result = response.results.emplace_back();
+    result.resource_type = resource.resource_type;
+    result.resource_name = resource.resource_name;
+    result.configs = {{.name = "cleanup.policy", .value = "compact"}, {.name = "delete.retention.ms", .value = "0"}};
+  }
 }
 
 // It keeps no fetch sessions, as a leader whose cache is full, so each fetch names all partitions.

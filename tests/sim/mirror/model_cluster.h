@@ -13,6 +13,7 @@
 #include "session/endpoint.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/api_versions.h"
+#include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/find_coordinator.h"
 #include "session/wire/messages/init_producer_id.h"
@@ -43,11 +44,13 @@ class ModelCluster {
     std::function<void(const std::string& group, int32_t partition, const GroupOffset& offset)> on_committed;
   };
 
-  ModelCluster(std::string name, int32_t partitions, Age age, Events events);
+  // `is_compacted`: it shows cleanup.policy=compact; else it shows no settings.
+  ModelCluster(std::string name, int32_t partitions, Age age, bool is_compacted, Events events);
 
   const Endpoint& endpoint() const { return endpoint_; }
   std::vector<ModelLog>& logs() { return logs_; }
   std::map<int32_t, GroupOffset>& offsets(const std::string& group) { return groups_[group]; }
+  void DeleteGroup(const std::string& group) { groups_.erase(group); }
 
   // Returns the whole frame of the response; nullopt: it is a fetch that finds no records, and has waited for less than
   // it may. `request`: without its size.
@@ -59,6 +62,7 @@ class ModelCluster {
 
   void Fill(const ApiVersionsRequest& request, ApiVersionsResponse& response);
   void Fill(const MetadataRequest& request, MetadataResponse& response);
+  void Fill(const DescribeConfigsRequest& request, DescribeConfigsResponse& response);
   void Fill(const FetchRequest& request, FetchResponse& response);
   void Fill(const ProduceRequest& request, ProduceResponse& response);
   void Fill(const ListOffsetsRequest& request, ListOffsetsResponse& response);
@@ -72,6 +76,7 @@ class ModelCluster {
   const std::string name_;
   const Endpoint endpoint_;
   const Age age_;
+  const bool is_compacted_;
   const Uuid topic_id_;
   const Events events_;
   std::vector<ModelLog> logs_;                                    // by partition

@@ -18,7 +18,15 @@ constexpr size_t kBatchesKnown = 5;                                           //
 constexpr size_t kPlainBytesMax = 16 << 20;
 constexpr size_t kActiveBatches = 2;  // the cleaner leaves the last segment alone
 
-std::optional<ByteSpan> BytesOf(const std::string& text) { return AsBytes(text); }
+void AppendModelRecord(const ModelRecord& record, int32_t offset_delta, RecordBatchWriter& writer) {
+  NewRecord added{.timestamp = record.timestamp, .key = AsBytes(record.key)};
+  const RecordHeader header{record.tombstone_header, AsBytes(record.value)};
+  if (record.tombstone_header.empty())
+    added.value = AsBytes(record.value);
+  else
+    added.headers = {&header, 1};
+  writer.AppendAt(offset_delta, added);
+}
 
 BatchOptions OptionsOf(const RecordBatchView& batch) {
   return {.base_offset = batch.base_offset(),
@@ -43,6 +51,10 @@ std::vector<ModelRecord> RecordsOf(ByteSpan batch) {
     const Record& record = cursor.record();
     records.push_back({record.offset, record.timestamp, std::string(AsText(record.key.value_or(ByteSpan()))),
                        std::string(AsText(record.value.value_or(ByteSpan())))});
+    if (record.value) continue;
+    const RecordHeader header = RecordHeaders(record.headers).Next().value_or(RecordHeader{"none", std::nullopt});
+    records.back().tombstone_header = std::string(header.key);
+    records.back().value = std::string(AsText(header.value.value_or(ByteSpan())));
   }
   SLIP_CHECK(cursor.status().ok());
   return records;
@@ -69,8 +81,7 @@ void ModelLog::Append(const std::vector<ModelRecord>& records, const WhoWrites& 
                             .producer_epoch = who.producer.producer_epoch,
                             .base_sequence = who.producer.base_sequence,
                             .is_transactional = who.is_transactional});
-  for (const ModelRecord& record : records)
-    writer.Append({.timestamp = record.timestamp, .key = BytesOf(record.key), .value = BytesOf(record.value)});
+  for (const ModelRecord& record : records) AppendModelRecord(record, writer.record_count(), writer);
   if (who.is_transactional) open_.try_emplace(who.producer.producer_id, end_);
   absl::StatusOr<std::vector<std::byte>> bytes = std::move(writer).Finish();
   SLIP_CHECK(bytes.ok());
@@ -166,6 +177,19 @@ std::optional<Offset> ModelLog::OffsetAt(Timestamp timestamp) const {
   return std::nullopt;
 }
 
+std::map<std::string, std::string> ModelLog::LiveValues() const {
+  std::map<std::string, std::string> values;
+  for (const Batch& batch : batches_) {
+    for (const ModelRecord& record : RecordsOf(batch.bytes)) {
+      if (record.tombstone_header.empty())
+        values[record.key] = record.value;
+      else
+        values.erase(record.key);
+    }
+  }
+  return values;
+}
+
 std::vector<Offset> ModelLog::OffsetsBelow(Offset end) const {
   std::vector<Offset> left;
   for (const Batch& batch : batches_) {
@@ -214,12 +238,12 @@ void ModelLog::Compact(Random& random, const std::function<void(Offset)>& remove
     }
     RecordBatchWriter writer(OptionsOf(batch));
     for (const ModelRecord& record : RecordsOf(batch.bytes())) {
-      if (is_aborted(batch) || last.at(record.key) != record.offset) {
+      if (is_aborted(batch) || last.at(record.key) != record.offset ||
+          (!record.tombstone_header.empty() && random.Chance({1, 2}))) {
         removed(record.offset);
         continue;
       }
-      writer.AppendAt(static_cast<int32_t>(record.offset - batch.base_offset()),
-                      {.timestamp = record.timestamp, .key = BytesOf(record.key), .value = BytesOf(record.value)});
+      AppendModelRecord(record, static_cast<int32_t>(record.offset - batch.base_offset()), writer);
     }
     // The last batch of a producer stays, if only its header.
     if (writer.record_count() == 0 && random.Chance({1, 2})) continue;

@@ -20,10 +20,14 @@ namespace slipstream::mirror_sim {
 using sim::Random;
 using sim::Ratio;
 
+inline constexpr char kRowHeader[] = "row";  // of the source's tombstones
+
 struct ModelRecord {
   Offset offset;
   Timestamp timestamp;
   std::string key, value;
+  // Not empty: it is a tombstone, and has `value` in a header of this name.
+  std::string tombstone_header = {};
   bool operator==(const ModelRecord&) const = default;
 };
 
@@ -62,6 +66,7 @@ class ModelLog {
   // Returns the largest epoch up to the given one, and where it ends; both -1: there is none.
   std::pair<LeaderEpoch, Offset> EndOfEpoch(LeaderEpoch epoch) const;
   std::optional<Offset> OffsetAt(Timestamp timestamp) const;
+  std::map<std::string, std::string> LiveValues() const;  // by key. REQUIRES: the log has no transactions
   // Returns the offsets of the records that are left below `end`.
   std::vector<Offset> OffsetsBelow(Offset end) const;
 
@@ -72,6 +77,7 @@ class ModelLog {
   void ForgetEarlierBatches();
   void RemoveBelow(Offset start);
   // Keeps the last record of each key; nothing of the last batches changes. `removed` gets the offsets of the others.
+  // A tombstone may go at any time, as with delete.retention.ms=0.
   void Compact(Random& random, const std::function<void(Offset)>& removed);
 
  private:

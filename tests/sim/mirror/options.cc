@@ -57,6 +57,20 @@ MirrorOptions MirrorOptions::Draw(uint64_t seed) {
   o.pause_max = Ms(random.Between(1, 3000));
   constexpr Age kAges[] = {Age::kNew, Age::kNew, Age::kWithoutTopicIds, Age::kWithoutEpochEnds};
   o.source_age = random.Pick(kAges);
+  if (seed % 4 == 2) {
+    o.tombstones = {1, static_cast<uint32_t>(random.Between(2, 6))};
+    o.keys = static_cast<int32_t>(random.Between(2, 80));
+    o.repeated_rows = 0;
+    o.compact_every = Ms(random.Between(100, 2000));
+    o.retain_every = o.retain_target_every = Ms(0);
+    o.away_max = Ms(random.Between(500, 8000));
+    o.repairs = {static_cast<uint32_t>(random.Between(1, 3)), 3};
+    o.repair_keys_max = static_cast<int32_t>(random.Chance({1, 2}) ? random.Between(o.keys / 4 + 1, o.keys) : 0);
+  }
+  if (seed % 8 == 1 || seed % 16 == 2) {
+    o.delete_positions_every = Ms(random.Between(2000, 20'000));
+    o.repeated_rows = 0;  // without a position only the user knows which of them were copied
+  }
   return o;
 }
 
@@ -75,7 +89,8 @@ std::string MirrorOptions::ToString() const {
       " ms, lost requests ", Text(lost_request), ", lost responses ", Text(lost_response), ", slow ", Text(slow),
       " within ", slow_max.count(), " ms, killed within ", requests_until_kill_max, " requests, away within ",
       away_max.count(), " ms, paused every ", pause_every.count(), " ms for up to ", pause_max.count(),
-      " ms, faults last ", faults_last.count(), " ms");
+      " ms, faults last ", faults_last.count(), " ms, tombstones ", Text(tombstones), ", repairs ", Text(repairs),
+      " of up to ", repair_keys_max, " keys at once, positions deleted every ", delete_positions_every.count(), " ms");
 }
 
 }  // namespace slipstream::mirror_sim

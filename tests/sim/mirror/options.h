@@ -33,6 +33,7 @@ struct MirrorOptions {
   int32_t batch_records_max = 5;
   Ratio transactional{0, 1}, aborted{0, 1};
   int32_t records_before = 0;  // the first mirror starts
+  Ratio tombstones{0, 1};      // of the records. If there are any, both topics have cleanup.policy=compact
 
   // What brokers do with them.
   Age source_age = Age::kNew;
@@ -50,7 +51,12 @@ struct MirrorOptions {
   Ms stop_every{0}, away_max{1000};
   Ms pause_every{0}, pause_max{1000};
   Ms group_commit_every{300};
+  Ratio repairs{0, 1};  // of the mirrors; the last two repair if there are tombstones
+  int32_t repair_keys_max = 0;
+  Ms delete_positions_every{0};
   Ms faults_last{20'000};
+
+  bool has_tombstones() const { return tombstones.part > 0; }
 
   static MirrorOptions Draw(uint64_t seed);
   std::string ToString() const;

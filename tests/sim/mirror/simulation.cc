@@ -1,5 +1,6 @@
 #include "tests/sim/mirror/simulation.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/steady_timer.hpp>
@@ -22,9 +23,8 @@ namespace slipstream::mirror_sim {
 namespace {
 
 constexpr std::chrono::milliseconds kLookForEnd{100};
-constexpr std::chrono::minutes kCopyMax{3};  // until the target has all, once there are no faults
-constexpr std::chrono::seconds kIdle{8};     // of a mirror that has nothing to do
-constexpr char kNotes[] = "slipstream-mirror-positions.source.target";
+constexpr std::chrono::minutes kCopyMax{3};    // until the target has all, once there are no faults
+constexpr std::chrono::seconds kIdle{8};       // of a mirror that has nothing to do
 constexpr std::chrono::seconds kGroupMax{10};  // until a group has moved
 
 // A mirror, from its start to its end or death. Its clients end later, since what has left them may still arrive.
@@ -34,6 +34,7 @@ struct Process {
   SimNetwork::Client client;
   std::unique_ptr<Mirror> mirror;
   int64_t requests_left = 0;  // until it is killed; 0: it is not
+  int32_t repaired = 0;       // partitions
   bool has_ended = false;
 };
 
@@ -44,8 +45,8 @@ class Simulation {
         time_(seed),
         random_(seed),
         trace_(SystemClock(), echo),
-        source_("source", options.partitions, options.source_age, {}),
-        target_("target", options.partitions, Age::kNew, TargetEvents()),
+        source_("source", options.partitions, options.source_age, options.has_tombstones(), {}),
+        target_("target", options.partitions, Age::kNew, options.has_tombstones(), TargetEvents()),
         network_(io_, random_, options_, {&source_, &target_}),
         tasks_(io_) {
     for (int32_t partition = 0; partition < options.partitions; ++partition)
@@ -69,6 +70,7 @@ class Simulation {
     for (const CopyCheck& check : checks_) {
       outcome.records += check.records();
       outcome.doubles += check.doubles();
+      outcome.repaired += check.repaired();
     }
     return outcome;
   }
@@ -113,7 +115,7 @@ class Simulation {
         trace_.violation() && ((appended.is_unchecked && (is_late || was_late)) || follows_late_with_a_jump);
   }
 
-  MirrorConfig ConfigFor(Network& network) {
+  MirrorConfig ConfigFor(Network& network, bool repairs) {
     MirrorConfig config;
     for (MirroredCluster* cluster : {&config.source, &config.target}) {
       cluster->client.network = &network;
@@ -127,17 +129,22 @@ class Simulation {
     config.gap_policy = MirrorGapPolicy::kContinue;
     config.waits_for_clusters = true;
     config.join_threads_max = 0;
+    if (repairs) config.repaired_keys = config.topics;
+    config.repair_keys_max = static_cast<size_t>(options_.repair_keys_max);
     return config;
   }
 
-  Process& Start() {
+  Process& Start(bool repairs) {
     Process& process = processes_.emplace_back(network_);
     process.client.on_request = [this, &process] { OnRequest(process); };
     const size_t number = processes_.size();
-    trace_.Tell("mirror ", number, " starts");
-    process.mirror = std::make_unique<Mirror>(
-        io_, ConfigFor(process.client),
-        [this, number](const FollowNotice& notice) { trace_.Tell("mirror ", number, ": ", notice.text); });
+    trace_.Tell("mirror ", number, repairs ? " starts, and repairs" : " starts");
+    process.mirror = std::make_unique<Mirror>(io_, ConfigFor(process.client, repairs),
+                                              [this, number, &process](const FollowNotice& notice) {
+                                                trace_.Tell("mirror ", number, ": ", notice.text);
+                                                if (absl::StrContains(notice.text, "repaired: removed"))
+                                                  ++process.repaired;
+                                              });
     tasks_.Spawn(RunOne(process, number));
     return process;
   }
@@ -184,7 +191,7 @@ class Simulation {
 
   asio::awaitable<void> RunAll() {
     while (time_.passed() < options_.faults_last && !trace_.violation()) {
-      Process& process = Start();
+      Process& process = Start(options_.has_tombstones() && random_.Chance(options_.repairs));
       if (options_.requests_until_kill_max > 0)
         process.requests_left = random_.Between(1, options_.requests_until_kill_max);
       if (options_.pause_every.count() > 0) tasks_.Spawn(PauseSometimes(process));
@@ -208,10 +215,11 @@ class Simulation {
   }
 
   asio::awaitable<void> CheckTheEnd() {
-    Process& last = Start();
+    Process& last = Start(options_.has_tombstones());
     const auto give_up_at = time_.passed() + kCopyMax;
     while (!IsCopied() && time_.passed() < give_up_at && !last.has_ended) co_await Sleep(kLookForEnd);
     if (!IsCopied()) co_return trace_.Report("ALL", absl::StrCat("not copied in the end: ", StateOf(last)));
+    if (options_.has_tombstones()) co_await CheckKeys(last);
     for (int32_t partition = 0; partition < options_.partitions; ++partition) {
       const Offset end = source_.logs()[static_cast<size_t>(partition)].end();
       const Offset read = std::max(Offset{0}, source_.offsets(kReaders)[partition].offset);
@@ -219,15 +227,33 @@ class Simulation {
       co_await CheckGroup(partition, end);
     }
     co_await Sleep(kIdle);  // the target may have had all, while the mirror has yet to copy some records again
+    if (options_.delete_positions_every.count() > 0) target_.DeleteGroup(kNotes);
     co_await StopCleanly(last);
+    if (std::cmp_less(target_.offsets(kNotes).size(), options_.partitions))
+      trace_.Report("NOTED", "a mirror has ended without a position of each partition");
     const uint64_t writes = writes_;
-    Process& idle = Start();
+    Process& idle = Start(options_.has_tombstones());
     co_await Sleep(kIdle);
+    if (options_.has_tombstones()) co_await CheckKeys(idle);
     for (const auto& [name, partition] : idle.mirror->partitions())
       if (partition->state() != MirrorState::kRunning)
         trace_.Report("IDLE", absl::StrCat("a mirror that has nothing to do: ", StateOf(idle)));
     co_await StopCleanly(idle);
     if (writes_ != writes) trace_.Report("IDLE", "a mirror that had nothing to do has written to the target");
+  }
+
+  // Waits until the mirror has repaired all partitions.
+  asio::awaitable<void> CheckKeys(const Process& process) {
+    const auto give_up_at = time_.passed() + kCopyMax;
+    while (process.repaired < options_.partitions && time_.passed() < give_up_at) co_await Sleep(kLookForEnd);
+    if (process.repaired != options_.partitions)
+      co_return trace_.Report("KEYS", absl::StrCat("not repaired in the end: ", StateOf(process)));
+    for (const auto& [name, partition] : process.mirror->partitions()) {
+      const auto index = static_cast<size_t>(name.partition);
+      checks_[index].CheckKeys(target_.logs()[index].LiveValues());
+      if (process.mirror->tombstones().IsInDoubt(name))
+        trace_.Report("KEYS", absl::StrCat(name.ToString(), " is still in doubt after its repair"));
+    }
   }
 
   // Lets the group read the source up to here, and looks where it would go on at the target.
@@ -289,6 +315,7 @@ Outcome SimulateMirrors(uint64_t seed, const MirrorOptions& options, bool echo) 
 void Outcome::Add(const Outcome& other) {
   records += other.records;
   doubles += other.doubles;
+  repaired += other.repaired;
   mirrors += other.mirrors;
   kills += other.kills;
   undecidable += other.undecidable;
@@ -297,8 +324,8 @@ void Outcome::Add(const Outcome& other) {
 }
 
 std::string Outcome::ToString() const {
-  return absl::StrCat(records, " records, ", doubles, " doubled, ", mirrors, " mirrors, ", kills, " killed, ",
-                      undecidable, " undecidable, ", events, " events, hash ", absl::Hex(hash));
+  return absl::StrCat(records, " records, ", doubles, " doubled, ", repaired, " keys repaired, ", mirrors, " mirrors, ",
+                      kills, " killed, ", undecidable, " undecidable, ", events, " events, hash ", absl::Hex(hash));
 }
 
 }  // namespace slipstream::mirror_sim

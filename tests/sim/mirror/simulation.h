@@ -11,7 +11,7 @@ struct Outcome {
   std::optional<sim::Violation> violation;
   std::vector<std::string> last_events;
   uint64_t hash = 0, events = 0;  // INV-28: the same seed and build give the same hash
-  uint64_t records = 0, doubles = 0, mirrors = 0, kills = 0, undecidable = 0;
+  uint64_t records = 0, doubles = 0, repaired = 0, mirrors = 0, kills = 0, undecidable = 0;
   std::chrono::milliseconds virtual_time{0};
 
   void Add(const Outcome& other);  // its numbers

@@ -59,6 +59,10 @@ void SourceClients::Start() {
   spawn(options_.elect_every, [this](int32_t partition) {
     (random_.Chance({1, 2}) ? SourceLog(partition) : TargetLog(partition)).BeginEpoch();
   });
+  spawn(options_.delete_positions_every, [this](int32_t) {
+    target_.DeleteGroup(kNotes);
+    for (CopyCheck& check : checks_) check.OnPositionDeleted();
+  });
   spawn(options_.forget_every, [this](int32_t partition) {
     if (random_.Chance({1, 4})) TargetLog(partition).ForgetEarlierBatches();
     TargetLog(partition).ForgetProducers(SystemClock().WallTime());
@@ -118,6 +122,9 @@ void SourceClients::WriteSome(int32_t partition) {
                        : options_.times == MirrorOptions::Times::kNow ? now
                                                                       : Timestamp{now.value - kOld.count()};
     if (options_.repeated_rows > 0 && options_.times == MirrorOptions::Times::kOld) record.timestamp.value = row;
+    if (!options_.has_tombstones()) continue;
+    record.key = absl::StrCat("key ", random_.Below(static_cast<uint64_t>(options_.keys)));
+    if (random_.Chance(options_.tombstones)) record.tombstone_header = kRowHeader;
   }
   ModelLog::WhoWrites who;
   if (random_.Chance(options_.transactional)) {

@@ -1,0 +1,59 @@
+// Removes the keys that copies have kept because they missed tombstones: --repair-keys. Section 6 of the README has the
+// steps.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "mirror/copy_control.h"
+#include "mirror/keys/stale_keys.h"
+
+namespace slipstream {
+
+// Gets the source's name of a partition, and the last record at the target of a key that a repair would remove.
+using StaleKeySink = std::function<void(const TopicPartition& source, const Record& last)>;
+
+// Used on one thread. Repairs each chosen partition once in a run, one after the other.
+class KeyRepair {
+ public:
+  // All outlive this.
+  KeyRepair(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+            const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice);
+
+  asio::awaitable<void> Run();  // until Close
+  void Close();
+  bool IsDue(const MirroredPartition& partition) const;
+  const absl::Status& refusal() const { return refusal_; }  // of the first partition that cannot be repaired
+
+  // Names the keys of a copy that Run would remove, and changes nothing. Call it instead of Run.
+  asio::awaitable<absl::Status> List(TopicPartition source, TopicPartition target, const StaleKeySink& sink);
+
+ private:
+  class Removal;
+
+  // Returns the partition whose turn it is; nullptr: none is ready.
+  MirroredPartition* Next();
+  asio::awaitable<absl::Status> Repair(TopicPartition name);
+  // Returns kAborted once anything else has happened to the partition since CopyControl::Hold.
+  absl::Status CheckHeld(const TopicPartition& name) const;
+  asio::awaitable<absl::Status> WaitWhileHeld(TopicPartition name, std::function<bool()> is_over);
+  void Report(const TopicPartition& name, NoticeSeverity severity, absl::string_view what);
+
+  asio::io_context& io_;
+  const MirrorConfig& config_;
+  const MirrorClusters& clusters_;
+  const MirroredPartitions& partitions_;
+  CopyControl& control_;
+  const MirrorNotices& notice_;
+  StaleKeys keys_;
+  std::set<TopicPartition> ended_;                // repaired, or refused
+  std::map<TopicPartition, absl::Status> waits_;  // why, as reported
+  TopicPartition last_tried_;                     // one that keeps failing must not hold up the others
+  absl::Status refusal_;
+  InterruptibleSleep pause_;
+  bool closed_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,146 @@
+#include "mirror/keys/stale_keys.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "fetcher/client/committed_batches.h"
+#include "log/deletion_settings.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+// A search may have taken hours, so it outlasts an election.
+constexpr int kKeyReadTries = 10;
+constexpr std::chrono::milliseconds kKeyReadAgain{500};
+
+asio::awaitable<absl::Status> CheckOnlyCompacted(Admin& admin, std::string cluster, std::string topic,
+                                                 std::string why) {
+  std::vector<std::string> topics = {topic};
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await admin.DescribeSettings(std::move(topics)));
+  for (const DescribeConfigsResult& result : described) {
+    if (IsRetriable(result.error_code))
+      co_return absl::UnavailableError(absl::StrCat("the ", cluster, " responds ", KafkaErrorName(result.error_code)));
+    for (const DescribeConfigsResourceResult& setting : result.configs) {
+      if (setting.name != kCleanupPolicy) continue;
+      const std::string policy = setting.value.value_or("");
+      if (absl::StripAsciiWhitespace(policy) == "compact") co_return absl::OkStatus();
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("topic ", topic, " has cleanup.policy=", policy, " at the ", cluster, ", ", why));
+    }
+  }
+  co_return absl::FailedPreconditionError(absl::StrCat("the ", cluster, " does not show the cleanup.policy of topic ",
+                                                       topic, "; allow the mirror's user to DESCRIBE_CONFIGS there"));
+}
+
+bool IsStaleKey(const KeyEntry& key, Offset copied_to) {
+  return key.is_only_in_copy() && key.source.offset < copied_to;
+}
+
+}  // namespace
+
+StaleKeys::StaleKeys(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters)
+    : config_(config),
+      clusters_(clusters),
+      source_admin_(io, config.source.client, clusters.source(), "source"),
+      target_admin_(io, config.target.client, clusters.target(), "target"),
+      source_(io, config.source.client, clusters.source(), "source"),
+      target_(io, config.target.client, clusters.target(), "target"),
+      pause_(io.get_executor()) {}
+
+void StaleKeys::Close() {
+  closed_ = true;
+  source_admin_.Close();
+  target_admin_.Close();
+  source_.Close();
+  target_.Close();
+  pause_.Interrupt();
+}
+
+asio::awaitable<absl::Status> StaleKeys::CheckTopics(TopicPartition source, TopicPartition target) {
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckOnlyCompacted(source_admin_, "source", source.topic,
+                                                      "so a key that it lacks may only have expired"));
+  // A next mirror must find the last tombstone, and retention would remove that too.
+  co_return co_await CheckOnlyCompacted(target_admin_, "target", target.topic, "but a repair needs compact alone");
+}
+
+asio::awaitable<absl::Status> StaleKeys::CheckSourceHasAll(const Copy& copy) {
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_.StartOf(copy.source));
+  if (start > Offset{0})
+    co_return absl::FailedPreconditionError(absl::StrCat("the source has deleted everything below offset ", start.value,
+                                                         ", so the copy may have the only record of a key"));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await source_.EndOf(copy.source, copy.copied_to));
+  if (end < copy.copied_to)
+    co_return absl::FailedPreconditionError(absl::StrCat("the source ends at offset ", end.value,
+                                                         ", but was copied to ", copy.copied_to.value,
+                                                         ", so it has lost records"));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> StaleKeys::Find(Copy copy, Sink& sink) {
+  KeyTable table(config_.repair_keys_max > 0 ? config_.repair_keys_max : KeyTable::kKeysMax);
+  const Visit add_copied = [&](const Record& record) { table.Add(KeyTable::Side::kCopy, record); };
+  const Visit add_of_source = [&](const Record& record) { table.Add(KeyTable::Side::kSource, record); };
+  const Visit name_stale = [&](const Record& record) {
+    const KeyEntry* const key = record.key ? table.Find(*record.key) : nullptr;
+    if (key != nullptr && key->copy.offset == record.offset && IsStaleKey(*key, copy.copied_to))
+      sink.OnStaleKey(record);
+  };
+  do {
+    SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
+    SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await target_.StartOf(copy.target));
+    SLIP_CO_RETURN_IF_ERROR(co_await Read(target_, copy.target, start, copy.target_end, add_copied, sink));
+    // No end that is known beforehand will do: while the log is read, a key may move beyond it, and the cleaner may
+    // remove its older record.
+    SLIP_CO_RETURN_IF_ERROR(co_await Read(source_, copy.source, Offset{0}, std::nullopt, add_of_source, sink));
+    Offset first = copy.target_end, end = start;
+    table.ForEachDifference([&](const KeyEntry& key) {
+      if (!IsStaleKey(key, copy.copied_to)) return;
+      first = std::min(first, key.copy.offset);
+      end = std::max(end, key.copy.offset + 1);
+    });
+    if (first >= end) continue;
+    SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
+    SLIP_CO_RETURN_IF_ERROR(co_await Read(target_, copy.target, first, end, name_stale, sink));
+  } while (table.NextSlice());
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> StaleKeys::Read(PartitionReader& reader, TopicPartition partition, Offset start,
+                                              std::optional<Offset> end, Visit visit, Sink& sink) {
+  const Visit visit_below_end = [&](const Record& record) {
+    if (!end || record.offset < *end) visit(record);
+  };
+  std::optional<CommittedBatches> batches;
+  int failures = 0;  // in a row
+  for (Offset at = start; !end || at < *end;) {
+    if (!batches) batches.emplace(reader, partition, at);
+    const absl::StatusOr<const CommittedBatch*> next = co_await batches->Next();
+    absl::Status failure = next.status();
+    if (next.ok() && *next != nullptr) {
+      SLIP_CO_RETURN_IF_ERROR(batches->VisitRecords(visit_below_end));
+      at = (*next)->view.next_offset();
+      failures = 0;
+    } else if (next.ok()) {
+      failure = absl::UnavailableError(absl::StrCat("the ", reader.cluster(), " sends no records of ",
+                                                    partition.ToString(), " from offset ", at.value, " on"));
+    }
+    if (next.ok() && batches->IsOpenBelow(at + 1)) {  // `at` is the last stable offset
+      if (!end) break;
+      SLIP_CO_RETURN_IF_ERROR(batches->CheckNoneIsOpenBelow(*end));
+    }
+    if (!failure.ok()) {
+      if (!IsRetriable(failure) || ++failures == kKeyReadTries || closed_) co_return failure;
+      batches.reset();
+      clusters_.WantRefresh();
+      co_await pause_.For(kKeyReadAgain);
+    }
+    SLIP_CO_RETURN_IF_ERROR(co_await sink.AfterBatch());
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,111 @@
+"""--repair-keys, after the source's cleaner has removed tombstones that the mirror never saw."""
+
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from messages import PRODUCE
+from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
+
+KEPT, DELETED = [f"kept {number}" for number in range(5)], [f"deleted {number:02}" for number in range(30)]
+REPAIR = ("--repair-keys", "orders")
+
+
+class RepairKeysTest(TwoLeadersTestCase):
+    source_flags = ("--property", "log.cleaner.backoff.ms=100")
+
+    def records(self, cluster):
+        run = self.check(EXIT_DONE, "consume", "--bootstrap-server", cluster.proxy.address, "--topic", "orders", "--from-beginning",
+                         "--timeout-ms", 500, "--property", "print.key=true")
+        pairs = (line.split("\t") for line in run.stdout.splitlines())
+        return [(key, None if value == "null" else value) for key, value in pairs]
+
+    def live(self, cluster):
+        return {key: value for key, value in dict(self.records(cluster)).items() if value is not None}
+
+    def miss_tombstones(self, *flags):
+        """The target keeps its records, so that its log shows all that was written."""
+        for key, value in (("cleanup.policy", "compact"), ("segment.ms", 100), ("min.cleanable.dirty.ratio", 0.01), ("delete.retention.ms", 1)):
+            self.source.set("orders", key, value)
+        self.flags = ("--topic-config", "min.compaction.lag.ms=86400000", "--group", "app", *flags)
+        for key in KEPT + DELETED:
+            self.source.put("orders", 0, [(key, "old")])
+        self.mirror(*self.flags)
+        self.source.put("orders", 0, [(key, None) for key in DELETED] + [(KEPT[0], "new")])
+
+        def is_cleaned():
+            self.source.put("orders", 0, [("filler", "")])
+            return not any(key in DELETED for key, _ in self.records(self.source))
+
+        wait_until(is_cleaned, "the cleaner")
+
+    def assert_copying_resumes_exactly(self):
+        before, end = self.records(self.target), self.source.offset("orders", 0)
+        self.assertEqual(self.live(self.target), self.live(self.source))
+        self.assertEqual(sorted(key for key, value in before if value is None), DELETED)
+        self.assertEqual(before.count((KEPT[0], "new")), 1)
+        more = [(DELETED[0], "again"), ("late", "1"), ("later", "2")]
+        self.source.put("orders", 0, more)
+        self.source.commit("app", "orders", 0, end + 1)
+        self.assertEqual(self.mirror(*self.flags).complaints, [])
+        self.assertEqual(self.records(self.target), before + more)
+        self.assertEqual(self.target.committed("app")["orders", 0][0], len(before) + 1)
+
+    def test_deleted_keys_are_listed_and_removed(self):
+        self.miss_tombstones()
+        self.assertIn("--repair-keys orders", self.mirror(*self.flags).stderr)
+        end = self.target.offset("orders", 0)
+        listed = self.check(EXIT_DONE, *self.mirror_args(*REPAIR, "--dry-run", "--format", "json"))
+        self.assertEqual([line["key"] for line in self.lines(listed, "stale_key")], DELETED)
+        printed = self.check(EXIT_DONE, *self.mirror_args(*REPAIR, "--dry-run")).stdout
+        self.assertRegex(printed, '(?s)orders-0: would remove key "deleted 00".*30 keys would be removed')
+        self.assertEqual(self.target.offset("orders", 0), end)
+        self.assertIn("removed 30 keys", self.mirror(*self.flags, *REPAIR).output)
+        self.assertIn("removed 0 keys", self.mirror(*self.flags, *REPAIR).output)
+        self.assert_copying_resumes_exactly()
+
+    def test_a_killed_repair_goes_on_even_without_its_position(self):
+        self.miss_tombstones("--topic-config", "max.message.bytes=1000")
+        self.mirror(*self.flags)
+        end, runs = self.target.offset("orders", 0), []
+
+        def kill_after_a_batch(call):
+            response = call.forward()
+            if self.target.offset("orders", 0) > end:
+                runs[-1].kill()
+            return response
+
+        for deletes_groups in (False, True):
+            self.target.proxy.rules = {PRODUCE: kill_after_a_batch}
+            runs.append(self.start(*self.mirror_args(*self.flags, *REPAIR)))
+            self.addCleanup(runs[-1].kill)
+            wait_until(lambda: not runs[-1].running, "the first tombstones")
+            self.target.proxy.rules = {}
+            end = self.target.offset("orders", 0)
+            for group in self.target.groups() if deletes_groups else ():
+                self.target.delete_group(group)
+        self.assertIn(DELETED[-1], self.live(self.target))
+        self.mirror(*self.flags, *REPAIR)
+        self.assert_copying_resumes_exactly()
+
+    def test_keys_that_may_have_expired_stay(self):
+        self.source.produce("orders", 0, range(10))
+        self.mirror()
+        self.source.delete_records("orders", 0, 4)
+        for policy, why in (("compact,delete", "may only have expired"), ("compact", "deleted everything below offset 4")):
+            self.source.set("orders", "cleanup.policy", policy)
+            self.assertIn(why, self.mirror(*REPAIR, expected=EXIT_RUNTIME).stderr)
+            self.assert_one_line(EXIT_CANNOT_START, ["orders-0", why], *self.mirror_args(*REPAIR, "--dry-run"))
+        self.assertEqual(self.target.offset("orders", 0), 10)
+
+    def test_a_topic_that_is_no_copy_keeps_its_keys(self):
+        self.target.create("orders")
+        for cluster, key in ((self.source, "here"), (self.target, "there")):
+            cluster.set("orders", "cleanup.policy", "compact")
+            cluster.put("orders", 0, [(key, "value")])
+        self.assert_one_line(EXIT_CANNOT_START, ["not swapped"], *self.mirror_args(*REPAIR, "--dry-run"))
+        self.mirror(*REPAIR, expected=EXIT_RUNTIME)
+        self.assertEqual(self.target.offset("orders", 0), 1)
+
+    def test_wrong_uses_are_named(self):
+        self.assertIn("no mirrored topic matches 'oders'", self.mirror("--repair-keys", "oders", expected=EXIT_RUNTIME).stderr)
+        self.assert_one_line(EXIT_USAGE, ["--mode link", "delete the topic at the target"], "mirror", "--mode", "link", *REPAIR)
