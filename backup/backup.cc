@@ -89,6 +89,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   if (until_caught_up && !partitions().empty()) co_await Heal(config_.rechecks);
   store_tasks.Spawn(PruneRegularly());
   source_tasks.Spawn(parts_->source.Run());
+  source_tasks.Spawn(NameShareGroups());
   source_tasks.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
   result = co_await Watch();
 
@@ -160,6 +161,18 @@ absl::Status Backup::CheckPatterns() {
   return absl::OkStatus();
 }
 
+asio::awaitable<void> Backup::NameShareGroups() {
+  if (const absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups); wanted.ok()) {
+    const std::vector<std::string> groups = co_await parts_->source.describer().ShareGroups(*wanted);
+    for (const std::string& group : groups)
+      notice_({.severity = NoticeSeverity::kWarning,
+               .text = absl::StrCat("share group ", group,
+                                    " is not backed up; after a restore, set its start with kafka-share-groups")});
+  }
+  has_named_share_groups_ = true;
+  watch_sleep_.Interrupt();
+}
+
 // Returns the result of the run once it is to end. Run adds a failure of the uploader.
 asio::awaitable<absl::Status> Backup::Watch() {
   MomentTaker& moments = parts_->moments;
@@ -177,7 +190,8 @@ asio::awaitable<absl::Status> Backup::Watch() {
       report_at = Steady::now() + kLookAtTroubles;
     }
     if (stopped_at_ && (!moments.is_busy() || Steady::now() - *stopped_at_ >= kTimeForLastMoment)) break;
-    if (const auto outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt) co_return *outcome;
+    const std::optional<absl::Status> outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt;
+    if (outcome && has_named_share_groups_) co_return *outcome;
     co_await watch_sleep_.For(moments.awaits_records() || stopped_at_ ? kLookAtMoments : kLookAtTroubles);
   }
   co_return absl::OkStatus();

@@ -77,4 +77,19 @@ asio::awaitable<absl::StatusOr<OffsetsByGroup>> SourceDescriber::Groups(TopicPat
   co_return groups;
 }
 
+asio::awaitable<std::vector<std::string>> SourceDescriber::ShareGroups(TopicPatterns wanted) {
+  std::vector<std::string> groups;
+  if (!admin_.metadata().topics.contains("__share_group_state")) co_return groups;  // the first share group creates it
+  const Admin::GroupFilter is_wanted = [&wanted](const ListedGroup& group) -> absl::StatusOr<bool> {
+    if (group.protocol_type != "share") return false;
+    return wanted.Matches(group.group_id);
+  };
+  const std::vector<BrokerId> brokers = admin_.LiveBrokers();
+  for (const BrokerId broker : brokers) {
+    const absl::StatusOr<std::vector<std::string>> listed = co_await admin_.ListGroups(broker, is_wanted);
+    if (listed.ok()) groups.insert(groups.end(), listed->begin(), listed->end());
+  }
+  co_return groups;
+}
+
 }  // namespace slipstream

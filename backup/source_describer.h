@@ -32,6 +32,9 @@ class SourceDescriber {
   // those in `known` are asked for by name too.
   asio::awaitable<absl::StatusOr<OffsetsByGroup>> Groups(TopicPatterns wanted, std::vector<std::string> known);
 
+  // Returns the share groups that match. Those of a broker that does not respond are missing.
+  asio::awaitable<std::vector<std::string>> ShareGroups(TopicPatterns wanted);
+
   void Close() { admin_.Close(); }
 
  private:

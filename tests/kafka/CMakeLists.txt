@@ -48,6 +48,7 @@ slipstream_kafka_test(mirror 4.4.0 130)
 slipstream_kafka_test(mirror_kills 4.4.0 170)
 slipstream_kafka_test(mirror_maker_files 4.4.0 100)
 slipstream_kafka_test(mirror_topics 4.4.0 70)
+slipstream_kafka_test(moves 4.4.0 200)
 slipstream_kafka_test(produce 4.4.0 70)
 
 # Each other file is an entry of its own.

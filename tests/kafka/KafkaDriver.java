@@ -63,19 +63,26 @@ public class KafkaDriver {
   private static final String FETCH_WAIT_MS = "20";  // a consumer's close() waits for its last fetch
 
   private final String bootstrap;
-  private final Admin admin;
+  final Admin admin;
   private final Map<String, Load> loads = new HashMap<>();
   private final Map<String, Transactions> transactions = new HashMap<>();
   private final Map<String, Reader> readers = new HashMap<>();
 
-  private KafkaDriver(String bootstrap) {
+  KafkaDriver(String bootstrap) {
     this.bootstrap = bootstrap;
     this.admin = Admin.create(Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", "60000"));
   }
 
   public static void main(String[] args) throws Exception {
+    serve(new KafkaDriver(args[0])::run);
+  }
+
+  interface Commands {
+    Object run(JsonNode command) throws Exception;
+  }
+
+  static void serve(Commands driver) throws Exception {
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
-    KafkaDriver driver = new KafkaDriver(args[0]);
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       ObjectNode answer = JSON.createObjectNode();
@@ -91,7 +98,7 @@ public class KafkaDriver {
     System.exit(0);
   }
 
-  private Object run(JsonNode c) throws Exception {
+  Object run(JsonNode c) throws Exception {
     String topic = c.path("topic").asText();
     return switch (c.get("do").asText()) {
       case "create_topic" -> createTopic(c);
@@ -146,7 +153,7 @@ public class KafkaDriver {
     return result;
   }
 
-  private static Map<String, String> strings(JsonNode object) {
+  static Map<String, String> strings(JsonNode object) {
     Map<String, String> result = new HashMap<>();
     if (object != null) object.properties().forEach(f -> result.put(f.getKey(), f.getValue().asText()));
     return result;

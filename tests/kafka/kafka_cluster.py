@@ -21,7 +21,7 @@ from tcp_proxy import TcpProxy
 
 KAFKA = ROOT / "scripts" / "kafka"
 PROXY_HOST = "127.0.0.2"  # so that a proxy has its broker's port
-DRIVER_SOURCES = [pathlib.Path(__file__).resolve().parent / name for name in ("KafkaDriver.java", "DriverClients.java")]
+HERE = pathlib.Path(__file__).resolve().parent
 # For JVMs that live a few minutes on a busy machine: the second compiler and G1's threads would only cost CPU time.
 SHORT_LIVED_JVM = ("-XX:TieredStopAtLevel=1", "-XX:-UseG1GC", "-XX:+UseSerialGC", "-Xms256m")
 
@@ -31,6 +31,17 @@ def kafka_script(*args, **options):
     if result.returncode:
         raise RuntimeError(f"scripts/kafka {' '.join(map(str, args))}: exit {result.returncode}\n{result.stdout}{result.stderr}")
     return result.stdout
+
+
+def fetched_jars(name, version):
+    """Fetches the jars that NAME-pom.xml names, once, and returns their class path."""
+    home = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream" / f"{name}-{version}"
+    if not home.exists():
+        part = home.with_name(f"{home.name}.{os.getpid()}")
+        subprocess.run(["mvn", "-q", "-B", "-f", HERE / f"{name}-pom.xml", "dependency:copy-dependencies", f"-Dkafka.version={version}",
+                        f"-DoutputDirectory={part}"], check=True, stdout=subprocess.DEVNULL)
+        part.rename(home)
+    return f"{home}/*"
 
 
 def archive_options(classpath):
@@ -53,13 +64,15 @@ class Driver:
     """A KafkaDriver JVM. Each method is one command of it; record options of produce and start_load: size, keys, text,
     headers, nulls, partition, seed, first (sequence number), first_timestamp (of sequence number 0), properties (of the producer)."""
 
-    def __init__(self, bootstrap, log, java_options=SHORT_LIVED_JVM):
-        classpath = kafka_script("classpath").strip()
+    sources = ("KafkaDriver", "DriverClients")  # the first has main()
+
+    def __init__(self, bootstrap, log, java_options=SHORT_LIVED_JVM, classpath=None):
+        classpath = classpath or kafka_script("classpath").strip()
         self._log = open(log, "ab")
         self._process = subprocess.Popen(
             ["java", "-Xmx512m", "-XX:+UseSerialGC", *java_options, *archive_options(classpath),
              f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-Dkafka.log.level=ERROR",
-             "-cp", f"{classpath}:{_driver_classes(classpath)}", "KafkaDriver", bootstrap],
+             "-cp", f"{classpath}:{_driver_classes(classpath, self.sources)}", self.sources[0], bootstrap],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, bufsize=1)
 
     def call(self, command, **arguments):
@@ -209,14 +222,15 @@ def _dotted(configs):
     return {key.replace("_", "."): str(value) for key, value in configs.items()}
 
 
-def _driver_classes(classpath):
+def _driver_classes(classpath, names):
     """Compiled once per version of the source; the directory gets its name when it is complete."""
-    digest = hashlib.sha256(b"".join(source.read_bytes() for source in DRIVER_SOURCES)).hexdigest()[:16]
+    sources = [HERE / f"{name}.java" for name in names]
+    digest = hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()[:16]
     home = pathlib.Path(classpath).parent.parent
     classes = home / f"driver-{digest}"
     if not classes.exists():
         building = tempfile.mkdtemp(prefix="driver-", dir=home)
-        subprocess.run(["javac", "-d", building, "-cp", classpath, *map(str, DRIVER_SOURCES)], check=True)
+        subprocess.run(["javac", "-d", building, "-cp", classpath, *map(str, sources)], check=True)
         try:
             os.rename(building, classes)
         except OSError:

@@ -1,11 +1,10 @@
 """Real MirrorMaker 2, beside which `slipstream mirror` is tested and measured."""
 
 import json
-import os
 import pathlib
 import subprocess
 
-from kafka_cluster import kafka_script
+from kafka_cluster import fetched_jars, kafka_script
 from program_runs import ROOT
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -15,13 +14,7 @@ VERSION = "4.3.2"
 def mirror_maker_classpath() -> str:
     """Fetches MirrorMaker 2 once. Kafka's own jars behind it write the log."""
     kafka = kafka_script("classpath").strip()
-    home = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream" / f"mirror-maker-{VERSION}"
-    if not home.exists():
-        part = home.with_name(f"{home.name}.{os.getpid()}")
-        subprocess.run(["mvn", "-q", "-B", "-f", HERE / "mirror-maker-pom.xml", "dependency:copy-dependencies", f"-Dkafka.version={VERSION}",
-                        f"-DoutputDirectory={part}"], check=True, stdout=subprocess.DEVNULL)
-        part.rename(home)
-    return f"{home}/*:{kafka}"
+    return f"{fetched_jars('mirror-maker', VERSION)}:{kafka}"
 
 
 def java_command(*options: str) -> list[str]:

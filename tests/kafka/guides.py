@@ -1,0 +1,34 @@
+"""The commands and files of a guide, as a test runs them: only addresses and paths are replaced."""
+
+import re
+import shlex
+
+from kafka_cluster import KAFKA
+from program_runs import ROOT, program
+
+# The programs that a guide may call, and how they are run here.
+PROGRAMS = {
+    "slipstream": [program()],
+    "kafka-configs": [KAFKA, "--version", "4.4.0", "configs"],
+    "kafka-streams-application-reset": [KAFKA, "--version", "4.4.0", "run", "org.apache.kafka.tools.StreamsResetter"]}
+
+
+def code_blocks(guide):
+    text = (ROOT / "docs" / "guides" / guide).read_text()
+    return [re.sub(r"(?m)^ +", "", block).replace("\\\n", "") for block in re.findall(r"\n\n((?: {4,}.*\n)+)", text)]
+
+
+def commands_of(guide):
+    """Returns all commands, in their order. In a block with `$`, the other lines are output."""
+    return [line for block in code_blocks(guide) for line in re.findall(r"(?m)^\$ (.*)", block) or block.splitlines()]
+
+
+def with_places(text, places):
+    """places: what stands for each address and path of the guide. One that is missing is an error, so that nothing leaves this machine."""
+    return re.sub(r"\b[a-z]+\d:\d+|(?<=[ =])/[\w/]+", lambda place: str(places[place[0]]), text)
+
+
+def shell_line(command, places, directory):
+    """Returns what `sh -c` runs, in `directory`, for a command of a guide."""
+    name, arguments = command.split(" ", 1)
+    return f"cd {shlex.quote(str(directory))} && exec {shlex.join(map(str, PROGRAMS[name]))} {with_places(arguments, places)}"
