@@ -23,18 +23,31 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(asio::io_context& io, FileI
                                                      const BrokerConfig& config, Notice notice) {
   std::unique_ptr<Broker> broker(new Broker(io, queue, config, std::move(notice)));
   SLIP_ASSIGN_OR_RETURN(broker->logs_, LogManager::Open(files, config.logs));
-  if (const absl::Status opened = broker->OpenParts(files, config); !opened.ok()) {
+  absl::Status opened = broker->CheckLogs(config);
+  if (opened.ok()) opened = broker->OpenParts(files, config);
+  if (!opened.ok()) {
     broker->Close().IgnoreError();
     return opened;
   }
+  for (const std::string& line : broker->catalog_->load_notices()) broker->notice_(line);
   return broker;
 }
 
-absl::Status Broker::OpenParts(FileIo& files, const BrokerConfig& config) {
+absl::StatusOr<std::unique_ptr<Broker>> Broker::OpenBeside(const Broker& first, asio::io_context& io, FileIo& files,
+                                                           IoQueue& queue, const BrokerConfig& config, Notice notice) {
+  std::unique_ptr<Broker> broker(new Broker(io, queue, config, std::move(notice)));
+  broker->logs_ = first.logs_;
+  SLIP_RETURN_IF_ERROR(broker->OpenParts(files, config));
+  return broker;
+}
+
+absl::Status Broker::CheckLogs(const BrokerConfig& config) {
   for (const std::string& line : logs_->LoadNotices()) notice_(line);
-  if (config.is_member) SLIP_RETURN_IF_ERROR(DeleteUnfinishedLogs(*logs_));
+  return config.is_member ? DeleteUnfinishedLogs(*logs_) : absl::OkStatus();
+}
+
+absl::Status Broker::OpenParts(FileIo& files, const BrokerConfig& config) {
   SLIP_ASSIGN_OR_RETURN(catalog_, TopicCatalog::Open(*logs_, files, logs_->online_directories().front()));
-  for (const std::string& line : catalog_->load_notices()) notice_(line);
   maintenance_ = std::make_unique<LedLogMaintenance>(io_, queue_, *logs_, *catalog_, config.compaction, notice_);
   service_ = std::make_unique<LeaderService>(
       *catalog_, queue_, MetadataConfig{.advertised = {}, .broker = config.id, .auto_create = config.auto_create},

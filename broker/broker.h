@@ -41,6 +41,10 @@ class Broker {
   // Opens the log dirs. All outlive the broker. `notice` gets lines for the user.
   static absl::StatusOr<std::unique_ptr<Broker>> Open(asio::io_context& io, FileIo& files, IoQueue& queue,
                                                       const BrokerConfig& config, Notice notice);
+  // Opens a broker for another thread, with the logs of `first`. Each must be given other partitions, and a LogsTurn.
+  // Close only the last one that stops. REQUIRES: none of them has been started yet.
+  static absl::StatusOr<std::unique_ptr<Broker>> OpenBeside(const Broker& first, asio::io_context& io, FileIo& files,
+                                                            IoQueue& queue, const BrokerConfig& config, Notice notice);
 
   // Lets a cluster say what this broker leads. `cluster` outlives Stop.
   void Join(Cluster& cluster);
@@ -65,6 +69,7 @@ class Broker {
 
  private:
   Broker(asio::io_context& io, IoQueue& queue, const BrokerConfig& config, Notice notice);
+  absl::Status CheckLogs(const BrokerConfig& config);
   absl::Status OpenParts(FileIo& files, const BrokerConfig& config);
   asio::awaitable<absl::Status> Maintain();
 
@@ -72,7 +77,7 @@ class Broker {
   IoQueue& queue_;
   const std::chrono::milliseconds checkpoint_interval_;
   const Notice notice_;
-  std::unique_ptr<LogManager> logs_;
+  std::shared_ptr<LogManager> logs_;
   std::unique_ptr<TopicCatalog> catalog_;
   std::unique_ptr<LedLogMaintenance> maintenance_;
   std::unique_ptr<LeaderService> service_;

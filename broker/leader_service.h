@@ -51,6 +51,7 @@ class LeaderService final : public RequestHandler {
   // For programs that append without a connection.
   ProduceHandler& producer() { return produce_; }
   DelayedOperations& delayed() { return delayed_; }
+  uint64_t replicated_bytes() const { return fetch_.replicated_bytes(); }
 
   // Sets the address that metadata responses name. It is known once the server listens.
   void SetAdvertised(const Endpoint& advertised) { config_.advertised = advertised; }

@@ -47,7 +47,7 @@ asio::awaitable<void> LedLogMaintenance::Maintain(ReplicaManager* replicas) {
     if (partition != nullptr && !partition->leaving) co_await MaintainOne(*partition);
     co_await asio::post(io_, kAwait);  // requests get their turn between two of thousands of partitions
   }
-  if (!removing_logs_ && !stopped_) RemoveDeletedLogs();
+  if (removes_deleted_logs_ && !removing_logs_ && !stopped_) RemoveDeletedLogs();
   const absl::Status written = co_await WriteCheckpoints(replicas);
   TellOfChange("checkpoints", written);
 }
@@ -55,12 +55,18 @@ asio::awaitable<void> LedLogMaintenance::Maintain(ReplicaManager* replicas) {
 // Removes them beside the rest: a large topic takes minutes.
 void LedLogMaintenance::RemoveDeletedLogs() {
   removing_logs_ = true;
-  asio::co_spawn(io_, logs_.RemoveDeleted(queue_, catalog_.clock().WallTime(), [this] { return !stopped_; }),
-                 [this](const std::exception_ptr& thrown) {
-                   if (thrown) std::rethrow_exception(thrown);
-                   removing_logs_ = false;
-                   ended_.NotifyAll();
-                 });
+  asio::co_spawn(io_, RemoveInTurn(), [this](const std::exception_ptr& thrown) {
+    if (thrown) std::rethrow_exception(thrown);
+    removing_logs_ = false;
+    ended_.NotifyAll();
+  });
+}
+
+// Makes way for another thread that needs the LogManager. The next Maintain removes the rest.
+asio::awaitable<void> LedLogMaintenance::RemoveInTurn() {
+  const LogsTurn::Held turn = co_await logs_turn_.Take();
+  co_await logs_.RemoveDeleted(queue_, catalog_.clock().WallTime(),
+                               [this] { return !stopped_ && !logs_turn_.is_wanted(); });
 }
 
 // Requests do not wait for the disk. Meanwhile no partition changes its role

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/logs_turn.h"
 #include "broker/replica_manager.h"
 #include "broker/topic_catalog.h"
 #include "log/async_event.h"
@@ -27,6 +28,12 @@ class LedLogMaintenance {
   // broker follows; nullptr: none. What fails is tried again the next time. Call it every few seconds.
   asio::awaitable<void> Maintain(ReplicaManager* replicas);
 
+  // For brokers that share their LogManager. One of them removes the deleted logs of all.
+  void ShareLogs(LogsTurn turn, bool removes_deleted_logs) {
+    logs_turn_ = std::move(turn);
+    removes_deleted_logs_ = removes_deleted_logs;
+  }
+
   // Compacts logs that are due until Stop.
   asio::awaitable<void> Compact();
   // Sets log.cleaner.backoff.ms. It counts from now on.
@@ -39,6 +46,7 @@ class LedLogMaintenance {
  private:
   asio::awaitable<void> MaintainOne(HostedPartition& partition);
   void RemoveDeletedLogs();
+  asio::awaitable<void> RemoveInTurn();
   asio::awaitable<absl::Status> WriteCheckpoints(ReplicaManager* replicas);
   asio::awaitable<void> CompactOne(HostedPartition& partition);
   std::vector<TopicPartition> Partitions() const;
@@ -55,6 +63,8 @@ class LedLogMaintenance {
   std::map<std::string, absl::Status> trouble_;  // as reported last
   InterruptibleSleep pause_;
   AsyncEvent ended_;
+  LogsTurn logs_turn_;
+  bool removes_deleted_logs_ = true;
   bool compacting_ = false, removing_logs_ = false, stopped_ = false;
 };
 

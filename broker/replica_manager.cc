@@ -18,7 +18,9 @@ std::chrono::milliseconds HalfOfLagMax(const ReplicaManagerConfig& config) {
   return std::max(config.replica_lag_max / 2, std::chrono::milliseconds(10));
 }
 
-FetcherConfig AsReplica(const ReplicaManagerConfig& config) {
+}  // namespace
+
+FetcherConfig FetcherConfigOf(const ReplicaManagerConfig& config) {
   FetcherConfig fetcher = config.fetcher;
   fetcher.replica_id = config.broker;
   // After a longer wait the leader would take this follower for late as soon as an idle partition gets a record.
@@ -28,15 +30,13 @@ FetcherConfig AsReplica(const ReplicaManagerConfig& config) {
   return fetcher;
 }
 
-}  // namespace
-
 ReplicaManager::ReplicaManager(asio::io_context& io, const ReplicaManagerConfig& config, LogManager& logs,
                                TopicCatalog& catalog, IsrDecider& controller, FollowedReplicas::Notice notice)
     : config_(config),
       logs_(logs),
       catalog_(catalog),
       notice_(std::move(notice)),
-      followed_(io, AsReplica(config), config.client, logs, notice_, config.make_fetchers),
+      followed_(io, FetcherConfigOf(config), config.client, logs, notice_, config.make_fetchers),
       proposals_(
           io, controller,
           [this](const IsrProposal& proposal, const IsrDecision& decision) { return TakeDecision(proposal, decision); },
@@ -61,6 +61,7 @@ void ReplicaManager::Close() {
 }
 
 asio::awaitable<DeltaResult> ReplicaManager::Apply(MetadataDelta delta) {
+  const LogsTurn::Held logs = co_await config_.logs_turn.Take();
   co_await turn_.Take();
   const TurnRelease release(turn_);
   DeltaResult result;
@@ -258,6 +259,7 @@ asio::awaitable<void> ReplicaManager::StopUsing(std::vector<TopicPartition> part
 }
 
 asio::awaitable<void> ReplicaManager::StopOffline() {
+  const LogsTurn::Held logs = co_await config_.logs_turn.Take();
   co_await turn_.Take();
   const TurnRelease release(turn_);
   std::vector<TopicPartition> offline;
@@ -422,10 +424,13 @@ void ReplicaManager::OnBrokersChanged() {
 asio::awaitable<void> ReplicaManager::ShrinkIsrs() {
   while (!closed_) {
     co_await pause_.For(HalfOfLagMax(config_));
-    co_await turn_.Take();
     {
+      const bool tries_again = !closed_ && (!undeleted_.empty() || !without_log_.empty());
+      LogsTurn::Held logs;
+      if (tries_again) logs = co_await config_.logs_turn.Take();
+      co_await turn_.Take();
       const TurnRelease release(turn_);
-      if (!closed_) co_await TryLogsAgain();
+      if (tries_again && !closed_) co_await TryLogsAgain();
       if (!closed_) followed_.Tend();
     }
     for (const auto& [name, topic] : catalog_.topics())

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/logs_turn.h"
 #include "broker/metadata_delta.h"
 #include "broker/replicas/epoch_saver.h"
 #include "broker/replicas/followed_replicas.h"
@@ -42,7 +43,11 @@ struct ReplicaManagerConfig {
   // Called when the high watermark of a partition has risen, whether this broker leads or follows it. Empty: nobody
   // wants to know.
   std::function<void(const TopicPartition&)> on_high_watermark = {};
+  LogsTurn logs_turn = {};  // for brokers that share their LogManager
 };
+
+// Returns the settings of the fetchers, for a `make_fetchers`.
+FetcherConfig FetcherConfigOf(const ReplicaManagerConfig& config);
 
 class ReplicaManager {
  public:

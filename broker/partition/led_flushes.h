@@ -30,6 +30,11 @@ class LedFlushes {
   // Returns the flush that must succeed before the records below `end` are acknowledged; nullptr: none must. The flush
   // runs beside the caller. Call it before HostedPartition::OnAppended, which would show the records to consumers.
   std::shared_ptr<PendingFlush> FlushFor(HostedPartition& partition, Offset end, const asio::any_io_executor& executor);
+  // As FlushFor, for a producer that wants its records on the disk whatever the topic's settings say.
+  std::shared_ptr<PendingFlush> FlushNow(HostedPartition& partition, Offset end,
+                                         const asio::any_io_executor& executor) {
+    return partition.log.recovery_point() >= end ? nullptr : Start(partition, executor);
+  }
   // Returns once no flush runs. From then on only FlushFor starts one.
   asio::awaitable<void> Stop();
 

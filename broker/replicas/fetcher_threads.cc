@@ -30,6 +30,7 @@ class FetcherThreads final : public PartitionFetchers {
     return shared_->manager.LookAt(partition, look);
   }
   void Tend() override { shared_->manager.Tend(); }
+  uint64_t fetched_bytes() const override { return shared_->counters.bytes; }
   void Close() override {
     shared_->closed = true;
     shared_->pause.Interrupt();

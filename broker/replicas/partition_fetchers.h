@@ -24,6 +24,7 @@ class PartitionFetchers {
   virtual bool LookAt(const TopicPartition& partition, LogOwner::Look& look) = 0;
   virtual void Tend() = 0;
   virtual void Close() = 0;
+  virtual uint64_t fetched_bytes() const { return 0; }  // since the start; 0: they are not counted
 };
 
 // `events` outlives the result.

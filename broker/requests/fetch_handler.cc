@@ -79,6 +79,7 @@ asio::awaitable<void> FetchHandler::Handle(const FetchRequest& request, int16_t 
   }
   const std::vector<size_t> named = sessions_.Answer(context, pass.data, now, response);
   CountForQuota(named, pass, limits.replica);
+  if (limits.replica >= BrokerId{0}) replicated_bytes_ += static_cast<uint64_t>(pass.bytes);
   regions.clear();
   for (const size_t i : named)
     if (pass.reads[i].records.bytes > 0) regions.push_back(std::move(pass.reads[i].records));

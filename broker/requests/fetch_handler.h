@@ -48,6 +48,7 @@ class FetchHandler {
   // Decodes a Fetch request, handles it, and encodes the response.
   asio::awaitable<absl::Status> Exchange(RequestHeader header, ByteSpan body, WaitingClient& client,
                                          ServerResponse& answer, MeteredClient* meter = nullptr);
+  uint64_t replicated_bytes() const { return replicated_bytes_; }  // of the records in all responses to followers
 
  private:
   struct Limits {
@@ -108,6 +109,7 @@ class FetchHandler {
   LeaderThrottle& throttle_;
   std::function<bool(BrokerId broker, int64_t epoch)> is_current_;  // empty: all are
   const Authorizer* authorizer_ = nullptr;
+  uint64_t replicated_bytes_ = 0;
   NewLeader new_leader_;  // empty: none
   std::function<FollowedPartitions*()> followed_ = [] { return nullptr; };
 };

@@ -88,9 +88,10 @@ HostedTopic* ProduceHandler::FindTopic(const TopicProduceData& data) const {
   return data.topic_id.IsZero() ? catalog_.Find(data.name) : catalog_.Find(data.topic_id);
 }
 
-ProduceVerdict ProduceHandler::CheckRequest(const ProduceRequest& request, const ClientRights& rights) const {
+ProduceVerdict ProduceHandler::CheckRequest(const ProduceRequest& request, const ClientRights& rights,
+                                            bool has_coordinators) const {
   if (request.acks < -1 || request.acks > 1) return {KafkaError::kInvalidRequiredAcks, "acks must be -1, 0 or 1"};
-  if (request.transactional_id && coordinators_ == nullptr)
+  if (request.transactional_id && !has_coordinators)
     return {KafkaError::kInvalidRequest, "transactions are not supported"};
   if (request.transactional_id &&
       !rights.May(AclOperation::kWrite, AclResourceType::kTransactionalId, *request.transactional_id))
@@ -98,9 +99,8 @@ ProduceVerdict ProduceHandler::CheckRequest(const ProduceRequest& request, const
   return {};
 }
 
-asio::awaitable<std::vector<ProduceHandler::Beginning>> ProduceHandler::BeginTransaction(const ProduceRequest& request,
-                                                                                         int16_t version,
-                                                                                         ClientRights rights) {
+asio::awaitable<std::vector<ProduceHandler::Beginning>> ProduceHandler::BeginTransaction(
+    const ProduceRequest& request, int16_t version, ClientRights rights, TransactionCoordinators& coordinators) {
   std::vector<Beginning> beginnings;
   TransactionalProducer producer{.transactional_id = *request.transactional_id};
   std::vector<TopicPartition> asked;
@@ -130,7 +130,7 @@ asio::awaitable<std::vector<ProduceHandler::Beginning>> ProduceHandler::BeginTra
   }
   if (asked.empty()) co_return beginnings;
   const std::vector<KafkaError> errors =
-      co_await coordinators_->TakePart(std::move(producer), std::move(asked), version >= kLeaderAddsFrom);
+      co_await coordinators.TakePart(std::move(producer), std::move(asked), version >= kLeaderAddsFrom);
   for (size_t i = 0; i < places.size(); ++i) beginnings[places[i]].error = errors[i];
   co_return beginnings;
 }
@@ -163,12 +163,13 @@ asio::awaitable<ProduceVerdict> ProduceHandler::FinishOnAnotherThread(RecordBatc
 }
 
 asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int16_t version, std::span<std::byte> body,
-                                             WaitingClient& client, ProduceResponse& response) {
+                                             WaitingClient& client, ProduceResponse& response, ProduceDemands demands) {
   const ClientRights rights(authorizer_, client.identity());
-  const ProduceVerdict whole = CheckRequest(request, rights);
+  if (demands.coordinators == nullptr) demands.coordinators = coordinators_;
+  const ProduceVerdict whole = CheckRequest(request, rights, demands.coordinators != nullptr);
   std::vector<Beginning> beginnings;
   if (request.transactional_id && whole.error == KafkaError::kNone)
-    beginnings = co_await BeginTransaction(request, version, rights);
+    beginnings = co_await BeginTransaction(request, version, rights, *demands.coordinators);
   size_t place = 0;  // in `beginnings`
   size_t named_records = 0;
   std::vector<Unflushed> unflushed;
@@ -229,7 +230,7 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
       const std::span<std::byte> batch = recompressed.empty() ? Mutable(body, sent) : std::span(recompressed);
       StampTime(batch, verdict.max_timestamp, topic->config, catalog_.clock(), answer);
       auto use = std::make_unique<PartitionUse>(partition->users);
-      const std::optional<Offset> end = co_await Append(*partition, batch, beginning, unflushed, answer);
+      const std::optional<Offset> end = co_await Append(*partition, batch, beginning, demands, unflushed, answer);
       if (request.acks == -1 && end && partition->log.high_watermark() < *end)
         unreplicated.push_back({std::move(use), partition, *end, &answer});
     }
@@ -254,20 +255,25 @@ void ProduceHandler::Unreplicated::Settle() const {
 }
 
 asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& partition, std::span<std::byte> batch,
-                                                              Beginning beginning, std::vector<Unflushed>& unflushed,
+                                                              Beginning beginning, const ProduceDemands& demands,
+                                                              std::vector<Unflushed>& unflushed,
                                                               PartitionProduceResponse& answer) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   co_await partition.append_turn.Take();
   const RecordBatchView view(batch);
   const auto end = [&] { return answer.base_offset + view.last_offset_delta() + 1; };
   const auto flush_if_due = [&] {
-    if (auto flush = flushes_.FlushFor(partition, end(), executor)) unflushed.push_back({std::move(flush), &answer});
+    auto flush =
+        demands.flush ? flushes_.FlushNow(partition, end(), executor) : flushes_.FlushFor(partition, end(), executor);
+    if (flush != nullptr) unflushed.push_back({std::move(flush), &answer});
   };
   absl::StatusOr<SequenceVerdict> verdict = SequenceVerdict{};
   if (view.producer_id() >= 0) verdict = CheckSequence(partition.log, view);
   if (partition.leaving) {
     const TopicPartition& name = partition.log.partition();
     SetError(answer, catalog_.ErrorOfAbsent(name.topic, {}, name.partition));
+  } else if (const KafkaError fenced = partition.CheckEpoch(demands.leader_epoch); fenced != KafkaError::kNone) {
+    SetError(answer, fenced);
   } else if (!verdict.ok()) {
     SetError(answer, KafkaError::kKafkaStorageError, verdict.status().message());
   } else if (verdict->error != KafkaError::kNone) {
@@ -279,6 +285,8 @@ asio::awaitable<std::optional<Offset>> ProduceHandler::Append(HostedPartition& p
   } else if (const KafkaError error = CheckTransaction(partition, view, beginning.ticket, beginning.is_added_by_leader);
              error != KafkaError::kNone) {
     SetError(answer, error);
+    if (error == KafkaError::kNotEnoughReplicas)
+      answer.error_message = "the transaction has ended since the batch came";
   } else {
     const absl::StatusOr<Offset> appended =
         co_await partition.log.AppendAsLeader(queue_, batch, partition.leader_epoch);

@@ -20,6 +20,13 @@
 
 namespace slipstream {
 
+// What a program that appends without a connection can ask for, and a Produce request cannot.
+struct ProduceDemands {
+  LeaderEpoch leader_epoch = {};                    // the batches are appended in this one only; -1: in any
+  bool flush = false;                               // the response waits for an fsync
+  TransactionCoordinators* coordinators = nullptr;  // for this request; nullptr: those of AcceptTransactions
+};
+
 class ProduceHandler {
  public:
   // All outlive the handler.
@@ -29,7 +36,7 @@ class ProduceHandler {
   // `body`: the bytes that `request` was decoded from. Offsets and leader epochs are written into its batches. The
   // response has an error code for each partition.
   asio::awaitable<void> Handle(const ProduceRequest& request, int16_t version, std::span<std::byte> body,
-                               WaitingClient& client, ProduceResponse& response);
+                               WaitingClient& client, ProduceResponse& response, ProduceDemands demands = {});
   // Checks what clients may write, from now on. `authorizer` outlives the handler; nullptr: everything.
   void Authorize(const Authorizer* authorizer) { authorizer_ = authorizer; }
   // Accepts transactions from now on. `coordinators` outlives the handler.
@@ -51,11 +58,11 @@ class ProduceHandler {
 
   HostedTopic* FindTopic(const TopicProduceData& data) const;
   // Checks the fields that apply to all partitions of the request.
-  ProduceVerdict CheckRequest(const ProduceRequest& request, const ClientRights& rights) const;
+  ProduceVerdict CheckRequest(const ProduceRequest& request, const ClientRights& rights, bool has_coordinators) const;
   // Asks the transaction's coordinator about the partitions that have no records of it yet. Returns one element for
   // each partition of the request, in its order.
   asio::awaitable<std::vector<Beginning>> BeginTransaction(const ProduceRequest& request, int16_t version,
-                                                           ClientRights rights);
+                                                           ClientRights rights, TransactionCoordinators& coordinators);
   // Returns the partition to append to; nullptr: there is none, and `answer` has the error.
   HostedPartition* Find(const HostedTopic* topic, const TopicProduceData& data, int32_t number,
                         PartitionProduceResponse& answer);
@@ -65,8 +72,8 @@ class ProduceHandler {
   // Returns the offset after the batch; if the producer has sent it before, where the first copy ends. nullopt:
   // refused.
   asio::awaitable<std::optional<Offset>> Append(HostedPartition& partition, std::span<std::byte> batch,
-                                                Beginning beginning, std::vector<Unflushed>& unflushed,
-                                                PartitionProduceResponse& answer);
+                                                Beginning beginning, const ProduceDemands& demands,
+                                                std::vector<Unflushed>& unflushed, PartitionProduceResponse& answer);
 
   // An appended batch that other replicas still lack.
   struct Unreplicated {

@@ -20,6 +20,10 @@ std::pair<Code, const char*> Explain(KafkaError error) {
     case KafkaError::kNone: return {Code::kOk, ""};
     case KafkaError::kStaleControllerEpoch:
     case KafkaError::kFencedLeaderEpoch: return {Code::kStale, "this broker has a newer state already"};
+    case KafkaError::kUnknownLeaderEpoch:
+      return {Code::kUnavailable, "this broker has not heard of that leader epoch yet"};
+    case KafkaError::kOffsetNotAvailable: return {Code::kUnavailable, "this broker does not know that offset yet"};
+    case KafkaError::kReplicaNotAvailable: return {Code::kUnavailable, "it changes its leader: try again"};
     case KafkaError::kInconsistentTopicId:
       return {Code::kRefused,
               "this broker has a replica with another topic_id: its topic was created again, or belongs to another "
@@ -45,6 +49,18 @@ std::pair<Code, const char*> Explain(KafkaError error) {
   }
 }
 
+KafkaError KafkaErrorOf(Code code) {
+  switch (code) {
+    case Code::kInvalidArgument:
+    case Code::kRefused: return KafkaError::kInvalidRequest;
+    case Code::kUnavailable: return KafkaError::kBrokerNotAvailable;
+    case Code::kNotFound: return KafkaError::kUnknownTopicOrPartition;
+    case Code::kOutOfRange: return KafkaError::kOffsetOutOfRange;
+    case Code::kTimeout: return KafkaError::kRequestTimedOut;
+    default: return KafkaError::kUnknownServerError;
+  }
+}
+
 Replicas::TopicId ToTopicId(const Uuid& id) {
   Replicas::TopicId converted;
   const std::span<std::byte> bytes = std::as_writable_bytes(std::span(converted));
@@ -56,7 +72,16 @@ Replicas::TopicId ToTopicId(const Uuid& id) {
 }  // namespace
 
 Replicas::Status ToStatus(const absl::Status& status) {
-  return {ToCode(status.code(), Code::kInvalidArgument), std::string(status.message())};
+  return ToStatus(status, KafkaErrorOf(ToCode(status.code(), Code::kInvalidArgument)));
+}
+
+Replicas::Status ToStatus(const absl::Status& status, KafkaError error) {
+  if (status.ok()) return {};
+  return MakeStatus(ToCode(status.code(), Code::kInvalidArgument), error, std::string(status.message()));
+}
+
+Replicas::Status MakeStatus(Code code, KafkaError error, std::string message) {
+  return {code, std::move(message), static_cast<int16_t>(error)};
 }
 
 Replicas::Status ToStatus(KafkaError error, const TopicPartition& partition, absl::string_view detail) {
@@ -65,7 +90,7 @@ Replicas::Status ToStatus(KafkaError error, const TopicPartition& partition, abs
   const std::string why = !detail.empty()   ? std::string(detail)
                           : text != nullptr ? text
                                             : std::string(KafkaErrorName(error));
-  return {code, absl::StrCat(partition.ToString(), ": ", why)};
+  return MakeStatus(code, error, absl::StrCat(partition.ToString(), ": ", why));
 }
 
 Replicas::Event ToEvent(const FollowNotice& notice) { return ToEventOf<Replicas::Event>(notice); }
@@ -84,6 +109,16 @@ Replicas::Stored ToStored(const PartitionLog& log) {
 }
 
 TopicPartition ToTopicPartition(const Replicas::Partition& partition) { return {partition.topic, partition.index}; }
+
+FetchPartition ToFetchPartition(const Replicas::ReadRequest& request) {
+  FetchPartition asked;
+  asked.partition = request.partition.index;
+  asked.current_leader_epoch = LeaderEpoch{request.leader_epoch};
+  asked.fetch_offset = Offset{request.offset};
+  asked.last_fetched_epoch = LeaderEpoch{request.last_fetched_epoch};
+  asked.partition_max_bytes = static_cast<int32_t>(std::min<size_t>(request.bytes_max, INT32_MAX));
+  return asked;
+}
 
 absl::StatusOr<AssignedPartition> ToAssigned(const Replicas::State& state) {
   const TopicPartition partition = ToTopicPartition(state.partition);

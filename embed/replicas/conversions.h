@@ -11,11 +11,16 @@
 #include "log/partition_log.h"
 #include "log/topic_partition.h"
 #include "session/wire/kafka_error.h"
+#include "session/wire/messages/fetch.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {
 
+// Chooses Kafka's error code by the code of `status`.
 Replicas::Status ToStatus(const absl::Status& status);
+// `error` is Kafka's error code, unless `status` is OK.
+Replicas::Status ToStatus(const absl::Status& status, KafkaError error);
+Replicas::Status MakeStatus(Replicas::Code code, KafkaError error, std::string message);
 // `detail` may be empty: the name of the error then says what is wrong.
 Replicas::Status ToStatus(KafkaError error, const TopicPartition& partition, absl::string_view detail = "");
 
@@ -23,6 +28,7 @@ Replicas::Event ToEvent(const FollowNotice& notice);
 Replicas::Stored ToStored(const PartitionLog& log);
 
 TopicPartition ToTopicPartition(const Replicas::Partition& partition);
+FetchPartition ToFetchPartition(const Replicas::ReadRequest& request);
 absl::StatusOr<AssignedPartition> ToAssigned(const Replicas::State& state);
 Replicas::State ToState(const AssignedPartition& state);
 Replicas::IsrChange ToIsrChange(const IsrProposal& proposal);

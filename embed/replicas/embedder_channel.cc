@@ -18,7 +18,7 @@ asio::awaitable<absl::StatusOr<std::vector<IsrDecision>>> EmbedderChannel::Alter
   std::vector<Replicas::IsrChange> changes;
   for (const IsrProposal& proposal : proposals) changes.push_back(ToIsrChange(proposal));
   // Only this coroutine owns `waiting`: its timer must not be destroyed on another thread.
-  callbacks_.Post([this, weak = std::weak_ptr(waiting), changes = std::move(changes)] {
+  callbacks_.PostNews([this, weak = std::weak_ptr(waiting), changes = std::move(changes)] {
     ask_(changes);
     control_.Post([weak] {
       const std::shared_ptr<Waiting> still = weak.lock();

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "broker/isr_decider.h"
-#include "embed/callback_thread.h"
 #include "embed/control_thread.h"
+#include "embed/replicas/embedder_calls.h"
 #include "slipstream/replicas.h"
 
 namespace slipstream {
@@ -15,8 +15,8 @@ class EmbedderChannel final : public IsrDecider {
  public:
   using Ask = std::function<void(const std::vector<Replicas::IsrChange>&)>;
 
-  // The threads outlive this.
-  EmbedderChannel(ControlThread& control, CallbackThread& callbacks, Ask ask)
+  // `control` and `callbacks` outlive this.
+  EmbedderChannel(ControlThread& control, EmbedderCalls& callbacks, Ask ask)
       : control_(control), callbacks_(callbacks), ask_(std::move(ask)) {}
 
   // Returns when the callback has. All decisions are then still open: they come as new states of the partitions.
@@ -24,7 +24,7 @@ class EmbedderChannel final : public IsrDecider {
 
  private:
   ControlThread& control_;
-  CallbackThread& callbacks_;
+  EmbedderCalls& callbacks_;
   const Ask ask_;
 };
 

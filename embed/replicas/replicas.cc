@@ -1,10 +1,12 @@
-// The public functions: no exception leaves them.
+// The public functions: each passes its work to the shard of its partition, or to the engine. No exception leaves them.
 #include "slipstream/replicas.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <exception>
-#include <set>
 #include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "embed/replicas/conversions.h"
 #include "embed/replicas/engine.h"
@@ -22,9 +24,28 @@ Result WithoutExceptions(const Work& work) {
   try {
     return work();
   } catch (const std::exception& thrown) {
-    if constexpr (std::is_same_v<Result, Status>) return {Replicas::Code::kFailed, thrown.what()};
+    if constexpr (std::is_same_v<Result, Status>)
+      return MakeStatus(Replicas::Code::kFailed, KafkaError::kUnknownServerError, thrown.what());
     return {};
   }
+}
+
+// Run `work` on the shard's thread, and wait for it. The first takes a coroutine.
+Status AwaitOn(ReplicaShard& shard, const auto& work) {
+  return WithoutExceptions([&] { return shard.Await(work); });
+}
+Status CallOn(ReplicaShard& shard, const auto& work) {
+  return WithoutExceptions([&] { return shard.Call(work); });
+}
+
+// Returns a report for ReplicaShard::Start that lets the embedder's thread call `done(status, result)`.
+auto ReportTo(EmbedderCalls& calls, auto done) {
+  return [&calls, done = std::move(done)](Status status, auto& result) mutable {
+    if (!done) return;
+    calls.PostResult([done = std::move(done), status = std::move(status), result = std::move(result)]() mutable {
+      done(status, result);
+    });
+  };
 }
 
 }  // namespace
@@ -32,9 +53,11 @@ Result WithoutExceptions(const Work& work) {
 Status Replicas::Open(const Options& options, std::unique_ptr<Replicas>& replicas) {
   return WithoutExceptions([&] {
     absl::StatusOr<ReplicasSettings> settings = ReadSettings(options);
-    if (!settings.ok()) return ToStatus(settings.status());
-    auto engine = std::make_unique<Engine>(*std::move(settings), options);
-    if (const absl::Status opened = engine->Open(); !opened.ok()) return ToStatus(opened);
+    if (!settings.ok()) return ToStatus(settings.status(), KafkaError::kInvalidConfig);
+    absl::StatusOr<std::unique_ptr<EmbedderCalls>> calls = EmbedderCalls::Make(options.own_event_loop);
+    if (!calls.ok()) return ToStatus(calls.status());
+    auto engine = std::make_unique<Engine>(*std::move(settings), options, *std::move(calls));
+    if (Status opened = engine->Open(); !opened.ok()) return opened;
     replicas.reset(new Replicas(std::move(engine)));
     return Status();
   });
@@ -46,55 +69,26 @@ Replicas::~Replicas() = default;
 std::string Replicas::address() const { return engine_->address(); }
 
 Status Replicas::SetBrokers(const std::map<int32_t, std::string>& addresses) {
-  return WithoutExceptions([&] {
-    MetadataDelta delta;
-    for (const auto& [broker, address] : addresses) {
-      const absl::StatusOr<Endpoint> endpoint = ParseEndpoint(address);
-      if (!endpoint.ok()) return ToStatus(endpoint.status());
-      delta.brokers[BrokerId{broker}] = *endpoint;
-    }
-    return ToStatus(engine_->Apply(std::move(delta)).status());
-  });
+  return WithoutExceptions([&] { return engine_->SetBrokers(addresses); });
 }
 
-int64_t Replicas::clean_stop_epoch() const { return engine_->clean_stop_epoch(); }
+int64_t Replicas::clean_stop_epoch() const { return engine_->first().clean_stop_epoch(); }
 
 Status Replicas::SetBrokerEpoch(int64_t epoch) {
-  return WithoutExceptions([&] { return engine_->SetBrokerEpoch(epoch); });
+  if (epoch < 0) return ToStatus(absl::InvalidArgumentError(absl::StrCat("broker epoch ", epoch, " is below 0")));
+  return AwaitOn(engine_->first(), [&] { return engine_->first().SetBrokerEpoch(epoch); });
 }
 
 Status Replicas::SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs) {
-  return WithoutExceptions([&] { return ToStatus(engine_->SetBrokerEpochs(epochs)); });
+  return WithoutExceptions([&] { return engine_->SetBrokerEpochs(epochs); });
 }
 
 Status Replicas::Become(const State& state) { return BecomeAll({state}).front(); }
 
 std::vector<Status> Replicas::BecomeAll(const std::vector<State>& states) {
-  std::vector<Status> results(states.size());
+  std::vector<Status> results;
   const Status whole = WithoutExceptions([&] {
-    MetadataDelta delta;
-    std::vector<size_t> places;  // of the delta's partitions in `states`
-    std::set<Partition> named;   // in the delta, each once
-    const auto apply = [&] {
-      const absl::StatusOr<DeltaResult> applied = engine_->Apply(std::exchange(delta, {}));
-      for (size_t i = 0; i < places.size(); ++i)
-        results[places[i]] = applied.ok() ? ToStatus(applied->changed[i], ToTopicPartition(states[places[i]].partition))
-                                          : ToStatus(applied.status());
-      places.clear();
-      named.clear();
-    };
-    for (size_t i = 0; i < states.size(); ++i) {
-      if (!named.insert(states[i].partition).second) {
-        apply();
-        named.insert(states[i].partition);
-      }
-      absl::StatusOr<AssignedPartition> state = ToAssigned(states[i]);
-      results[i] = ToStatus(state.status());
-      if (!state.ok()) continue;
-      delta.changed.push_back(*std::move(state));
-      places.push_back(i);
-    }
-    apply();
+    results = engine_->BecomeAll(states);
     return Status();
   });
   if (!whole.ok()) results.assign(states.size(), whole);
@@ -106,48 +100,122 @@ Status Replicas::StopOne(const Partition& partition, bool delete_log) {
     const TopicPartition name = ToTopicPartition(partition);
     MetadataDelta delta;
     delta.stopped.push_back({name, LeaderEpoch{-1}, delete_log});
-    const absl::StatusOr<DeltaResult> applied = engine_->Apply(std::move(delta));
-    return applied.ok() ? ToStatus(applied->stopped.front(), name) : ToStatus(applied.status());
+    DeltaResult result;
+    ReplicaShard& shard = engine_->ShardOf(partition);
+    const Status whole = shard.Await([&] { return shard.Apply(std::move(delta), result); });
+    return whole.ok() ? ToStatus(result.stopped.front(), name) : whole;
   });
 }
 
 Status Replicas::Stop(const Partition& partition) { return StopOne(partition, /*delete_log=*/false); }
 Status Replicas::Delete(const Partition& partition) { return StopOne(partition, /*delete_log=*/true); }
 
+void Replicas::Append(AppendRequest request, std::function<void(const Status& status, const Appended& appended)> done) {
+  ReplicaShard& shard = engine_->ShardOf(request.partition);
+  shard.Start(
+      Appended(),
+      [&shard, request = std::move(request)](Appended& appended) { return shard.led().Append(request, appended); },
+      ReportTo(engine_->calls(), std::move(done)));
+}
+
 Status Replicas::Append(const Partition& partition, std::span<std::byte> batch, Acks acks,
                         std::chrono::milliseconds timeout, int64_t& offset) {
-  return WithoutExceptions([&] { return engine_->Append(ToTopicPartition(partition), batch, acks, timeout, offset); });
+  const AppendRequest request{partition, batch, acks, timeout};
+  Appended appended;
+  ReplicaShard& shard = engine_->ShardOf(partition);
+  Status status = AwaitOn(shard, [&] { return shard.led().Append(request, appended); });
+  offset = appended.offset;
+  return status;
 }
 
 void Replicas::Append(const Partition& partition, std::span<std::byte> batch, Acks acks,
                       std::chrono::milliseconds timeout,
                       std::function<void(const Status& status, int64_t offset)> done) {
-  engine_->Append(ToTopicPartition(partition), batch, acks, timeout, std::move(done));
+  Append({partition, batch, acks, timeout}, [done = std::move(done)](const Status& status, const Appended& appended) {
+    if (done) done(status, appended.offset);
+  });
+}
+
+void Replicas::AnswerCheck(uint64_t id, int16_t kafka_error) { engine_->AnswerCheck(id, KafkaError{kafka_error}); }
+
+void Replicas::WriteMarker(Marker marker, std::function<void(const Status& status)> done) {
+  ReplicaShard& shard = engine_->ShardOf(marker.partition);
+  const std::function without_result = [done = std::move(done)](const Status& status, std::monostate) {
+    if (done) done(status);
+  };
+  shard.Start(
+      std::monostate(),
+      [&shard, marker = std::move(marker)](std::monostate) { return shard.led().WriteMarker(marker); },
+      ReportTo(engine_->calls(), without_result));
+}
+
+Status Replicas::ListProducers(const Partition& partition, std::vector<ActiveProducer>& producers) const {
+  producers.clear();
+  ReplicaShard& shard = engine_->ShardOf(partition);
+  return CallOn(shard, [&] { return shard.led().ListProducers(ToTopicPartition(partition), producers); });
+}
+
+void Replicas::Read(ReadRequest request, std::function<void(const Status& status, Fetched& fetched)> done) const {
+  ReplicaShard& shard = engine_->ShardOf(request.partition);
+  Fetched nothing{.records = {.next_offset = request.offset}};
+  shard.Start(
+      std::move(nothing),
+      [&shard, request = std::move(request)](Fetched& fetched) { return shard.reads().Read(request, fetched); },
+      ReportTo(engine_->calls(), std::move(done)));
 }
 
 Status Replicas::Read(const Partition& partition, int64_t offset, size_t bytes_max, Records& records) const {
-  return WithoutExceptions(
-      [&] { return ToStatus(engine_->Read(ToTopicPartition(partition), Offset{offset}, bytes_max, records)); });
+  const ReadRequest request{.partition = partition, .offset = offset, .bytes_max = bytes_max};
+  records.batches.clear();
+  Fetched fetched{.records = {std::move(records.batches), offset}};  // keeps its memory from call to call
+  ReplicaShard& shard = engine_->ShardOf(partition);
+  Status status = AwaitOn(shard, [&] { return shard.reads().Read(request, fetched); });
+  records = std::move(fetched.records);
+  return status;
 }
 
 void Replicas::Read(const Partition& partition, int64_t offset, size_t bytes_min, size_t bytes_max,
                     std::chrono::milliseconds wait,
                     std::function<void(const Status& status, Records& records)> done) const {
-  engine_->Read(ToTopicPartition(partition), Offset{offset}, bytes_min, bytes_max, wait, std::move(done));
+  Read({partition, offset, bytes_min, bytes_max, wait},
+       [done = std::move(done)](const Status& status, Fetched& fetched) {
+         if (done) done(status, fetched.records);
+       });
 }
 
 Status Replicas::FindOffset(const Partition& partition, int64_t timestamp, int64_t& offset) const {
-  return WithoutExceptions(
-      [&] { return ToStatus(engine_->FindOffset(ToTopicPartition(partition), Timestamp{timestamp}, offset)); });
+  const TopicPartition name = ToTopicPartition(partition);
+  ReplicaShard& shard = engine_->ShardOf(partition);
+  return AwaitOn(shard, [&] { return shard.reads().FindOffset(name, Timestamp{timestamp}, offset); });
+}
+
+Status Replicas::ListOffset(const OffsetRequest& request, ListedOffset& listed) const {
+  listed = {};
+  ReplicaShard& shard = engine_->ShardOf(request.partition);
+  return CallOn(shard, [&] { return shard.led().ListOffset(request, listed); });
+}
+
+Status Replicas::FindEpochEnd(const Partition& partition, int32_t epoch, int32_t leader_epoch, EpochEnd& end) const {
+  end = {};
+  ReplicaShard& shard = engine_->ShardOf(partition);
+  return CallOn(shard, [&] {
+    return shard.led().FindEpochEnd(ToTopicPartition(partition), LeaderEpoch{epoch}, LeaderEpoch{leader_epoch}, end);
+  });
 }
 
 Status Replicas::Configure(const std::string& topic, const std::map<std::string, std::string>& properties) {
   return WithoutExceptions(
-      [&] { return ToStatus(engine_->Configure(topic, TopicSettings(properties.begin(), properties.end()))); });
+      [&] { return engine_->Configure(topic, TopicSettings(properties.begin(), properties.end())); });
 }
 
 Status Replicas::DeleteRecords(const Partition& partition, int64_t offset) {
-  return WithoutExceptions([&] { return engine_->DeleteRecords(ToTopicPartition(partition), Offset{offset}); });
+  const TopicPartition name = ToTopicPartition(partition);
+  ReplicaShard& shard = engine_->ShardOf(partition);
+  return AwaitOn(shard, [&] { return shard.led().DeleteRecords(name, Offset{offset}); });
+}
+
+Status Replicas::SetQuotas(const Quotas& quotas) {
+  return WithoutExceptions([&] { return engine_->SetQuotas(quotas); });
 }
 
 std::vector<Replicas::Stored> Replicas::stored() const {
@@ -157,6 +225,13 @@ std::vector<Replicas::Stored> Replicas::stored() const {
 std::vector<Replicas::Replica> Replicas::replicas() const {
   return WithoutExceptions([&] { return engine_->Describe(); });
 }
+
+Replicas::Counters Replicas::counters() const {
+  return WithoutExceptions([&] { return engine_->Count(); });
+}
+
+int Replicas::event_descriptor() const { return engine_->calls().descriptor(); }
+size_t Replicas::RunCallbacks() { return engine_->calls().Run(); }
 
 std::vector<std::byte> Replicas::MakeBatch(const std::vector<Record>& records) {
   const auto bytes = [](const std::optional<std::string>& text) -> std::optional<ByteSpan> {
@@ -175,7 +250,7 @@ std::vector<std::byte> Replicas::MakeBatch(const std::vector<Record>& records) {
 }
 
 Status Replicas::Close() {
-  return WithoutExceptions([&] { return ToStatus(engine_->Close()); });
+  return WithoutExceptions([&] { return engine_->Close(); });
 }
 
 }  // namespace slipstream

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <utility>
 
 #include "fetcher/fetcher_bounds.h"
@@ -126,6 +127,12 @@ absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) 
   absl::StatusOr<Endpoint> listen = ParseEndpoint(options.listen, /*allow_any_port=*/true);
   if (!listen.ok()) return Annotate(listen.status(), "listen");
   settings.listen = *std::move(listen);
+  if (options.leader_threads < 1 || options.leader_threads > kLeaderThreadsMax)
+    return absl::InvalidArgumentError(
+        absl::StrCat("leader_threads is ", options.leader_threads, ", it must be 1 to ", kLeaderThreadsMax));
+  if (settings.listen.port + options.leader_threads - 1 > std::numeric_limits<uint16_t>::max())
+    return refuse("listen: each of the leader_threads needs a port, and the last one would be above 65535");
+  settings.threads = static_cast<size_t>(options.leader_threads);
   SLIP_RETURN_IF_ERROR(ReadProperties(options, settings));
   settings.replicas.fetcher.compaction = settings.compaction;
   settings.replicas.min_isr = settings.topics.min_isr;
@@ -137,7 +144,8 @@ absl::StatusOr<TopicConfig> ReadTopicSettings(const std::string& topic, const To
                                               const TopicConfig& defaults, std::vector<std::string>& notices) {
   SLIP_RETURN_IF_ERROR(ValidateTopicName(topic));
   for (const TopicSettingInfo& known : AllTopicSettings(defaults))
-    if (!known.changes_something && wanted.contains(std::string(known.name)))
+    if (!known.changes_something && known.name != kFollowerThrottledReplicas &&
+        wanted.contains(std::string(known.name)))
       notices.push_back(absl::StrCat("topic ", topic, ": ", known.name, " has no effect here"));
   return ApplyTopicSettings(wanted, defaults);
 }

@@ -16,12 +16,16 @@
 
 namespace slipstream {
 
+inline constexpr int32_t kLeaderThreadsMax = 64;
+inline constexpr char kFollowerThrottledReplicas[] = "follower.replication.throttled.replicas";
+
 struct ReplicasSettings {
   LogManagerConfig logs;
   CompactionLimits compaction;
   ReplicaManagerConfig replicas;
   TopicConfig topics;  // of topics without settings of their own
-  Endpoint listen;
+  Endpoint listen;     // of the first thread
+  size_t threads = 1;
   std::optional<TlsConfig> tls;      // between brokers; nullopt: none
   std::vector<std::string> notices;  // about the properties, to report once
 };

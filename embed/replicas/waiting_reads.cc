@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "embed/replicas/conversions.h"
 #include "embed/replicas/this_process.h"
 
 namespace slipstream {
@@ -13,6 +14,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kBetweenRoles{50};
 constexpr std::chrono::milliseconds kWaitMax = std::chrono::minutes(1);  // of one fetch
+constexpr std::chrono::milliseconds kLongestRead = std::chrono::hours(24 * 365);
+constexpr int16_t kLeaderOnlyFetchVersion = 10;
 
 }  // namespace
 
@@ -23,45 +26,41 @@ WaitingReads::WaitingReads(asio::io_context& io, TopicCatalog& catalog, ReplicaM
       followed_(io, replicas, [](const Uuid&) { return std::string(); }),
       sessions_({}, 0),
       throttle_(BrokerId{}, {}, delayed.clock().Now()),
-      fetch_(catalog, sessions_, delayed, throttle_),
-      ended_(io.get_executor()) {
+      fetch_(catalog, sessions_, delayed, throttle_) {
   fetch_.ServeFollowed([this] { return &followed_; });
 }
 
-asio::awaitable<void> WaitingReads::Wait(TopicPartition partition, Offset offset, size_t bytes_min,
-                                         Clock::TimePoint deadline) {
-  ++waiting_;
-  const auto bytes = static_cast<int32_t>(std::min<size_t>(bytes_min, std::numeric_limits<int32_t>::max()));
+asio::awaitable<void> WaitingReads::Wait(const Replicas::ReadRequest& request) {
+  const Clock::TimePoint deadline = delayed_.clock().Now() + std::min(request.wait, kLongestRead);
   for (;;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - delayed_.clock().Now());
-    const Outcome outcome =
-        co_await Fetch(partition, offset, bytes, std::clamp(left, std::chrono::milliseconds(0), kWaitMax));
+    const Outcome outcome = co_await Fetch(request, std::clamp(left, std::chrono::milliseconds(0), kWaitMax));
     if (outcome == Outcome::kDone || delayed_.stopped() || delayed_.clock().Now() >= deadline) break;
     if (outcome == Outcome::kTooLittle) continue;
+    if (request.leader_only) break;
     asio::steady_timer pause(io_, kBetweenRoles);
     co_await pause.async_wait(asio::use_awaitable);
   }
-  --waiting_;
-  ended_.NotifyAll();
 }
 
-asio::awaitable<WaitingReads::Outcome> WaitingReads::Fetch(const TopicPartition& partition, Offset offset,
-                                                           int32_t bytes_min, std::chrono::milliseconds wait) {
+asio::awaitable<WaitingReads::Outcome> WaitingReads::Fetch(const Replicas::ReadRequest& read,
+                                                           std::chrono::milliseconds wait) {
   FetchRequest request;
   request.max_wait_ms = static_cast<int32_t>(wait.count());
-  request.min_bytes = bytes_min;
+  // The handler never waits for more, so a larger minimum would make this ask again and again.
+  request.min_bytes = static_cast<int32_t>(std::min<size_t>(read.bytes_min, FetchHandler::kFetchBytesMax));
+  request.isolation_level = read.read_committed ? 1 : 0;
   FetchTopic& topic = request.topics.emplace_back();
-  topic.topic = partition.topic;
-  FetchPartition& wanted = topic.partitions.emplace_back();
-  wanted.partition = partition.partition;
-  wanted.fetch_offset = offset;
-  wanted.partition_max_bytes = std::numeric_limits<int32_t>::max();
+  topic.topic = read.partition.topic;
+  topic.partitions.emplace_back(ToFetchPartition(read)).partition_max_bytes = std::numeric_limits<int32_t>::max();
   FetchResponse response;
   std::vector<FileRegion> records;
   ThisProcess client;
-  co_await fetch_.Handle(request, FetchRequest::kVersionWithNames, client, response, records);
+  const int16_t version = read.leader_only ? kLeaderOnlyFetchVersion : FetchRequest::kVersionWithNames;
+  co_await fetch_.Handle(request, version, client, response, records);
   if (response.responses.empty() || response.responses.front().partitions.empty()) co_return Outcome::kTooLittle;
-  switch (response.responses.front().partitions.front().error_code) {
+  const PartitionData& data = response.responses.front().partitions.front();
+  switch (data.error_code) {
     case KafkaError::kNone: break;
     case KafkaError::kNotLeaderOrFollower:
     case KafkaError::kReplicaNotAvailable:
@@ -70,11 +69,8 @@ asio::awaitable<WaitingReads::Outcome> WaitingReads::Fetch(const TopicPartition&
   }
   int64_t bytes = 0;
   for (const FileRegion& region : records) bytes += static_cast<int64_t>(region.bytes);
-  co_return bytes >= bytes_min ? Outcome::kDone : Outcome::kTooLittle;
-}
-
-asio::awaitable<void> WaitingReads::Stop() {
-  while (waiting_ > 0) co_await ended_.Wait();
+  const bool diverges = data.diverging_epoch.end_offset >= Offset{0};
+  co_return bytes >= request.min_bytes || diverges ? Outcome::kDone : Outcome::kTooLittle;
 }
 
 }  // namespace slipstream

@@ -1,9 +1,9 @@
-// Waits for records that a reader of the embedder wants, on the leader or on a follower. Used on the control thread.
+// Waits for records that a reader of the embedder wants, on the leader or on a follower. Used on a shard's thread.
 #pragma once
 
 #include "broker/consumer_reads.h"
 #include "broker/requests/fetch_handler.h"
-#include "log/async_event.h"
+#include "slipstream/replicas.h"
 
 namespace slipstream {
 
@@ -12,10 +12,9 @@ class WaitingReads {
   // All outlive this.
   WaitingReads(asio::io_context& io, TopicCatalog& catalog, ReplicaManager& replicas, DelayedOperations& delayed);
 
-  // Returns once there are `bytes_min` to read from `offset` on, at `deadline`, or when a read would return an error.
-  asio::awaitable<void> Wait(TopicPartition partition, Offset offset, size_t bytes_min, Clock::TimePoint deadline);
-  // Returns once nothing waits any more. REQUIRES: DelayedOperations::Stop was called.
-  asio::awaitable<void> Stop();
+  // Returns once there are the request's `bytes_min`, after its `wait`, or when a read would return an error. `request`
+  // outlives the call.
+  asio::awaitable<void> Wait(const Replicas::ReadRequest& request);
 
  private:
   enum class Outcome {
@@ -23,8 +22,7 @@ class WaitingReads {
     kTooLittle,    // after `wait`
     kChangesRole,  // the partition may be readable soon
   };
-  asio::awaitable<Outcome> Fetch(const TopicPartition& partition, Offset offset, int32_t bytes_min,
-                                 std::chrono::milliseconds wait);
+  asio::awaitable<Outcome> Fetch(const Replicas::ReadRequest& read, std::chrono::milliseconds wait);
 
   asio::io_context& io_;
   DelayedOperations& delayed_;
@@ -32,8 +30,6 @@ class WaitingReads {
   FetchSessionCache sessions_;  // stays empty
   LeaderThrottle throttle_;     // limits nothing
   FetchHandler fetch_;
-  size_t waiting_ = 0;
-  AsyncEvent ended_;
 };
 
 }  // namespace slipstream

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <mutex>
 #include <thread>
+#include <tuple>
 
 #include "check.h"
 
@@ -72,6 +73,32 @@ void WrongOptionsAreNamed(const Replicas::Options& good) {
   options = good;
   options.on_isr_changes = nullptr;
   CHECK_STATUS(TryToOpen(options), Code::kInvalidArgument, "on_isr_changes is empty");
+}
+
+// What programs of the first release may do with the names of the header.
+void OldSpellingsCompile(Replicas& broker) {
+  using Partition = Replicas::Partition;
+  using Status = Replicas::Status;
+  using std::chrono::milliseconds;
+  const auto [code, message] = broker.Stop({"absent", 0});
+  const struct Replicas::State state = {kFirst, {7}, {1, 2}, {1}, 1, 2, 3};
+  const auto& [partition, topic_id, replicas, isr, leader, leader_epoch, partition_epoch] = state;
+  Replicas::IsrChange change{partition, leader_epoch, partition_epoch, isr};
+  auto& [changed, of_leader, of_partition, members] = change;
+  members = replicas;
+  CHECK(code == Code::kOk && message.empty() && leader == 1 && topic_id[0] == 7);
+  CHECK(changed == kFirst && of_leader == 2 && of_partition == 3 && change.isr.size() == 2);
+  [[maybe_unused]] const auto [name, id, epoch, start, end, high_watermark, bytes, log_dir] = Replicas::Stored{};
+  [[maybe_unused]] const auto [batches, next_offset] = Replicas::Records{{}, 1};
+  [[maybe_unused]] const std::tuple functions{
+      &Replicas::Open,     &Replicas::address, &Replicas::SetBrokers, &Replicas::Become,    &Replicas::BecomeAll,
+      &Replicas::Stop,     &Replicas::Delete,  &Replicas::FindOffset, &Replicas::Configure, &Replicas::DeleteRecords,
+      &Replicas::replicas, &Replicas::stored,  &Replicas::MakeBatch,  &Replicas::Close};
+  [[maybe_unused]] Status (Replicas::*const append)(const Partition&, std::span<std::byte>, Acks, milliseconds,
+                                                    int64_t&) = &Replicas::Append;
+  [[maybe_unused]] Status (Replicas::*const read)(const Partition&, int64_t, size_t, Replicas::Records&) const =
+      &Replicas::Read;
+  CHECK(!(Status{Code::kFailed, "of the program"}.ok()));
 }
 
 // The controller of this test: one state, which it changes as a step needs it.
@@ -224,11 +251,12 @@ void AppendsEndWhenTheBrokerCloses(std::unique_ptr<Replicas> leader, const Repli
 }
 
 // Here no thread can be started, as its stack would need more memory than there are addresses.
-void AnErrorInsideIsReported(Replicas::Options options, const std::string& leader) {
+void AnErrorInsideIsReported(Replicas::Options options, const std::string& leader, int32_t threads) {
   std::atomic<bool> reported{false};
   options.on_notice = [&](const std::string& text) {
     if (text.find("an error inside has ended this broker's replicas") != text.npos) reported = true;
   };
+  options.leader_threads = threads;
   std::unique_ptr<Replicas> broker;
   CHECK_STATUS(Replicas::Open(options, broker), Code::kOk, "");
   CHECK_STATUS(broker->SetBrokers({{1, leader}}), Code::kOk, "");
@@ -239,6 +267,7 @@ void AnErrorInsideIsReported(Replicas::Options options, const std::string& leade
   WAIT_UNTIL(reported.load());
   CHECK(pthread_setattr_default_np(&normal) == 0);
   CHECK_STATUS(broker->Become(Initial()), Code::kFailed, "close these Replicas and open them again");
+  CHECK_STATUS(broker->Stop(kSecond), Code::kFailed, "open them again");  // all threads have ended
   CHECK(broker->replicas().empty());
   CHECK_STATUS(broker->Close(), Code::kFailed, "");
   CHECK_STATUS(Replicas::Open(options, broker), Code::kOk, "");  // the log dir is free
@@ -257,11 +286,13 @@ int main(int argc, char** argv) {
   CHECK_STATUS(Replicas::Open(OptionsOf(2, argv[1], of_follower), follower), Code::kOk, "");
   CHECK_STATUS(leader->SetBrokers({{2, follower->address()}}), Code::kOk, "");
   CHECK_STATUS(follower->SetBrokers({{1, leader->address()}}), Code::kOk, "");
+  OldSpellingsCompile(*leader);
   AStateThatCannotBeIsRefused(*leader);
   ALeaderAppendsAndAsksForTheIsr(*leader, *follower, asked);
   AStoppedFollowerLeavesTheIsr(*leader, *follower, asked);
   ACallbackMayTakeALockOfItsCaller(*leader);
   CHECK_STATUS(follower->Close(), Code::kOk, "");
-  AnErrorInsideIsReported(OptionsOf(2, argv[1], of_follower), leader->address());
+  for (const int32_t threads : {1, 2})
+    AnErrorInsideIsReported(OptionsOf(2, argv[1], of_follower), leader->address(), threads);
   AppendsEndWhenTheBrokerCloses(std::move(leader), options);
 }

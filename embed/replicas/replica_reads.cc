@@ -1,0 +1,200 @@
+#include "embed/replicas/replica_reads.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include <algorithm>
+#include <utility>
+
+#include "embed/replicas/conversions.h"
+#include "log/on_pool.h"
+#include "log/record_batch.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+// A log that is asked for may be on its way between two threads, or be truncated while it is read.
+constexpr int kReadTriesMax = 50;
+constexpr std::chrono::milliseconds kBetweenReadTries{20};
+constexpr uint64_t kCopiedAtOnceMax = 128 << 10;  // from the page cache: faster than the way to another thread
+constexpr size_t kDiskReaders = 4;
+
+// Copies the whole batches of a slice. May wait for the disk.
+absl::Status CopyBatches(const LogSlice& slice, Replicas::Records& records) {
+  records.batches.resize(slice.bytes);
+  SLIP_ASSIGN_OR_RETURN(const size_t read, slice.file->ReadAt(records.batches, slice.position));
+  if (read < slice.bytes) return absl::DataLossError(absl::StrCat(slice.file->path().native(), " ends too early"));
+  BatchWalker walker(records.batches, slice.position);
+  while (walker.Next()) records.next_offset = walker.batch().next_offset().value;
+  records.batches.resize(walker.valid_bytes());  // without a part of the batch after them
+  return walker.status();
+}
+
+Replicas::Status OfLogRead(const absl::Status& read, const TopicPartition& partition) {
+  return ToStatus(Annotate(read, partition.ToString()), ErrorOfRead(read));
+}
+
+}  // namespace
+
+ReplicaReads::ReplicaReads(asio::io_context& io, Broker& broker, ReplicaManager& replicas, LogsTurn logs_turn,
+                           Replicas::Counters& counters)
+    : io_(io),
+      broker_(broker),
+      replicas_(replicas),
+      logs_turn_(std::move(logs_turn)),
+      counters_(counters),
+      waiting_(io, broker.catalog(), replicas, broker.service().delayed()) {}
+
+// Returns kReplicaNotAvailable while the log changes hands.
+asio::awaitable<KafkaError> ReplicaReads::TryToLookAt(const TopicPartition& partition, const Look& look) {
+  LogManager& logs = broker_.logs();
+  const bool all_are_online = logs.offline_directories().empty();
+  if (HostedPartition* const led = broker_.catalog().FindPartition(partition); led != nullptr && all_are_online) {
+    look(led->log);
+    co_return KafkaError::kNone;
+  }
+  AsyncEvent ended(io_.get_executor());
+  std::optional<KafkaError> result;
+  LogOwner::Look for_fetcher = [&](PartitionLog* log) {
+    if (log != nullptr) look(*log);
+    asio::post(io_, [&result, &ended, has_looked = log != nullptr] {
+      result = has_looked ? KafkaError::kNone : KafkaError::kReplicaNotAvailable;
+      ended.NotifyAll();
+    });
+  };
+  if (!all_are_online || !replicas_.followed().LookAt(partition, for_fetcher)) {
+    const LogsTurn::Held turn = co_await logs_turn_.Take();
+    if (logs.IsOffline(partition)) co_return KafkaError::kKafkaStorageError;
+    PartitionLog* const log = logs.Find(partition);
+    if (log == nullptr) co_return KafkaError::kUnknownTopicOrPartition;
+    if (!replicas_.followed().LookAt(partition, for_fetcher)) {  // then the log is this thread's
+      look(*log);
+      co_return KafkaError::kNone;
+    }
+  }
+  while (!result) co_await ended.Wait();
+  co_return *result;
+}
+
+asio::awaitable<Replicas::Status> ReplicaReads::LookAt(const TopicPartition& partition, const Look& look) {
+  for (int tries = 0; tries < kReadTriesMax; ++tries) {
+    if (broker_.service().delayed().stopped()) co_return ToStatus(absl::CancelledError());
+    const KafkaError error = co_await TryToLookAt(partition, look);
+    if (error == KafkaError::kUnknownTopicOrPartition)
+      co_return MakeStatus(Replicas::Code::kNotFound, error,
+                           absl::StrCat(partition.ToString(), " is in none of the log dirs"));
+    if (error == KafkaError::kKafkaStorageError) co_return ToStatus(error, partition, "its log dir is offline");
+    if (error == KafkaError::kNone) co_return Status();
+    asio::steady_timer pause(io_, kBetweenReadTries);
+    co_await pause.async_wait(asio::use_awaitable);
+  }
+  co_return ToStatus(KafkaError::kReplicaNotAvailable, partition);
+}
+
+KafkaError ReplicaReads::CheckRole(const Replicas::ReadRequest& request, const TopicPartition& partition) const {
+  if (request.leader_epoch < 0 && !request.leader_only) return KafkaError::kNone;
+  const auto replica = replicas_.replicas().find(partition);
+  if (replica == replicas_.replicas().end()) return KafkaError::kUnknownTopicOrPartition;
+  const KafkaError error = CheckLeaderEpoch(LeaderEpoch{request.leader_epoch}, replica->second.state.leader_epoch);
+  if (error != KafkaError::kNone || !request.leader_only) return error;
+  const HostedPartition* const led = broker_.catalog().FindPartition(partition);
+  return led != nullptr && !led->leaving ? KafkaError::kNone : KafkaError::kNotLeaderOrFollower;
+}
+
+// Runs on the thread that owns the log.
+ReplicaReads::Located ReplicaReads::Locate(PartitionLog& log, const Replicas::ReadRequest& request, bool may_wait,
+                                           Replicas::Fetched& fetched) {
+  const FetchPartition asked = ToFetchPartition(request);
+  PartitionData data;
+  Located located{.slice = ReadForConsumer(log, asked, request.read_committed, data), .truncations = log.truncations()};
+  if (data.error_code != KafkaError::kNone) {
+    const absl::Status why = log.Read(asked.fetch_offset, log.high_watermark(), 1).status();  // a response has no text
+    located.status = why.ok() ? ToStatus(data.error_code, log.partition()) : ToStatus(why, data.error_code);
+    return located;
+  }
+  fetched.log_start = data.log_start_offset.value;
+  fetched.high_watermark = data.high_watermark.value;
+  fetched.last_stable_offset = data.last_stable_offset.value;
+  fetched.diverging = {data.diverging_epoch.epoch.value, data.diverging_epoch.end_offset.value};
+  fetched.aborted.clear();
+  if (data.aborted_transactions)
+    for (const AbortedTransaction& aborted : *data.aborted_transactions)
+      fetched.aborted.push_back({aborted.producer_id, aborted.first_offset.value});
+  const LogSlice& slice = located.slice;
+  located.must_wait = may_wait && slice.bytes < request.bytes_min && fetched.diverging.end_offset < 0;
+  if (located.must_wait) return located;
+  located.is_loaded = slice.bytes == 0 || ((request.as_region || slice.bytes <= kCopiedAtOnceMax) &&
+                                           slice.file->IsCached(slice.position, slice.bytes));
+  if (located.is_loaded && slice.bytes > 0 && !request.as_region)
+    located.status = OfLogRead(CopyBatches(slice, fetched.records), log.partition());
+  return located;
+}
+
+asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::ReadRequest& request,
+                                                              Replicas::Fetched& fetched) {
+  const TopicPartition partition = ToTopicPartition(request.partition);
+  bool may_wait = request.wait.count() > 0 && replicas_.replicas().contains(partition);
+  Located located;
+  const LogSlice& slice = located.slice;
+  uint64_t truncations = 0;
+  const Look locate = [&](PartitionLog& log) { located = Locate(log, request, may_wait, fetched); };
+  const Look count_truncations = [&](PartitionLog& log) { truncations = log.truncations(); };
+  for (int tries = 0; tries < kReadTriesMax; ++tries) {
+    fetched.records.batches.clear();
+    fetched.records.next_offset = request.offset;
+    if (const KafkaError error = CheckRole(request, partition); error != KafkaError::kNone)
+      co_return ToStatus(error, partition);
+    if (Status seen = co_await LookAt(partition, locate); !seen.ok()) co_return seen;
+    if (located.must_wait) {
+      may_wait = false;
+      located = {};  // or a long wait would keep a deleted segment on the disk
+      co_await waiting_.Wait(request);
+      continue;
+    }
+    if (located.status.ok() && !located.is_loaded) {
+      if (!disk_) disk_.emplace(kDiskReaders);
+      const absl::Status loaded = co_await OnPool(disk_->get(), [&] {
+        return request.as_region ? slice.file->Cache(slice.position, slice.bytes) : CopyBatches(slice, fetched.records);
+      });
+      // After a truncation the log writes other records at the same file positions: the read may have got some of both.
+      if (Status seen = co_await LookAt(partition, count_truncations); !seen.ok()) co_return seen;
+      if (truncations != located.truncations) continue;
+      located.status = OfLogRead(loaded, partition);
+    }
+    if (located.status.ok() && request.as_region && slice.bytes > 0)
+      fetched.region = {slice.file->descriptor(), static_cast<int64_t>(slice.position.value), slice.bytes, slice.file};
+    co_return std::move(located.status);
+  }
+  co_return ToStatus(KafkaError::kReplicaNotAvailable, partition, "it is truncated again and again: try later");
+}
+
+asio::awaitable<Replicas::Status> ReplicaReads::Read(const Replicas::ReadRequest& request, Replicas::Fetched& fetched) {
+  ++counters_.waiting_reads;
+  Status status = co_await ReadWhenReady(request, fetched);
+  --counters_.waiting_reads;
+  if (!status.ok()) fetched = {.records = {.next_offset = request.offset}};
+  ++(status.ok() ? counters_.reads : counters_.failed_reads);
+  counters_.read_bytes += fetched.records.batches.size() + fetched.region.bytes;
+  co_return status;
+}
+
+asio::awaitable<Replicas::Status> ReplicaReads::FindOffset(const TopicPartition& partition, Timestamp timestamp,
+                                                           int64_t& offset) {
+  absl::Status read;
+  const Look find = [&](PartitionLog& log) {
+    const auto record = log.OffsetForTimestamp(timestamp);
+    read = record.status();
+    if (read.ok()) offset = (*record ? std::min((*record)->second, log.high_watermark()) : log.high_watermark()).value;
+  };
+  Status seen = co_await LookAt(partition, find);
+  co_return seen.ok() ? OfLogRead(read, partition) : std::move(seen);
+}
+
+asio::awaitable<Replicas::Status> ReplicaReads::Describe(const TopicPartition& partition, Replicas::Stored& stored) {
+  const Look describe = [&](PartitionLog& log) { stored = ToStored(log); };
+  co_return co_await LookAt(partition, describe);
+}
+
+}  // namespace slipstream

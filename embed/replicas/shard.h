@@ -1,0 +1,153 @@
+// One of the leader_threads of slipstream::Replicas: a thread with its share of the partitions, and a server for their
+// followers. The shards of a broker have the log dirs in common, and little else.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <future>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/broker.h"
+#include "embed/control_thread.h"
+#include "embed/replicas/conversions.h"
+#include "embed/replicas/embedder_channel.h"
+#include "embed/replicas/led_requests.h"
+#include "embed/replicas/replica_reads.h"
+#include "embed/replicas/settings.h"
+
+namespace slipstream {
+
+// What the shards of a broker have in common. Any thread may use it.
+struct ShardGroup {
+  std::function<void(const FollowNotice&)> notice;
+  std::function<void(const absl::Status& why)> fail_all;  // calls ReplicaShard::Fail of each
+  EmbedderChannel::Ask ask_for_isr;
+  TransactionChecks::Ask ask_for_transaction;
+  std::shared_ptr<LogsTurn::Shared> logs_turn = std::make_shared<LogsTurn::Shared>();
+  std::atomic<int64_t> broker_epoch{-1};
+  std::atomic<int> users_of_logs{0};  // the last one closes them
+  std::atomic<bool> failed{false};    // an exception has ended a shard
+};
+
+class ReplicaShard final : private Cluster {
+ public:
+  using Status = Replicas::Status;
+
+  // `group` and `calls` outlive this.
+  ReplicaShard(size_t index, ReplicasSettings settings, ShardGroup& group, EmbedderCalls& calls);
+  ~ReplicaShard() override { Close().IgnoreError(); }
+
+  // For other threads.
+  // `first`: the shard that has opened the log dirs; nullptr: this one does. REQUIRES: no shard serves yet.
+  absl::Status Open(const ReplicaShard* first);
+  const std::string& address() const { return address_; }
+  int64_t clean_stop_epoch() const { return clean_stop_epoch_; }
+  // Runs `work(result)`, a coroutine that returns a Status, on the shard's thread. Then calls `report(status, result)`
+  // there; or on any thread, if the shard is closed first.
+  template <class Result, class Work, class Report>
+  void Start(Result result, Work work, Report report);
+  // Runs `work()` likewise, and waits for it. `work` returns a Status, or is a coroutine that does.
+  Status Await(std::function<asio::awaitable<Status>()> work);
+  Status Call(const std::function<Status()>& work);
+  void AnswerCheck(uint64_t id, KafkaError error);
+  void Fail(const absl::Status& why);  // ends the shard, as an exception on its thread does
+  absl::Status Close();                // one thread at a time
+
+  // For `work`.
+  Status Serve();  // once
+  LedRequests& led() { return *led_; }
+  ReplicaReads& reads() { return *reads_; }
+  asio::awaitable<Status> Apply(MetadataDelta delta, DeltaResult& result);
+  asio::awaitable<Status> SetBrokerEpoch(int64_t epoch);
+  void SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs);
+  asio::awaitable<Status> Configure(const std::string& topic, const TopicConfig& config);
+  void Throttle(int64_t bytes_per_second, ThrottledReplicas replicas);
+  // shard_reports.cc. The first returns those of all shards; the others add those of this one.
+  asio::awaitable<Status> ListLogs(std::vector<TopicPartition>& partitions);
+  asio::awaitable<Status> AddReplicas(std::vector<Replicas::Replica>& all);
+  void AddCounters(Replicas::Counters& all);
+
+ private:
+  Status Closed() const;  // why nothing can be done any more
+  // Call it when the coroutine of a Start has ended. Returns the status to report.
+  Status EndCall(const std::exception_ptr& thrown, Status status);
+  absl::Status OpenBroker(const ReplicaShard* first);
+  absl::Status OpenAll(const ReplicaShard* first);
+  void CloseAll(const absl::Status& why);
+  asio::awaitable<bool> StopAll();
+  bool StopAfterFailure(const absl::Status& failure);
+  void Abandon();
+  int64_t EpochOf(BrokerId broker) const;  // -1: unknown
+  void Notice(std::string text) const { group_.notice({.text = std::move(text)}); }
+  Replicas::Replica Describe(const ReplicaManager::Replica& replica,
+                             const std::map<TopicPartition, LogOffsets>& followed);
+  void ReportOfflineLogDirs();
+  void ReportLeadersWithoutAddress();
+
+  // Cluster. The embedder serves its clients itself.
+  void ChangeRequests(RequestTable& requests) override;
+  std::optional<GroupHost> FindGroupHost() const override { return std::nullopt; }
+  ReplicaManager* replicas() override { return replicas_.get(); }
+  bool IsCurrent(BrokerId broker, int64_t epoch) const override { return epoch < 0 || epoch >= EpochOf(broker); }
+  void OnMaintained() override;
+
+  const size_t index_;
+  ReplicasSettings settings_;
+  ShardGroup& group_;
+  std::string address_;            // set by Open
+  int64_t clean_stop_epoch_ = -1;  // likewise
+  ControlThread control_;
+  EmbedderChannel controller_;
+
+  // The thread's, in the order of their creation.
+  std::unique_ptr<IoQueue> queue_;
+  std::unique_ptr<Broker> broker_;
+  std::unique_ptr<ReplicaManager> replicas_;
+  const PartitionFetchers* fetchers_ = nullptr;  // of replicas_
+  std::unique_ptr<TransactionChecks> checks_;
+  std::unique_ptr<LedRequests> led_;
+  std::unique_ptr<ReplicaReads> reads_;
+  std::unique_ptr<AsyncEvent> calls_ended_;
+  size_t running_calls_ = 0;
+  Replicas::Counters counters_;                // those of led_ and reads_
+  std::set<std::filesystem::path> offline_;    // log dirs that were reported
+  std::set<BrokerId> without_address_;         // leaders that were reported
+  std::map<std::string, TopicConfig> topics_;  // with settings of their own
+  std::map<BrokerId, int64_t> broker_epochs_;  // of the others
+  bool is_open_ = false, closing_ = false;
+  absl::Status closed_;  // the result of Close; for others once the thread has ended
+
+  bool has_thread_ = false;  // of the thread that calls Open and Close
+};
+
+template <class Result, class Work, class Report>
+void ReplicaShard::Start(Result result, Work work, Report report) {
+  // Reports once its last owner has gone, so also if the thread ends first.
+  struct Pending {
+    ~Pending() { report(status ? *std::move(status) : shard.Closed(), result); }
+    ReplicaShard& shard;
+    Result result;
+    Work work;
+    Report report;
+    std::optional<Status> status = {};
+  };
+  std::shared_ptr<Pending> pending(new Pending{*this, std::move(result), std::move(work), std::move(report)});
+  control_.Post([this, pending = std::move(pending)]() mutable {
+    if (closing_) return;
+    asio::awaitable<Status> running = pending->work(pending->result);
+    ++running_calls_;
+    asio::co_spawn(control_.io(), std::move(running),
+                   [this, pending = std::move(pending)](const std::exception_ptr& thrown, Status status) {
+                     pending->status = EndCall(thrown, std::move(status));
+                     if (thrown) std::rethrow_exception(thrown);
+                   });
+  });
+}
+
+}  // namespace slipstream

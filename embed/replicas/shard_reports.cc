@@ -1,0 +1,101 @@
+// ReplicaShard: what it tells the embedder about its replicas.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "embed/replicas/shard.h"
+
+namespace slipstream {
+
+void ReplicaShard::OnMaintained() {
+  if (closing_) return;
+  if (index_ == 0) ReportOfflineLogDirs();
+  ReportLeadersWithoutAddress();
+}
+
+void ReplicaShard::ReportOfflineLogDirs() {
+  for (const LogManager::OfflineDirectory& offline : broker_->logs().offline_directories())
+    if (offline_.insert(offline.path).second)
+      group_.notice(
+          {.kind = NoticeKind::kLogDir,
+           .severity = NoticeSeverity::kError,
+           .text = absl::StrCat("log dir ", offline.path.native(), " is offline: ", offline.cause.message())});
+}
+
+// A follower that waits for an address looks like one whose leader is idle.
+void ReplicaShard::ReportLeadersWithoutAddress() {
+  std::set<BrokerId> leaders = replicas_->followed().LeadersWithoutAddress();
+  for (const BrokerId leader : leaders)
+    if (!without_address_.contains(leader))
+      group_.notice({.severity = NoticeSeverity::kError,
+                     .text = absl::StrCat("nothing is fetched from leader ", leader.value,
+                                          ", as it has no address: pass it to SetBrokers")});
+  without_address_ = std::move(leaders);
+}
+
+asio::awaitable<Replicas::Status> ReplicaShard::ListLogs(std::vector<TopicPartition>& partitions) {
+  const LogsTurn::Held turn = co_await settings_.replicas.logs_turn.Take();
+  partitions = broker_->logs().partitions();
+  co_return Status();
+}
+
+// REQUIRES: the caller has the LogsTurn.
+Replicas::Replica ReplicaShard::Describe(const ReplicaManager::Replica& replica,
+                                         const std::map<TopicPartition, LogOffsets>& followed) {
+  using Role = Replicas::Replica::Role;
+  const TopicPartition& partition = replica.state.partition;
+  Replicas::Replica described{.state = ToState(replica.state)};
+  if (broker_->logs().IsOffline(partition)) return described;
+  if (replica.role == ReplicaManager::Role::kLeader) described.role = Role::kLeader;
+  if (replica.role == ReplicaManager::Role::kFollower) described.role = Role::kFollower;
+  LogOffsets offsets;
+  if (const auto found = followed.find(partition); found != followed.end()) {
+    offsets = found->second;
+  } else if (const PartitionLog* const log = broker_->logs().Find(partition)) {
+    offsets = OffsetsOf(*log);
+  }
+  described.log_start = offsets.log_start_offset.value;
+  described.log_end = offsets.log_end_offset.value;
+  described.high_watermark = offsets.high_watermark.value;
+  if (const HostedPartition* const hosted = broker_->catalog().FindPartition(partition))
+    for (const auto& [follower, log_end] : hosted->replicas.LogEnds())
+      described.followers[follower.value] = log_end.value;
+  return described;
+}
+
+asio::awaitable<Replicas::Status> ReplicaShard::AddReplicas(std::vector<Replicas::Replica>& all) {
+  const LogsTurn::Held turn = co_await settings_.replicas.logs_turn.Take();
+  std::map<TopicPartition, LogOffsets> followed;
+  for (const LogOffsets& offsets : replicas_->FollowedOffsets()) followed[offsets.partition] = offsets;
+  for (const auto& [partition, replica] : replicas_->replicas()) all.push_back(Describe(replica, followed));
+  co_return Status();
+}
+
+void ReplicaShard::AddCounters(Replicas::Counters& all) {
+  using Counters = Replicas::Counters;
+  for (const auto counter :
+       {&Counters::appends, &Counters::appended_bytes, &Counters::failed_appends, &Counters::reads,
+        &Counters::read_bytes, &Counters::failed_reads, &Counters::waiting_appends, &Counters::waiting_reads})
+    all.*counter += counters_.*counter;
+  all.replication_bytes_in += fetchers_->fetched_bytes();
+  all.replication_bytes_out += broker_->service().replicated_bytes();
+  all.isr_shrinks += replicas_->isr_changes().shrinks;
+  all.isr_expansions += replicas_->isr_changes().expansions;
+  all.failed_replicas += replicas_->unusable().size();
+  for (const auto& [name, topic] : broker_->catalog().topics()) {
+    for (const auto& [number, led] : topic->partitions) {
+      ++all.leaders;
+      if (led->replicas.set().isr.size() < led->replicas.set().replicas.size()) ++all.under_replicated;
+      if (!led->replicas.HasEnough(led->min_isr)) ++all.under_min_isr;
+      if (!led->log.failure().ok() || !led->log.write_error().ok()) ++all.failed_replicas;
+    }
+  }
+  for (const FollowedReplicas::State& followed : replicas_->followed().States()) {
+    ++all.followers;
+    if (followed.snapshot.state == PartitionState::kFailed) ++all.failed_replicas;
+    const int64_t lag = std::max<int64_t>(followed.snapshot.lag.value_or(0), 0);
+    all.follower_lag_max = std::max(all.follower_lag_max, static_cast<uint64_t>(lag));
+  }
+}
+
+}  // namespace slipstream

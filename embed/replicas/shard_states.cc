@@ -1,0 +1,49 @@
+// ReplicaShard: what the embedder's controller and its operator decide.
+#include <absl/strings/str_cat.h>
+
+#include "embed/replicas/shard.h"
+
+namespace slipstream {
+
+asio::awaitable<Replicas::Status> ReplicaShard::Apply(MetadataDelta delta, DeltaResult& result) {
+  result = co_await replicas_->Apply(std::move(delta));
+  co_return result.error == KafkaError::kNone ? Status() : Closed();  // meanwhile
+}
+
+int64_t ReplicaShard::EpochOf(BrokerId broker) const {
+  if (broker == settings_.replicas.broker) return group_.broker_epoch;
+  const auto known = broker_epochs_.find(broker);
+  return known == broker_epochs_.end() ? -1 : known->second;
+}
+
+asio::awaitable<Replicas::Status> ReplicaShard::SetBrokerEpoch(int64_t epoch) {
+  const LogsTurn::Held turn = co_await settings_.replicas.logs_turn.Take();
+  if (const int64_t known = group_.broker_epoch; epoch < known)
+    co_return MakeStatus(Replicas::Code::kStale, KafkaError::kStaleBrokerEpoch,
+                         absl::StrCat("this broker has epoch ", known, " already"));
+  group_.broker_epoch = epoch;
+  broker_->logs().SetBrokerEpoch(epoch);
+  co_return Status();
+}
+
+void ReplicaShard::SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs) {
+  bool has_changed = false;
+  for (const auto& [id, epoch] : epochs) {
+    if (BrokerId{id} == settings_.replicas.broker || epoch <= EpochOf(BrokerId{id})) continue;
+    broker_epochs_[BrokerId{id}] = epoch;
+    has_changed = true;
+  }
+  if (has_changed) replicas_->OnBrokersChanged();
+}
+
+asio::awaitable<Replicas::Status> ReplicaShard::Configure(const std::string& topic, const TopicConfig& config) {
+  topics_[topic] = config;
+  co_await replicas_->Configure(topic);
+  co_return Status();
+}
+
+void ReplicaShard::Throttle(int64_t bytes_per_second, ThrottledReplicas replicas) {
+  broker_->service().Throttle(bytes_per_second, std::move(replicas));
+}
+
+}  // namespace slipstream
