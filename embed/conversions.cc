@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "embed/import/import_settings.h"
 #include "embed/status_code.h"
 #include "log/status.h"
 
@@ -58,7 +59,13 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
     return absl::InvalidArgumentError("bootstrap_servers is empty");
   if (options.topics.empty() && options.partitions.empty() && !given("topics"))
     return absl::InvalidArgumentError("topics and partitions are empty");
-  if (options.log_dirs.empty() && !given("log.dirs")) return absl::InvalidArgumentError("log_dirs is empty");
+  const bool has_log_dirs = !options.log_dirs.empty() || given("log.dirs");
+  if (!has_log_dirs && !options.batches.on_batches)
+    return absl::InvalidArgumentError("log_dirs is empty, and there is no on_batches to take the records instead");
+  if (has_log_dirs && options.batches.on_batches)
+    return absl::InvalidArgumentError("log_dirs and on_batches exclude each other; Read returns batches of log dirs");
+  if (has_log_dirs && !options.batches.positions.empty())
+    return absl::InvalidArgumentError("positions are for on_batches; a copy in log dirs resumes where it ends");
   flags.names = {.bootstrap_server = "bootstrap_servers",
                  .topics = "topics",
                  .log_dirs = "log_dirs",
@@ -66,6 +73,7 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
                  .help = "slipstream follow --help"};
   flags.bootstrap_server = options.bootstrap_servers;
   flags.topics = options.topics;
+  flags.accept_keys = options.accept_keys;
   if (flags.topics.empty() && given("topics")) flags.topics = {options.properties.at("topics")};
   for (const Follower::Partition& partition : options.partitions)
     flags.topics.push_back(absl::StrReplaceAll(partition.topic, {{".", "\\."}}));
@@ -88,11 +96,13 @@ absl::Status ReadSettings(const Follower::Options& options, FollowSettings& sett
   SLIP_RETURN_IF_ERROR(CheckPartitions(options.partitions));
   FollowOptions flags;
   SLIP_RETURN_IF_ERROR(ToFlags(options, flags));
-  if (const absl::Status read = ReadSettings(flags, settings); !read.ok())
-    return absl::InvalidArgumentError(read.message());
+  const bool imports = options.batches.on_batches != nullptr;
+  absl::Status read = imports ? ReadSomeSettings(flags, settings) : ReadSettings(flags, settings);
+  if (read.ok() && imports) read = CheckImportSettings(settings);
+  if (!read.ok()) return absl::InvalidArgumentError(read.message());
   for (const auto& [topic, index] : options.partitions) settings.follow.partitions[topic].insert(index);
   for (const char* name : kOfTheProgram)
-    if (options.properties.contains(name))
+    if (options.properties.contains(name) && !imports)
       settings.notices.push_back(absl::StrCat("properties: ", name, " has no effect here, use progress()"));
   return absl::OkStatus();
 }
@@ -113,7 +123,8 @@ Follower::Progress ToProgress(const PartitionSnapshot& snapshot) {
                               .state = ToState(snapshot.state),
                               .log_start = snapshot.log_start_offset.value,
                               .log_end = snapshot.log_end_offset.value,
-                              .lag = snapshot.lag};
+                              .lag = snapshot.lag,
+                              .keys_in_doubt = snapshot.keys_in_doubt};
   if (snapshot.leader) progress.leader = snapshot.leader->value;
   if (snapshot.high_watermark) progress.high_watermark = snapshot.high_watermark->value;
   return progress;

@@ -24,9 +24,10 @@ constexpr size_t kPartitionsNamedMax = 5;
 
 }  // namespace
 
-Follower::Engine::Engine(FollowSettings settings, Listener listener)
+Follower::Engine::Engine(FollowSettings settings, Listener listener, BatchOptions batches)
     : settings_(std::move(settings)),
       listener_(std::move(listener)),
+      batches_(std::move(batches)),
       remote_storage_(SystemFileIo(), settings_.remote_log_storage_dir),
       limits_(settings_, std::chrono::steady_clock::now()) {
   if (!settings_.remote_log_storage_dir.empty()) settings_.follow.fetcher.remote_storage = &remote_storage_;
@@ -42,24 +43,41 @@ absl::Status Follower::Engine::Start() {
 void Follower::Engine::CloseAll(const absl::Status& why) {
   if (has_started_ && !ended_) OnEnded(why);
   result_.Update(why);
+  import_.reset();
   follower_.reset();  // and its threads: they use the logs
   if (logs_ != nullptr) result_.Update(logs_->Close());
 }
 
 absl::Status Follower::Engine::OpenAll() {
+  SLIP_ASSIGN_OR_RETURN(ImportPositions positions, ParsePositions(batches_.positions));
   for (const std::string& notice : settings_.notices) Tell({.text = notice});
   SLIP_ASSIGN_OR_RETURN(settings_.logs.cluster_id, FindCluster());
-  SLIP_ASSIGN_OR_RETURN(logs_, LogManager::Open(SystemFileIo(), settings_.logs));
-  for (const std::string& notice : logs_->LoadNotices()) Tell({.kind = Event::Kind::kLogDir, .text = notice});
-  SLIP_ASSIGN_OR_RETURN(
-      follower_, TopicFollower::Create(control_.io(), *logs_, settings_.follow,
-                                       [this](NoticeKind, const FollowNotice& notice) { Tell(ToEvent(notice)); }));
-  asio::co_spawn(control_.io(), follower_->Run(/*until_caught_up=*/false),
+  SLIP_RETURN_IF_ERROR(batches_.on_batches ? OpenImport(std::move(positions)) : OpenLogs());
+  asio::co_spawn(control_.io(), import_ != nullptr ? import_->Run() : follower_->Run(/*until_caught_up=*/false),
                  [this](std::exception_ptr thrown, absl::Status status) {
                    if (thrown) std::rethrow_exception(thrown);
                    OnEnded(status);
                  });
   has_started_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status Follower::Engine::OpenLogs() {
+  SLIP_ASSIGN_OR_RETURN(logs_, LogManager::Open(SystemFileIo(), settings_.logs));
+  for (const std::string& notice : logs_->LoadNotices()) Tell({.kind = Event::Kind::kLogDir, .text = notice});
+  SLIP_ASSIGN_OR_RETURN(
+      follower_, TopicFollower::Create(control_.io(), *logs_, settings_.follow,
+                                       [this](NoticeKind, const FollowNotice& notice) { Tell(ToEvent(notice)); }));
+  return absl::OkStatus();
+}
+
+absl::Status Follower::Engine::OpenImport(ImportPositions positions) {
+  SLIP_ASSIGN_OR_RETURN(ImportConfig config, MakeImportConfig(settings_, batches_));
+  SLIP_RETURN_IF_ERROR(CheckCluster(positions, config.cluster_id));
+  import_ = std::make_unique<TopicImport>(
+      control_.io(), std::move(config), std::move(positions),
+      [this](BatchDelivery delivery) { Deliver(std::move(delivery)); },
+      [this](const FollowNotice& notice) { Tell(ToEvent(notice)); });
   return absl::OkStatus();
 }
 
@@ -87,21 +105,46 @@ void Follower::Engine::Tell(const Event& event) {
   if (listener_) callbacks_.Post([this, event] { listener_(event); });
 }
 
+void Follower::Engine::Deliver(BatchDelivery delivery) {
+  ++deliveries_begun_;
+  callbacks_.Post([this, delivery = std::move(delivery)]() mutable {
+    batches_.on_batches(std::move(delivery));
+    ++deliveries_ended_;
+  });
+}
+
+bool Follower::Engine::IsCaughtUp() const {
+  return (import_ != nullptr ? import_->CaughtUp() : follower_->CaughtUp()) && AllNamedAreFollowed();
+}
+
+std::vector<PartitionSnapshot> Follower::Engine::SnapshotsNow() const {
+  if (import_ != nullptr) return import_->PartitionSnapshots();
+  return follower_ == nullptr ? std::vector<PartitionSnapshot>() : follower_->PartitionSnapshots();
+}
+
+void Follower::Engine::StopNow() { import_ != nullptr ? import_->Stop() : follower_->Stop(); }
+
 absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_max,
                                     Records& records) {
+  if (batches_.on_batches) return absl::FailedPreconditionError("there are no log dirs to read: on_batches gets all");
   return ReadLog(partition, offset, bytes_max, settings_.follow.fetcher.flush_mode, records.batches,
                  records.next_offset);
 }
 
 absl::Status Follower::Engine::WaitUntilCaughtUp(std::chrono::milliseconds timeout) {
   const auto began = std::chrono::steady_clock::now();
+  const bool is_callback = callbacks_.IsCurrent();  // it cannot wait for the calls after itself
+  std::optional<uint64_t> deliveries;               // that had begun when it was caught up
   for (;;) {
     // Compared in milliseconds: the largest timeout has more nanoseconds than an int64_t can hold.
     const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
     const bool late = waited >= timeout;
     const auto look = [&]() -> asio::awaitable<std::optional<absl::Status>> {  // nullopt: go on waiting
-      if (follower_->CaughtUp() && AllNamedAreFollowed()) co_return absl::OkStatus();
-      if (ended_) co_return result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
+      if (!deliveries && IsCaughtUp()) deliveries = deliveries_begun_;
+      if (deliveries && (is_callback || deliveries_ended_ >= *deliveries)) co_return absl::OkStatus();
+      if (deliveries && late) co_return absl::DeadlineExceededError("not caught up yet: on_batches has more to take");
+      if (ended_ && !deliveries)
+        co_return result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
       if (late) co_return absl::DeadlineExceededError(absl::StrCat("not caught up yet: ", DescribeWhatIsBehind()));
       co_return std::nullopt;
     };
@@ -113,7 +156,7 @@ absl::Status Follower::Engine::WaitUntilCaughtUp(std::chrono::milliseconds timeo
 bool Follower::Engine::AllNamedAreFollowed() const {
   if (settings_.follow.partitions.empty()) return true;
   std::set<TopicPartition> followed;
-  for (const PartitionSnapshot& snapshot : follower_->PartitionSnapshots()) followed.insert(snapshot.partition);
+  for (const PartitionSnapshot& snapshot : SnapshotsNow()) followed.insert(snapshot.partition);
   for (const auto& [topic, partitions] : settings_.follow.partitions)
     for (const int32_t partition : partitions)
       if (!followed.contains({topic, partition})) return false;
@@ -122,7 +165,7 @@ bool Follower::Engine::AllNamedAreFollowed() const {
 
 std::string Follower::Engine::DescribeWhatIsBehind() const {
   std::vector<std::string> behind;
-  for (const PartitionSnapshot& snapshot : follower_->PartitionSnapshots()) {
+  for (const PartitionSnapshot& snapshot : SnapshotsNow()) {
     if (snapshot.state == PartitionState::kFetching && snapshot.lag == 0) continue;
     const std::string lag = snapshot.lag ? absl::StrCat(", lag ", *snapshot.lag) : "";
     behind.push_back(absl::StrCat(snapshot.partition.ToString(), " (", NameOf(snapshot.state), lag, ")"));
@@ -136,26 +179,24 @@ std::string Follower::Engine::DescribeWhatIsBehind() const {
 
 std::vector<PartitionSnapshot> Follower::Engine::Snapshots() {
   using All = std::vector<PartitionSnapshot>;
-  const auto take = [this]() -> asio::awaitable<All> {
-    co_return follower_ == nullptr ? All() : follower_->PartitionSnapshots();
-  };
+  const auto take = [this]() -> asio::awaitable<All> { co_return SnapshotsNow(); };
   return control_.Await<All>(take).value_or(All());
 }
 
 void Follower::Engine::Stop() {
   control_.Post([this] {
-    if (!ended_) follower_->Stop();
+    if (!ended_) StopNow();
   });
 }
 
 absl::Status Follower::Engine::Close() {
-  if (callbacks_.IsCurrent()) return absl::FailedPreconditionError("on_event may not call Close");
+  if (callbacks_.IsCurrent()) return absl::FailedPreconditionError("on_batches and on_event may not call Close");
   control_.Post([this] {
     closing_ = true;
     if (ended_) {
       control_.Stop();
     } else {
-      follower_->Stop();
+      StopNow();
     }
   });
   control_.Join();

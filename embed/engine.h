@@ -1,8 +1,9 @@
-// What runs behind slipstream::Follower: a control thread with a TopicFollower and the logs it writes.
+// What runs behind slipstream::Follower: a control thread with a TopicFollower and its logs, or with a TopicImport.
 #pragma once
 
 #include <absl/status/status.h>
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -10,6 +11,7 @@
 
 #include "embed/callback_thread.h"
 #include "embed/control_thread.h"
+#include "embed/import/topic_import.h"
 #include "embed/log_access.h"
 #include "fetcher/tier/local_remote_storage.h"
 #include "fetcher/topic_follower.h"
@@ -25,7 +27,7 @@ class Follower::Engine final : private LogAccess {
  public:
   using Listener = std::function<void(const Event& event)>;  // may be empty
 
-  Engine(FollowSettings settings, Listener listener);
+  Engine(FollowSettings settings, Listener listener, BatchOptions batches);
   ~Engine() override { Close().IgnoreError(); }
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
@@ -40,10 +42,17 @@ class Follower::Engine final : private LogAccess {
  private:
   // The control thread's.
   absl::Status OpenAll();
+  absl::Status OpenLogs();
+  absl::Status OpenImport(ImportPositions positions);
   void CloseAll(const absl::Status& why);
   absl::StatusOr<std::string> FindCluster();
   void OnEnded(const absl::Status& result);
   void Tell(const Event& event);
+  void Deliver(BatchDelivery delivery);
+  // These three ask the follower or the import, whichever there is.
+  bool IsCaughtUp() const;
+  std::vector<PartitionSnapshot> SnapshotsNow() const;
+  void StopNow();
 
   // LogAccess.
   ControlThread& control() override { return control_; }
@@ -58,6 +67,7 @@ class Follower::Engine final : private LogAccess {
 
   FollowSettings settings_;
   const Listener listener_;
+  const BatchOptions batches_;
   LocalRemoteStorage remote_storage_;
   FollowLimits limits_;
   ControlThread control_;
@@ -65,9 +75,12 @@ class Follower::Engine final : private LogAccess {
   // The control thread's.
   std::unique_ptr<LogManager> logs_;  // outlives the follower, whose threads use them
   std::unique_ptr<TopicFollower> follower_;
+  std::unique_ptr<TopicImport> import_;  // instead of both
+  uint64_t deliveries_begun_ = 0;
   bool has_started_ = false, ended_ = false, closing_ = false;
   absl::Status result_;  // of the run, then of all; for others once the thread has been joined
 
+  std::atomic<uint64_t> deliveries_ended_ = 0;
   CallbackThread callbacks_;
 };
 

@@ -1,4 +1,4 @@
-// Copies topic-partitions of a Kafka cluster into log dirs of this process, for programs that embed Slipstream.
+// Copies topic-partitions of a Kafka cluster into log dirs of this process, or passes their batches to a callback.
 //
 //   slipstream::Follower::Options options;
 //   options.bootstrap_servers = "broker1:9092";
@@ -23,6 +23,8 @@
 #include <string>
 #include <vector>
 
+#include "slipstream/follower_batches.h"
+
 namespace slipstream {
 
 // Several threads may call its functions at the same time.
@@ -32,7 +34,7 @@ class Follower final {
     kOk,
     kInvalidOptions,  // an option or property is wrong; the message names it
     kUnavailable,     // try later: no broker responds, a log dir is offline, or a partition is changing threads
-    kRefused,         // the log dirs belong to another cluster or process, or on_event called Close
+    kRefused,         // log dirs or positions belong to another cluster or process, or a callback called Close
     kNotFound,        // no such partition in the log dirs
     kOutOfRange,      // the copy does not have this offset, or records were deleted before they were copied
     kTimeout,
@@ -94,6 +96,8 @@ class Follower final {
     // and call everything but Close and the destructor. These wait for it, so their caller must hold no lock that it
     // takes. It must not throw.
     std::function<void(const Event&)> on_event;
+    BatchOptions batches = {};                  // instead of log_dirs
+    std::vector<std::string> accept_keys = {};  // like `topics`: their partitions lose Progress::keys_in_doubt
   };
 
   struct Progress {
@@ -112,6 +116,7 @@ class Follower final {
     int64_t log_start = 0, log_end = 0;     // of the copy: its first offset, and the next one to copy
     std::optional<int64_t> high_watermark;  // of the leader that responded last
     std::optional<int64_t> lag;             // offsets from log_end to high_watermark
+    bool keys_in_doubt = false;             // the copy may have missed tombstones, and keep deleted keys
   };
 
   // Record batches as the leader sent them, in Kafka's format (magic 2).

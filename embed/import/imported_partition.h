@@ -1,0 +1,48 @@
+// A partition whose batches go to an embedder.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "embed/import/position.h"
+#include "fetcher/client/cursor.h"
+#include "fetcher/client/open_transaction.h"
+
+namespace slipstream {
+
+// Plain data.
+struct ImportedPartition {
+  enum class Step : uint8_t {
+    kNew,        // begins at the log start, wherever that is
+    kComparing,  // fetches position.last again
+    kDelivering,
+    kStopped,  // by gap.policy
+  };
+
+  explicit ImportedPartition(TopicPartition name) : cursor(std::move(name)) { cursor.owner = this; }
+  const TopicPartition& name() const { return cursor.partition(); }
+
+  // A missing permission stays the reason, because the source then hides the topic too.
+  void NoteTrouble(const absl::Status& why) {
+    if (trouble.ok()) trouble_since = std::chrono::steady_clock::now();
+    if (absl::IsPermissionDenied(trouble)) return;
+    if (why.code() != trouble.code()) is_trouble_reported = false;
+    trouble = why;
+  }
+
+  Cursor cursor;
+  ImportPosition position;  // after the last delivery
+  Step step = Step::kNew;
+  Uuid source_topic_id;  // becomes that of the position once the topic is known to be the same
+  Offset log_start;      // of the source
+  Offset high_watermark;
+  Offset readable_end;  // the high watermark, or the first open transaction
+  Offset first_end;     // readable_end in the first response
+  OpenTransaction transaction;
+  absl::Status trouble;  // since the last good response; kUnavailable may pass by itself
+  std::chrono::steady_clock::time_point trouble_since;
+  bool is_trouble_reported = false, is_throttled = false, is_unproved_reported = false;
+};
+
+}  // namespace slipstream
