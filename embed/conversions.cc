@@ -107,11 +107,11 @@ absl::Status ReadSettings(const Follower::Options& options, FollowSettings& sett
   return absl::OkStatus();
 }
 
-Follower::Status ToStatus(const absl::Status& status) {
+Follower::Status ToFollowerStatus(const absl::Status& status) {
   return {ToCode(status.code(), Code::kInvalidOptions), std::string(status.message())};
 }
 
-Event ToEvent(const FollowNotice& notice) {
+Event ToFollowerEvent(const FollowNotice& notice) {
   auto event = ToEventOf<Event>(notice);
   event.kind = ToKind(notice.kind);
   if (notice.leader) event.leader = notice.leader->value;

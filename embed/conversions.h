@@ -13,8 +13,8 @@ namespace slipstream {
 // Fills in the defaults of `slipstream follow`, then the options. kInvalidArgument names the option or property.
 absl::Status ReadSettings(const Follower::Options& options, FollowSettings& settings);
 
-Follower::Status ToStatus(const absl::Status& status);
-Follower::Event ToEvent(const FollowNotice& notice);
+Follower::Status ToFollowerStatus(const absl::Status& status);
+Follower::Event ToFollowerEvent(const FollowNotice& notice);
 Follower::Progress ToProgress(const PartitionSnapshot& snapshot);
 
 }  // namespace slipstream

@@ -65,9 +65,10 @@ absl::Status Follower::Engine::OpenAll() {
 absl::Status Follower::Engine::OpenLogs() {
   SLIP_ASSIGN_OR_RETURN(logs_, LogManager::Open(SystemFileIo(), settings_.logs));
   for (const std::string& notice : logs_->LoadNotices()) Tell({.kind = Event::Kind::kLogDir, .text = notice});
-  SLIP_ASSIGN_OR_RETURN(
-      follower_, TopicFollower::Create(control_.io(), *logs_, settings_.follow,
-                                       [this](NoticeKind, const FollowNotice& notice) { Tell(ToEvent(notice)); }));
+  SLIP_ASSIGN_OR_RETURN(follower_, TopicFollower::Create(control_.io(), *logs_, settings_.follow,
+                                                         [this](NoticeKind, const FollowNotice& notice) {
+                                                           Tell(ToFollowerEvent(notice));
+                                                         }));
   return absl::OkStatus();
 }
 
@@ -77,7 +78,7 @@ absl::Status Follower::Engine::OpenImport(ImportPositions positions) {
   import_ = std::make_unique<TopicImport>(
       control_.io(), std::move(config), std::move(positions),
       [this](BatchDelivery delivery) { Deliver(std::move(delivery)); },
-      [this](const FollowNotice& notice) { Tell(ToEvent(notice)); });
+      [this](const FollowNotice& notice) { Tell(ToFollowerEvent(notice)); });
   return absl::OkStatus();
 }
 

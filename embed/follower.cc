@@ -16,7 +16,7 @@ namespace {
 template <typename Work>
 Follower::Status WithoutExceptions(const Work& work) {
   try {
-    return ToStatus(work());
+    return ToFollowerStatus(work());
   } catch (const std::exception& thrown) {
     return {Follower::Code::kFailed, thrown.what()};
   }

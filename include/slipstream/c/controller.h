@@ -1,0 +1,61 @@
+// A part of <slipstream/slipstream.h>: what the controller of a broker's cluster decides. A function does what the one
+// of the same name in <slipstream/controller.h> does, which says when to call it.
+//
+// Each replaces `state` with the next one, and sets `changed` unless that is NULL. If nothing changes, or on an error,
+// `state` stays as it is. Store a changed state, then pass it to slipstream_replicas_become on each replica.
+// `alive`: the ids of the `alive_count` brokers that can lead now.
+#ifndef SLIPSTREAM_C_CONTROLLER_H
+#define SLIPSTREAM_C_CONTROLLER_H
+
+#include "slipstream/c/states.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// Takes a state with size, partition, topic_id and replicas, and fills in the rest. Not changed: no replica is alive.
+slipstream_code slipstream_controller_create(slipstream_state* state, const int32_t* alive, size_t alive_count,
+                                             bool* changed, slipstream_error* error);
+slipstream_code slipstream_controller_set_min_isr(slipstream_state* state, int32_t min_isr, bool* changed,
+                                                  slipstream_error* error);
+// Fills in `replicas`, which has room for `partitions`. SLIPSTREAM_INVALID_ARGUMENT: fewer brokers than `factor`.
+slipstream_code slipstream_controller_spread_replicas(const int32_t* brokers, size_t broker_count, int32_t partitions,
+                                                      int32_t factor, slipstream_ids* replicas,
+                                                      slipstream_error* error);
+
+// `alive_epochs`: the newest broker epoch of each of `alive` (KIP-903); NULL: they are not compared.
+slipstream_code slipstream_controller_accept_isr(slipstream_state* state, const slipstream_isr_change* change,
+                                                 const int32_t* alive, const int64_t* alive_epochs, size_t alive_count,
+                                                 bool* changed, slipstream_error* error);
+
+// `alive` is without the broker that has died, and with the one that has started.
+slipstream_code slipstream_controller_broker_died(slipstream_state* state, int32_t broker, const int32_t* alive,
+                                                  size_t alive_count, bool* changed, slipstream_error* error);
+// `stopped_cleanly`: its slipstream_replicas_clean_stop_epoch is the epoch that it was given last, or it has run on.
+slipstream_code slipstream_controller_broker_started(slipstream_state* state, int32_t broker, bool stopped_cleanly,
+                                                     const int32_t* alive, size_t alive_count, bool* changed,
+                                                     slipstream_error* error);
+
+// Sets `needs_logs` if no replica is known to have all records. The brokers must then report their slipstream_stored.
+slipstream_code slipstream_controller_needs_logs(const slipstream_state* state, bool* needs_logs,
+                                                 slipstream_error* error);
+// Of each of `logs` these two read size, broker_id, partition, topic_id, log_end and epoch_starts.
+slipstream_code slipstream_controller_elect_most_complete(slipstream_state* state, const slipstream_stored* logs,
+                                                          size_t log_count, const int32_t* alive, size_t alive_count,
+                                                          bool* changed, slipstream_error* error);
+// May lose acknowledged records.
+slipstream_code slipstream_controller_elect_unclean(slipstream_state* state, const slipstream_stored* logs,
+                                                    size_t log_count, const int32_t* alive, size_t alive_count,
+                                                    bool* changed, slipstream_error* error);
+
+slipstream_code slipstream_controller_move_leader(slipstream_state* state, int32_t broker, const int32_t* alive,
+                                                  size_t alive_count, bool* changed, slipstream_error* error);
+// Takes the next step towards `replicas`. Old and new ones together must not exceed SLIPSTREAM_REPLICAS_MAX.
+slipstream_code slipstream_controller_reassign(slipstream_state* state, const slipstream_ids* replicas,
+                                               const int32_t* alive, size_t alive_count, bool* changed,
+                                               slipstream_error* error);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,92 @@
+// A part of <slipstream/slipstream.h>: the replicas of one broker, and what its controller tells them. A function does
+// what the one of the same name in <slipstream/replicas.h> does. slipstream/c/requests.h appends and reads.
+#ifndef SLIPSTREAM_C_REPLICAS_H
+#define SLIPSTREAM_C_REPLICAS_H
+
+#include "slipstream/c/events.h"
+#include "slipstream/c/states.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct slipstream_replicas slipstream_replicas;
+
+enum {
+  SLIPSTREAM_WITH_TRANSACTIONS = 1,  // you answer each SLIPSTREAM_EVENT_TRANSACTION_CHECK; else they are refused
+  SLIPSTREAM_WITH_READABLE = 2       // you want SLIPSTREAM_EVENT_READABLE
+};
+typedef struct slipstream_replicas_options {
+  uint32_t size;
+  uint32_t flags;
+  int32_t broker_id;
+  int32_t leader_threads;  // 0: 1
+  const char* cluster_id;
+  const char* log_dirs;    // "/data/1,/data/2"
+  const char* listen;      // "IP:PORT" where followers fetch; port 0: any free one
+  const char* properties;  // the text of a properties file: "min.insync.replicas=2\n"; or NULL
+} slipstream_replicas_options;
+
+slipstream_code slipstream_replicas_open(const slipstream_replicas_options* options, slipstream_replicas** replicas,
+                                         slipstream_error* error);
+// Stops leading and following, and closes the logs. Each request that waits gets its event. All later calls return
+// SLIPSTREAM_CLOSED; poll does so once it has returned the events that are left.
+slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstream_error* error);
+// Closes them if nobody did. NULL has no effect.
+void slipstream_replicas_free(slipstream_replicas* replicas);
+
+// Takes up to `capacity` events, in order, and waits `timeout_ms` for the first; -1: without a limit. After the timeout
+// it returns SLIPSTREAM_OK with a `count` of 0. Free each event. Keep polling: the ISR and transactions wait for you.
+slipstream_code slipstream_replicas_poll(slipstream_replicas* replicas, slipstream_event** events, size_t capacity,
+                                         int32_t timeout_ms, size_t* count, slipstream_error* error);
+// Returns a descriptor for poll or epoll. It is readable while events wait, and after closing. Do not read or close it.
+slipstream_code slipstream_replicas_descriptor(slipstream_replicas* replicas, int* descriptor, slipstream_error* error);
+
+// Returns what other brokers pass to slipstream_replicas_set_broker. The text lives as long as the handle.
+slipstream_code slipstream_replicas_address(slipstream_replicas* replicas, const char** address,
+                                            slipstream_error* error);
+slipstream_code slipstream_replicas_set_broker(slipstream_replicas* replicas, int32_t broker_id, const char* address,
+                                               slipstream_error* error);
+
+// Returns the broker epoch with which the last process closed these log dirs; -1: records may be lost.
+slipstream_code slipstream_replicas_clean_stop_epoch(slipstream_replicas* replicas, int64_t* epoch,
+                                                     slipstream_error* error);
+// Sets the broker epoch of this process, before its first state.
+slipstream_code slipstream_replicas_set_own_epoch(slipstream_replicas* replicas, int64_t epoch,
+                                                  slipstream_error* error);
+// Sets that of another broker; never lowers it.
+slipstream_code slipstream_replicas_set_broker_epoch(slipstream_replicas* replicas, int32_t broker_id, int64_t epoch,
+                                                     slipstream_error* error);
+
+// Becomes the leader or a follower of `count` partitions, and returns when it is. One that fails does not stop the
+// others. Returns the first failure. `results`: NULL, or room for `count`; each gets that of its state.
+slipstream_code slipstream_replicas_become(slipstream_replicas* replicas, const slipstream_state* states, size_t count,
+                                           slipstream_error* results, slipstream_error* error);
+// Neither leads nor follows the partition any more, but keeps its log.
+slipstream_code slipstream_replicas_stop(slipstream_replicas* replicas, const slipstream_partition* partition,
+                                         slipstream_error* error);
+// Stops, and deletes the log.
+slipstream_code slipstream_replicas_delete(slipstream_replicas* replicas, const slipstream_partition* partition,
+                                           slipstream_error* error);
+
+// Replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.
+slipstream_code slipstream_replicas_configure(slipstream_replicas* replicas, const char* topic, const char* properties,
+                                              slipstream_error* error);
+// Replaces the replication quotas, in bytes per second; -1: no limit.
+slipstream_code slipstream_replicas_set_quotas(slipstream_replicas* replicas, int64_t leader, int64_t follower,
+                                               slipstream_error* error);
+
+// Returns all replicas that a state has named.
+slipstream_code slipstream_replicas_list(slipstream_replicas* replicas, slipstream_replica_list** list,
+                                         slipstream_error* error);
+// Returns what the log dirs hold, also what no state has named.
+slipstream_code slipstream_replicas_stored(slipstream_replicas* replicas, slipstream_stored_list** list,
+                                           slipstream_error* error);
+// Fills in `counters`, whose size the caller has set.
+slipstream_code slipstream_replicas_counters(slipstream_replicas* replicas, slipstream_counters* counters,
+                                             slipstream_error* error);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
