@@ -107,10 +107,11 @@ endfunction()
 file(GLOB state_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/log/state/rocksdb_*.cc)  # the rest needs no RocksDB
 file(GLOB replicas_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/replicas/*.cc)
 file(GLOB records_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/records/*.cc)
+file(GLOB c_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/c/*.cc)
 set(elections_sources ${PROJECT_SOURCE_DIR}/controller/elections.cc ${PROJECT_SOURCE_DIR}/controller/eligible_replicas.cc
   ${PROJECT_SOURCE_DIR}/controller/replica_assignment.cc)
 file(GLOB command_settings_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/settings/*/*.cc)  # they need kraft/ and mirror/
-set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${elections_sources})
+set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${c_sources} ${elections_sources})
 
 set(SLIPSTREAM_PRECOMPILE OFF)
 if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -158,6 +159,7 @@ foreach(library slipstream_embed slipstream_embed_replicas slipstream_embed_reco
   target_include_directories(${library} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 endforeach()
 include(cmake/public_libraries.cmake)
+include(cmake/c_library.cmake)
 
 # The engine's own headers, for programs that are built on them.
 add_library(slipstream_engine INTERFACE)

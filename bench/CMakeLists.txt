@@ -22,7 +22,7 @@ slipstream_benchmarks(throttle 1 slipstream_throttle allocations.cc)
 slipstream_benchmarks(session 1 slipstream_session allocations.cc)
 slipstream_benchmarks(fetcher 70 slipstream_broker allocations.cc)
 slipstream_benchmarks(broker 1 slipstream_broker)
-slipstream_benchmarks(embed 20 slipstream_embed_replicas)
+slipstream_benchmarks(embed 20 "slipstream_embed_replicas;slipstream_c")
 
 # The producer of scripts/compare acks.
 add_executable(ack_delays EXCLUDE_FROM_ALL compare/ack_delays.cc)

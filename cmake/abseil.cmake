@@ -2,9 +2,10 @@
 # no absl:: target: it may have abseil targets of its own, of another version.
 
 # Sets `result` to the names of all libraries behind `targets`, such as libabsl_strings.so.20220623; empty if a project that contains
-# this one builds abseil itself.
+# this one builds abseil itself. Sets `result`_paths to their files.
 function(slipstream_abseil_libraries result targets)
   set(names)
+  set(paths)
   set(seen)
   while(targets)
     list(POP_FRONT targets target)
@@ -27,12 +28,14 @@ function(slipstream_abseil_libraries result targets)
       get_target_property(configurations ${target} IMPORTED_CONFIGURATIONS)
       list(GET configurations 0 configuration)
       get_target_property(name ${target} IMPORTED_SONAME_${configuration})
+      get_target_property(path ${target} IMPORTED_LOCATION_${configuration})
       if(NOT name)
-        get_target_property(name ${target} IMPORTED_LOCATION_${configuration})
-        cmake_path(GET name FILENAME name)
+        cmake_path(GET path FILENAME name)
       endif()
+      list(APPEND paths ${path})
       list(APPEND names ${name})
     endif()
   endwhile()
   set(${result} ${names} PARENT_SCOPE)
+  set(${result}_paths ${paths} PARENT_SCOPE)
 endfunction()

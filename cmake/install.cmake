@@ -1,4 +1,5 @@
-# cmake --install, beside the program: for find_package(slipstream) three libraries
+# cmake --install, beside the program: for find_package(slipstream) four libraries
+#   slipstream::c           #include <slipstream/slipstream.h>, for C; shared, and also known to pkg-config as slipstream
 #   slipstream::follower    #include <slipstream/follower.h>, which needs the standard library only
 #   slipstream::replicas    #include <slipstream/replicas.h>, likewise
 #   slipstream::slipstream  the engine's own headers, included as in this tree: #include "fetcher/topic_follower.h"
@@ -8,14 +9,22 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME library)
 set_target_properties(slipstream_engine PROPERTIES EXPORT_NAME slipstream)
 install(TARGETS slipstream_follower slipstream_replicas EXPORT slipstreamFollower
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} ${not_by_default})
+install(TARGETS slipstream_c EXPORT slipstreamC
+  LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT runtime NAMELINK_COMPONENT library ${not_by_default})
 install(TARGETS slipstream_log slipstream_throttle slipstream_session slipstream_fetcher slipstream_broker slipstream_engine
   EXPORT slipstream ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} ${not_by_default})
 install(DIRECTORY include/slipstream/ ${PROJECT_BINARY_DIR}/released/ log throttle session fetcher broker DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/slipstream
   ${not_by_default} FILES_MATCHING PATTERN "*.h" REGEX "/(session/admin|fetcher/client)$" EXCLUDE)
-install(FILES docs/develop/embedding.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
+install(FILES docs/develop/embedding.md docs/develop/c-interface.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev ${not_by_default})
 
+# Its paths are relative to the file, because `cmake --install --prefix` and the tar choose the prefix later.
+file(RELATIVE_PATH pc_to_includedir ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+configure_file(cmake/slipstream.pc.in ${PROJECT_BINARY_DIR}/slipstream.pc @ONLY)
+install(FILES ${PROJECT_BINARY_DIR}/slipstream.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig ${not_by_default})
+
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/slipstream)
+install(EXPORT slipstreamC NAMESPACE slipstream:: FILE slipstreamCTargets.cmake DESTINATION ${package_dir} ${not_by_default})
 install(EXPORT slipstreamFollower NAMESPACE slipstream:: FILE slipstreamFollowerTargets.cmake DESTINATION ${package_dir} ${not_by_default})
 install(EXPORT slipstream NAMESPACE slipstream:: FILE slipstreamTargets.cmake DESTINATION ${package_dir} ${not_by_default})
 if(TARGET slipstream_state)

@@ -1,4 +1,10 @@
 set(slipstream_FOUND TRUE)  # until a library is missing
+# The shared library brings what it needs, so a project in C finds it without a C++ compiler and without other packages.
+include(${CMAKE_CURRENT_LIST_DIR}/slipstreamCTargets.cmake)
+set(slipstream_c_FOUND TRUE)
+if("${slipstream_FIND_COMPONENTS}" STREQUAL "c" OR (NOT slipstream_FIND_COMPONENTS AND NOT CMAKE_CXX_COMPILER_LOADED))
+  return()
+endif()
 include(${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake)
 if(NOT slipstream_FOUND)
   return()
@@ -36,6 +42,6 @@ endif()
 foreach(component ${slipstream_FIND_COMPONENTS})
   if(slipstream_FIND_REQUIRED_${component} AND NOT slipstream_${component}_FOUND)
     set(slipstream_FOUND FALSE)
-    set(slipstream_NOT_FOUND_MESSAGE "slipstream has no component '${component}', only 'follower' and 'replicas'")
+    set(slipstream_NOT_FOUND_MESSAGE "slipstream has no component '${component}', only 'c', 'follower' and 'replicas'")
   endif()
 endforeach()

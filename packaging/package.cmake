@@ -1,7 +1,8 @@
 # Packages: scripts/build release packages writes them to build/release/packages
 #   slipstream         program, man pages, completion for bash, systemd units, examples
-#   libslipstream-dev  libraries and headers
-#   a tar with both, for other systems than Debian
+#   libslipstream1     the shared library, for programs that use the C interface
+#   libslipstream-dev  the other libraries, and headers
+#   a tar with all three, for other systems than Debian
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 
 # Links Abseil statically: the names of its 30 shared libraries change with each release.
@@ -52,9 +53,10 @@ endforeach()
 file(WRITE ${PROJECT_BINARY_DIR}/copyright "${copyright}")
 install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream-dev COMPONENT library)
+install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libslipstream${c_abi} COMPONENT runtime)
 
 set(CPACK_GENERATOR DEB TXZ)
-set(CPACK_COMPONENTS_ALL program library)
+set(CPACK_COMPONENTS_ALL program runtime library)
 set(CPACK_PACKAGE_DIRECTORY ${PROJECT_BINARY_DIR}/packages)
 set(CPACK_PACKAGE_VENDOR "The Slipstream authors")
 set(CPACK_PACKAGE_CONTACT "The Slipstream authors <slipstream@slipstream.invalid>")
@@ -68,24 +70,33 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME slipstream)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
 # The two libraries are loaded at their first use, so dpkg-shlibdeps does not see them.
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "passwd, ca-certificates, libcurl4t64 | libcurl4, libgssapi-krb5-2")
+set(loaded_at_first_use "ca-certificates, libcurl4t64 | libcurl4, libgssapi-krb5-2")
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "passwd, ${loaded_at_first_use}")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${packaging}/debian/postinst ${packaging}/debian/prerm ${packaging}/debian/postrm)
 set(CPACK_COMPONENT_PROGRAM_DESCRIPTION
 "Follows the leaders of topic-partitions and keeps byte-identical copies in
 Kafka's own file format, backs them up in object storage, or mirrors them from cluster to cluster.")
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME libslipstream${c_abi})
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_SECTION libs)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_DEPENDS "${loaded_at_first_use}")
+set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)  # for packages that need this one; it also runs ldconfig
+set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")
+set(CPACK_COMPONENT_RUNTIME_DESCRIPTION "The shared library with the C interface.")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libslipstream-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS
-  "libabsl-dev, libisal-dev, liblz4-dev, libpcre2-dev, libsnappy-dev, libssl-dev, liburing-dev, libzstd-dev, pkg-config, zlib1g-dev")
+  "libslipstream${c_abi} (= ${PROJECT_VERSION}), \
+libabsl-dev, libisal-dev, liblz4-dev, libpcre2-dev, libsnappy-dev, libssl-dev, liburing-dev, libzstd-dev, pkg-config, zlib1g-dev")
 # The engine's headers go with the Boost that the library was built with.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libboost${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev, librocksdb-dev")
 set(CPACK_COMPONENT_LIBRARY_DESCRIPTION
-"The library for C++: follows topics from within another program, or leads and
-follows partitions for a broker.")
+"The libraries for C and C++: follow topics from within another program, or lead and
+follow partitions for a broker.")
 include(CPack)
 
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} WORKING_DIRECTORY ${PROJECT_BINARY_DIR} VERBATIM)
-add_dependencies(packages slipstream slipstream_follower slipstream_replicas)
+add_dependencies(packages slipstream slipstream_c slipstream_follower slipstream_replicas)
 if(TARGET slipstream_state)
   add_dependencies(packages slipstream_state)
 endif()

@@ -103,6 +103,15 @@ slipstream_tests(link 1 slipstream_link)
 slipstream_tests(backup 10 slipstream_backup)
 slipstream_tests(tool 10 slipstream_tool)
 
+# The C interface, through the shared library and nothing else of ours.
+file(GLOB c_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/c/*_test.cc)
+slipstream_group_sources(grouped c_tests ${c_tests})
+add_executable(c_tests ${grouped})
+target_include_directories(c_tests PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_options(c_tests PRIVATE ${unoptimized})
+target_link_libraries(c_tests PRIVATE slipstream_c slipstream_options GTest::gmock GTest::gtest_main)
+slipstream_cxx_test(c 10 c_tests)
+
 # Consumer groups once more, with the address sanitizer: their requests wait for each other, and keep references meanwhile.
 # Only what uses the groups is compiled for it, in one file. Since 2023 abseil's hash tables have another layout with the sanitizer, and
 # the system's library is built without.

@@ -1,6 +1,7 @@
 // What each call of <slipstream/follower.h> promises, beyond examples/follow_topic.cc:
 //   follower_calls HOST:PORT TOPIC DIRECTORY, where the topic has 3 partitions
 #include <slipstream/follower.h>
+#include <slipstream/records.h>
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -135,6 +136,40 @@ void OnePartitionIsFollowedReadAndClosed(Follower::Options options) {
   CHECK_STATUS(TryToStart(options), Code::kOk, "");  // the log dir is free
 }
 
+void BatchesComeByCallback(Follower::Options options) {
+  const Follower::Partition wanted{options.topics[0], 1};
+  options.partitions = {wanted};
+  options.topics.clear();
+  std::unique_ptr<Follower> follower;
+  std::atomic<bool> has_started{false};
+  std::vector<slipstream::BatchDelivery> kept;
+  options.batches.on_batches = [&](slipstream::BatchDelivery delivery) {
+    WAIT_UNTIL(has_started.load());
+    CHECK_STATUS(follower->Close(), Code::kRefused, "on_batches");
+    std::this_thread::sleep_for(std::chrono::milliseconds(30));  // WaitUntilCaughtUp waits for this too
+    kept.push_back(std::move(delivery));
+  };
+  CHECK_STATUS(TryToStart(options), Code::kInvalidOptions, "log_dirs and on_batches exclude each other");
+  options.log_dirs.clear();
+  CHECK_STATUS(Follower::Start(options, follower), Code::kOk, "");
+  has_started = true;
+  CHECK_STATUS(follower->WaitUntilCaughtUp(kPatience), Code::kOk, "");
+  const Follower::Progress progress = follower->progress().at(0);
+  CHECK(progress.partition == wanted && progress.lag == 0 && progress.log_end == kept.back().next_offset);
+  Follower::Records records;
+  CHECK_STATUS(follower->Read(wanted, 0, 1, records), Code::kRefused, "no log dirs");
+  CHECK_STATUS(follower->Close(), Code::kOk, "");
+  follower.reset();
+
+  int64_t next = 0;
+  for (const slipstream::BatchDelivery& delivery : kept) {
+    slipstream::RecordReader reader(delivery.batches);
+    for (slipstream::RecordReader::Record record; reader.Next(record);) CHECK(record.offset == next++);
+    CHECK(reader.error().empty() && delivery.next_offset == next);
+  }
+  CHECK(next > 0 && next == progress.high_watermark);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -147,4 +182,5 @@ int main(int argc, char** argv) {
   WithoutABrokerNothingIsWritten(options);
   APartitionThatIsNotThereIsWaitedFor(options);
   OnePartitionIsFollowedReadAndClosed(options);
+  BatchesComeByCallback(options);
 }

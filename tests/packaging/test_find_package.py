@@ -26,7 +26,7 @@ class FindPackageTest(unittest.TestCase):
         package.mkdir(parents=True)
         for name in ("dependencies.cmake", "slipstreamConfig.cmake"):
             shutil.copy(FILES / name, package)
-        for name in ("slipstreamFollowerTargets.cmake", "slipstreamTargets.cmake"):
+        for name in ("slipstreamCTargets.cmake", "slipstreamFollowerTargets.cmake", "slipstreamTargets.cmake"):
             (package / name).touch()  # they only name the libraries
         (work / "CMakeLists.txt").write_text(PROJECT % how)
         run = subprocess.run(["cmake", "-S", work, "-B", work / "build", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={work}/prefix", *flags],

@@ -2,3 +2,7 @@
 slipstream_python_test(situations 60 MODULES test_table)
 slipstream_python_test(verify_requests 15 MODULES test_verify_requests)
 slipstream_python_test(kafka_situations 130 MODULES test_with_kafka LABELS kafka all ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.1.0)
+
+add_executable(print_deliveries print_deliveries.cc)
+target_link_libraries(print_deliveries PRIVATE slipstream_c slipstream_options)
+slipstream_python_test(situations_library 45 MODULES test_library LABELS all)

@@ -1,0 +1,35 @@
+# libslipstream.so, the library behind <slipstream/slipstream.h>. It shows the linker only the functions of cmake/slipstream.map, and asks
+# its users for nothing but an include path.
+set(c_abi 1)  # of the soname. It changes only if a program that is built today would stop working
+
+slipstream_group_sources(grouped embed_c ${c_sources})
+add_library(slipstream_embed_c OBJECT ${grouped})
+target_link_libraries(slipstream_embed_c PRIVATE slipstream_embed slipstream_options)
+slipstream_precompiled(slipstream_embed_c slipstream_log)
+
+add_library(slipstream_c SHARED $<TARGET_OBJECTS:slipstream_embed_c>)
+add_library(slipstream::c ALIAS slipstream_c)
+set(symbols ${PROJECT_SOURCE_DIR}/cmake/slipstream.map)
+set_target_properties(slipstream_c PROPERTIES OUTPUT_NAME slipstream EXPORT_NAME c LINKER_LANGUAGE CXX
+  SOVERSION ${c_abi} VERSION ${c_abi}.${PROJECT_VERSION} LINK_DEPENDS ${symbols})
+target_include_directories(slipstream_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>)
+
+# By files, because packaging/package.cmake points the absl:: targets to archives that Debian compiles without -fPIC.
+set(archives)
+foreach(folder embed embed_replicas embed_records elections broker settings fetcher session throttle log)
+  list(APPEND archives $<TARGET_FILE:slipstream_${folder}>)
+  add_dependencies(slipstream_c slipstream_${folder})
+endforeach()
+set(c_abseil ${abseil})
+if(slipstream_abseil_paths)
+  set(c_abseil ${slipstream_abseil_paths})
+endif()
+foreach(library -Wl,--start-group ${archives} ${c_abseil} -Wl,--end-group ${others} PkgConfig::PCRE2 slipstream_options)
+  target_link_libraries(slipstream_c PRIVATE $<BUILD_INTERFACE:${library}>)
+endforeach()
+
+# nodelete: a thread that looks up a host name may outlive its handle, and so dlclose.
+target_link_options(slipstream_c PRIVATE LINKER:--version-script=${symbols} LINKER:-z,nodelete LINKER:--as-needed)
+if(NOT SLIPSTREAM_SANITIZE)  # a sanitizer's functions are in the program
+  target_link_options(slipstream_c PRIVATE LINKER:-z,defs)
+endif()

@@ -1,0 +1,88 @@
+// The functions of slipstream/c/records.h.
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "embed/c/c_types.h"
+#include "slipstream/records.h"
+
+struct slipstream_reader {
+  slipstream_record record;  // the last one
+};
+
+namespace slipstream::c {
+namespace {
+
+struct ReaderAllocation final : Allocated<slipstream_reader> {
+  ReaderAllocation(std::span<const std::byte> batches, int64_t from) : reader(batches, from) {}
+  RecordReader reader;
+  RecordReader::Record record;
+  std::vector<slipstream_header> headers;
+};
+
+std::optional<std::string> ReadBytes(const slipstream_bytes& bytes, const char* name) {
+  if (bytes.data == nullptr && bytes.length == 0) return std::nullopt;
+  return std::string(&Need(static_cast<const char*>(bytes.data), name), bytes.length);
+}
+
+slipstream_bytes ShowBytes(std::optional<std::string_view> bytes) {
+  if (!bytes) return {nullptr, 0};
+  return {bytes->empty() ? "" : bytes->data(), bytes->size()};
+}
+
+}  // namespace
+
+extern "C" {
+
+slipstream_code slipstream_batch_make(const slipstream_record* records, size_t count, slipstream_batches** batch,
+                                      slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(batch, "batch");
+    if (count == 0) RefuseArgument("count is 0, but a batch needs a record");
+    std::vector<Replicas::Record> read;
+    for (const slipstream_record& record : ReadStructs(records, count, "records")) {
+      if (record.header_count != 0) RefuseArgument("records: this function writes no headers");
+      read.push_back({ReadBytes(record.key, "key.data"), ReadBytes(record.value, "value.data"),
+                      record.timestamp > 0 ? record.timestamp : -1});
+    }
+    std::vector<std::byte> bytes = Replicas::MakeBatch(read);
+    if (bytes.empty()) RefuseArgument("records: they do not fit into one batch");
+    *batch = ShowBatches(std::move(bytes), static_cast<int64_t>(count));
+  });
+}
+
+slipstream_code slipstream_reader_new(const void* batches, size_t length, int64_t from, slipstream_reader** reader,
+                                      slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(reader, "reader");
+    const auto* const bytes = static_cast<const std::byte*>(batches);
+    if (length > 0) Need(bytes, "batches");
+    *reader = std::make_unique<ReaderAllocation>(std::span(bytes, length), from).release()->shown();
+  });
+}
+
+slipstream_code slipstream_reader_next(slipstream_reader* reader, const slipstream_record** record,
+                                       slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(record, "record");
+    auto& owner = static_cast<ReaderAllocation&>(*Allocation::Of(&Need(reader, "reader")));
+    if (!owner.reader.Next(owner.record)) {
+      if (!owner.reader.error().empty()) throw Failure{SLIPSTREAM_FAILED, -1, owner.reader.error()};
+      return;
+    }
+    owner.headers.clear();
+    for (const RecordReader::Header& header : owner.record.headers)
+      owner.headers.push_back({ShowBytes(header.key), ShowBytes(header.value)});
+    reader->record = {.size = sizeof(slipstream_record),
+                      .header_count = static_cast<uint32_t>(owner.headers.size()),
+                      .headers = owner.headers.data(),
+                      .offset = owner.record.offset,
+                      .timestamp = owner.record.timestamp,
+                      .key = ShowBytes(owner.record.key),
+                      .value = ShowBytes(owner.record.value)};
+    *record = &reader->record;
+  });
+}
+
+}  // extern "C"
+}  // namespace slipstream::c

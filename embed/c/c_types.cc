@@ -1,0 +1,76 @@
+#include "embed/c/c_types.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <memory>
+
+namespace slipstream::c {
+
+Replicas::Partition ReadPartition(const slipstream_partition* partition) {
+  const size_t length = strnlen(Need(partition, "partition").topic, sizeof partition->topic);
+  if (length == sizeof partition->topic) RefuseArgument("partition: topic does not end with NUL");
+  return {std::string(partition->topic, length), partition->index};
+}
+
+std::vector<int32_t> ReadIds(const slipstream_ids& ids, const char* name) {
+  if (ids.count > SLIPSTREAM_REPLICAS_MAX)
+    RefuseArgument(absl::StrCat(name, ": count is ", ids.count, ", but ", SLIPSTREAM_REPLICAS_MAX, " is the most"));
+  return {ids.ids, ids.ids + ids.count};
+}
+
+Replicas::State ReadState(const slipstream_state& state) {
+  return {.partition = ReadPartition(&state.partition),
+          .topic_id = std::to_array(state.topic_id),
+          .replicas = ReadIds(state.replicas, "replicas"),
+          .isr = ReadIds(state.isr, "isr"),
+          .leader = state.leader,
+          .leader_epoch = state.leader_epoch,
+          .partition_epoch = state.partition_epoch,
+          .min_isr = state.min_isr == 0 ? 1 : state.min_isr,
+          .eligible = ReadIds(state.eligible, "eligible"),
+          .last_eligible = ReadIds(state.last_eligible, "last_eligible")};
+}
+
+slipstream_partition ShowPartition(const std::string& topic, int32_t index) {
+  slipstream_partition shown{.index = index};
+  topic.copy(shown.topic, sizeof shown.topic - 1);
+  return shown;
+}
+
+slipstream_ids ShowIds(const std::vector<int32_t>& ids) {
+  if (ids.size() > SLIPSTREAM_REPLICAS_MAX)
+    RefuseArgument(absl::StrCat("the partition would have ", ids.size(), " replicas, but ", SLIPSTREAM_REPLICAS_MAX,
+                                " is the most"));
+  slipstream_ids shown{.count = static_cast<uint32_t>(ids.size())};
+  std::ranges::copy(ids, shown.ids);
+  return shown;
+}
+
+slipstream_state ShowState(const Replicas::State& state) {
+  slipstream_state shown{.size = sizeof shown,
+                         .partition = ShowPartition(state.partition.topic, state.partition.index),
+                         .leader = state.leader,
+                         .leader_epoch = state.leader_epoch,
+                         .partition_epoch = state.partition_epoch,
+                         .replicas = ShowIds(state.replicas),
+                         .isr = ShowIds(state.isr),
+                         .min_isr = state.min_isr,
+                         .eligible = ShowIds(state.eligible),
+                         .last_eligible = ShowIds(state.last_eligible)};
+  std::ranges::copy(state.topic_id, shown.topic_id);
+  return shown;
+}
+
+slipstream_batches* ShowBatches(std::vector<std::byte> batches, int64_t next_offset) {
+  struct Batches final : Allocated<slipstream_batches> {
+    std::vector<std::byte> bytes;
+  };
+  auto owner = std::make_unique<Batches>();
+  owner->bytes = std::move(batches);
+  owner->shown()->bytes = reinterpret_cast<const uint8_t*>(owner->bytes.data());
+  owner->shown()->length = owner->bytes.size();
+  owner->shown()->next_offset = next_offset;
+  return owner.release()->shown();
+}
+
+}  // namespace slipstream::c

@@ -1,0 +1,22 @@
+// Between the types of the C++ headers and those of <slipstream/slipstream.h>. Those that read throw a Failure.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "embed/c/allocation.h"
+#include "embed/c/call.h"
+
+namespace slipstream::c {
+
+Replicas::Partition ReadPartition(const slipstream_partition* partition);
+std::vector<int32_t> ReadIds(const slipstream_ids& ids, const char* name);
+Replicas::State ReadState(const slipstream_state& state);
+
+slipstream_partition ShowPartition(const std::string& topic, int32_t index);
+slipstream_ids ShowIds(const std::vector<int32_t>& ids);  // throws if they are too many
+slipstream_state ShowState(const Replicas::State& state);
+slipstream_batches* ShowBatches(std::vector<std::byte> batches, int64_t next_offset);  // for slipstream_free
+
+}  // namespace slipstream::c

@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.25)
+project(copy_topic LANGUAGES C)
+
+find_package(slipstream REQUIRED COMPONENTS c)
+add_executable(copy_topic copy_topic.c)
+target_link_libraries(copy_topic PRIVATE slipstream::c)
