@@ -50,6 +50,7 @@ slipstream_kafka_test(mirror_maker_files 4.4.0 100)
 slipstream_kafka_test(mirror_topics 4.4.0 70)
 slipstream_kafka_test(moves 4.4.0 200)
 slipstream_kafka_test(produce 4.4.0 70)
+slipstream_kafka_test(go_broker 4.4.0 130)
 
 # Each other file is an entry of its own.
 foreach(module ${modules_left})

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"slipstream.example/go-broker/slipstream"
+)
+
+// listOffsets tells a consumer where to begin: at the start, at the end, or at a time.
+func (b *broker) listOffsets(request *kmsg.ListOffsetsRequest) kmsg.Response {
+	response := kmsg.NewPtrListOffsetsResponse()
+	for _, topic := range request.Topics {
+		results := kmsg.ListOffsetsResponseTopic{Topic: topic.Topic}
+		for _, wanted := range topic.Partitions {
+			partition := slipstream.Partition{Topic: topic.Topic, Index: wanted.Partition}
+			listed, err := b.replicas.ListOffset(partition, wanted.Timestamp, request.IsolationLevel == readCommitted, wanted.CurrentLeaderEpoch)
+			results.Partitions = append(results.Partitions, kmsg.ListOffsetsResponseTopicPartition{
+				Partition: wanted.Partition, ErrorCode: slipstream.KafkaError(err),
+				Offset: listed.Offset, Timestamp: listed.Timestamp, LeaderEpoch: listed.LeaderEpoch,
+			})
+		}
+		response.Topics = append(response.Topics, results)
+	}
+	return response
+}
+
+// offsetForLeaderEpoch lets a consumer check that a new leader has all that it has read (KIP-320).
+func (b *broker) offsetForLeaderEpoch(request *kmsg.OffsetForLeaderEpochRequest) kmsg.Response {
+	response := kmsg.NewPtrOffsetForLeaderEpochResponse()
+	for _, topic := range request.Topics {
+		results := kmsg.OffsetForLeaderEpochResponseTopic{Topic: topic.Topic}
+		for _, wanted := range topic.Partitions {
+			partition := slipstream.Partition{Topic: topic.Topic, Index: wanted.Partition}
+			end, err := b.replicas.FindEpochEnd(partition, wanted.LeaderEpoch, wanted.CurrentLeaderEpoch)
+			results.Partitions = append(results.Partitions, kmsg.OffsetForLeaderEpochResponseTopicPartition{
+				Partition: wanted.Partition, ErrorCode: slipstream.KafkaError(err), LeaderEpoch: end.LeaderEpoch, EndOffset: end.EndOffset,
+			})
+		}
+		response.Topics = append(response.Topics, results)
+	}
+	return response
+}
