@@ -50,6 +50,7 @@ class Mirror {
   // it was at the start.
   void Apply(const MirrorConfig& config);
 
+  bool has_begun() const { return phase_ != Phase::kStarting; }
   bool is_ending() const { return phase_ >= Phase::kEnding; }
   MirrorTotals Totals() const { return roster_.Totals(); }
   // Returns why the metadata of source or target cannot be read now; "": it can. All other figures may be old then.

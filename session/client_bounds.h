@@ -13,7 +13,7 @@ inline constexpr BoundedSetting kReconnectBackoffMaxMs{"reconnect.backoff.max.ms
 inline constexpr BoundedSetting kMetadataMaxAgeMs{"metadata.max.age.ms", {100, 365 * SettingBounds::kDay}};
 inline constexpr BoundedSetting kMetadataRecoveryRebootstrapTriggerMs{"metadata.recovery.rebootstrap.trigger.ms",
                                                                       {0, SettingBounds::kDay}};
-inline constexpr BoundedSetting kBootstrapTimeoutMs{"bootstrap.timeout.ms", {1, SettingBounds::kHour}};
+inline constexpr BoundedSetting kBootstrapTimeoutMs{"bootstrap.timeout.ms", {1, SettingBounds::kNone}};
 inline constexpr BoundedSetting kReplicaSocketReceiveBufferBytes{"replica.socket.receive.buffer.bytes",
                                                                  {4096, 1 << 30, -1}};
 

@@ -225,7 +225,8 @@ void ClusterClient::ReportTroubleLater(TroubleSink trouble) {
 }
 
 asio::awaitable<absl::Status> ClusterClient::Bootstrap(TroubleSink trouble) {
-  give_up_at_ = std::chrono::steady_clock::now() + config_.bootstrap_timeout;
+  const bool is_endless = config_.bootstrap_timeout > std::chrono::years(100);  // the clock could not count it
+  give_up_at_ = is_endless ? kNever : std::chrono::steady_clock::now() + config_.bootstrap_timeout;
   hopeless_.clear();
   last_failure_ = absl::OkStatus();
   if (trouble) ReportTroubleLater(std::move(trouble));

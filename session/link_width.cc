@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "log/machine_limits.h"
+
 namespace slipstream {
 namespace {
 
@@ -25,7 +27,10 @@ constexpr std::chrono::seconds kPauseAfterRefusal{60};
 bool LinkWidth::IsLong(std::chrono::nanoseconds round_trip) { return round_trip >= kLongRoundTrip; }
 
 size_t LinkWidth::ConnectionsMax(size_t brokers) {
-  return std::clamp(kClusterConnectionsMax / std::max<size_t>(brokers, 1), kBrokerConnectionsLeast, kConnectionsMax);
+  const size_t connections =
+      std::clamp(kClusterConnectionsMax / std::max<size_t>(brokers, 1), kBrokerConnectionsLeast, kConnectionsMax);
+  // Each one has buffers of its own.
+  return static_cast<size_t>(std::max<int64_t>(FitToMemory(static_cast<int64_t>(connections)), 1));
 }
 
 size_t LinkWidth::Decide(const LinkLoad& load, TimePoint now) {

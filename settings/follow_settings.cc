@@ -72,8 +72,7 @@ void AddFetching(PropertyTable& table, FollowSettings& settings) {
 void AddClient(PropertyTable& table, FollowSettings& settings) {
   ClientConfig& client = settings.follow.client;
   AddConnectionProperties(table, client);
-  table.AddDuration(bounded::kBootstrapTimeoutMs, "how long to look for the cluster at the start",
-                    client.bootstrap_timeout);
+  AddBootstrapTimeoutProperty(table, client.bootstrap_timeout);
   table.AddDuration(bounded::kMetadataRecoveryRebootstrapTriggerMs,
                     "if no broker sends metadata for this long, ask the bootstrap servers again",
                     client.metadata_recovery_rebootstrap_trigger);
@@ -298,6 +297,11 @@ void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
                     client.reconnect_backoff_max);
 }
 
+void AddBootstrapTimeoutProperty(PropertyTable& table, std::chrono::milliseconds& timeout) {
+  table.AddDuration(bounded::kBootstrapTimeoutMs, "how long to look for a cluster at the start; none: without end",
+                    timeout);
+}
+
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher) {
   table
       .AddInt32(bounded::kNumReplicaFetchers,
@@ -452,6 +456,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& 
   WrittenSecurity written;
   PropertyTable of_clients;
   AddConnectionProperties(of_clients, client);
+  AddBootstrapTimeoutProperty(of_clients, client.bootstrap_timeout);
   AddSecurityProperties(of_clients, written);
   if (request_bytes != nullptr) AddRequestSizeProperty(of_clients, kMaxRequestSize, *request_bytes);
   std::erase_if(

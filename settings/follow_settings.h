@@ -63,6 +63,7 @@ void AddRequestSizeProperty(PropertyTable& table, const char* name, int32_t& byt
 std::vector<std::string> HeldUntilRestart(const FollowSettings& running, const FollowSettings& read);
 // Adds the settings of connections that every client has. REQUIRES: `client` outlives the table.
 void AddConnectionProperties(PropertyTable& table, ClientConfig& client);
+void AddBootstrapTimeoutProperty(PropertyTable& table, std::chrono::milliseconds& timeout);
 // Adds the settings of fetches that `join` has too. REQUIRES: `fetcher` outlives the table.
 void AddFetchProperties(PropertyTable& table, FetcherConfig& fetcher);
 // For docs/reference/settings.md.

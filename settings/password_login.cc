@@ -1,6 +1,8 @@
 #include "settings/password_login.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
 
 #include <filesystem>
 #include <mutex>
@@ -66,19 +68,26 @@ class PasswordExchange final : public WatchedExchange {
   const std::shared_ptr<PasswordVerdicts> verdicts_;
 };
 
-// Returns the login that the file has now. An error says why there is no other one than `refused`.
-absl::StatusOr<SaslConfig> ReadNewPassword(const PasswordFile& file, const SaslConfig& refused) {
+using WrittenLogin = std::map<std::string, std::string>;
+
+// Returns the settings of the login that the file has now, with their references replaced.
+absl::StatusOr<WrittenLogin> ReadLoginAgain(const PasswordFile& file, SaslMechanism mechanism) {
   std::error_code missing;
   if (file.path.empty() || std::filesystem::is_other(file.path, missing))  // a pipe cannot be read twice
     return absl::FailedPreconditionError("a new password needs a restart");
   SLIP_ASSIGN_OR_RETURN(const std::string content, ReadUserFile(file.path, kPasswordFileBytesMax));
   SLIP_ASSIGN_OR_RETURN(std::vector<PropertyLine> lines, ParseJavaProperties(content));
   const ConfigProviders providers(lines);
-  std::map<std::string, std::string> login = {{"sasl.mechanism", std::string(SaslMechanismName(refused.mechanism))}};
+  const auto is_wanted = [mechanism](absl::string_view name) {
+    if (name == "sasl.jaas.config") return true;
+    if (UsesPassword(mechanism)) return name == "sasl.username" || name == "sasl.password";
+    return absl::StartsWith(name, "sasl.oauthbearer.") || absl::StartsWith(name, "https.ca.");
+  };
+  WrittenLogin login = {{"sasl.mechanism", std::string(SaslMechanismName(mechanism))}};
   for (const std::string& prefix : file.prefixes)
     for (const PropertyLine& line : lines)
-      for (const char* name : {"sasl.username", "sasl.password", "sasl.jaas.config"})
-        if (line.key == prefix + name) login[name] = line.value;
+      if (absl::string_view name = line.key; absl::ConsumePrefix(&name, prefix) && is_wanted(name))
+        login[std::string(name)] = line.value;
   if (!file.own_jaas_key.empty() && std::ranges::count(lines, file.own_jaas_key, &PropertyLine::key) > 0)
     login.erase("sasl.username");
   for (auto& [name, value] : login) {
@@ -86,11 +95,43 @@ absl::StatusOr<SaslConfig> ReadNewPassword(const PasswordFile& file, const SaslC
     if (!replaced.ok()) return absl::InvalidArgumentError(absl::StrCat(name, " ", replaced.status().message()));
     value = *std::move(replaced);
   }
+  return login;
+}
+
+// Returns the login that the file has now. An error says why there is no other one than `refused`.
+absl::StatusOr<SaslConfig> ReadNewPassword(const PasswordFile& file, const SaslConfig& refused) {
+  SLIP_ASSIGN_OR_RETURN(WrittenLogin login, ReadLoginAgain(file, refused.mechanism));
   if (file.keeps_user) login["sasl.username"] = refused.username;
   SLIP_ASSIGN_OR_RETURN(SaslConfig read, ReadSaslConfig(SecurityProperties(login)));
   if (read == refused) return absl::FailedPreconditionError(absl::StrCat(file.path, " has no new password yet"));
   return read;
 }
+
+// Fetches tokens with a client's secret. Once that has worked, a refusal makes it try the secret that the file has now.
+class RenewedTokenClient {
+ public:
+  RenewedTokenClient(LoginSource client, PasswordFile file) : client_(std::move(client)), file_(std::move(file)) {}
+
+  absl::StatusOr<Credential> operator()(const std::atomic<bool>& stop) {
+    absl::StatusOr<Credential> token = client_.fetch(stop);
+    has_worked_ = has_worked_ || token.ok();
+    if (!has_worked_ || !absl::IsUnauthenticated(token.status())) return token;
+    absl::StatusOr<WrittenLogin> login = ReadLoginAgain(file_, SaslMechanism::kOauthBearer);
+    if (!login.ok()) return token;
+    const absl::StatusOr<SaslConfig> read = ReadSaslConfig(SecurityProperties(*login));
+    for (auto& [name, value] : *login) Wipe(value);
+    if (!read.ok() || read->login == nullptr) return token;
+    absl::StatusOr<Credential> renewed = read->login->source().fetch(stop);
+    if (!renewed.ok()) return token;
+    client_ = read->login->source();
+    return renewed;
+  }
+
+ private:
+  LoginSource client_;
+  PasswordFile file_;
+  bool has_worked_ = false;
+};
 
 absl::StatusOr<Credential> FetchPassword(const PasswordFile& file, const std::shared_ptr<PasswordVerdicts>& verdicts,
                                          SaslConfig& sasl) {
@@ -111,7 +152,14 @@ absl::StatusOr<Credential> FetchPassword(const PasswordFile& file, const std::sh
 }  // namespace
 
 void RenewRefusedPassword(SecurityConfig& security, PasswordFile file) {
-  if (!security.uses_sasl() || !UsesPassword(security.sasl.mechanism)) return;
+  if (!security.uses_sasl()) return;
+  if (security.sasl.mechanism == SaslMechanism::kOauthBearer && security.sasl.login != nullptr) {
+    LoginSource source = security.sasl.login->source();
+    source.fetch = RenewedTokenClient(source, std::move(file));
+    security.sasl.login = std::make_shared<Login>(std::move(source));
+    return;
+  }
+  if (!UsesPassword(security.sasl.mechanism)) return;
   auto fetch = [file = std::move(file), verdicts = std::make_shared<PasswordVerdicts>(),
                 sasl = security.sasl](const std::atomic<bool>&) mutable { return FetchPassword(file, verdicts, sasl); };
   security.sasl.login = std::make_shared<Login>(

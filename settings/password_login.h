@@ -16,9 +16,10 @@ struct PasswordFile {
   bool keeps_user = false;                   // a flag has named the user
 };
 
-// Gives a config with a password a Login, and leaves other configs as they are. Once a broker has accepted the
+// Gives a config with a password a Login. Once a broker has accepted the
 // password, a refusal causes one notice, and the file is read every five seconds until it has another password or the
 // broker accepts the old one again. Without a refusal the file is not read: it may change before the brokers do.
+// The secret of an OAuth client is read again in the same way, when the token endpoint refuses it.
 void RenewRefusedPassword(SecurityConfig& security, PasswordFile file);
 
 }  // namespace slipstream

@@ -24,7 +24,7 @@ StopSignals::StopSignals(asio::io_context& io, std::function<void()> on_stop) : 
   AddHangup(signals_);
   signals_.async_wait([this, &io, on_stop = std::move(on_stop)](const boost::system::error_code& error, int) {
     if (error) return;
-    TellSystemd("STOPPING=1");
+    BecomeStopping();
     stopped_ = true;
     asio::post(io, on_stop);
   });

@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdlib>
 
@@ -18,7 +19,20 @@ absl::string_view SocketPath() {
   return variable == nullptr ? "" : variable;
 }
 
+std::atomic<ServiceState> state_of_service = ServiceState::kStarting;
+
 }  // namespace
+
+ServiceState service_state() { return state_of_service; }
+
+void BecomeReady() {
+  ServiceState before = ServiceState::kStarting;
+  if (state_of_service.compare_exchange_strong(before, ServiceState::kReady)) TellSystemd("READY=1");
+}
+
+void BecomeStopping() {
+  if (state_of_service.exchange(ServiceState::kStopping) != ServiceState::kStopping) TellSystemd("STOPPING=1");
+}
 
 bool IsSystemdService() { return !SocketPath().empty(); }
 

@@ -1,16 +1,24 @@
-// Tells systemd how a service of Type=notify stands. Does nothing if systemd did not start the program.
+// The state of this process as a service, for systemd's Type=notify and for /readyz.
 #pragma once
 
 #include <absl/strings/string_view.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
 
 namespace slipstream {
 
-// `state` as in sd_notify(3): "READY=1" when the program serves or copies, "STOPPING=1" when it begins to stop, and
-// "STATUS=..." with a line for `systemctl status`.
+enum class ServiceState : uint8_t { kStarting, kReady, kStopping };
+
+// These three work on any thread. The state only moves forward, and systemd is told of each change.
+ServiceState service_state();
+void BecomeReady();  // the program serves or copies
+void BecomeStopping();
+
+// `state` is as in sd_notify(3), such as "STATUS=..." with a line for `systemctl status`. Does nothing if systemd did
+// not start the program.
 void TellSystemd(absl::string_view state);
 bool IsSystemdService();  // of Type=notify
 // Returns a warning if systemd may delete one of these log dirs when the service stops, as our units have their own

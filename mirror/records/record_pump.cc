@@ -5,9 +5,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
+#include "log/machine_limits.h"
 #include "mirror/records/source_consumer.h"
 
 namespace slipstream {
@@ -25,7 +25,7 @@ constexpr size_t kJoinedBytesLast = 64 << 10;  // if the target refuses even tha
 constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the client's id and the topic's name
 
 size_t JoinThreadsOf(const MirrorConfig& config) {
-  const size_t spare_cores = std::max(std::thread::hardware_concurrency(), 2u) - 1;
+  const size_t spare_cores = std::max<size_t>(UsableCores(), 2) - 1;
   return std::min(config.join_threads_max, spare_cores);
 }
 

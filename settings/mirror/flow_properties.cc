@@ -134,6 +134,7 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
                 config.mirror_maker.checkpoints);
   AddFlowSwitch(table, "emit.heartbeats.enabled", "write MirrorMaker's topic of heartbeats",
                 config.mirror_maker.heartbeats);
+  AddBootstrapTimeoutProperty(table, flow.bootstrap_timeout);
   AddRequestSizeProperty(table, "producer.max.request.size", config.produce_bytes);
   table
       .AddByteRate("throttle", "average rate limit of the flow, such as 50MB/s; --throttle wins",

@@ -21,6 +21,7 @@ struct WrittenFlow {
   bool own_topics_have_separator = true;
   std::string source_alias = from, target_alias = to;
   std::string offset_reset = "earliest";
+  std::chrono::milliseconds bootstrap_timeout = ClientConfig().bootstrap_timeout;
   int32_t refresh_seconds = 5, group_seconds = 1;
   std::string settings_exclude = kSettingsExcluded, topic_configs = {}, defaults_from = {};
 

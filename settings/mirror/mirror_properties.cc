@@ -305,6 +305,7 @@ class FlowReader {
     MirrorConfig& config = flow.config;
     SLIP_ASSIGN_OR_RETURN(config.source, ReadCluster(from));
     SLIP_ASSIGN_OR_RETURN(config.target, ReadCluster(to));
+    config.source.client.bootstrap_timeout = config.target.client.bootstrap_timeout = written.bootstrap_timeout;
     SLIP_RETURN_IF_ERROR(ReadTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadSettingsOfTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadStart(written, config));

@@ -10,6 +10,7 @@ from program_runs import ProgramTestCase, wait_until
 
 PAGE = Path(__file__).resolve().parents[2] / "tool" / "http" / "page.html"
 REASON = "the target responds TOPIC_AUTHORIZATION_FAILED <b>not bold</b>"
+LONG_REASON = f"broker {'a' * 90}.example:9092 does not respond; " + "a reason can be long, and its end has the remedy. " * 6
 
 
 class StatusOfMany(http.server.ThreadingHTTPServer):
@@ -33,6 +34,8 @@ class StatusOfMany(http.server.ThreadingHTTPServer):
                        "since": "2026-01-31T12:00:00.000Z", "lag": i * 7919 % 10_000, "lag_bytes": i * 100, "lag_seconds": i / 100,
                        "records": i * self.requests, "bytes": i * 1000 * self.requests} for i in range(10_000)]
         partitions[7777] |= {"state": "failed", "severity": "error", "reason": REASON, "lag": 5}
+        for i in range(100, 105):
+            partitions[i] |= {"state": "delayed", "severity": "warning", "reason": LONG_REASON}
         return {"time": f"2026-01-31T12:00:{self.requests % 60:02}.000Z", "command": "mirror", "partitions": 10_000, "caught_up": 1,
                 "failed": 1, "lag": 12345, "bytes": self.requests * 1_000_000, "partition_states": partitions,
                 "clusters": [{"source": "east1:9092", "target": "west1:9092"}],
@@ -69,7 +72,7 @@ class PageTest(ProgramTestCase):
         wait_until(lambda: self.browser.run(condition), lambda: f"{condition} in\n{self.browser.run('document.body.innerText')}", 30)
 
     def first_row(self):
-        return self.browser.run("document.querySelector('tbody tr.info, tbody tr.error').innerText.split('\\t')")
+        return self.browser.run("document.querySelector('tbody tr[class]').innerText.split('\\t')")
 
     def cpu_milliseconds(self, action):
         """Returns the CPU time of the page's thread from an action to its new layout. Other programs do not add to it."""
@@ -87,6 +90,20 @@ class PageTest(ProgramTestCase):
         colours = self.browser.run("['error', 'info'].map(kind => getComputedStyle(document.querySelector(`tr.${kind} td`)).color)")
         self.assertNotEqual(*colours)
         self.assertEqual(self.browser.run("document.title"), "(1) Slipstream mirror")
+
+    def test_reasons_are_whole_on_a_phone_and_on_a_desktop(self):
+        self.addCleanup(self.browser.call, "Emulation.clearDeviceMetricsOverride")
+        for width, height in (390, 844), (1300, 700):
+            with self.subTest(width=width):
+                self.browser.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
+                self.wait_for(f"innerWidth === {width}")
+                self.assertEqual(self.browser.run("document.querySelector('#waiting ul').textContent"),
+                                 f"topic-5-0, topic-5-1, topic-5-2 and 2 more delayed: {LONG_REASON}")
+                is_cut = "each => each.scrollHeight > each.clientHeight || each.scrollWidth > each.clientWidth"
+                self.assertEqual(self.browser.run(f"[...document.querySelectorAll('section, li, td.reason')].filter({is_cut}).length"), 0)
+                self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), width)
+                self.assertLess(self.browser.run("document.querySelector('#trouble').getBoundingClientRect().bottom"), height)
+                self.assertGreaterEqual(self.browser.run("document.querySelector('#scroll').offsetHeight"), 300)
 
     def test_it_shows_new_figures_by_itself(self):
         shown = "document.querySelector('#totals').innerText"

@@ -34,7 +34,7 @@ TEST(ClientConfig, EachBoundIsHeld) {
   EXPECT_TRUE(
       broken([](ClientConfig& c) { c.reconnect_backoff_max = c.reconnect_backoff - std::chrono::milliseconds(1); }));
   EXPECT_TRUE(broken([](ClientConfig& c) { c.metadata_max_age = std::chrono::milliseconds(99); }));
-  EXPECT_TRUE(broken([](ClientConfig& c) { c.bootstrap_timeout = std::chrono::hours(2); }));
+  EXPECT_TRUE(broken([](ClientConfig& c) { c.bootstrap_timeout = std::chrono::hours(0); }));
   EXPECT_TRUE(broken([](ClientConfig& c) { c.socket_receive_buffer_bytes = 0; }));
   EXPECT_FALSE(broken([](ClientConfig& c) { c.socket_receive_buffer_bytes = -1; })) << "the system's own tuning";
   EXPECT_TRUE(broken([](ClientConfig& c) { c.response_bytes_max = (1 << 20) - 1; }));

@@ -50,7 +50,7 @@ class BackupRun {
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
     signals_.async_wait([this](const boost::system::error_code& error, int) {
       if (error) return;
-      TellSystemd("STOPPING=1");
+      BecomeStopping();
       backup_.Stop();
     });
     EndInTime();
@@ -84,7 +84,7 @@ class BackupRun {
     tick_.expires_after(std::chrono::seconds(1));
     tick_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
-      if (backup_.started() && !std::exchange(ready_, true)) TellSystemd("READY=1");
+      if (backup_.started()) BecomeReady();
       if (backup_.started()) progress_.Print(status_.Summary());
       PrintEverySecond();
     });
@@ -108,7 +108,6 @@ class BackupRun {
   BackupStatus status_;
   std::unique_ptr<StatusServer> http_;
   absl::Status timed_out_;  // OK: the time is not over
-  bool ready_ = false;      // systemd knows that the backup runs
 };
 
 }  // namespace

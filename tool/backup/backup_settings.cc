@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "log/machine_limits.h"
 #include "log/status.h"
 #include "settings/follow_settings.h"
 #include "settings/paths.h"
@@ -87,6 +88,7 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
       .Flag("--sse");
   table.AddText("s3.kms.key.id", "the key for aws:kms", settings.s3.kms_key_id);
   AddConnectionProperties(table, backup.client);
+  AddBootstrapTimeoutProperty(table, backup.client.bootstrap_timeout);
   AddSecurityProperties(table, written.security);
   return table;
 }
@@ -231,6 +233,7 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
   settings.location = ExpandHome(settings.location);
   settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
+  if (table.PlaceOf("spool.bytes").empty()) settings.backup.spool_bytes = FitToMemory(settings.backup.spool_bytes);
   settings.has_keep = !table.PlaceOf("keep.ms").empty();
   NoteBucketSettings(table, settings);
   settings.notice = table.Warnings();

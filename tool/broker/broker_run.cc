@@ -105,7 +105,7 @@ asio::awaitable<absl::Status> BrokerRun::TakePart() {
   PrintTo(stdout, "joined cluster {} as broker {} ({})\n", broker_->catalog().cluster_id(),
           settings_.member.broker.value, role_);
   std::fflush(stdout);
-  TellSystemd("READY=1");
+  BecomeReady();
   if (task_ != nullptr) RunTask();
   const absl::Status status = co_await broker_->Run();
   co_return status.ok() ? member_->failure() : status;

@@ -225,7 +225,7 @@ asio::awaitable<absl::Status> Lead::ServeUntilStopped() {
   }
   for (const Endpoint& address : listening_) PrintTo(stdout, "listening on {}\n", address.ToString());
   std::fflush(stdout);
-  TellSystemd("READY=1");
+  BecomeReady();
   const absl::Status status = co_await broker_->Run();
   if (member_ != nullptr) co_await member_->Leave();
   co_await broker_->Stop();

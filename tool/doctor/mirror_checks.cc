@@ -76,8 +76,7 @@ class MirrorCheckup {
  private:
   // Returns the topics that the mirror would copy.
   std::vector<std::string> CheckSource() {
-    std::vector<std::string> topics =
-        ChooseTopics(source_, {.patterns = config_.topics, .exclude = config_.exclude});
+    std::vector<std::string> topics = ChooseTopics(source_, {.patterns = config_.topics, .exclude = config_.exclude});
     const char* const where = config_.mirror_maker.source.empty() ? "--topic and --exclude" : "topics in the file";
     if (topics.empty())
       source_.Report(

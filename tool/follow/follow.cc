@@ -64,10 +64,10 @@ class FollowRun {
       reload_signal_.add(SIGHUP);
   }
 
-  // Reserves the address of --http, so that a port in use is noticed at once.
+  // Serves the probes from now on, because finding the cluster and loading the logs may take long.
   absl::Status BindHttp() {
     SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.http));
-    return absl::OkStatus();
+    return http_ == nullptr ? absl::OkStatus() : http_->Listen();
   }
 
   // Returns the cluster's id, which is needed before any file is changed; nullopt: interrupted. Call it before Run.
@@ -83,7 +83,12 @@ class FollowRun {
                         .severity = NoticeSeverity::kWarning,
                         .text = absl::StrCat(why.message(), "; trying again")});
     };
-    absl::StatusOr<std::string> id = FindClusterId(io_, cluster, trouble, [this] { signals_.cancel(); });
+    absl::StatusOr<std::string> id = FindClusterId(io_, cluster, trouble, [this] {
+      signals_.cancel();
+      if (http_ != nullptr) io_.stop();  // the server would keep it running
+    });
+    io_.poll();  // the cancelled handlers, which use `cluster`
+    io_.restart();
     if (interrupted) return std::nullopt;
     if (!id.ok()) return CannotStart(id.status());
     return *std::move(id);
@@ -119,7 +124,7 @@ class FollowRun {
     status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_);
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(*status_));
     OnSignal([this] {
-      TellSystemd("STOPPING=1");
+      BecomeStopping();
       keeper_->Close();
       follower_->Stop();
     });
@@ -250,10 +255,7 @@ class FollowRun {
       tick_.expires_after(std::min(kLook, interval_));
       co_await tick_.async_wait(kAwait);
       if (until_caught_up_ && follower_->CaughtUp() && !follower_->moving()) follower_->Stop();
-      if (!ready_ && follower_->started()) {
-        ready_ = true;
-        TellSystemd("READY=1");
-      }
+      if (follower_->started()) BecomeReady();
       const auto now = std::chrono::steady_clock::now();
       if (time_limit_ != std::chrono::milliseconds(0) && timed_out_.ok() && now - began_ >= time_limit_) {
         timed_out_ = NotCaughtUp(options_.timeout, Lagging());
@@ -282,7 +284,6 @@ class FollowRun {
   std::string quota_;                          // as printed last
   std::map<std::string, std::string> values_;  // as read last
   bool settings_trouble_ = false;              // the last reload failed
-  bool ready_ = false;                         // systemd knows that partitions are copied
   FollowLimits& limits_;
   ProgressPrinter progress_;
   asio::io_context io_{1};

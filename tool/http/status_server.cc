@@ -15,6 +15,7 @@
 #include "tool/output/log_lines.h"
 #include "tool/status/metrics_text.h"
 #include "tool/status/status_json.h"
+#include "tool/systemd.h"
 
 namespace slipstream {
 namespace {
@@ -25,6 +26,17 @@ HttpResponse Refuse(unsigned status, absl::string_view why) {
   std::string body = "{\"error\":";
   AppendJsonString(body, why);
   return {.status = status, .content_type = kJson, .body = body + "}\n"};
+}
+
+HttpResponse ProbeResponse(unsigned status, absl::string_view word) {
+  return {.status = status, .content_type = "text/plain", .body = absl::StrCat(word, "\n")};
+}
+
+// Troubles after the start change nothing: a restart would not help, and the page has to stay reachable.
+HttpResponse Readiness() {
+  const ServiceState state = service_state();
+  if (state == ServiceState::kReady) return ProbeResponse(200, "ready");
+  return ProbeResponse(503, state == ServiceState::kStarting ? "starting" : "stopping");
 }
 
 // Reads {"topics": "orders.*"}, or a list of patterns.
@@ -51,10 +63,15 @@ absl::StatusOr<std::unique_ptr<StatusServer>> StatusServer::Bind(asio::io_contex
   return std::unique_ptr<StatusServer>(new StatusServer(io, *std::move(server), listen->host));
 }
 
+absl::Status StatusServer::Listen() {
+  if (std::exchange(is_listening_, true)) return absl::OkStatus();
+  const absl::Status started = server_->Start([this](const HttpRequest& request) { return Handle(request); });
+  return started.ok() ? started : WithExitCode(Annotate(started, "--http"), ExitCode::kCannotStart);
+}
+
 absl::Status StatusServer::Start(StatusSource& source) {
   source_ = &source;
-  const absl::Status started = server_->Start([this](const HttpRequest& request) { return Handle(request); });
-  if (!started.ok()) return WithExitCode(Annotate(started, "--http"), ExitCode::kCannotStart);
+  SLIP_RETURN_IF_ERROR(Listen());
   PrintLogLine(
       {.text = absl::StrCat("status on http://", server_->endpoint().ToString(), "/"), .level = LogLevel::kInfo});
   KeepHistory();
@@ -75,7 +92,11 @@ void StatusServer::KeepHistory() {
 
 HttpResponse StatusServer::Handle(const HttpRequest& request) {
   const bool reads = request.method == "GET";
-  if (reads && request.path == "/metrics")  // whatever name the scraper uses
+  // Probes and scrapers use any name.
+  if (reads && request.path == "/healthz") return ProbeResponse(200, "ok");
+  if (reads && request.path == "/readyz") return Readiness();
+  if (source_ == nullptr) return Refuse(503, "the program is still starting");
+  if (reads && request.path == "/metrics")
     return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = MetricsText(source_->Status())};
   if (const absl::Status host = CheckHost(request.host, host_); !host.ok()) return Refuse(403, host.message());
   if (request.path == "/" || request.path == "/status") {
@@ -90,7 +111,7 @@ HttpResponse StatusServer::Handle(const HttpRequest& request) {
     if (request.method != "POST") return Refuse(405, "only POST works here");
     return ChangePause(request, request.path == "/pause");
   }
-  return Refuse(404, "there are /, /status, /metrics, /pause and /resume");
+  return Refuse(404, "there are /, /status, /metrics, /healthz, /readyz, /pause and /resume");
 }
 
 HttpResponse StatusServer::ChangePause(const HttpRequest& request, bool paused) {

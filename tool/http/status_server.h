@@ -25,7 +25,9 @@ class StatusServer {
   // cannot be used; it has its exit code.
   static absl::StatusOr<std::unique_ptr<StatusServer>> Bind(asio::io_context& io, const std::string& http);
 
-  // Serves from now on and prints where on stderr. `source` outlives this.
+  // Serves /healthz and /readyz from now on. Start does that too.
+  absl::Status Listen();
+  // Serves everything from now on, and prints where on stderr. `source` outlives this.
   absl::Status Start(StatusSource& source);
 
   HttpResponse Handle(const HttpRequest& request);  // for tests
@@ -38,7 +40,8 @@ class StatusServer {
 
   std::unique_ptr<HttpServer> server_;
   const std::string host_;  // as --http names it
-  StatusSource* source_ = nullptr;
+  bool is_listening_ = false;
+  StatusSource* source_ = nullptr;  // nullptr: before Start
   RunHistory history_;
   EtaEstimator eta_;
   asio::steady_timer tick_;

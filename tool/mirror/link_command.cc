@@ -155,6 +155,7 @@ absl::Status RunLink(const MirrorFlags& flags) {
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   for (const std::string& notice : settings->notices) PrintTrouble(notice);
   SLIP_RETURN_IF_ERROR(WithExitCode(ReadLossFlags(flags, config), ExitCode::kUsage));
+  FitBuffersToMemory(config, 1);
   config.failback = flags.failback;
   config.target.client = settings->member.replicas.client;
   config.target.bootstrap = settings->member.controllers;

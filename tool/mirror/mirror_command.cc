@@ -69,6 +69,7 @@ absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
   for (MirrorFlow& flow : flows.flows) {
     SLIP_RETURN_IF_ERROR(ReadThrottle(flags, flow.config));
     SLIP_RETURN_IF_ERROR(ReadLossFlags(flags, flow.config));
+    FitBuffersToMemory(flow.config, flows.flows.size());
     flow.config.uncopied_dir = UncopiedDir(flags);
     if (!start_at.empty()) flow.config.start_at = start_at;  // else that of the file
     if (!flags.group_id.empty())
@@ -122,7 +123,7 @@ class MirrorRun {
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
     signals_.async_wait([this](const boost::system::error_code& error, int) {
       if (error) return;
-      TellSystemd("STOPPING=1");
+      BecomeStopping();
       interrupted_ = true;
       for (const NamedMirror& each : mirrors_) each.mirror->Stop();
     });
@@ -236,13 +237,13 @@ class MirrorRun {
                               absl::StrJoin(failed, ", "))});
   }
 
-  // Returns true once every mirror has found its clusters. One that still has no topic to copy shows this by running
-  // on: it ends if a cluster does not respond in time.
+  // Returns true once every mirror has found its clusters and topics. After 30 s one without topics counts too, and so
+  // do several flows, since one that waits for its clusters must not hold up the others.
   bool ClustersAreFound() const {
     const ClientConfig defaults;
-    const bool time_is_over = std::chrono::steady_clock::now() - began_ > 3 * defaults.bootstrap_timeout;
-    return time_is_over ||
-           std::ranges::none_of(mirrors_, [](const NamedMirror& each) { return each.mirror->partitions().empty(); });
+    if (std::chrono::steady_clock::now() - began_ > 3 * defaults.bootstrap_timeout)
+      return mirrors_.size() > 1 || mirrors_.front().mirror->has_begun();
+    return std::ranges::none_of(mirrors_, [](const NamedMirror& each) { return each.mirror->partitions().empty(); });
   }
 
   void ReloadAtSignal() {
@@ -308,10 +309,7 @@ class MirrorRun {
     tick_.expires_after(std::chrono::seconds(1));
     tick_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
-      if (!ready_ && ClustersAreFound()) {
-        ready_ = true;
-        TellSystemd("READY=1");
-      }
+      if (ClustersAreFound()) BecomeReady();
       progress_.Print(status_.Summary());
       PrintEverySecond();
     });
@@ -330,7 +328,6 @@ class MirrorRun {
   MirrorStatus status_;
   std::unique_ptr<StatusServer> http_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
-  bool ready_ = false;  // systemd knows that the clusters are found
   bool interrupted_ = false;
 };
 

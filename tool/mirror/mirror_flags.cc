@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "log/machine_limits.h"
 #include "log/status.h"
 #include "session/endpoint.h"
 #include "settings/follow_settings.h"
@@ -74,6 +75,11 @@ absl::Status ReadThrottle(const MirrorFlags& flags, MirrorConfig& config) {
   if (flags.throttle.empty()) return absl::OkStatus();
   return Take(absl::StrCat("--throttle '", flags.throttle, "'"), ParseByteRate(flags.throttle),
               config.bytes_per_second);
+}
+
+void FitBuffersToMemory(MirrorConfig& config, size_t flows) {
+  config.buffer_bytes = FitToMemory(config.buffer_bytes, flows);
+  config.fetch_bytes = static_cast<int32_t>(FitToMemory(config.fetch_bytes, flows));
 }
 
 absl::Status ReadCluster(absl::string_view flag, const std::string& brokers, const std::string& file,

@@ -57,6 +57,8 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags);
 absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config);
 // Reads the target too.
 absl::Status ReadMirrorFlags(const MirrorFlags& flags, MirrorConfig& config);
+// Reduces the buffers of one of this many flows, if the process has a low memory limit.
+void FitBuffersToMemory(MirrorConfig& config, size_t flows);
 
 // Reads --on-gap, --follow-deletes, --accept-keys and --repair-keys, which hold with and without a file.
 absl::Status ReadLossFlags(const MirrorFlags& flags, MirrorConfig& config);

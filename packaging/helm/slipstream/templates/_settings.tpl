@@ -1,0 +1,113 @@
+{{/*
+The settings files. Each template here except the first returns a map as JSON.
+Secrets are files in /etc/slipstream/secrets, so that the program sees them change.
+*/}}
+
+{{/* Writes a map as KEY=VALUE lines. Helm reads every number as a float, and would print 1e+06. */}}
+{{- define "slipstream.lines" -}}
+{{- range $key, $value := . }}
+{{- if and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem)$" $key) (not (hasPrefix "${" (toString $value))) }}
+{{- fail (printf "%s would be readable in a ConfigMap; put it into a Secret, and name that in secretSettings" $key) }}
+{{- end }}
+{{ $key }}={{ kindIs "string" $value | ternary (toString $value) (toJson $value) | replace "\\" "\\\\" | replace "\n" "\\n" }}
+{{- end }}
+{{- end }}
+
+{{/* The Secrets that the command needs, as {name, key} by the name of their file. */}}
+{{- define "slipstream.secrets" -}}
+{{- $files := dict }}
+{{- range $side := splitList " " (include "slipstream.sides" .) }}
+  {{- $cluster := get $.Values $side }}
+  {{- with $cluster.tls.caSecret }}{{ $_ := set $files (print $side "-ca") . }}{{ end }}
+  {{- with $cluster.tls.certificateSecret }}
+    {{- $_ := set $files (print $side "-certificate") (dict "name" .name "key" (default "tls.crt" .certificate)) }}
+    {{- $_ := set $files (print $side "-key") (dict "name" .name "key" (default "tls.key" .key)) }}
+  {{- end }}
+  {{- with $cluster.sasl.passwordSecret }}{{ $_ := set $files (print $side "-sasl.password") . }}{{ end }}
+  {{- range $setting, $secret := $cluster.secretSettings }}{{ $_ := set $files (print $side "-" $setting) $secret }}{{ end }}
+{{- end }}
+{{- if has .Values.command (list "backup" "restore") }}
+  {{- with .Values.store.credentialsSecret }}{{ $_ := set $files "store-credentials" . }}{{ end }}
+  {{- with .Values.store.caSecret }}{{ $_ := set $files "store-ca" . }}{{ end }}
+{{- end }}
+{{- toJson $files }}
+{{- end }}
+
+{{/* How to connect to one cluster. Takes a list of the values and "source" or "target". */}}
+{{- define "slipstream.cluster" -}}
+{{- $side := last . }}
+{{- $cluster := get (first .) $side }}
+{{- $file := print "/etc/slipstream/secrets/" $side }}
+{{- $all := dict "bootstrap.servers" (required (print $side ".bootstrapServers is missing") $cluster.bootstrapServers) }}
+{{- $tls := not (empty (or $cluster.tls.enabled $cluster.tls.caSecret $cluster.tls.certificateSecret)) }}
+{{- $_ := set $all "security.protocol" (print (empty $cluster.sasl.mechanism | ternary "" "SASL_") ($tls | ternary "SSL" "PLAINTEXT")) }}
+{{- if $cluster.tls.caSecret }}{{ $_ := set $all "ssl.truststore.location" (print $file "-ca") }}{{ end }}
+{{- if $cluster.tls.certificateSecret }}
+  {{- $_ := set $all "ssl.certificate.location" (print $file "-certificate") }}
+  {{- $_ := set $all "ssl.key.location" (print $file "-key") }}
+{{- end }}
+{{- with $cluster.sasl.mechanism }}{{ $_ := set $all "sasl.mechanism" . }}{{ end }}
+{{- with $cluster.sasl.username }}{{ $_ := set $all "sasl.username" . }}{{ end }}
+{{- if and $cluster.sasl.passwordSecret (not $cluster.sasl.mechanism) }}{{ fail (print $side ".sasl.mechanism is missing") }}{{ end }}
+{{- $hidden := keys $cluster.secretSettings }}
+{{- if $cluster.sasl.passwordSecret }}{{ $hidden = append $hidden "sasl.password" }}{{ end }}
+{{- range $hidden }}{{ $_ := set $all . (printf "${dir:/etc/slipstream/secrets:%s-%s}" $side .) }}{{ end }}
+{{- toJson (mergeOverwrite $all $cluster.settings) }}
+{{- end }}
+
+{{- define "slipstream.store" -}}
+{{- $store := .Values.store }}
+{{- $all := dict "to" (required "store.location is missing" $store.location) }}
+{{- if and (not (hasPrefix "s3://" $store.location)) (not (or .Values.volume.existingClaim .Values.extraVolumes)) }}
+  {{- fail "store.location is no s3://BUCKET/PREFIX; a directory needs volume.existingClaim, which is mounted at /data" }}
+{{- end }}
+{{- with $store.endpoint }}{{ $_ := set $all "s3.endpoint" . }}{{ end }}
+{{- with $store.region }}{{ $_ := set $all "s3.region" . }}{{ end }}
+{{- if $store.caSecret }}{{ $_ := set $all "s3.ca.location" "/etc/slipstream/secrets/store-ca" }}{{ end }}
+{{- toJson $all }}
+{{- end }}
+
+{{- define "slipstream.mirror" -}}
+{{- $from := .Values.source.alias }}
+{{- $to := .Values.target.alias }}
+{{- if eq $from $to }}{{ fail "source.alias and target.alias are the same" }}{{ end }}
+{{- $all := dict "clusters" (print $from "," $to) (print $from "->" $to ".enabled") true }}
+{{- $_ := set $all "sync.group.offsets.enabled" .Values.mirror.syncGroupOffsets }}
+{{- if .Values.mirror.keepTopicNames }}{{ $_ := set $all "replication.policy.class" "IdentityReplicationPolicy" }}{{ end }}
+{{- range $side, $alias := dict "source" $from "target" $to }}
+  {{- range $key, $value := include "slipstream.cluster" (list $.Values $side) | fromJson }}
+    {{- $_ := set $all (print $alias "." $key) $value }}
+  {{- end }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
+{{- define "slipstream.backup" -}}
+{{- $all := merge (include "slipstream.store" . | fromJson) (include "slipstream.cluster" (list .Values "source") | fromJson) }}
+{{- with .Values.backup.keep }}{{ $_ := set $all "keep.ms" . }}{{ end }}
+{{- toJson $all }}
+{{- end }}
+
+{{- define "slipstream.follow" -}}
+{{- if not .Values.topics }}{{ fail "topics is missing: follow has no default" }}{{ end }}
+{{- toJson (set (include "slipstream.cluster" (list .Values "source") | fromJson) "log.dirs" "/data/copy") }}
+{{- end }}
+
+{{/* The file for --config. */}}
+{{- define "slipstream.config" -}}
+{{- $command := .Values.command }}
+{{- if and .Values.excludeTopics (has $command (list "follow" "restore")) }}
+  {{- fail (print "excludeTopics has no effect on " $command "; leave those topics out of topics") }}
+{{- end }}
+{{- $all := include (eq $command "restore" | ternary "slipstream.store" (print "slipstream." $command)) . | fromJson }}
+{{- if ne $command "restore" }}
+  {{- /* The pod waits for a cluster that is down. It would gain nothing from a restart. */}}
+  {{- $_ := set $all "bootstrap.timeout.ms" "none" }}
+  {{- $_ := set $all "http" (printf "%s:%d" .Values.http.host (int .Values.http.port)) }}
+  {{- with .Values.topics }}{{ $_ := set $all "topics" (join "," .) }}{{ end }}
+  {{- with .Values.excludeTopics }}{{ $_ := set $all "topics.exclude" (join "," .) }}{{ end }}
+  {{- if and .Values.groups (ne $command "follow") }}{{ $_ := set $all "groups" (join "," .Values.groups) }}{{ end }}
+{{- end }}
+{{- range $key, $value := .Values.settings }}{{ $_ := set $all $key $value }}{{ end }}
+{{- toJson $all }}
+{{- end }}

@@ -1,0 +1,51 @@
+"""/healthz and /readyz of the commands that copy, while their source comes and goes."""
+
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+
+from ports import free_port_range
+from probes import probe
+from program_runs import EXIT_DONE, ProgramTestCase, wait_until
+
+
+class ProbeTest(ProgramTestCase):
+    def lead(self, name, address, *flags):
+        run = self.start("lead", "--log-dir", self.work / name, "--listen", address, *flags)
+        run.wait_for_output("listening")
+        return run
+
+    def test_a_cluster_that_is_down_fails_no_liveness_probe(self):
+        source, target, *addresses = (f"127.0.0.1:{free_port_range(1)}" for _ in range(5))
+        self.lead("target", target)
+        flow = self.work / "flow.properties"
+        flow.write_text(f"clusters=a,b\na.bootstrap.servers={source}\nb.bootstrap.servers={target}\na->b.enabled=true\nbootstrap.timeout.ms=none\n")
+        reading = ("--bootstrap-server", source, "--topic", "orders", "--property", "bootstrap.timeout.ms=none")
+        commands = [("follow", *reading, "--log-dir", self.work / "copy"), ("backup", *reading, "--to", self.work / "backup"),
+                    ("mirror", "--config", flow)]
+        runs = [self.start(*command, "--http", address) for command, address in zip(commands, addresses, strict=True)]
+
+        def probes():
+            return {(probe(address, "/healthz"), probe(address, "/readyz")) for address in addresses}
+
+        for run in runs:
+            run.wait_for_output("trying again")
+        self.assertEqual(probes(), {(200, 503)})
+        leader = self.lead("source", source, "--generate", "orders:2:100kB")
+        wait_until(lambda: probes() == {(200, 200)}, lambda: "\n".join(map(str, runs)))
+        before = [run.stderr for run in runs]
+        leader.kill()
+        wait_until(lambda: all(source in run.stderr[len(text):] for run, text in zip(runs, before, strict=True)), lambda: "\n".join(map(str, runs)))
+        self.assertEqual(probes(), {(200, 200)})
+        self.assertEqual({probe(address, "/status") for address in addresses}, {403})
+        for run in runs:
+            self.assertEqual(run.terminate(), EXIT_DONE, run)
+
+    def test_a_follower_that_waits_for_its_cluster_ends_at_a_signal(self):
+        source, address = (f"127.0.0.1:{free_port_range(1)}" for _ in range(2))
+        run = self.start("follow", "--bootstrap-server", source, "--topic", "orders", "--log-dir", self.work / "none", "--http", address,
+                         "--property", "bootstrap.timeout.ms=none")
+        run.wait_for_output("trying again")
+        self.assertEqual(probe(address, "/metrics"), 503)
+        self.assertEqual(run.terminate(), EXIT_DONE, run)

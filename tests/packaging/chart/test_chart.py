@@ -1,0 +1,159 @@
+"""The Helm chart, installed into a real control plane. The pods that it creates run here, against real Kafka. See scripts/test --long chart."""
+
+import json
+import pathlib
+import sys
+import textwrap
+import urllib.request
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(TESTS / folder) for folder in ("support", "kafka", "backup")]
+
+import s3_server  # noqa: E402
+from control_plane import ControlPlane  # noqa: E402
+from harness import KafkaTestCase  # noqa: E402
+from pod_root import make_root, write_volumes  # noqa: E402
+from ports import free_port_range  # noqa: E402
+from probes import probe  # noqa: E402
+from program_runs import EXIT_DONE, make_certificates, wait_until  # noqa: E402
+
+CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
+GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
+
+
+class ChartTest(KafkaTestCase):
+    @classmethod
+    def set_up_topics(cls):
+        cls.driver.create_topic("orders", [[1]] * 4)
+        cls.driver.produce("orders", 1000)
+        cls.target = cls.running_cluster("target", 1, ())
+        cls.kubernetes = cls.enterClassContext(ControlPlane(cls.work / "kubernetes"))
+        cls.kubernetes.start()
+        cls.kubernetes.define_kinds("monitoring.coreos.com", "ServiceMonitor", "PrometheusRule")
+
+    def helm_install(self, name, values, check=True):
+        return self.kubernetes.call("helm", "install", name, CHART, "--values=-", text=values, check=check)
+
+    def install(self, name, pods=1, **values):
+        """Returns the pods that the controllers create."""
+        common = {"image": {"repository": "registry.example/slipstream"}, "http": {"host": "127.0.0.1", "port": free_port_range(1)}}
+        self.helm_install(name, json.dumps(common | values))
+        return self.pods_of(name, pods)
+
+    def pods_of(self, name, count):
+        def pods():
+            found = self.kubernetes.get("pods", f"--selector=app.kubernetes.io/instance={name}")["items"]
+            return found if len(found) == count else None
+
+        return wait_until(pods, lambda: self.kubernetes.call("kubectl", "get", "events").stdout, 120, 1)
+
+    def store_secret(self, name, **texts):
+        self.kubernetes.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": texts})
+
+    def run_pod(self, pod, *more):
+        prefix = make_root(self.work / pod["metadata"]["name"], pod, self.kubernetes)
+        run = self.start(*pod["spec"]["containers"][0]["args"], *more, prefix=prefix, command="/slipstream")
+        self.addCleanup(run.kill)
+        return run
+
+    @staticmethod
+    def address_of(pod):
+        return f"127.0.0.1:{pod['spec']['containers'][0]['ports'][0]['containerPort']}"
+
+    def expect_probes(self, run, pod, live, ready):
+        container = pod["spec"]["containers"][0]
+        paths = [container[kind]["httpGet"]["path"] for kind in ("livenessProbe", "readinessProbe")]
+        self.wait_while_running(run, lambda: [probe(self.address_of(pod), path) for path in paths] == [live, ready], f"{live} and {ready}", 0.2)
+
+    @staticmethod
+    def status(address):
+        with urllib.request.urlopen(f"http://{address}/status", timeout=30) as response:
+            return json.load(response)
+
+    def test_two_mirrors_share_the_partitions(self):
+        first, second = self.install("mirror", 2, source={"bootstrapServers": self.cluster.bootstrap},
+                                     target={"bootstrapServers": self.target.bootstrap}, topics=["ord.*"],
+                                     mirror={"replicas": 2, "keepTopicNames": True},
+                                     monitoring={"serviceMonitor": True, "alerts": True, "dashboard": True})
+        addresses = [self.address_of(first), f"127.0.0.1:{free_port_range(1)}"]  # here both pods have the same IP address
+        runs = [self.run_pod(first), self.run_pod(second, "--http", addresses[1])]
+        self.expect_probes(runs[0], first, 200, 200)
+        self.wait_while_running(runs[1], lambda: probe(addresses[1], "/readyz") == 200, "being ready", 0.2)
+        self.wait_while_running(runs[0], lambda: [self.status(each)["caught_up"] for each in addresses] == [2, 2], "half of the partitions", 0.5)
+        self.check(EXIT_DONE, "verify", f"kafka://{self.cluster.bootstrap}/orders", f"kafka://{self.target.bootstrap}/orders", "--records")
+        [endpoint] = self.kubernetes.get("servicemonitor", "mirror")["spec"]["endpoints"]
+        self.assertEqual([port["name"] for port in self.kubernetes.get("service", "mirror")["spec"]["ports"]], [endpoint["port"]])
+        self.assertEqual(probe(addresses[0], endpoint["path"]), 200)
+        alerts = [rule["alert"] for group in self.kubernetes.get("prometheusrule", "mirror")["spec"]["groups"] for rule in group["rules"]]
+        self.assertEqual(len(alerts), (CHART / "files" / "prometheus-rules.yml").read_text().count("- alert:"))
+        self.assertEqual(json.loads(self.kubernetes.get("configmap", "mirror-dashboard")["data"]["slipstream.json"])["uid"], "slipstream")
+
+    def test_a_job_restores_what_a_backup_has_stored(self):
+        s3 = self.enterContext(s3_server.S3Server())
+        s3.create_bucket("backups")
+        self.store_secret("keys", aws=f"[default]\naws_access_key_id={s3_server.KEY_ID}\naws_secret_access_key={s3_server.SECRET}\n")
+        store = {"location": "s3://backups/east", "endpoint": s3.endpoint, "region": s3_server.REGION,
+                 "credentialsSecret": {"name": "keys", "key": "aws"}}
+        [pod] = self.install("backup", command="backup", source={"bootstrapServers": self.cluster.bootstrap}, store=store,
+                             backup={"keep": "30d"}, settings={"interval.ms": 1000})
+        backup = self.run_pod(pod)
+        self.expect_probes(backup, pod, 200, 200)
+        self.wait_while_running(backup, lambda: self.status(self.address_of(pod)).get("newest_moment"), "a restore point", 0.5)
+        self.assertEqual(backup.terminate(), EXIT_DONE, backup)
+        [pod] = self.install("restore", command="restore", target={"bootstrapServers": self.target.bootstrap}, store=store, topics=["orders"],
+                             extraArgs=["--topic-prefix=restored."])
+        restore = self.run_pod(pod)
+        self.assertEqual(restore.wait(), EXIT_DONE, restore)
+        self.assertEqual(self.target.driver.end_offsets("restored.orders"), self.driver.end_offsets("orders"))
+
+    def test_follow_copies_to_its_claim(self):
+        [pod] = self.install("follow", command="follow", source={"bootstrapServers": self.cluster.bootstrap}, topics=["orders"])
+        run = self.run_pod(pod)
+        self.expect_probes(run, pod, 200, 200)
+        self.wait_while_running(run, lambda: self.status(self.address_of(pod))["caught_up"] == 4, "the copy", 0.2)
+        self.assertEqual(run.terminate(), EXIT_DONE, run)
+        self.verify(self.work / "follow-0" / "data" / "copy", "orders")
+
+    def test_a_pod_outlasts_a_cluster_that_is_down_and_a_new_password(self):
+        address, keys = f"127.0.0.1:{free_port_range(1)}", make_certificates(self.work / "keys")
+
+        def serve(password, topic):
+            (keys / "lead").write_text(f"ssl.certificate.location={keys}/server.pem\nssl.key.location={keys}/server.key\n"
+                                       f"ssl.client.auth=required\nssl.truststore.location={keys}/ca.pem\nsasl.enabled.mechanisms=PLAIN\n"
+                                       f'sasl.jaas.config=a.PlainLoginModule required user_u="{password}";\n')
+            self.store_secret("user", password=password)
+            return self.start("lead", "--log-dir", self.work / "locked", "--listen", f"SASL_SSL://{address}", "--config", keys / "lead",
+                              "--generate", f"{topic}:1:10kB")
+
+        self.store_secret("user", password="old")
+        self.store_secret("tls", **{name: (keys / file).read_text()
+                                    for name, file in {"ca": "ca.pem", "tls.crt": "client.pem", "tls.key": "client.key"}.items()})
+        source = {"bootstrapServers": address, "tls": {"caSecret": {"name": "tls", "key": "ca"}, "certificateSecret": {"name": "tls"}},
+                  "sasl": {"mechanism": "PLAIN", "username": "u", "passwordSecret": {"name": "user", "key": "password"}}}
+        [pod] = self.install("locked", command="follow", source=source, topics=[r"t\.\d"], settings={"metadata.max.age.ms": 500})
+        run = self.run_pod(pod)
+        self.expect_probes(run, pod, 200, 503)
+        leader = serve("old", "t.1")
+        self.expect_probes(run, pod, 200, 200)
+        leader.terminate()
+        self.expect_probes(run, pod, 200, 200)
+        serve("new", "t.2")
+        write_volumes(self.work / "locked-0", pod, self.kubernetes)
+        self.wait_while_running(run, lambda: self.status(self.address_of(pod))["caught_up"] == 2, "the second topic", 0.5)
+
+    def test_the_values_of_the_guide_install(self):
+        example = GUIDE.read_text().partition("    # east-to-west.yaml\n")[2].partition("\n\n")[0]
+        self.helm_install("east-to-west", textwrap.dedent(example))
+        self.pods_of("east-to-west", 2)
+
+    def test_mistakes_in_the_values_are_refused(self):
+        whole = {"image": {"repository": "r"}, "source": {"bootstrapServers": "a:1"}, "target": {"bootstrapServers": "b:1"}}
+        for mistake, words in (({"topic": ["a"]}, "'topic' not allowed"), ({"target": {}}, "target.bootstrapServers is missing"),
+                               ({"settings": {"source.sasl.password": "x"}}, "would be readable in a ConfigMap"),
+                               ({"command": "backup", "store": {"location": "bucket/east"}}, "needs volume.existingClaim"),
+                               ({"command": "follow", "topics": [".*"], "excludeTopics": ["a"]}, "has no effect on follow")):
+            self.assertIn(words, self.helm_install("wrong", json.dumps(whole | mistake), check=False).stderr)
+
+    def test_the_namespace_refuses_a_pod_that_is_not_restricted(self):
+        self.kubernetes.call("kubectl", "create", "serviceaccount", "default")
+        self.assertIn("violates PodSecurity", self.kubernetes.call("kubectl", "run", "open", "--image=r", check=False).stderr)
