@@ -24,7 +24,7 @@ constexpr size_t kPartitionsNamedMax = 5;
 
 }  // namespace
 
-Follower::Engine::Engine(FollowSettings settings, Listener listener, BatchOptions batches)
+Follower::Engine::Engine(FollowSettings settings, Listener listener, DeliveryOptions batches)
     : settings_(std::move(settings)),
       listener_(std::move(listener)),
       batches_(std::move(batches)),

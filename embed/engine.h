@@ -27,7 +27,7 @@ class Follower::Engine final : private LogAccess {
  public:
   using Listener = std::function<void(const Event& event)>;  // may be empty
 
-  Engine(FollowSettings settings, Listener listener, BatchOptions batches);
+  Engine(FollowSettings settings, Listener listener, DeliveryOptions batches);
   ~Engine() override { Close().IgnoreError(); }
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
@@ -67,7 +67,7 @@ class Follower::Engine final : private LogAccess {
 
   FollowSettings settings_;
   const Listener listener_;
-  const BatchOptions batches_;
+  const DeliveryOptions batches_;
   LocalRemoteStorage remote_storage_;
   FollowLimits limits_;
   ControlThread control_;

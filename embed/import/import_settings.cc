@@ -49,7 +49,7 @@ absl::Status CheckImportSettings(FollowSettings& settings) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ImportConfig> MakeImportConfig(const FollowSettings& settings, const BatchOptions& batches) {
+absl::StatusOr<ImportConfig> MakeImportConfig(const FollowSettings& settings, const DeliveryOptions& batches) {
   if (batches.buffer_bytes == 0) return absl::InvalidArgumentError("buffer_bytes is 0, so nothing could be fetched");
   const FetcherConfig& fetcher = settings.follow.fetcher;
   const auto buffer_bytes = static_cast<int64_t>(std::min(batches.buffer_bytes, size_t{1} << 40));

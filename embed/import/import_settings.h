@@ -24,6 +24,6 @@ struct ImportConfig {
 // Refuses settings that need a log, and adds a notice about those that have no effect without one.
 absl::Status CheckImportSettings(FollowSettings& settings);
 // REQUIRES: settings.logs.cluster_id is that of the source.
-absl::StatusOr<ImportConfig> MakeImportConfig(const FollowSettings& settings, const BatchOptions& batches);
+absl::StatusOr<ImportConfig> MakeImportConfig(const FollowSettings& settings, const DeliveryOptions& batches);
 
 }  // namespace slipstream

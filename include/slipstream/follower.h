@@ -96,7 +96,7 @@ class Follower final {
     // and call everything but Close and the destructor. These wait for it, so their caller must hold no lock that it
     // takes. It must not throw.
     std::function<void(const Event&)> on_event;
-    BatchOptions batches = {};                  // instead of log_dirs
+    DeliveryOptions batches = {};               // instead of log_dirs
     std::vector<std::string> accept_keys = {};  // like `topics`: their partitions lose Progress::keys_in_doubt
   };
 

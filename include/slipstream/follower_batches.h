@@ -40,7 +40,7 @@ struct BatchDelivery {
   std::shared_ptr<const void> memory;
 };
 
-struct BatchOptions {
+struct DeliveryOptions {
   // Called on the thread of on_event, under the same rules. It may keep the delivery, such as for an upload.
   std::function<void(BatchDelivery delivery)> on_batches;
   // The last stored position of each partition. One without begins at its log start. "orders-3 offset=100" begins
