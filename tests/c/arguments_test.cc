@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "tests/c/c_broker.h"
+#include "tests/c/client_port.h"
 
 namespace slipstream::c_test {
 namespace {
@@ -121,8 +122,9 @@ TEST(CArguments, ReplicasRefuseNullAndCallsAfterClose) {
 
 TEST(CArguments, FollowerRefusesNullAndCallsAfterClose) {
   const Broker broker;
+  const ClientPort port(broker.address);
   const slipstream_follower_options options = {
-      .size = sizeof options, .flags = SLIPSTREAM_DELIVER, .bootstrap_servers = broker.address, .topics = "orders"};
+      .size = sizeof options, .flags = SLIPSTREAM_DELIVER, .bootstrap_servers = port.address(), .topics = "orders"};
   slipstream_follower* follower = nullptr;
   MUST(slipstream_follower_start(&options, &follower, &error));
   ForEachCallOf(follower, kExpectNullIsRefused);

@@ -1,6 +1,7 @@
 // A follower with and without log dirs. tests/situations/test_library.py has what happens when its source is in
 // trouble.
 #include "tests/c/c_broker.h"
+#include "tests/c/client_port.h"
 
 namespace slipstream::c_test {
 namespace {
@@ -14,7 +15,7 @@ class CFollower : public ::testing::Test {
     slipstream_follower_free(follower_);
     options.size = sizeof options;
     options.flags |= options.log_dirs == nullptr ? SLIPSTREAM_DELIVER : 0;
-    options.bootstrap_servers = source_.address;
+    options.bootstrap_servers = port_.address();
     options.partitions = "orders-0";
     return slipstream_follower_start(&options, &follower_, &error);
   }
@@ -46,6 +47,7 @@ class CFollower : public ::testing::Test {
 
   Directory directory_;
   Broker source_;
+  ClientPort port_{source_.address};
   slipstream_follower* follower_ = nullptr;
   std::string position_;
 };
