@@ -230,6 +230,10 @@ void BatchIntake::OnOutOfRange(ImportedPartition& partition, Offset log_start) {
 void BatchIntake::OnDiverged(ImportedPartition& partition, const EpochEndOffset& leader) {
   ImportPosition& position = partition.position;
   const Offset end = position.offset;
+  // Records are only lost in an election. Without one, and without a topic id, the shorter log is that of a new topic.
+  const LeaderEpoch present = partition.cursor.leader_epoch();
+  if (position.topic_id.IsZero() && present >= LeaderEpoch{0} && present <= position.last_epoch())
+    return OnReplaced(partition, absl::StrCat("its log ends before offset ", end.value));
   position.Truncate(leader);
   partition.step = position.last ? partition.step : Step::kDelivering;
   partition.first_end = {};

@@ -38,6 +38,7 @@ class Cursor {
   const Uuid& topic_id() const { return topic_id_; }  // zero: the cluster has none
   Offset offset() const { return offset_; }           // the next one to fetch
   LeaderEpoch last_epoch() const { return last_epoch_; }
+  LeaderEpoch leader_epoch() const { return leader_epoch_; }  // that it is fetched with; -1: unknown
   bool is_fetched() const { return channel_ != nullptr; }
 
   void* owner = nullptr;  // for the command, to find its own state in a callback

@@ -64,7 +64,7 @@ int main(int argc, char** argv) {
       const std::string line = "progress " + std::to_string(now.state) + " " + std::to_string(now.lag) + " " +
                                std::to_string(now.keys_in_doubt) + "\n";
       if (line != printed) std::cout << (printed = line) << std::flush;
-      if (flag == "--until" && (now.state == SLIPSTREAM_STOPPED_BY_GAP || now.lag == 0)) break;
+      if (flag == "--until" && (now.state == SLIPSTREAM_STOPPED_BY_GAP || (now.state >= 0 && now.lag == 0))) break;
     }
     slipstream_follower_close(follower, &error);
     PrintEvents(follower, 0);
