@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <exception>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -167,6 +168,18 @@ struct CommandLine {
   bool result_is_printed = false;  // true if the printed text is the purpose of the run
 };
 
+// Flags before a subcommand are its parent's, and have no effect. Throws for those in `refused`, without which it would
+// do something else: "mirror --dry-run promote" must not promote.
+void CheckFlagsBefore(const CLI::App& subcommand, const CLI::App& parent, const std::set<std::string>& refused,
+                      std::vector<std::string>& warnings) {
+  for (const CLI::Option* const option : parent.parse_order()) {
+    const std::string flag = option->get_name();
+    if (refused.contains(flag)) throw CLI::ValidationError(flag, "write it after " + subcommand.get_name());
+    if (flag != "--log-format" && flag != "--quiet")
+      warnings.push_back(flag + " has no effect before " + subcommand.get_name());
+  }
+}
+
 void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const follow = app.add_subcommand("follow", "copy topics of a cluster into a log dir");
   AddFollowFlags(*follow, chosen.follow);
@@ -186,15 +199,17 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
       mirror->add_subcommand("translate", "convert offsets that a program keeps outside Kafka to those of the target");
   AddTranslateFlags(*translate, chosen.translate);
   translate->footer(kTranslateExamples);
-  mirror->callback([&chosen, promote, translate] {
+  mirror->callback([&chosen, mirror, promote, translate] {
+    if (promote->parsed()) CheckFlagsBefore(*promote, *mirror, {"--dry-run", "--topic", "--exclude"}, chosen.warnings);
+    if (translate->parsed())
+      CheckFlagsBefore(*translate, *mirror,
+                       {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config"},
+                       chosen.warnings);
     chosen.run = [&chosen] { return RunMirror(chosen.mirror); };
     if (promote->parsed()) chosen.run = [&chosen] { return RunPromote(chosen.promote); };
     if (translate->parsed()) chosen.run = [&chosen] { return RunTranslate(chosen.translate); };
     chosen.result_is_printed = promote->parsed() || translate->parsed() || chosen.mirror.dry_run;
   });
-  // Before `translate` these would be the mirror's flags, and have no effect.
-  for (const char* flag : {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config"})
-    translate->excludes(mirror->get_option(flag));
 
   CLI::App* const verify = app.add_subcommand("verify", "compare log dirs, clusters and backups, batch by batch");
   AddVerifyFlags(*verify, chosen.verify);

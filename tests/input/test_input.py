@@ -37,6 +37,11 @@ class InputTest(ProgramTestCase):
             self.assert_one_line(EXIT_DONE, ["--group", "variable"], "config", command, "--group", "$GROUPS")
             self.assert_one_line(EXIT_USAGE, ["did you mean '--topic'?"], command, "--include", "a")
 
+    def test_a_flag_before_its_subcommand_is_not_ignored(self):
+        for flags in ("--dry-run",), ("--topic", "orders"):
+            self.assert_one_line(EXIT_USAGE, [flags[0], "write it after promote"], "mirror", *flags, "promote",
+                                 "--target-config", self.write("empty"))
+
     def test_an_alias_names_only_the_copies_of_a_new_flow(self):
         target = self.lead("aliased")
 
