@@ -28,6 +28,7 @@ absl::StatusOr<MirroredTopics> Link::NameTopics() {
   TopicOwners owners;
   for (const auto& [copy, link] : parts_.linked.topics())
     if (parts_.member.image().FindTopic(copy) != nullptr) owners.emplace(copy, link.source_topic);
+  for (const auto& [copy, promoted] : parts_.linked.promoted()) owners.emplace(copy, promoted.link.source_topic);
   MirroredTopics topics = naming_.Decide(selected, owners);
   for (const auto& [name, partition] : partitions_)
     if (!partition->copy.name_refusal.ok() && partition->copy.is_copied_here() && !selected.contains(name.topic))
