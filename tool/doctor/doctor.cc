@@ -65,8 +65,10 @@ class DoctorReport {
   explicit DoctorReport(const std::string& format) : style_(format == "json" ? Style::kJson : Style::kHuman) {}
 
   void Add(const Finding& finding) {
-    if (finding.health == Health::kFailed && worst_ != Health::kFailed) exit_code_ = finding.exit_code;
-    worst_ = std::max(worst_, finding.health);
+    // A dry run is also used to list topics, with a login that may only read. It fails only for the topics' data.
+    const bool counts = style_ != Style::kOnlyTroubles || (!finding.topics.empty() && finding.check != "create");
+    if (counts && finding.health == Health::kFailed && worst_ != Health::kFailed) exit_code_ = finding.exit_code;
+    if (counts) worst_ = std::max(worst_, finding.health);
     if (style_ == Style::kJson)
       PrintJsonLine(FindingAsJson(finding));
     else if (style_ == Style::kHuman)

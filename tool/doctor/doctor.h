@@ -20,7 +20,8 @@ struct DoctorFlags {
 void AddDoctorFlags(CLI::App& command, DoctorFlags& flags);
 // Prints a line for each check. The error has the exit code of the first check that has failed, and is told already.
 absl::Status RunDoctor(const DoctorFlags& flags);
-// Runs the same checks for `mirror --dry-run`. Prints only failures and the warnings about topics, on stderr.
+// Runs the same checks for `mirror --dry-run`. Prints only failures and the warnings about topics, on stderr. Fails
+// only if records would not arrive, or not stay.
 absl::Status CheckThatMirrorsCanWork(MirrorFlows flows);
 
 }  // namespace slipstream
