@@ -7,6 +7,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "session/admin/request_parts.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -33,9 +34,11 @@ absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic) {
 
 asio::awaitable<absl::StatusOr<SourceDescriber::SettingsByTopic>> SourceDescriber::SettingsOf(
     std::vector<std::string> topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await admin_.DescribeSettings(std::move(topics)));
   SettingsByTopic settings;
-  for (const DescribeConfigsResult& topic : described) settings[topic.resource_name] = SettingsIn(topic);
+  for (std::vector<std::string>& some : DivideAmongRequests(std::move(topics), kTopicsAtOnce)) {  // for less memory
+    SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await admin_.DescribeSettings(std::move(some)));
+    for (const DescribeConfigsResult& topic : described) settings[topic.resource_name] = SettingsIn(topic);
+  }
   co_return settings;
 }
 
@@ -81,7 +84,7 @@ asio::awaitable<std::vector<std::string>> SourceDescriber::ShareGroups(TopicPatt
   std::vector<std::string> groups;
   if (!admin_.metadata().topics.contains("__share_group_state")) co_return groups;  // the first share group creates it
   const Admin::GroupFilter is_wanted = [&wanted](const ListedGroup& group) -> absl::StatusOr<bool> {
-    if (group.protocol_type != "share") return false;
+    if (!IsShareGroup(group)) return false;
     return wanted.Matches(group.group_id);
   };
   const std::vector<BrokerId> brokers = admin_.LiveBrokers();

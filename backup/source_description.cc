@@ -75,8 +75,7 @@ absl::Status WriteSourceDescription(FileIo& io, const std::filesystem::path& log
 }
 
 bool IsCompacted(const DescribedTopic& topic) {
-  return topic.settings && topic.settings->contains(kCleanupPolicy) &&
-         absl::StrContains(topic.settings->at(kCleanupPolicy), "compact");
+  return topic.settings && topic.settings->contains(kCleanupPolicy) && IsCompacting(topic.settings->at(kCleanupPolicy));
 }
 
 void LimitOffsets(const std::map<TopicPartition, Offset>& ends, OffsetsByGroup& groups) {

@@ -6,16 +6,12 @@
 
 #include "broker/requests/error_responses.h"
 #include "log/status.h"
+#include "session/producer/record_fate.h"
 #include "session/wire/messages/delete_records.h"
 #include "session/wire/messages/produce.h"
 #include "session/wire/messages/write_txn_markers.h"
 
 namespace slipstream {
-namespace {
-
-constexpr char kWhy[] = "the topic is a copy of another cluster's, which slipstream mirror --mode link writes";
-
-}  // namespace
 
 const ClusterTopic* LinkCluster::FindTopic(const std::string& name, const Uuid& id) const {
   return id.IsZero() ? member_.image().FindTopic(name) : member_.image().FindTopic(id);
@@ -60,7 +56,7 @@ bool LinkCluster::RefuseProduce(const ProduceRequest& request, const ClientRight
       const bool has_moved = is_handed_over && NewLeaderOf(topic.name, topic.topic_id, result.index) >= BrokerId{0};
       if (!is_linked(topic) || has_moved) continue;
       result.error_code = KafkaError::kPolicyViolation;
-      result.error_message = kWhy;
+      result.error_message = kRefusedByLink;
     }
   }
   return true;

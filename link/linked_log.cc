@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "fetcher/client/fetched_batches.h"
 #include "log/log_offsets.h"
 #include "log/status.h"
 
@@ -24,10 +25,6 @@ absl::StatusOr<bool> NoteBatchAt(PartitionLog& log, Offset offset, std::optional
   if (read < header.size()) return absl::DataLossError("the last batch is truncated");
   NoteLastBatch(RecordBatchView(header), last);
   return true;
-}
-
-bool WasCleaned(const RecordBatchView& batch) {
-  return batch.record_count() <= batch.last_offset_delta() || batch.has_delete_horizon();
 }
 
 absl::Status NotLed() { return absl::AbortedError("this broker does not lead the partition any more"); }

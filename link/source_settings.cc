@@ -79,7 +79,7 @@ bool IsForCleaner(absl::string_view setting) {
 
 bool IsCompacted(const DescribedSettings& topic) {
   const auto policy = topic.find(kCleanupPolicy);
-  return policy != topic.end() && absl::StrContains(policy->second.value.value_or(""), "compact");
+  return policy != topic.end() && IsCompacting(policy->second.value.value_or(""));
 }
 
 std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,

@@ -1,6 +1,5 @@
 #include "mirror/cluster_restore.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -106,7 +105,7 @@ asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& o
     const SettingValues& wanted = order_.topics.at(name.topic).settings;
     const std::string policy = settings[partition.copy.target.topic][kCleanupPolicy].value.value_or(
         wanted.contains(kCleanupPolicy) ? wanted.at(kCleanupPolicy) : "");
-    partition.is_compacted = absl::StrContains(policy, "compact");
+    partition.is_compacted = IsCompacting(policy);
   }
   SLIP_CO_RETURN_IF_ERROR(co_await BeginPartitions());
   RecordRestore records(io_, config_, target_, source_, partitions_);

@@ -95,7 +95,8 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
     roster_.Start(tasks_);
     if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());
-    if (config_.repaired_keys.size() > 0) tasks_.Spawn(repair_.Run());
+    if (config_.repaired_keys.size() > 0)
+      tasks_.Spawn(repair_.Run(std::bind_front(&TopicPreparer::IsDoneWith, &preparer_)));
     if (!config_.start_at.empty()) co_await LookForEarlierRuns();
     result = co_await RefreshUntilEnd(until_caught_up);
     ReportOtherOffsets();
@@ -331,13 +332,18 @@ bool Mirror::Done() {
   return groups_.passes_done() >= *last_group_pass_ && mirror_maker_topics_.has_written_all();
 }
 
-bool Mirror::RecordsAreDone() const {
-  return has_share() && preparer_.are_prepared() && !partitions_.empty() &&
-         std::ranges::all_of(partitions_, [this](const auto& entry) {
-           const MirroredPartition& partition = *entry.second;
-           return (partition.caught_up() && !repair_.IsDue(partition)) || partition.needs_help() ||
-                  !partition.is_copied_here();
-         });
+bool Mirror::RecordsAreDone() {
+  if (!has_share() || !preparer_.are_prepared() || partitions_.empty()) return false;
+  const auto is_done = [this](const auto& entry) {
+    const MirroredPartition& partition = *entry.second;
+    return (partition.caught_up() && !repair_.IsDue(partition)) || partition.needs_help() ||
+           !partition.is_copied_here();
+  };
+  auto undone = std::find_if_not(partitions_.lower_bound(last_undone_), partitions_.end(), is_done);
+  if (undone == partitions_.end()) undone = std::ranges::find_if_not(partitions_, is_done);
+  if (undone == partitions_.end()) return true;
+  last_undone_ = undone->first;
+  return false;
 }
 
 }  // namespace slipstream

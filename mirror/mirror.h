@@ -89,7 +89,7 @@ class Mirror {
   void ReportOtherOffsets();
   // Ends the first start if the target names an earlier mirror, even one whose notes are deleted.
   asio::awaitable<void> LookForEarlierRuns();
-  bool RecordsAreDone() const;
+  bool RecordsAreDone();
   bool Done();
   asio::awaitable<void> NoteAndClose();
   asio::awaitable<void> CloseLater();
@@ -109,6 +109,7 @@ class Mirror {
   GroupSync groups_;
   PurgeFollower purges_;
   KeyRepair repair_;
+  TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response
   LeaderlessWatch leaderless_;
   InterruptibleSleep wake_, pause_, end_pause_;
   Phase phase_ = Phase::kStarting;

@@ -111,10 +111,11 @@ Replicas::Status ReplicaShard::Closed() const {
 }
 
 Replicas::Status ReplicaShard::EndCall(const std::exception_ptr& thrown, Status status) {
-  using Code = Replicas::Code;
   if (--running_calls_ == 0 && closing_) calls_ended_->NotifyAll();
-  if (thrown) return MakeStatus(Code::kFailed, KafkaError::kUnknownServerError, "an error inside, see on_notice");
-  const bool was_cut_off = status.code == Code::kClosed || (closing_ && status.code == Code::kNotLeader);
+  if (thrown)
+    return MakeStatus(Replicas::Code::kFailed, KafkaError::kUnknownServerError, "an error inside, see on_notice");
+  const bool was_cut_off =
+      status.code == Replicas::Code::kClosed || (closing_ && status.code == Replicas::Code::kNotLeader);
   return was_cut_off ? Closed() : std::move(status);
 }
 

@@ -240,7 +240,11 @@ asio::awaitable<absl::Status> FetchChannel::CheckCursors() {
   SLIP_CO_ASSIGN_OR_RETURN(const bool reports_divergence, co_await connection_.broker().SupportsTruncationOnFetch());
   has_unchecked_ = false;
   std::vector<EpochQuery> queries;
-  for (const TopicPartition& partition : SortedPartitions()) {
+  std::vector<TopicPartition> unchecked;
+  for (const auto& [partition, cursor] : cursors_)
+    if (!cursor->is_checked_) unchecked.push_back(partition);
+  std::ranges::sort(unchecked);
+  for (const TopicPartition& partition : unchecked) {
     Cursor* const cursor = Find(partition);
     if (cursor == nullptr || cursor->is_checked_) continue;
     if (cursor->is_in_doubt_ && (!has_topic_ids_ || cursor->topic_id().IsZero()))

@@ -23,6 +23,11 @@ inline bool LacksOffsets(const RecordBatchView& batch, Offset expected) {
   return batch.base_offset() > expected || batch.record_count() <= batch.last_offset_delta();
 }
 
+// Returns true if the source's cleaner has rewritten the batch.
+inline bool WasCleaned(const RecordBatchView& batch) {
+  return LacksOffsets(batch, batch.base_offset()) || batch.has_delete_horizon();
+}
+
 // Calls `visit` for each record of the batch from offset `from` on, in order. `storage` gets what has to be
 // decompressed.
 absl::Status ForEachRecord(const RecordBatchView& batch, Offset from, std::vector<std::byte>& storage,

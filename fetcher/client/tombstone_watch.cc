@@ -1,6 +1,5 @@
 #include "fetcher/client/tombstone_watch.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
@@ -152,7 +151,8 @@ asio::awaitable<absl::Status> TombstoneWatch::DescribeTopics() {
     const bool is_due = topic == topics_.end() || now >= topic->second.describe_at || watched.hole_at >= Timestamp{0};
     if (is_due && (due.empty() || due.back() != partition.topic)) due.push_back(partition.topic);
   }
-  const absl::StatusOr<std::vector<DescribeConfigsResult>> described = co_await source_.DescribeSettings(due);
+  const absl::StatusOr<std::vector<DescribeConfigsResult>> described =
+      co_await source_.DescribeSettings(due, kCompactionSettings);
   if (!described.ok() && !absl::IsUnimplemented(described.status())) co_return described.status();
   for (const std::string& topic : due) topics_[topic].describe_at = now + kDescribeCleaning;
   if (!described.ok()) co_return absl::OkStatus();
@@ -160,7 +160,7 @@ asio::awaitable<absl::Status> TombstoneWatch::DescribeTopics() {
     Cleaning& cleaning = topics_[topic.resource_name];
     for (const DescribeConfigsResourceResult& setting : topic.configs) {
       const std::string value = setting.value.value_or("");
-      if (setting.name == kCleanupPolicy) cleaning.is_compacted = absl::StrContains(value, "compact");
+      if (setting.name == kCleanupPolicy) cleaning.is_compacted = IsCompacting(value);
       if (int64_t ms = 0; setting.name == "delete.retention.ms" && absl::SimpleAtoi(value, &ms))
         cleaning.delete_retention = std::chrono::milliseconds(ms);
     }

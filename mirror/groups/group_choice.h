@@ -15,7 +15,6 @@ namespace slipstream {
 inline bool CommitsOffsets(const ListedGroup& group) {
   return group.protocol_type.empty() || group.protocol_type == "consumer" || group.protocol_type == "streams";
 }
-inline bool IsShareGroup(const ListedGroup& group) { return group.protocol_type == "share"; }
 // Each cluster has its own.
 inline bool IsGroupOfMirrors(const ListedGroup& group) { return absl::StartsWith(group.group_id, kMirrorGroups); }
 

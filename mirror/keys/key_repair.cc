@@ -109,7 +109,7 @@ bool KeyRepair::IsDue(const MirroredPartition& partition) const {
          config_.repaired_keys.Matches(partition.source.topic).value_or(false);
 }
 
-MirroredPartition* KeyRepair::Next() {
+MirroredPartition* KeyRepair::Next(const HasSettings& has_settings) {
   MirroredPartition* next = nullptr;
   for (const auto& [name, partition] : partitions_) {
     if (!IsDue(*partition)) continue;
@@ -118,15 +118,16 @@ MirroredPartition* KeyRepair::Next() {
       Report(name, NoticeSeverity::kWarning, "its keys are not repaired while it is not mirrored");
     }
     // Holes that the mirror has yet to pass would put the keys in doubt again.
-    const bool is_ready = partition->caught_up() && partition->knows_lag() && !control_.pump().is_drained();
+    const bool is_ready = partition->caught_up() && partition->knows_lag() && !control_.pump().is_drained() &&
+                          has_settings(partition->target.topic);
     if (is_ready && (next == nullptr || (next->source <= last_tried_ && last_tried_ < name))) next = partition.get();
   }
   return next;
 }
 
-asio::awaitable<void> KeyRepair::Run() {
+asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
   while (!closed_) {
-    const MirroredPartition* const next = Next();
+    const MirroredPartition* const next = Next(has_settings);
     if (next == nullptr) {
       const auto is_due = [this](const auto& each) { return IsDue(*each.second); };
       const bool has_work = partitions_.empty() || std::ranges::any_of(partitions_, is_due);

@@ -22,7 +22,9 @@ class KeyRepair {
   KeyRepair(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
             const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice);
 
-  asio::awaitable<void> Run();  // until Close
+  // Runs until Close. A copy is repaired once `has_settings` says that it has got those of its source.
+  using HasSettings = std::function<bool(const std::string& topic_at_target)>;
+  asio::awaitable<void> Run(HasSettings has_settings);
   void Close();
   bool IsDue(const MirroredPartition& partition) const;
   const absl::Status& refusal() const { return refusal_; }  // of the first partition that cannot be repaired
@@ -34,7 +36,7 @@ class KeyRepair {
   class Removal;
 
   // Returns the partition whose turn it is; nullptr: none is ready.
-  MirroredPartition* Next();
+  MirroredPartition* Next(const HasSettings& has_settings);
   asio::awaitable<absl::Status> Repair(TopicPartition name);
   // Returns kAborted once anything else has happened to the partition since CopyControl::Hold.
   absl::Status CheckHeld(const TopicPartition& name) const;

@@ -20,7 +20,8 @@ constexpr std::chrono::milliseconds kKeyReadAgain{500};
 asio::awaitable<absl::Status> CheckOnlyCompacted(Admin& admin, std::string cluster, std::string topic,
                                                  std::string why) {
   std::vector<std::string> topics = {topic};
-  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await admin.DescribeSettings(std::move(topics)));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described,
+                           co_await admin.DescribeSettings(std::move(topics), kCompactionSettings));
   for (const DescribeConfigsResult& result : described) {
     if (IsRetriable(result.error_code))
       co_return absl::UnavailableError(absl::StrCat("the ", cluster, " responds ", KafkaErrorName(result.error_code)));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "fetcher/client/committed_batches.h"
+#include "fetcher/client/fetched_batches.h"
 #include "log/status.h"
 #include "mirror/position/way_back.h"
 
@@ -47,10 +48,9 @@ class BatchRow {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches_.Next());
     if (next == nullptr) co_return nullptr;
     const RecordBatchView batch = next->view;
-    const bool has_lost_records = batch.record_count() <= batch.last_offset_delta() || batch.has_delete_horizon();
     first_ = BatchPrint{batch.base_offset(), batch.next_offset(),
                         batch.crc(),         {batch.producer_id(), batch.producer_epoch(), batch.base_sequence()},
-                        batch.is_control(),  has_lost_records};
+                        batch.is_control(),  WasCleaned(batch)};
     co_return &*first_;
   }
   void Pop() { first_.reset(); }

@@ -108,6 +108,13 @@ absl::StatusOr<DescribedSettings> FollowedLimits(const DescribedSettings& source
   return followed;
 }
 
+// Returns true if no rule can change the setting. That holds for most, and saves matching their names with patterns.
+bool IsSettled(const std::string& name, const DescribedSetting& at_source, const DescribedSettings& target) {
+  if (at_source.is_own || DecidesAboutDeletion(name)) return false;
+  const auto there = target.find(name);
+  return there == target.end() || (!there->second.is_own && there->second.value == at_source.value);
+}
+
 // Collects a plan, a setting at a time.
 class Planner {
  public:
@@ -234,7 +241,7 @@ absl::StatusOr<SettingPlan> PlanSettings(const DescribedSettings& source, const 
                                          const TargetTopic& topic, const SettingRules& rules) {
   Planner planner(target, topic, rules.defaults_from);
   for (const auto& [name, at_source] : source) {
-    if (rules.of_target.contains(name)) continue;
+    if (rules.of_target.contains(name) || IsSettled(name, at_source, target)) continue;
     SLIP_ASSIGN_OR_RETURN(const bool is_copied, IsCopied(name, rules));
     planner.Add(name, at_source, {.is_copied = is_copied});
   }

@@ -32,8 +32,7 @@ bool DependsOn(const IncrementalAlterableConfig& change, const IncrementalAltera
       const std::string policy = ValueAfter(change, present.at(kCleanupPolicy)).value_or("delete");
       if (absl::StartsWith(earlier.name, "retention.")) return absl::StrContains(policy, "delete");
       // Without "compact" the topic would lose whole keys by their age, which is worse than an early compaction.
-      return DecidesAboutDeletion(earlier.name) && absl::StrContains(policy, "compact") &&
-             absl::StrContains(policy, "delete");
+      return DecidesAboutDeletion(earlier.name) && IsCompacting(policy) && absl::StrContains(policy, "delete");
     }
     case ChangeTurn::kShorterLimit: return TurnOf(earlier, present) == ChangeTurn::kPolicy;
   }

@@ -8,6 +8,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "session/admin/request_parts.h"
 
 namespace slipstream {
 namespace {
@@ -125,11 +126,12 @@ absl::Status SettingSync::Conclude(SyncedTopic& topic, const std::vector<Refused
     if (const auto before = given_before.find(each.change.name); before != given_before.end())
       plan.given.insert(*before);
   }
-  DescribedSettings after = topic.target;
+  DescribedSettings changed = plan.changes.empty() ? DescribedSettings() : topic.target;
   for (const IncrementalAlterableConfig& change : plan.changes) {
-    if (!after.contains(change.name)) reported.hidden[change.name] = change.value;
-    after[change.name].value = ValueAfter(change, after[change.name]);
+    if (!changed.contains(change.name)) reported.hidden[change.name] = change.value;
+    changed[change.name].value = ValueAfter(change, changed[change.name]);
   }
+  const DescribedSettings& after = plan.changes.empty() ? topic.target : changed;
   const std::string meaning = DescribeChanges(plan.changes, topic.target);
   if (!meaning.empty() ||
       !std::ranges::all_of(plan.changes, [&](const auto& each) { return OnlyInherits(each, topic.target); }))

@@ -27,6 +27,8 @@ class TopicPreparer {
   // copy. Leaves all others as they are. `membership`: nullptr if this mirror copies all.
   asio::awaitable<absl::Status> Prepare(const MirroredTopics& topics, const Membership* membership);
   bool are_prepared() const { return are_prepared_; }  // Prepare has seen all partitions compared
+  // Returns true if this topic of the target has its settings, or will get none.
+  bool IsDoneWith(const std::string& topic) const { return are_prepared_ || has_settings_.contains(topic); }
   const SettingSync& settings() const { return settings_; }
   void CompareSettingsSoon() { settings_at_ = {}; }
 

@@ -13,9 +13,6 @@
 
 namespace slipstream {
 
-// Settings are read and planned for this many topics at a time. Those of 5,000 topics would take 100 MiB.
-inline constexpr size_t kTopicsAtOnce = 500;
-
 // Returns true if the patterns ask for a topic with this name at the source.
 absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config);
 // Returns the topics that the patterns select, with their names at the target. Kafka's internal topics are never among

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -71,8 +72,11 @@ class Admin {
   // A replication factor of -1 is the brokers' default, also before Kafka 2.4.
   Result<std::vector<CreatableTopicResult>> CreateTopics(std::vector<CreatableTopic> topics, bool only_check = false);
   Result<std::vector<CreatePartitionsTopicResult>> CreatePartitions(std::vector<CreatePartitionsTopic> topics);
-  // Includes synonyms, which tell the value that a setting would have without the topic's own.
+  // Asks for the settings in `names`. Without names it asks for all, and for their synonyms, which tell the value that
+  // a setting would have without the topic's own. Some brokers send all in any case.
   Result<std::vector<DescribeConfigsResult>> DescribeSettings(std::vector<std::string> topics);
+  Result<std::vector<DescribeConfigsResult>> DescribeSettings(std::vector<std::string> topics,
+                                                              std::span<const char* const> names);
   // Sets or deletes these settings. All others stay, also before Kafka 2.3.
   Result<std::vector<AlterConfigsResourceResponse>> ChangeSettings(SettingChanges changes);
   Result<std::vector<RefusedPartition>> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);

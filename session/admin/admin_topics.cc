@@ -16,7 +16,6 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kDescribedAtOnce = 500;
 constexpr int16_t kCreateTopicsWithDefaults = 4;
 
 bool IsNotController(const auto& result) { return result.error_code == KafkaError::kNotController; }
@@ -104,10 +103,17 @@ Admin::Result<std::vector<CreatePartitionsTopicResult>> Admin::CreatePartitions(
 }
 
 Admin::Result<std::vector<DescribeConfigsResult>> Admin::DescribeSettings(std::vector<std::string> topics) {
+  return DescribeSettings(std::move(topics), {});
+}
+
+Admin::Result<std::vector<DescribeConfigsResult>> Admin::DescribeSettings(std::vector<std::string> topics,
+                                                                          std::span<const char* const> names) {
+  std::optional<std::vector<std::string>> keys;
+  if (!names.empty()) keys.emplace(names.begin(), names.end());
   std::vector<DescribeConfigsResult> results;
-  for (const std::vector<std::string>& some : DivideAmongRequests(std::move(topics), kDescribedAtOnce)) {
-    DescribeConfigsRequest request{.include_synonyms = true};
-    for (const std::string& name : some) request.resources.push_back({ConfigResourceType::kTopic, name, std::nullopt});
+  for (const std::vector<std::string>& some : DivideAmongRequests(std::move(topics), kTopicsAtOnce)) {
+    DescribeConfigsRequest request{.include_synonyms = !keys};
+    for (const std::string& name : some) request.resources.push_back({ConfigResourceType::kTopic, name, keys});
     DescribeConfigsResponse response;
     SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
     std::ranges::move(response.results, std::back_inserter(results));

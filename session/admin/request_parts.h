@@ -17,6 +17,9 @@ namespace slipstream {
 // settings.
 inline constexpr size_t kCreatedAtOnce = 1'000;
 
+// Topics are described, and their settings planned, this many at a time. The settings of 5,000 would take 100 MiB.
+inline constexpr size_t kTopicsAtOnce = 500;
+
 inline size_t WeightInRequest(const std::string& /*name*/) { return 1; }
 inline size_t WeightInRequest(const CreatePartitionsTopic& topic) { return 1 + static_cast<size_t>(topic.count); }
 inline size_t WeightInRequest(const CreatableTopic& topic) {

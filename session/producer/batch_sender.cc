@@ -1,6 +1,5 @@
 #include "session/producer/batch_sender.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -139,11 +138,15 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   }
   bool without_leader = false;
   // Sorted, so that a partition gets the same connection in every run.
-  const std::map<TopicPartition, std::shared_ptr<Partition>> sorted(partitions_.begin(), partitions_.end());
-  for (const auto& [name, partition] : sorted) {
+  std::map<TopicPartition, std::shared_ptr<Partition>> moving;
+  for (const auto& [name, partition] : partitions_)
+    if (const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
+        !leader || !IsConnectedTo(leader->leader, *partition))
+      moving.emplace(name, partition);
+  for (const auto& [name, partition] : moving) {
     const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
-    std::shared_ptr<Broker> broker = leader ? ConnectionTo(leader->leader, *partition) : nullptr;
-    if (broker != nullptr && partition->connection() == broker) continue;
+    const auto link = leader ? links_.find(leader->leader) : links_.end();
+    std::shared_ptr<Broker> broker = link == links_.end() ? nullptr : NextConnection(*link->second);
     SetBusy(*partition, false);
     partition->next_connection = nullptr;
     if (broker == nullptr) {
@@ -163,11 +166,9 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   if (without_leader) NeedMetadata();
 }
 
-std::shared_ptr<BatchSender::Broker> BatchSender::ConnectionTo(BrokerId leader, const Partition& partition) {
+bool BatchSender::IsConnectedTo(BrokerId leader, const Partition& partition) const {
   const auto link = links_.find(leader);
-  if (link == links_.end()) return nullptr;
-  const bool has_one = std::ranges::count(link->second->connections, partition.connection()) > 0;
-  return has_one ? partition.connection() : NextConnection(*link->second);
+  return link != links_.end() && std::ranges::count(link->second->connections, partition.connection()) > 0;
 }
 
 std::shared_ptr<BatchSender::Broker> BatchSender::NextConnection(Link& link) const {
@@ -279,8 +280,8 @@ void BatchSender::Reject(const std::shared_ptr<Partition>& partition, uint64_t n
   const bool may_be_doubled = config_.owner_finds_position && batch.batch.may_be_appended &&
                               MayBeForgotten(RecordBatchView(batch.batch.bytes).max_timestamp());
   // Hosted clusters throttle with POLICY_VIOLATION. The copies of a link refuse all writes with it, and say so.
-  const bool is_throttled = config_.owner_finds_position && outcome.error == KafkaError::kPolicyViolation &&
-                            !absl::StrContains(outcome.why, "--mode link");
+  const bool is_throttled =
+      config_.owner_finds_position && outcome.error == KafkaError::kPolicyViolation && outcome.why != kRefusedByLink;
   const bool may_pass = IsRetriable(outcome.error) || is_throttled;
   if (is_first && (!may_pass || batch.failures++ >= config_.retries || may_be_doubled)) partition->refusal = outcome;
   if (NeedsMetadataRefresh(outcome.error)) NeedMetadata();

@@ -120,8 +120,7 @@ class BatchSender {
   struct Link;    // all connections to a broker
   struct Request;
 
-  // Returns the connection that the partition has to this leader, or else chooses one. nullptr: the broker is unknown.
-  std::shared_ptr<Broker> ConnectionTo(BrokerId leader, const Partition& partition);
+  bool IsConnectedTo(BrokerId leader, const Partition& partition) const;
   std::shared_ptr<Broker> NextConnection(Link& link) const;  // of those that are always there, in turn
   const std::shared_ptr<Broker>& AddConnection(Link& link, BrokerId id, const Endpoint& endpoint);
   void MarkReady(const std::shared_ptr<Partition>& partition);

@@ -7,6 +7,10 @@
 
 namespace slipstream {
 
+// A link sends this with POLICY_VIOLATION to a producer that writes to one of its copies.
+inline constexpr char kRefusedByLink[] =
+    "the topic is a copy of another cluster's, which slipstream mirror --mode link writes";
+
 // Returns true if a leader that responds this to a batch has not appended it. Only errors that every Kafka broker finds
 // before it appends are among them; any other may come afterwards, while the leader waits for its followers.
 // The batch's sequence may then be given to the next one. After any other error that would lose the next batch: a

@@ -22,8 +22,8 @@ class MoveTestCase(TwoLeadersTestCase):
 
     def write(self, lines, *properties, topic="orders"):
         command = [program(), "produce", "--bootstrap-server", self.source.proxy.address, "--topic", topic]
-        subprocess.run(command + [f"--property={each}" for each in properties], input="\n".join(lines), text=True, check=True, timeout=120,
-                       stdout=subprocess.DEVNULL)
+        subprocess.run(command + [f"--producer-property={each}" for each in properties], input="\n".join(lines), text=True, check=True,
+                       timeout=120, stdout=subprocess.DEVNULL)
 
     def back_up(self):
         return self.check(EXIT_DONE, "backup", "--bootstrap-server", self.source.proxy.address, "--topic", "orders", "--to", self.path("backup"),

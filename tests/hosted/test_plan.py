@@ -9,7 +9,7 @@ from messages import ADD_PARTITIONS, CREATE_TOPICS, FETCH, LIST_GROUPS, LOG_DIRS
 from program_runs import EXIT_RUNTIME, EXIT_USAGE
 from records import batch, old_message
 from stand_ins import act_as_confluent_cloud, refuse_settings
-from troubles import POLICY_VIOLATION, change_partitions
+from troubles import POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED, change_partitions
 
 NINETY_DAYS, WEEK = "7776000000", "604800000"
 
@@ -51,7 +51,8 @@ class PlanTest(MoveTestCase):
         groups = {"billing": "consumer", "app": "streams", "audit": "", "queue": "share", "workers": "connect", "slipstream-mirror-origins": ""}
         self.source.proxy.rules = change_partitions(FETCH, lambda partition: next(
             ({"records": records} for text, records in served.items() if text in (partition["records"] or b"")), {}))
-        self.source.proxy.rules[LIST_GROUPS] = lambda call: call.forward() | {"groups": [{"name": name, "type": kind} for name, kind in groups.items()]}
+        listed = [{"name": name, "type": kind} for name, kind in groups.items()]
+        self.source.proxy.rules[LIST_GROUPS] = lambda call: call.forward() | {"groups": listed}
         plan = self.plan("--group", "billing,app", "--follow-deletes", "other-.*")
         for check, result, words, names in (
                 ("formats", "ok", "message format 0 or 1", ["ancient"]),
@@ -76,7 +77,8 @@ class PlanTest(MoveTestCase):
         self.target.proxy.rules[CREATE_TOPICS] = lambda call: requests.update([call.request["only_checks"]]) or rule(call)
         plan = self.plan("--topic-prefix", "east.")
         for setting in "segment.ms", "flush.ms":
-            line = self.assert_planned(plan, "topic settings", "warning", f"and 15 more: the copy will not get {setting} (east.t00: ", "POLICY_VIOLATION")
+            line = self.assert_planned(plan, "topic settings", "warning", f"and 15 more: the copy will not get {setting} (east.t00: ",
+                                       "POLICY_VIOLATION")
             self.assertEqual(line["topics"], [f"east.{topic}" for topic in topics])
         self.assertEqual(sum(line["check"] == "topic settings" for line in plan), 2)
         self.assertEqual(requests, {True: 6})  # the defaults, three tries, and each refused setting alone
@@ -108,6 +110,12 @@ class PlanTest(MoveTestCase):
         self.assert_planned(plan, "partitions", "ok", "fewer: the mirror will add")
         self.assert_planned(plan, "partitions", "failed", "fixed: the target refuses", "POLICY_VIOLATION")
         self.assertEqual(len(self.target.topics()["fewer"]), 1)
+
+    def test_a_dry_run_lists_topics_that_it_may_not_create(self):
+        self.add("orders")
+        self.target.proxy.rules[CREATE_TOPICS] = lambda call: call.forward() | {"topics": [
+            {"name": topic["name"], "error": TOPIC_AUTHORIZATION_FAILED, "reason": None} for topic in call.request["topics"]]}
+        self.assertIn("may not create orders", self.check(EXIT_DONE, *self.mirror_args("--dry-run")).stderr)
 
     def test_records_that_are_too_large_fail_a_dry_run_too(self):
         self.source = self.lead("generous", "--property", "message.max.bytes=5000000")

@@ -110,7 +110,7 @@ class FixedCleanupPolicyTest(MoveTestCase):
         self.assert_planned(plan, "requests", "ok", "lacks IncrementalAlterConfigs", "use AlterConfigs")
         self.assertEqual(self.target.settings("orders")["segment.ms"], "700000")
         self.assertEqual(self.mirror().complaints, [])
-        self.assertEqual(self.target.settings("orders"), self.source.settings("orders"))
+        self.assertEqual(self.target.settings("orders"), self.source.settings("orders") | {"message.timestamp.type": "CreateTime"})
 
     def test_msk_serverless_gets_the_policy_though_it_refuses_other_settings(self):
         act_as_msk_serverless(self.target.proxy, self.policy_of)
@@ -176,5 +176,6 @@ class OtherServicesTest(MoveTestCase):
         self.source.produce("orders", 0, range(10))
         for run in self.mirror(), self.restore():
             self.assert_line_of_error(run, ["does not get segment.ms=1000", "POLICY_VIOLATION"])
-        self.assertEqual(self.target.settings("orders"), {"retention.ms": NINETY_DAYS, "segment.bytes": "60000000", "message.timestamp.type": "CreateTime"})
+        self.assertEqual(self.target.settings("orders"),
+                         {"retention.ms": NINETY_DAYS, "segment.bytes": "60000000", "message.timestamp.type": "CreateTime"})
         self.assertEqual(self.target.settings("restored.orders")["segment.bytes"], "60000000")

@@ -22,7 +22,8 @@ def build(work):
     environment = {**os.environ, "PKG_CONFIG_PATH": str(description.parent), "GOFLAGS": "-mod=readonly -buildvcs=false"}
     # Go's cache knows neither the library's headers nor what pkg-config says. Flags with the path make it compile the binding again.
     environment["CGO_LDFLAGS"] = f"-Wl,-rpath,{description.parent.parent}"
-    subprocess.run(["go", "build", "-o", f"{work}/bin/", "./broker", "./controller"], cwd=ROOT / "examples" / "go-broker", env=environment, check=True)
+    subprocess.run(["go", "build", "-o", f"{work}/bin/", "./broker", "./controller"], cwd=ROOT / "examples" / "go-broker",
+                   env=environment, check=True)
     return work / "bin"
 
 
@@ -53,7 +54,8 @@ class GoCluster:
     def start_broker(self, broker):
         """Returns when the controller has given the new process its broker epoch."""
         before = self._epoch(broker)
-        run = self._start("-id", broker, "-listen", self.address(broker), "-controller", self._rpc, "-dir", self.dir(broker), command=self._programs / "broker")
+        run = self._start("-id", broker, "-listen", self.address(broker), "-controller", self._rpc, "-dir", self.dir(broker),
+                          command=self._programs / "broker")
         self.runs[broker] = run
         wait_until(lambda: self._epoch(broker) > before, lambda: f"the registration of {run}")
 

@@ -107,7 +107,8 @@ class Transaction:
 
     def late_marker(self):
         """Sends the commit marker of the coordinator's first round."""
-        marker = int64(self.id) + int16(self.epoch) + int8(1) + b"\2" + bytes([len(TOPIC) + 1]) + TOPIC.encode() + b"\2" + int32(0) + b"\0" + int32(0) + b"\0"
+        topics = b"\2" + bytes([len(TOPIC) + 1]) + TOPIC.encode() + b"\2" + int32(0) + b"\0"
+        marker = int64(self.id) + int16(self.epoch) + int8(1) + topics + int32(0) + b"\0"
         response = call(self._cluster.ledger.describe(TOPIC)[0]["address"], WRITE_TXN_MARKERS, 1, b"\0\2" + marker + b"\0")
         return int.from_bytes(response.getvalue()[-6:-4], "big")
 

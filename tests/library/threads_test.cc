@@ -162,7 +162,7 @@ TEST_F(EmbeddedThreadsTest, ThreadsCreateAndDeleteLogsAtTheSameTime) {
       const Replicas::State state{{"orders", i}, {1}, {1}, {1}, 1, 0, 0};
       for (int round = 0; round < 5; ++round) {
         EXPECT_THAT(broker(1).Become(state), Succeeds());
-        EXPECT_EQ(Append(1, BatchOf("a"), {state.partition}).offset, 0);
+        EXPECT_EQ(Append(1, BatchOf("a"), {.partition = state.partition}).offset, 0);
         EXPECT_THAT(broker(1).Stop(state.partition), Succeeds());
         EXPECT_EQ(ValuesOf(Read(1, {state.partition}).records.batches), "a");
         EXPECT_FALSE(broker(1).stored().empty());

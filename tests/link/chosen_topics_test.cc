@@ -11,10 +11,11 @@ class ChooseTopicsTest : public testing::Test {
     return ChooseTopics(*TopicPatterns::Parse(patterns), linked_, promoted_);
   }
 
-  const std::map<std::string, LinkedTopic> linked_ = {
-      {"east.bills", {"c", "bills"}}, {"east.bills-dead", {"c", "bills-dead"}}, {"east.shop", {"c", "shop"}}};
-  const PromotedTopics promoted_ = {{"east.stock", {.link = {"c", "stock"}}},
-                                    {"east.bills-dead", {.link = {"c", "bills-dead"}}}};
+  const std::map<std::string, LinkedTopic> linked_ = {{"east.bills", {"c", "bills", {}}},
+                                                      {"east.bills-dead", {"c", "bills-dead", {}}},
+                                                      {"east.shop", {"c", "shop", {}}}};
+  const PromotedTopics promoted_ = {{"east.stock", {.link = {"c", "stock", {}}}},
+                                    {"east.bills-dead", {.link = {"c", "bills-dead", {}}}}};
 };
 
 TEST_F(ChooseTopicsTest, MatchesWholeNamesOfTheSource) {

@@ -39,7 +39,7 @@ class NamesTest(TwoLeadersTestCase):
         self.source.commit("billing", "prod.clicks", 0, 3)
         names = ("--rename", "a.v1=z", "--rename", r"prod\.(.*)=$1", "--rename", "typo=x", "--topic-prefix", "east.")
         planned = self.check(EXIT_DONE, *self.mirror_args(*names, "--dry-run"))
-        self.assertIn("prod.clicks (1 partition) -> clicks", planned.stdout)
+        self.assertIn("prod.clicks (1 partitions) -> clicks", planned.stdout)
         self.assertEqual((self.target.topics(), self.target.groups()), ({}, []))
         self.assert_line_of_error(self.mirror(*names, "--group", "billing"), ["'typo=x' renames no topic"])
         self.assertEqual(self.copies(), {"east.orders": "orders", "z": "a.v1", "east.aXv1": "aXv1", "clicks": "prod.clicks"})
@@ -100,16 +100,15 @@ class NamesTest(TwoLeadersTestCase):
         self.assertEqual((self.copies()["a"], self.target.offset("a", 0)), ("clicks", 13))
 
     def test_the_way_back_needs_the_opposite_rule(self):
-        for names, there in ((("--rename", "orders=sales"), "sales"), (("--topic-prefix", "east."), "east.orders")):
-            end = self.source.offset("orders", 0)
-            self.source.produce("orders", 0, range(end, end + 5))
+        for topic, there, names in (("orders", "sales", ("--rename", "orders=sales")), ("clicks", "east.clicks", ("--topic-prefix", "east."))):
+            self.fill(topic)
             self.mirror(*names)
-            self.target.produce(there, 0, range(end + 5, end + 8))
+            self.target.produce(there, 0, range(5, 8))
             back = ("mirror", "--source", self.target.address, "--target", self.source.address, "--topic", there, "--until", "caught-up")
             self.assertIn("is not copied back", self.check(EXIT_CANNOT_START, *back, "--rename", "(.*)=west.$1").stderr)
-            self.check(EXIT_DONE, *back, "--rename", f"{there}=orders")
-            self.assertEqual(self.source.read("orders", 0), self.target.read(there, 0))
-            self.assertEqual(self.copies(self.source), {"orders": there})
+            self.check(EXIT_DONE, *back, "--rename", f"{there}={topic}")
+            self.assertEqual(self.source.read(topic, 0), self.target.read(there, 0))
+        self.assertEqual(self.copies(self.source), {"orders": "sales", "clicks": "east.clicks"})
 
     def test_mirrors_that_share_partitions_have_the_same_rules(self):
         first = self.run_mirror("--group-id", "both", "--rename", "orders=a")

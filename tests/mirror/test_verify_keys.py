@@ -1,6 +1,7 @@
 """`verify --records` on compacted topics."""
 
 import json
+from unittest.mock import ANY
 import subprocess
 
 from two_leaders import TwoLeadersTestCase
@@ -55,7 +56,7 @@ class VerifyKeysTest(TwoLeadersTestCase):
         self.write(self.target, "lost:null", "changed:2")
         run = self.verify("--format", "json", expected=EXIT_DIVERGENCE)
         self.assertEqual(json.loads(run.stdout.splitlines()[0]),
-                         {"type": "difference", "partition": "orders-0", "field": "keys", "b": None,
+                         {"type": "difference", "time": ANY, "partition": "orders-0", "field": "keys", "b": None,
                           "a": "has 1 key ('lost') that B lacks and another last value for 1 key ('changed')"})
         self.assertNotIn("--repair-keys", run.stderr)
 

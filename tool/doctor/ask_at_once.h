@@ -10,8 +10,6 @@
 
 namespace slipstream {
 
-inline constexpr size_t kTopicsAskedAtOnce = 500;  // in one request
-
 // Awaits `ask(part)` for all parts at the same time, and returns the first error. `ask` outlives the call.
 template <class Part, class Ask>
 asio::awaitable<absl::Status> AskAtOnce(asio::io_context& io, std::vector<Part> parts, const Ask& ask) {

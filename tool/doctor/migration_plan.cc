@@ -148,7 +148,7 @@ std::optional<std::pair<std::string, std::string>> WhyOffsetsDiffer(const MovedT
   const RecordSample sample = JoinSamples(topic.at_source);
   if (sample.has_transactions)
     return std::pair<std::string, std::string>("markers and aborted records of transactions are not copied", "");
-  if (sample.has_holes || absl::StrContains(ValueIn(topic.source_settings, kCleanupPolicy), "compact"))
+  if (sample.has_holes || IsCompacting(ValueIn(topic.source_settings, kCleanupPolicy)))
     return std::pair<std::string, std::string>("compaction removes records before they are copied", "");
   return std::nullopt;
 }

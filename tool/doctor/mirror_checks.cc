@@ -120,8 +120,7 @@ class MirrorCheckup {
     target_.ReportRate(partitions);
     CheckTargetRights(copies);
     std::vector<std::string> groups = {kOriginsGroup};
-    if (!source_id.empty())
-      groups.push_back(absl::StrCat(kMirrorGroups, "positions.", source_id, ".", target_.metadata().cluster_id));
+    if (!source_id.empty()) groups.push_back(PositionsGroup(source_id, target_.metadata().cluster_id));
     CheckGroups(target_, groups, /*describe=*/false);
   }
 

@@ -47,7 +47,7 @@ asio::awaitable<absl::Status> AskForRights(asio::io_context& io, ClusterClient& 
     for (const MetadataResponseTopic& topic : response.topics) Take(topic, operations, rights);
     co_return called;
   };
-  co_return co_await AskAtOnce(io, DivideAmongRequests(topics, kTopicsAskedAtOnce), ask);
+  co_return co_await AskAtOnce(io, DivideAmongRequests(topics, kTopicsAtOnce), ask);
 }
 
 // Any broker checks the right first, and then says that it is not the group's coordinator, or that we are no member. To

@@ -269,7 +269,7 @@ asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadSettingsAtOnce(asio::io_con
     all.merge(settings);
     co_return absl::OkStatus();
   };
-  SLIP_CO_RETURN_IF_ERROR(co_await AskAtOnce(io, DivideAmongRequests(std::move(topics), kTopicsAskedAtOnce), ask));
+  SLIP_CO_RETURN_IF_ERROR(co_await AskAtOnce(io, DivideAmongRequests(std::move(topics), kTopicsAtOnce), ask));
   co_return all;
 }
 

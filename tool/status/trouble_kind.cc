@@ -32,7 +32,8 @@ TroubleText DescribeTrouble(TroubleKind kind) {
     case TroubleKind::kMissedTombstones:
       return {"missed-tombstones",
               "The source may have removed tombstones before they were copied, so deleted keys may remain in the copy.",
-              "Start a mirror with --repair-keys TOPIC, make a new copy, or keep this one with --accept-keys TOPIC."};
+              "Make a new copy, or keep this one with --accept-keys TOPIC. A mirror that is no link also has "
+              "--repair-keys TOPIC."};
     case TroubleKind::kNoLeader:
       return {"no-leader", "A leader is missing, does not respond, or refuses the request.",
               "Check the brokers and the network; copying resumes by itself."};

@@ -1,6 +1,5 @@
 #include "tool/verify/key_comparison.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -10,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "fetcher/client/fetched_batches.h"
 #include "fetcher/client/same_topic.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
@@ -29,17 +29,15 @@ constexpr Offset kBeyondAnyEnd{std::numeric_limits<int64_t>::max()};
 
 // Adds to `compacted` what the cluster tells about its topics. `topics`: A's names, by those in this cluster.
 asio::awaitable<void> FindCompacted(Admin& cluster, const TopicOwners& topics, std::map<std::string, bool>& compacted) {
-  for (auto next = topics.begin(); next != topics.end();) {
-    std::vector<std::string> some;
-    for (; next != topics.end() && some.size() < kTopicsAtOnce; ++next) some.push_back(next->first);
-    const auto results = co_await cluster.DescribeSettings(std::move(some));
-    if (!results.ok()) co_return;
-    for (const DescribeConfigsResult& result : *results) {
-      if (result.error_code != KafkaError::kNone || !topics.contains(result.resource_name)) continue;
-      bool& is_compacted = compacted[topics.at(result.resource_name)];
-      for (const DescribeConfigsResourceResult& setting : result.configs)
-        is_compacted |= setting.name == kCleanupPolicy && absl::StrContains(setting.value.value_or(""), "compact");
-    }
+  std::vector<std::string> names;
+  for (const auto& [name, in_a] : topics) names.push_back(name);
+  const auto results = co_await cluster.DescribeSettings(std::move(names), kCompactionSettings);
+  if (!results.ok()) co_return;
+  for (const DescribeConfigsResult& result : *results) {
+    if (result.error_code != KafkaError::kNone || !topics.contains(result.resource_name)) continue;
+    bool& is_compacted = compacted[topics.at(result.resource_name)];
+    for (const DescribeConfigsResourceResult& setting : result.configs)
+      is_compacted |= setting.name == kCleanupPolicy && IsCompacting(setting.value.value_or(""));
   }
 }
 
@@ -112,8 +110,7 @@ class KeyComparison::LogScan {
     Offset expected = at_;
     for (BatchWalker walker(fetched.data->records.bytes); walker.Next();) {
       const RecordBatchView& batch = walker.batch();
-      if (batch.base_offset() > expected || batch.record_count() <= batch.last_offset_delta())
-        first_hole_ = std::min({first_hole_, expected, batch.base_offset()});
+      if (LacksOffsets(batch, expected)) first_hole_ = std::min({first_hole_, expected, batch.base_offset()});
       expected = std::max(expected, batch.next_offset());
     }
   }

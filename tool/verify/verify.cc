@@ -213,7 +213,9 @@ absl::Status RunVerify(const VerifyOptions& options) {
   for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
   if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a->brokers.empty() && !side_b->brokers.empty())
-    PrintTrouble("if a mirror made one side from the other, add --records: it compares records instead of batches");
+    PrintTrouble(
+        "if a mirror made one side from the other, or compaction has run, add --records to compare records, not "
+        "batches");
   if (result.ok() && has_backup && !options.records && options.format != "json")
     PrintTo(stdout, "the records themselves were not read; --records does that\n");
   if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())

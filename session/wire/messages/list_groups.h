@@ -44,6 +44,8 @@ struct ListedGroup {
   bool operator==(const ListedGroup&) const = default;
 };
 
+inline bool IsShareGroup(const ListedGroup& group) { return group.protocol_type == "share"; }
+
 struct ListGroupsResponse {
   static constexpr const char* kName = "ListGroupsResponse";
   using Request = ListGroupsRequest;

@@ -27,7 +27,8 @@ def fail_on(error, _message=None):
 
 
 def read():
-    consumer = Consumer({**COMMON, "group.id": "unused", "enable.auto.commit": False, "isolation.level": "read_committed", "auto.offset.reset": "error"})
+    consumer = Consumer({**COMMON, "group.id": "unused", "enable.auto.commit": False, "isolation.level": "read_committed",
+                         "auto.offset.reset": "error"})
     consumer.assign([TopicPartition(topic, partition, 0) for partition in range(partitions)])
     with open(file, "w") as lines:
         while True:

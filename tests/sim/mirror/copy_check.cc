@@ -167,6 +167,8 @@ Offset CopyCheck::TargetOf(Offset read) const {
   auto target = static_cast<int64_t>(copies_.size());
   for (const Written& written : written_)
     if (written.record.offset >= read && written.last_copy >= 0) target = std::min(target, written.last_copy);
+  // A group that reads the tombstones of a repair repeats no record of the source.
+  while (target > 0 && copies_[static_cast<size_t>(target - 1)] == kNone) --target;
   return {target};
 }
 
