@@ -5,10 +5,10 @@ import collections
 from moves import MoveTestCase
 
 # isort: split
-from messages import ADD_PARTITIONS, CREATE_TOPICS, FETCH, LIST_GROUPS, LOG_DIRS
-from program_runs import EXIT_RUNTIME, EXIT_USAGE
+from messages import ADD_PARTITIONS, CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, LOG_DIRS
+from program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
 from records import batch, old_message
-from stand_ins import act_as_confluent_cloud, refuse_settings
+from stand_ins import DEFAULT, act_as_confluent_cloud, refuse_settings
 from troubles import POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED, change_partitions
 
 NINETY_DAYS, WEEK = "7776000000", "604800000"
@@ -118,10 +118,18 @@ class PlanTest(MoveTestCase):
         self.assertIn("may not create orders", self.check(EXIT_DONE, *self.mirror_args("--dry-run")).stderr)
 
     def test_records_that_are_too_large_fail_a_dry_run_too(self):
-        self.source = self.lead("generous", "--property", "message.max.bytes=5000000")
-        self.add("small")
-        self.add("own", max_message_bytes=5_000_000)
-        self.add("orders")
+        for topic in "small", "own", "orders":
+            self.add(topic, max_message_bytes=5_000_000)
+
+        def as_default_of_brokers(call):
+            response = call.forward()
+            for topic in response["topics"]:
+                for setting in topic["settings"]:
+                    if topic["name"] != "own" and setting["name"] == "max.message.bytes":
+                        setting["source"] = DEFAULT
+            return response
+
+        self.source.proxy.rules[DESCRIBE_SETTINGS] = as_default_of_brokers
         self.target.create("unrelated")
         self.write(["a", "b" * 2_000_000, "c"], "max.request.size=5000000")
         run = self.check(EXIT_RUNTIME, *self.mirror_args("--dry-run"))

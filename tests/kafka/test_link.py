@@ -196,7 +196,7 @@ class LinkTest(AuthorizedLinkTestCase):
     def test_renamed_copies_have_one_source_and_one_name(self):
         self.driver.create_topic("team.bills", [[1]])
         self.driver.produce("team.bills", 100)
-        self.driver.read_in_group("team.bills", "payers", 40)
+        self.driver.commit_offset("team.bills", "payers", 40)
         config, rule = self.config("renamer"), ("--rename", r"team\..*(bills)=$1")
         link = self.link(config, "team.*", extra=("--rename", "team.bills=first-bills"))
         self.assert_copied("team.bills", "first-bills")

@@ -45,7 +45,7 @@ class NamesTest(TwoLeadersTestCase):
         self.assertEqual(self.copies(), {"east.orders": "orders", "z": "a.v1", "east.aXv1": "aXv1", "clicks": "prod.clicks"})
         self.assertEqual(self.target.committed("billing"), {("clicks", 0): (3, "")})
         self.assertIn("4 partitions, 20 records", self.verify("--records", *names).stdout)
-        self.assertIn("1 partition, 5 records", self.verify("--records", *names, there="clicks").stdout)
+        self.assertIn("1 partitions, 5 records", self.verify("--records", *names, there="clicks").stdout)
         self.verify("--records", "--topic-prefix", "east.", expected=EXIT_DIVERGENCE)
         translated = subprocess.run([program(), "mirror", "translate", "--target", self.target.address, *names],
                                     input='{"prod.clicks":{"0":2}}', text=True, capture_output=True, timeout=120, check=True)
