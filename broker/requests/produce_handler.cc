@@ -229,6 +229,7 @@ asio::awaitable<void> ProduceHandler::Handle(const ProduceRequest& request, int1
       }
       const std::span<std::byte> batch = recompressed.empty() ? Mutable(body, sent) : std::span(recompressed);
       StampTime(batch, verdict.max_timestamp, topic->config, catalog_.clock(), answer);
+      if (demands.on_checked) demands.on_checked();
       auto use = std::make_unique<PartitionUse>(partition->users);
       const std::optional<Offset> end = co_await Append(*partition, batch, beginning, demands, unflushed, answer);
       if (request.acks == -1 && end && partition->log.high_watermark() < *end)

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -25,6 +26,7 @@ struct ProduceDemands {
   LeaderEpoch leader_epoch = {};                    // the batches are appended in this one only; -1: in any
   bool flush = false;                               // the response waits for an fsync
   TransactionCoordinators* coordinators = nullptr;  // for this request; nullptr: those of AcceptTransactions
+  std::function<void()> on_checked = {};  // called before a batch is queued for its log; none can overtake it then
 };
 
 class ProduceHandler {

@@ -17,8 +17,8 @@ namespace {
 
 // The catalog has only what this broker leads. A partition that it lacks has just got another leader.
 Replicas::Status OfHandler(KafkaError error, const TopicPartition& partition, absl::string_view detail = "") {
-  const bool has_moved = error == KafkaError::kUnknownTopicOrPartition;
-  return ToStatus(has_moved ? KafkaError::kNotLeaderOrFollower : error, partition, detail);
+  const bool has_other_leader = error == KafkaError::kUnknownTopicOrPartition;
+  return ToStatus(has_other_leader ? KafkaError::kNotLeaderOrFollower : error, partition, detail);
 }
 
 Replicas::Status WrongRequest(const TopicPartition& partition, absl::string_view why,
@@ -65,23 +65,29 @@ asio::awaitable<Replicas::Status> LedRequests::Append(const Replicas::AppendRequ
   const TopicPartition partition = ToTopicPartition(request.partition);
   Status status = CheckAppend(request, partition);
   if (status.ok()) {
-    if (request.batch.size() >= kBatchHeaderBytes)
+    int64_t producer = -1;
+    if (request.batch.size() >= kBatchHeaderBytes) {
       StampBaseOffset(request.batch, Offset{0});  // an earlier try has set another one
+      producer = RecordBatchView(request.batch).producer_id();
+    }
+    AppendOrder::Place place(order_, {&replicas_.replicas().at(partition), producer});
+    if (!place.is_first()) co_await place.WaitUntilFirst();
     const ProduceRequest produce = ToProduceRequest(request);
     TransactionChecks::OfAppend checks(checks_, std::chrono::milliseconds(produce.timeout_ms));
-    const ProduceDemands demands{LeaderEpoch{request.leader_epoch}, request.flush, &checks};
+    const ProduceDemands demands{LeaderEpoch{request.leader_epoch}, request.flush, &checks,
+                                 [&place] { place.Leave(); }};
     ProduceResponse response;
     ThisProcess client;
     ++counters_.waiting_appends;
     co_await broker_.service().producer().Handle(produce, request.version, request.batch, client, response, demands);
     --counters_.waiting_appends;
-    const PartitionProduceResponse& answer = response.responses.front().partition_responses.front();
-    appended.offset = answer.base_offset.value;
-    appended.log_append_time = answer.log_append_time_ms.value;
-    appended.log_start = answer.log_start_offset.value;
-    for (const BatchIndexAndErrorMessage& record : answer.record_errors)
+    const PartitionProduceResponse& result = response.responses.front().partition_responses.front();
+    appended.offset = result.base_offset.value;
+    appended.log_append_time = result.log_append_time_ms.value;
+    appended.log_start = result.log_start_offset.value;
+    for (const BatchIndexAndErrorMessage& record : result.record_errors)
       appended.invalid_records.push_back(record.batch_index);
-    status = OfHandler(answer.error_code, partition, answer.error_message.value_or(""));
+    status = OfHandler(result.error_code, partition, result.error_message.value_or(""));
   }
   ++(status.ok() ? counters_.appends : counters_.failed_appends);
   if (status.ok()) counters_.appended_bytes += request.batch.size();
@@ -131,8 +137,8 @@ Replicas::Status LedRequests::ListProducers(const TopicPartition& partition,
   request.topics.push_back({partition.topic, {partition.partition}});
   DescribeProducersResponse response;
   DescribeProducers(broker_.catalog(), request, response);
-  const DescribeProducersPartition& answer = response.topics.front().partitions.front();
-  for (const DescribedProducer& producer : answer.active_producers)
+  const DescribeProducersPartition& result = response.topics.front().partitions.front();
+  for (const DescribedProducer& producer : result.active_producers)
     producers.push_back({.producer_id = producer.producer_id,
                          .producer_epoch = producer.producer_epoch,
                          .last_sequence = producer.last_sequence,
@@ -140,7 +146,7 @@ Replicas::Status LedRequests::ListProducers(const TopicPartition& partition,
                          .last_timestamp = producer.last_timestamp.value,
                          .transaction_start = producer.current_txn_start_offset.value});
   std::ranges::sort(producers, {}, &Replicas::ActiveProducer::producer_id);
-  return OfHandler(answer.error_code, partition);
+  return OfHandler(result.error_code, partition);
 }
 
 Replicas::Status LedRequests::ListOffset(const Replicas::OffsetRequest& request, Replicas::ListedOffset& listed) const {
@@ -153,11 +159,11 @@ Replicas::Status LedRequests::ListOffset(const Replicas::OffsetRequest& request,
   list.topics.push_back({partition.topic, {{partition.partition, epoch, Timestamp{request.timestamp}}}});
   ListOffsetsResponse response;
   HandleListOffsets(list, ListOffsetsRequest::kVersionMax, broker_.catalog(), response);
-  const ListOffsetsPartitionResponse& answer = response.topics.front().partitions.front();
-  if (answer.error_code == KafkaError::kUnsupportedVersion)
-    return WrongRequest(partition, absl::StrCat("timestamp ", request.timestamp, " has no meaning"), answer.error_code);
-  listed = {answer.offset.value, answer.timestamp.value, answer.leader_epoch.value};
-  return OfHandler(answer.error_code, partition);
+  const ListOffsetsPartitionResponse& result = response.topics.front().partitions.front();
+  if (result.error_code == KafkaError::kUnsupportedVersion)
+    return WrongRequest(partition, absl::StrCat("timestamp ", request.timestamp, " has no meaning"), result.error_code);
+  listed = {result.offset.value, result.timestamp.value, result.leader_epoch.value};
+  return OfHandler(result.error_code, partition);
 }
 
 Replicas::Status LedRequests::FindEpochEnd(const TopicPartition& partition, LeaderEpoch epoch, LeaderEpoch current,
@@ -168,9 +174,9 @@ Replicas::Status LedRequests::FindEpochEnd(const TopicPartition& partition, Lead
   request.topics.push_back({partition.topic, {{partition.partition, current, epoch}}});
   OffsetForLeaderEpochResponse response;
   HandleOffsetForLeaderEpoch(request, broker_.catalog(), response);
-  const OffsetForLeaderPartitionResult& answer = response.topics.front().partitions.front();
-  end = {answer.leader_epoch.value, answer.end_offset.value};
-  return OfHandler(answer.error_code, partition);
+  const OffsetForLeaderPartitionResult& result = response.topics.front().partitions.front();
+  end = {result.leader_epoch.value, result.end_offset.value};
+  return OfHandler(result.error_code, partition);
 }
 
 }  // namespace slipstream

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/broker.h"
+#include "embed/replicas/append_order.h"
 #include "embed/replicas/transaction_checks.h"
 #include "slipstream/replicas.h"
 
@@ -37,6 +38,7 @@ class LedRequests {
   IoQueue& queue_;
   TransactionChecks& checks_;
   Replicas::Counters& counters_;
+  AppendOrder order_;
 };
 
 }  // namespace slipstream

@@ -56,7 +56,8 @@ class Replicas final : public ReplicasOptions {
   Status Delete(const Partition& partition);
 
   // Appends a record batch, as a producer sends it. Writes its offsets and leader epoch into the batch, which then has
-  // the bytes of the log. A batch that an idempotent producer sends again is not appended again.
+  // the bytes of the log, unless the topic's compression.type recompresses it. A batch that an idempotent producer
+  // sends again is not appended again. A producer's batches for one partition are appended in the order of the calls.
   void Append(AppendRequest request, std::function<void(const Status& status, const Appended& appended)> done);
   // Short forms. The first one waits for the result. `offset`: of the first record.
   Status Append(const Partition& partition, std::span<std::byte> batch, Acks acks, std::chrono::milliseconds timeout,

@@ -46,6 +46,26 @@ class EmbeddedTransactionsTest : public EmbeddedBrokers {
   }
 };
 
+TEST_F(EmbeddedTransactionsTest, OnlyOtherProducersOvertakeABatchThatAwaitsItsCheck) {
+  StartTwo();
+  auto first = Begin(InTransaction("a", 7, 0));
+  answers_at_once_ = true;
+  auto second = StartAppend(1, InTransaction("b", 7, 1), {.transactional_id = "t"});
+  EXPECT_EQ(Write(1, InTransaction("x", 8, 0)).offset, 0);
+  broker(1).AnswerCheck(checks().front().id, 0);
+  EXPECT_THAT(first.get(), Succeeds());
+  EXPECT_THAT(second.get(), Succeeds());
+  EXPECT_EQ(ValuesOf(Read(1).records.batches), "xab");
+}
+
+TEST_F(EmbeddedTransactionsTest, ASmallBatchStaysAfterOneThatIsDecompressed) {
+  StartTwo();
+  auto large = StartAppend(1, BatchOf(std::string(size_t{20} << 20, 'a'), {.compression = Compression::kGzip}));
+  auto small = StartAppend(1, BatchOf("b"));
+  EXPECT_EQ(large.get().offset, 0);
+  EXPECT_EQ(small.get().offset, 1);
+}
+
 TEST_F(EmbeddedTransactionsTest, AnOpenTransactionHoldsCommittedReadsBack) {
   StartTwo();
   EXPECT_THAT(Append(1, BatchOf("a", {}, kWrittenAt)), Succeeds());
