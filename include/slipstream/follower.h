@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "slipstream/bindings.h"
 #include "slipstream/follower_batches.h"
 
 namespace slipstream {
@@ -155,6 +156,13 @@ class Follower final {
   class Engine;
   explicit Follower(std::unique_ptr<Engine> engine);
   const std::unique_ptr<Engine> engine_;
+};
+
+template <>
+struct BoundFields<Follower::Progress> {
+  using S = Follower::Progress;
+  static constexpr std::tuple kAll{&S::partition, &S::state,          &S::leader, &S::log_start,
+                                   &S::log_end,   &S::high_watermark, &S::lag};
 };
 
 }  // namespace slipstream
