@@ -74,7 +74,8 @@ std::unique_ptr<Event> MakeDelivery(BatchDelivery taken) {
                     .length = delivery.batches.size(),
                     .next_offset = delivery.next_offset,
                     .high_watermark = delivery.high_watermark,
-                    .position = delivery.position.c_str()};
+                    .position = delivery.position.c_str(),
+                    .memory_bytes = delivery.memory_bytes};
   event->shown()->delivery = &event->details;
   return event;
 }

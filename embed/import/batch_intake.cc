@@ -141,7 +141,7 @@ absl::Status BatchIntake::TakeBatches(ImportedPartition& partition, const Partit
     position.Pass(batch);
     position.last = std::nullopt;
     if (position.topic_id.IsZero() && (!has_batch || !rest.empty() || !walker.batch().CrcValid()))
-      position.last = PrintLastRecord(batch, position.offset);
+      position.last = FingerprintLastRecord(batch, position.offset);
     if (!rest.empty()) {
       if (!joined.empty()) rest.insert(rest.begin(), joined.begin(), joined.end());
       DeliverBatches(partition, rest, nullptr);
@@ -160,14 +160,15 @@ void BatchIntake::DeliverBatches(const ImportedPartition& partition, ByteSpan ba
   BatchDelivery delivery;
   if (memory != nullptr && memory->record_bytes >= memory->asked_bytes / 2 && !batches.empty()) {
     if (held_frame_ == memory->frame.get()) delivery.memory = held_.lock();
-    if (delivery.memory == nullptr)
-      delivery.memory = memory_.Hold(memory->frame, std::max(memory->record_bytes, memory->asked_bytes));
+    delivery.memory_bytes = std::max(memory->record_bytes, memory->asked_bytes);
+    if (delivery.memory == nullptr) delivery.memory = memory_.Hold(memory->frame, delivery.memory_bytes);
     held_frame_ = memory->frame.get();
     held_ = delivery.memory;
     delivery.batches = batches;
   } else if (!batches.empty()) {
     const auto copy = std::make_shared<std::vector<std::byte>>(batches.begin(), batches.end());
-    delivery.memory = memory_.Hold(copy, batches.size() + kDeliveryOverheadBytes);
+    delivery.memory_bytes = batches.size() + kDeliveryOverheadBytes;
+    delivery.memory = memory_.Hold(copy, delivery.memory_bytes);
     delivery.batches = *copy;
   }
   Deliver(partition, std::move(delivery));
@@ -179,7 +180,10 @@ void BatchIntake::Deliver(const ImportedPartition& partition, BatchDelivery deli
   delivery.next_offset = partition.position.offset.value;
   delivery.high_watermark = partition.high_watermark.value;
   delivery.position = PrintPosition(partition.name(), partition.position);
-  if (delivery.memory == nullptr) delivery.memory = memory_.Hold(nullptr, kDeliveryOverheadBytes);
+  if (delivery.memory == nullptr) {
+    delivery.memory_bytes = kDeliveryOverheadBytes;
+    delivery.memory = memory_.Hold(nullptr, delivery.memory_bytes);
+  }
   sinks_.deliver(std::move(delivery));
 }
 
@@ -222,6 +226,7 @@ void BatchIntake::OnOutOfRange(ImportedPartition& partition, Offset log_start) {
     return;
   position.offset = log_start;
   position.epochs.clear();
+  position.has_older_epochs = false;
   position.last = std::nullopt;
   if (partition.step != Step::kNew) Deliver(partition, {.kind = BatchDelivery::Kind::kGap});
   Seek(partition);
@@ -234,7 +239,10 @@ void BatchIntake::OnDiverged(ImportedPartition& partition, const EpochEndOffset&
   const LeaderEpoch present = partition.cursor.leader_epoch();
   if (position.topic_id.IsZero() && present >= LeaderEpoch{0} && present <= position.last_epoch())
     return OnReplaced(partition, absl::StrCat("its log ends before offset ", end.value));
-  position.Truncate(leader);
+  ImportPosition truncated = position;
+  if (!truncated.Truncate(leader))
+    return OnReplaced(partition, absl::StrCat("it lacks the last ", position.epochs.size(), " leader epochs"));
+  position = std::move(truncated);
   partition.step = position.last ? partition.step : Step::kDelivering;
   partition.first_end = {};
   if (const OffsetRange lost{position.offset, end}; lost.from < lost.to) {

@@ -41,6 +41,7 @@ bool ParsePositionWord(absl::string_view word, ImportPosition& position) {
   const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(word, absl::MaxSplits('=', 1));
   const auto [name, value] = parts;
   if (name == "offset") return absl::SimpleAtoi(value, &position.offset.value);
+  if (name == "older") position.has_older_epochs = true;
   if (name == "cluster") position.cluster = std::string(value);
   if (name == "topic") {
     const absl::StatusOr<Uuid> id = Uuid::Parse(value);
@@ -73,7 +74,7 @@ absl::Status ParsePosition(absl::string_view text, ImportPositions& positions) {
 
 }  // namespace
 
-std::optional<StoredRecordPrint> PrintLastRecord(const RecordBatchView& batch, Offset end) {
+std::optional<StoredRecordPrint> FingerprintLastRecord(const RecordBatchView& batch, Offset end) {
   std::optional<Record> last;
   std::vector<std::byte> storage;
   const absl::Status read = ForEachRecord(batch, Offset{0}, storage, [&](const Record& record) {
@@ -87,20 +88,23 @@ std::optional<StoredRecordPrint> PrintLastRecord(const RecordBatchView& batch, O
 }
 
 Sameness CompareAtOffset(const StoredRecordPrint& delivered, const RecordBatchView& source) {
-  const std::optional<StoredRecordPrint> there = PrintLastRecord(source, delivered.offset + 1);
+  const std::optional<StoredRecordPrint> there = FingerprintLastRecord(source, delivered.offset + 1);
   if (!there || there->offset != delivered.offset) return Sameness::kUnproved;
   return *there == delivered ? Sameness::kSame : Sameness::kDifferent;
 }
 
 void ImportPosition::Pass(const RecordBatchView& batch) {
   if (batch.partition_leader_epoch() > last_epoch()) {
-    if (epochs.size() >= kPositionEpochsMax) epochs.erase(epochs.begin(), epochs.end() - (kPositionEpochsMax - 1));
+    if (epochs.size() >= kPositionEpochsMax) {
+      epochs.erase(epochs.begin(), epochs.end() - (kPositionEpochsMax - 1));
+      has_older_epochs = true;
+    }
     epochs.push_back({batch.partition_leader_epoch(), std::max(offset, batch.base_offset())});
   }
   offset = batch.next_offset();
 }
 
-void ImportPosition::Truncate(const EpochEndOffset& leader) {
+bool ImportPosition::Truncate(const EpochEndOffset& leader) {
   offset = std::min(offset, leader.end_offset);
   const bool names_epoch = leader.leader_epoch >= LeaderEpoch{0};
   while (!epochs.empty() &&
@@ -109,6 +113,7 @@ void ImportPosition::Truncate(const EpochEndOffset& leader) {
     epochs.pop_back();
   }
   if (last && last->offset >= offset) last = std::nullopt;
+  return !epochs.empty() || !has_older_epochs || offset == Offset{0};
 }
 
 std::string ClusterTag(const std::string& cluster_id) {
@@ -121,6 +126,7 @@ std::string PrintPosition(const TopicPartition& partition, const ImportPosition&
   std::string text = absl::StrCat(partition.topic, "-", partition.partition, " offset=", position.offset.value);
   if (!position.cluster.empty()) absl::StrAppend(&text, " cluster=", position.cluster);
   if (!position.topic_id.IsZero()) absl::StrAppend(&text, " topic=", position.topic_id.ToString());
+  if (position.has_older_epochs) absl::StrAppend(&text, " older");
   for (const EpochStart& start : position.epochs)
     absl::StrAppend(&text, " epoch=", start.epoch.value, ":", start.start_offset.value);
   if (position.last) absl::StrAppend(&text, " last=", position.last->offset.value, ":", position.last->crc);

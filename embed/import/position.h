@@ -23,7 +23,7 @@ struct StoredRecordPrint {
   bool operator==(const StoredRecordPrint&) const = default;
 };
 // Returns the last record of the batch below `end`; nullopt: there is none, or the batch is damaged.
-std::optional<StoredRecordPrint> PrintLastRecord(const RecordBatchView& batch, Offset end);
+std::optional<StoredRecordPrint> FingerprintLastRecord(const RecordBatchView& batch, Offset end);
 Sameness CompareAtOffset(const StoredRecordPrint& delivered, const RecordBatchView& source);
 
 struct ImportPosition {
@@ -31,14 +31,15 @@ struct ImportPosition {
   std::string cluster;                    // ClusterTag of the source; empty: unknown
   Uuid topic_id;                          // zero: unknown, or the source has none
   std::vector<EpochStart> epochs;         // the last four of the delivered batches, rising
+  bool has_older_epochs = false;          // batches were delivered before those of `epochs`
   std::optional<StoredRecordPrint> last;  // only while there is no topic id
   KeyMark keys;
 
   LeaderEpoch last_epoch() const { return epochs.empty() ? LeaderEpoch{} : epochs.back().epoch; }
   void Pass(const RecordBatchView& batch);
   // Goes back to where the leader's log agrees. With epochs 1 (offsets 0 to 9) and 3 (10 to 19), a leader whose epoch 1
-  // ends at 15 leaves offset 10.
-  void Truncate(const EpochEndOffset& leader);
+  // ends at 15 leaves offset 10. Returns false if the logs may part before the epochs that it knows.
+  [[nodiscard]] bool Truncate(const EpochEndOffset& leader);
 };
 using ImportPositions = std::map<TopicPartition, ImportPosition>;
 

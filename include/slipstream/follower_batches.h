@@ -36,8 +36,10 @@ struct BatchDelivery {
   // One line of at most 600 ASCII characters, which replaces the partition's last one. Store it with the batches or
   // after them: a Follower that starts with it continues after this delivery.
   std::string position;
-  // Keeps `batches` valid, on any thread and also after Close. Until then they count for buffer_bytes.
+  // Keeps `batches` valid, on any thread and also after Close.
   std::shared_ptr<const void> memory;
+  // What `memory` counts for buffer_bytes: more than the batches, and once for deliveries that share a response.
+  size_t memory_bytes = 0;
 };
 
 struct DeliveryOptions {

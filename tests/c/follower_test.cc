@@ -106,6 +106,7 @@ TEST_F(CFollower, WaitsUntilEventsAreFreed) {
   EXPECT_EQ(Progress().state, SLIPSTREAM_THROTTLED);
   const int64_t delivered = held->delivery->next_offset;
   EXPECT_LT(delivered, 10);
+  EXPECT_GE(held->delivery->memory_bytes, held->delivery->length);
   held = nullptr;
   EXPECT_EQ(std::ssize(ValuesUpTo(30)), (30 - delivered) * std::ssize(value));
 
@@ -147,7 +148,7 @@ TEST_F(CFollower, WrongOptionsAreNamed) {
                "positions");
   EXPECT_ERROR(Start({.properties = "replica.id=2"}), SLIPSTREAM_INVALID_ARGUMENT, "replica.id");
   MUST(Start({.properties = "log.segment.bytes=10MiB\nthrottle=1MB/s\nclient.id=me"}));
-  EXPECT_THAT(Next(SLIPSTREAM_EVENT_NOTICE)->message, ::testing::EndsWith("without log dirs: log.segment.bytes"));
+  EXPECT_THAT(Next(SLIPSTREAM_EVENT_NOTICE)->message, ::testing::EndsWith("without log dirs: segment.bytes"));
 }
 
 }  // namespace

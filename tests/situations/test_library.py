@@ -97,6 +97,16 @@ def leader_lacks_the_last_epoch(scene):
     scene.start()
 
 
+@row(2, library=Cell("delivers the new topic", says="lacks the last 4 leader epochs", status=HEALTHY, has="axyz"))
+def leader_lacks_more_epochs_than_a_position_has(scene):
+    """Epoch 0 ends at offset 3 for the leader, and the position no longer knows that it ended at 1 before."""
+    scene.command.configure("gap.policy=restart")
+    scene.copy(b"".join(log("." * epoch + letter, epoch=epoch) for epoch, letter in enumerate("abcdef")))
+    scene.stop()
+    scene.source.serve(log("axy") + log("...z", epoch=9))
+    scene.start()
+
+
 @row(3, library=Cell("continues after the gap", says="offsets 5 to 7", status=HEALTHY, has="abcdeij"))
 def policy_allows_a_gap(scene):
     scene.command.configure("gap.policy=restart")
@@ -114,5 +124,5 @@ class LibraryTest(TableTestCase):
         self.assertLessEqual(set(OWN_CELLS), {each.name for each in ROWS})
         ROWS[:] = [replace(each, cells={"library": OWN_CELLS.get(each.name, each.cells["follow"])}) for each in ROWS]
         ROWS.extend([policy_allows_a_new_topic, policy_allows_a_shorter_topic_without_id, leader_lacks_the_last_epoch, policy_allows_a_gap,
-                     first_run_begins_at_the_log_start])
+                     leader_lacks_more_epochs_than_a_position_has, first_run_begins_at_the_log_start])
         self.check_columns({"library": Library}, at_a_time=30)

@@ -87,6 +87,7 @@ typedef struct slipstream_delivery {
   int64_t next_offset;
   int64_t high_watermark;  // -1: unknown
   const char* position;    // one line, which replaces the partition's last one; store it with the batches
+  size_t memory_bytes;     // what it counts for buffer_bytes, at most; more than `length`
 } slipstream_delivery;
 
 // The kinds, and the fields that each sets. The other pointers are NULL. Skip a kind that you do not know.
@@ -98,7 +99,7 @@ enum {
   SLIPSTREAM_EVENT_ISR_CHANGE = 5,         // isr_change; repeated every second until a new state comes
   SLIPSTREAM_EVENT_TRANSACTION_CHECK = 6,  // check
   SLIPSTREAM_EVENT_READABLE = 7,           // partitions: their high watermark has advanced
-  SLIPSTREAM_EVENT_DELIVERY = 8            // delivery; its batches count for buffer_bytes until the event is freed
+  SLIPSTREAM_EVENT_DELIVERY = 8            // delivery; it counts for buffer_bytes until the event is freed
 };
 typedef struct slipstream_event {
   uint32_t size;
