@@ -145,6 +145,9 @@ slipstream_counters ShowCounters(const Replicas::Counters& all) {
           .waiting_reads = all.waiting_reads};
 }
 
+// Replicas that have failed, or were closed meanwhile, return empty lists. A call that changes nothing tells why.
+void CheckThatItRuns(slipstream_replicas* replicas) { Check(ReplicasOf(replicas).SetBrokerEpochs({})); }
+
 }  // namespace
 
 extern "C" {
@@ -269,7 +272,7 @@ slipstream_code slipstream_replicas_list(slipstream_replicas* replicas, slipstre
     NeedResult(list, "list");
     auto owner = std::make_unique<AllocatedList<slipstream_replica_list, ReplicaItem>>();
     for (const Replicas::Replica& replica : ReplicasOf(replicas).replicas()) ShowReplica(replica, owner->Add());
-    NeedOpen(replicas, "replicas");  // the list of replicas that were closed meanwhile is empty
+    CheckThatItRuns(replicas);
     *list = owner.release()->shown();
   });
 }
@@ -281,14 +284,18 @@ slipstream_code slipstream_replicas_stored(slipstream_replicas* replicas, slipst
     auto owner = std::make_unique<AllocatedList<slipstream_stored_list, StoredItem>>();
     for (const Replicas::Stored& stored : ReplicasOf(replicas).stored())
       ShowStored(stored, replicas->broker_id, owner->Add());
-    NeedOpen(replicas, "replicas");
+    CheckThatItRuns(replicas);
     *list = owner.release()->shown();
   });
 }
 
 slipstream_code slipstream_replicas_counters(slipstream_replicas* replicas, slipstream_counters* counters,
                                              slipstream_error* error) {
-  return Call(error, [&] { WriteStruct(ShowCounters(ReplicasOf(replicas).counters()), counters, "counters"); });
+  return Call(error, [&] {
+    const Replicas::Counters counted = ReplicasOf(replicas).counters();
+    CheckThatItRuns(replicas);
+    WriteStruct(ShowCounters(counted), counters, "counters");
+  });
 }
 
 }  // extern "C"

@@ -1,4 +1,4 @@
-// What runs behind slipstream::Replicas: the shards, and the calls that concern all of them.
+// Implements slipstream::Replicas: the shards, and the calls that concern all of them.
 #pragma once
 
 #include <functional>

@@ -113,7 +113,7 @@ Replicas::Status ReplicaShard::Closed() const {
 Replicas::Status ReplicaShard::EndCall(const std::exception_ptr& thrown, Status status) {
   if (--running_calls_ == 0 && closing_) calls_ended_->NotifyAll();
   if (thrown)
-    return MakeStatus(Replicas::Code::kFailed, KafkaError::kUnknownServerError, "an error inside, see on_notice");
+    return MakeStatus(Replicas::Code::kFailed, KafkaError::kUnknownServerError, "an internal error, see on_notice");
   const bool was_cut_off =
       status.code == Replicas::Code::kClosed || (closing_ && status.code == Replicas::Code::kNotLeader);
   return was_cut_off ? Closed() : std::move(status);
@@ -182,7 +182,7 @@ bool ReplicaShard::StopAfterFailure(const absl::Status& failure) {
   return has_stopped;
 }
 
-// Leaves alone what coroutines that never end still use. The log dirs stay locked as long as the process runs.
+// Leaks the objects that stuck coroutines still use. The log dirs stay locked as long as the process runs.
 void ReplicaShard::Abandon() {
   Notice("the log dirs are free again only after a restart of the process");
   replicas_->Close();

@@ -7,6 +7,7 @@
 #include <future>
 #include <map>
 #include <memory>
+#include <new>
 #include <optional>
 #include <set>
 #include <string>
@@ -137,17 +138,21 @@ void ReplicaShard::Start(Result result, Work work, Report report) {
     Report report;
     std::optional<Status> status = {};
   };
-  std::shared_ptr<Pending> pending(new Pending{*this, std::move(result), std::move(work), std::move(report)});
-  control_.Post([this, pending = std::move(pending)]() mutable {
-    if (closing_) return;
-    asio::awaitable<Status> running = pending->work(pending->result);
-    ++running_calls_;
-    asio::co_spawn(control_.io(), std::move(running),
-                   [this, pending = std::move(pending)](const std::exception_ptr& thrown, Status status) {
-                     pending->status = EndCall(thrown, std::move(status));
-                     if (thrown) std::rethrow_exception(thrown);
-                   });
-  });
+  auto* const made = new Pending{*this, std::move(result), std::move(work), std::move(report)};
+  try {
+    control_.Post([this, pending = std::shared_ptr<Pending>(made)]() mutable {
+      if (closing_) return;
+      asio::awaitable<Status> running = pending->work(pending->result);
+      ++running_calls_;
+      asio::co_spawn(control_.io(), std::move(running),
+                     [this, pending = std::move(pending)](const std::exception_ptr& thrown, Status status) {
+                       pending->status = EndCall(thrown, std::move(status));
+                       if (thrown) std::rethrow_exception(thrown);
+                     });
+    });
+  } catch (const std::bad_alloc&) {
+    return;  // Pending has reported; an exception would make the caller free what `report` uses
+  }
 }
 
 }  // namespace slipstream

@@ -7,7 +7,7 @@
 //   fields at the end. In an array the first `size` is the distance between all elements.
 // - The library keeps no pointer of yours after a call has returned, except where a function says so. It never calls
 //   you back: results wait in a queue, which has a descriptor for your event loop.
-// - What the library allocates is read-only and valid until slipstream_free, also after its source was freed. Its
+// - Events, lists and batches are read-only and valid until slipstream_free, also after their source was freed. Their
 //   `size` is that of the library's release: set it again in a copy that you pass in.
 // - Several threads may call functions at the same time, also with the same handle. No call may run with, or follow,
 //   the function that frees the handle.

@@ -31,7 +31,7 @@ slipstream_code slipstream_controller_accept_isr(slipstream_state* state, const 
 // `alive` is without the broker that has died, and with the one that has started.
 slipstream_code slipstream_controller_broker_died(slipstream_state* state, int32_t broker, const int32_t* alive,
                                                   size_t alive_count, bool* changed, slipstream_error* error);
-// `stopped_cleanly`: its slipstream_replicas_clean_stop_epoch is the epoch that it was given last, or it has run on.
+// `stopped_cleanly`: it has run on, or it was given an epoch before and slipstream_replicas_clean_stop_epoch is that.
 slipstream_code slipstream_controller_broker_started(slipstream_state* state, int32_t broker, bool stopped_cleanly,
                                                      const int32_t* alive, size_t alive_count, bool* changed,
                                                      slipstream_error* error);
@@ -39,7 +39,7 @@ slipstream_code slipstream_controller_broker_started(slipstream_state* state, in
 // Sets `needs_logs` if no replica is known to have all records. The brokers must then report their slipstream_stored.
 slipstream_code slipstream_controller_needs_logs(const slipstream_state* state, bool* needs_logs,
                                                  slipstream_error* error);
-// Of each of `logs` these two read size, broker_id, partition, topic_id, log_end and epoch_starts.
+// Both elections read these fields of each log: size, broker_id, partition, topic_id, log_end and epoch_starts.
 slipstream_code slipstream_controller_elect_most_complete(slipstream_state* state, const slipstream_stored* logs,
                                                           size_t log_count, const int32_t* alive, size_t alive_count,
                                                           bool* changed, slipstream_error* error);

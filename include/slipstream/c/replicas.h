@@ -59,7 +59,8 @@ slipstream_code slipstream_replicas_set_broker_epoch(slipstream_replicas* replic
                                                      slipstream_error* error);
 
 // Becomes the leader or a follower of `count` partitions, and returns when it is. One that fails does not stop the
-// others. Returns the first failure. `results`: NULL, or room for `count`; each gets that of its state.
+// others, but a malformed struct refuses all. Returns the first failure. `results`: NULL, or room for `count`; each
+// gets that of its state.
 slipstream_code slipstream_replicas_become(slipstream_replicas* replicas, const slipstream_state* states, size_t count,
                                            slipstream_error* results, slipstream_error* error);
 // Neither leads nor follows the partition any more, but keeps its log.

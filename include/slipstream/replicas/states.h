@@ -25,7 +25,8 @@ struct ReplicasStates {
     kOutOfRange,         // before the log start, or beyond the log end
     kTimeout,            // the batch is in this log, but not yet in those of all in-sync replicas
     kClosed,             // Close was called
-    kFailed,  // anything else, such as a full disk; or an error inside has ended these Replicas: on_notice was told
+    kFailed,  // anything else, such as a full disk; or an error inside has ended these Replicas: on_notice reports the
+              // cause
   };
   struct [[nodiscard]] Status {
     Code code = Code::kOk;
