@@ -24,6 +24,7 @@ struct BackupConfig {
   int64_t spool_bytes = 96 << 20;              // memory for records that the store does not have yet
   int64_t bytes_per_second = kUnlimitedRate;
   bool rechecks = false;        // reads the stored records at the start, to find changed bytes
+  bool accepts_gaps = false;    // a run that has caught up does not fail for records that the source deleted first
   bool is_only_writer = false;  // the user's promise, for stores that cannot refuse a second writer
 };
 

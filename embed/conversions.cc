@@ -70,7 +70,7 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
                  .topics = "topics",
                  .log_dirs = "log_dirs",
                  .properties = "properties",
-                 .help = "slipstream follow --help"};
+                 .help = "slipstream follow --help-all"};
   flags.bootstrap_server = options.bootstrap_servers;
   flags.topics = options.topics;
   flags.accept_keys = options.accept_keys;

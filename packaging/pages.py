@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the man pages and the completion for bash, both made from what the program prints for --help.
+"""Writes the man pages and the completion for bash, both made from what the program prints for --help-all.
 
 usage: pages.py PROGRAM DIRECTORY       writes DIRECTORY/*.1.gz and DIRECTORY/slipstream
 """
@@ -30,7 +30,7 @@ class Entry:
 
 @dataclass
 class Help:
-    """What --help of one subcommand says."""
+    """What --help-all of one subcommand says."""
 
     command: str  # "" for the program itself
     summary: str
@@ -40,7 +40,7 @@ class Help:
 
 
 def read_help(program: str, command: str) -> Help:
-    words = [program, *command.split(), "--help"]
+    words = [program, *command.split(), "--help-all"]
     lines = subprocess.run(words, capture_output=True, text=True, check=True).stdout.splitlines()
     usage = next(i for i, line in enumerate(lines) if line.startswith("Usage: "))
     result = Help(command, " ".join(lines[:usage]), lines[usage].removeprefix("Usage: "))
@@ -68,7 +68,7 @@ def escape(text: str) -> str:
 
 
 def name_in_page(entry: Entry) -> tuple[str, str]:
-    """The flag with its value in troff, and its text with what else --help says of the flag."""
+    """The flag with its value in troff, and its text with what else --help-all says of the flag."""
     match = FLAG.fullmatch(entry.name)
     if not match:
         return rf"\fI{escape(entry.name.split()[0])}\fR", entry.text
@@ -163,7 +163,7 @@ def completion(texts: list[Help]) -> str:
                 words.update({f"{command} {name}": values for name in names})
     table = "\n".join(f"  ['{key}']='{' '.join(values)}'" for key, values in words.items())
     return f"""\
-# Completion of slipstream for bash, made from its --help.
+# Completion of slipstream for bash, made from its --help-all.
 declare -gA _slipstream_words=(
 {table}
 )

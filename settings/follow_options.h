@@ -12,7 +12,7 @@ struct FollowOptionNames {
   const char* topics = "--topic";
   const char* log_dirs = "--log-dir";
   const char* properties = "--property";
-  const char* help = "--help";
+  const char* help = "--help-all";
 };
 
 struct FollowOptions {
@@ -27,6 +27,10 @@ struct FollowOptions {
   std::vector<std::string> properties;
   std::string http;  // "" or HOST:PORT of the status page
   std::vector<std::string> accept_keys;
+  std::vector<std::string> exclude;
+  std::string on_gap;  // "", "continue" or a value of gap.policy
+  bool dry_run = false;
+  bool reads_variables = false;  // SLIPSTREAM_*, which only the program does
   FollowOptionNames names = {};
 };
 

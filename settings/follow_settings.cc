@@ -32,6 +32,10 @@ void AddSourceAndTarget(PropertyTable& table, FollowSettings& settings) {
       .Flag("--bootstrap-server");
   table.AddAlias("metadata.broker.list", "bootstrap.servers");
   table.AddText("topics", "same as --topic, which wins", settings.topics).Flag("--topic").Holds(ValueKind::kTopics);
+  table.AddText("topics.exclude", "same as --exclude, which wins", settings.exclude)
+      .Flag("--exclude")
+      .Holds(ValueKind::kExcludedTopics);
+  table.AddAlias("topics.blacklist", "topics.exclude");
   table.AddText("log.dirs", "same as --log-dir, which wins", settings.log_dirs).Flag("--log-dir");
   table.AddAlias("log.dir", "log.dirs");
   table.AddText("http", "same as --http, which wins", settings.http).Flag("--http");
@@ -155,26 +159,6 @@ void AddDisks(PropertyTable& table, FollowSettings& settings) {
       .Live();
 }
 
-PropertyTable FollowProperties(FollowSettings& settings) {
-  settings.follow.num_replica_alter_log_dirs_threads = 0;  // replaced once the log dirs are known
-  PropertyTable table;
-  AddSourceAndTarget(table, settings);
-  AddFetching(table, settings);
-  AddRates(table, settings);
-  AddClient(table, settings);
-  AddSecurityProperties(table, settings.written_security);
-  AddLogProperties(table, settings.logs.log);
-  AddCleanerProperties(table, settings.follow.fetcher.compaction);
-  AddDisks(table, settings);
-  table.AddDuration({"progress.interval.ms", {10, SettingBounds::kDay}}, "time between two lines of progress",
-                    settings.progress_interval);
-  table.AddInt32(
-      {"progress.partitions.max", {0, 10'000'000}},
-      "maximum partitions in a JSON line of progress; those with errors and those furthest behind are chosen first",
-      settings.progress_partitions_max);
-  return table;
-}
-
 // A setting that every run needs.
 struct Required {
   bool missing;
@@ -244,13 +228,26 @@ absl::Status ParseSecurity(const PropertyTable& table, FollowSettings& settings)
   return absl::OkStatus();
 }
 
-// Refuses settings of Kafka that we do not support and must not ignore.
-absl::Status RefuseWhatCannotBeKept(const PropertyTable& table) {
-  for (const char* key : {"topics.exclude", "topics.blacklist"})
-    if (!table.PlaceOf(key).empty())
-      return absl::InvalidArgumentError(absl::StrCat(
-          table.PlaceOf(key), ": ", key, " is not supported: leave topics out in the pattern, as in '(?!test-).*'"));
-  return absl::OkStatus();
+// Makes each pattern of the follower leave out the excluded topics: "a.*" without "ab" is "(?!(?:ab)$)(?:a.*)".
+absl::Status ReadExclusions(const FollowOptions& options, const PropertyTable& table, FollowSettings& settings) {
+  settings.included = settings.follow.topics;
+  if (settings.exclude.empty()) return absl::OkStatus();
+  absl::StatusOr<TopicPatterns> excluded = TopicPatterns::Parse({settings.exclude});
+  if (!excluded.ok()) return table.Blame("topics.exclude", excluded.status());
+  settings.excluded = *std::move(excluded);
+  SLIP_RETURN_IF_ERROR(Annotate(TopicPatterns::Parse(settings.included).status(), options.names.topics));
+  // Groups are numbered through the whole pattern, so a back reference would get another meaning.
+  const std::string all = absl::StrCat(settings.exclude, ",", absl::StrJoin(settings.included, ","));
+  for (char digit = '1'; digit <= '9'; ++digit)
+    if (absl::StrContains(all, std::string{'\\', digit}))
+      return table.Blame("topics.exclude",
+                         absl::InvalidArgumentError("cannot be used with back references such as \\1; name the group"));
+  const std::string unless = absl::StrCat("(?!(?:", absl::StrJoin(SplitPatterns(settings.exclude), ")$|(?:"), ")$)");
+  settings.follow.topics.clear();
+  for (const std::string& text : settings.included)
+    for (const std::string& pattern : SplitPatterns(text))
+      settings.follow.topics.push_back(absl::StrCat(unless, "(?:", pattern, ")"));
+  return table.Blame("topics.exclude", TopicPatterns::Parse(settings.follow.topics).status());
 }
 
 void AddNotices(const PropertyTable& table, FollowSettings& settings) {
@@ -283,6 +280,30 @@ absl::Status CheckSettings(const FollowSettings& settings) {
 }
 
 }  // namespace
+
+PropertyTable FollowProperties(FollowSettings& settings) {
+  settings.follow.num_replica_alter_log_dirs_threads = 0;  // replaced once the log dirs are known
+  PropertyTable table;
+  AddSourceAndTarget(table, settings);
+  AddFetching(table, settings);
+  AddRates(table, settings);
+  AddFollowClientProperties(table, settings);
+  AddLogProperties(table, settings.logs.log);
+  AddCleanerProperties(table, settings.follow.fetcher.compaction);
+  AddDisks(table, settings);
+  table.AddDuration({"progress.interval.ms", {10, SettingBounds::kDay}}, "time between two lines of progress",
+                    settings.progress_interval);
+  table.AddInt32(
+      {"progress.partitions.max", {0, 10'000'000}},
+      "maximum partitions in a JSON line of progress; those with errors and those furthest behind are chosen first",
+      settings.progress_partitions_max);
+  return table;
+}
+
+void AddFollowClientProperties(PropertyTable& table, FollowSettings& settings) {
+  AddClient(table, settings);
+  AddSecurityProperties(table, settings.written_security);
+}
 
 void AddConnectionProperties(PropertyTable& table, ClientConfig& client) {
   table.AddText("client.id", "name of this client in the logs and quotas of brokers", client.client_id);
@@ -325,8 +346,6 @@ FollowSettings::FollowSettings() { logs.log.retention_ms = std::chrono::millisec
 
 namespace {
 
-constexpr char kMaxRequestSize[] = "max.request.size";
-
 std::optional<int64_t> ParseRequestSize(absl::string_view text) {
   const absl::StatusOr<int64_t> bytes = ParseBytes(text);
   return bytes.ok() && *bytes > 0 ? std::optional(*bytes) : std::nullopt;
@@ -335,14 +354,6 @@ std::optional<int64_t> ParseRequestSize(absl::string_view text) {
 std::optional<Doubt> DoubtAboutRequestSize(absl::string_view text) {
   if (ParseRequestSize(text)) return DoubtAboutBytes(text);
   return Doubt{.read = "the default", .other = "a size", .remedy = "write a number of bytes above 0"};
-}
-
-// Reads how to connect from a file that may have other settings too. `table`: that of `settings`.
-absl::Status ReadClientFile(const std::string& config_file, FollowSettings& settings, PropertyTable& table) {
-  table.AcceptDoubtfulLimits();
-  if (!config_file.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(config_file)));
-  SLIP_RETURN_IF_ERROR(ParseSecurity(table, settings));
-  return table.Locate(settings.follow.client.Validate());
 }
 
 }  // namespace
@@ -360,32 +371,26 @@ void AddRequestSizeProperty(PropertyTable& table, const char* name, int32_t& byt
       .find_doubt = DoubtAboutRequestSize;
 }
 
-absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, std::string& notice,
-                                              int32_t* request_bytes) {
-  FollowSettings settings;
-  PropertyTable table = FollowProperties(settings);
-  if (request_bytes != nullptr) AddRequestSizeProperty(table, kMaxRequestSize, *request_bytes);
-  const absl::Status read = ReadClientFile(config_file, settings, table);
-  WipeSecurity(settings.written_security);
-  if (!read.ok()) return read;
-  notice = table.Warnings();
-  return settings.follow.client;
-}
-
 namespace {
 
 absl::Status ApplyProperties(const FollowOptions& options, PropertyTable& table) {
   if (!options.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(options.config)));
   table.SetHelpCommand(options.names.help);
-  return table.ApplyFlags(options.properties, options.names.properties);
+  SLIP_RETURN_IF_ERROR(table.ApplyFlags(options.properties, options.names.properties));
+  // As for a mirror, `continue` deletes nothing.
+  const std::string gap_policy = options.on_gap == "continue" ? "set-aside" : options.on_gap;
+  for (const WrittenSetting& flag : {WrittenSetting{"topics.exclude", absl::StrJoin(options.exclude, ","), "--exclude"},
+                                     WrittenSetting{"gap.policy", gap_policy, "--on-gap"}})
+    if (!flag.value.empty()) SLIP_RETURN_IF_ERROR(table.Apply({flag}));
+  return options.reads_variables ? table.ApplyVariables() : absl::OkStatus();
 }
 
 absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSettings& settings) {
   PropertyTable table = FollowProperties(settings);
   SLIP_RETURN_IF_ERROR(ApplyProperties(options, table));
   SLIP_RETURN_IF_ERROR(ParseSecurity(table, settings));
-  SLIP_RETURN_IF_ERROR(RefuseWhatCannotBeKept(table));
   SLIP_RETURN_IF_ERROR(ReadSourceAndTarget(options, table, all_are_needed, settings));
+  SLIP_RETURN_IF_ERROR(ReadExclusions(options, table, settings));
   if (settings.follow.num_replica_alter_log_dirs_threads == 0)
     settings.follow.num_replica_alter_log_dirs_threads =
         static_cast<int32_t>(std::clamp<size_t>(settings.logs.log_dirs.size(), 1, 64));
@@ -441,31 +446,6 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const FollowOptions& opti
     if (!flag.value.empty()) SLIP_RETURN_IF_ERROR(table.Apply({flag}));
   std::vector<SettingInUse> list = table.SettingsInUse();
   WipeSecurity(settings.written_security);
-  return list;
-}
-
-absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& config_file, int32_t* request_bytes) {
-  FollowSettings settings;
-  PropertyTable table = FollowProperties(settings);
-  if (request_bytes != nullptr) AddRequestSizeProperty(table, kMaxRequestSize, *request_bytes);
-  const absl::Status read = ReadClientFile(config_file, settings, table);
-  std::vector<SettingInUse> list = table.SettingsInUse();
-  WipeSecurity(settings.written_security);
-  if (!read.ok()) return read;
-  ClientConfig client;
-  WrittenSecurity written;
-  PropertyTable of_clients;
-  AddConnectionProperties(of_clients, client);
-  AddBootstrapTimeoutProperty(of_clients, client.bootstrap_timeout);
-  AddSecurityProperties(of_clients, written);
-  if (request_bytes != nullptr) AddRequestSizeProperty(of_clients, kMaxRequestSize, *request_bytes);
-  std::erase_if(
-      list, [&](const SettingInUse& setting) { return setting.origin == "default" && !of_clients.Has(setting.name); });
-  for (SettingInUse& setting : list) {
-    if (of_clients.Has(setting.name)) continue;
-    setting.ignored = true;
-    setting.value.clear();
-  }
   return list;
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "fetcher/topic_follower.h"
+#include "fetcher/topic_patterns.h"
 #include "settings/follow_options.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"
@@ -35,7 +36,10 @@ struct FollowSettings {
   QuotaWindows quota_windows;
   std::string remote_log_storage_dir;  // "": none
   // The text of these properties. Flags with the same meaning win over them.
-  std::string bootstrap_servers, topics, log_dirs;
+  std::string bootstrap_servers, topics, exclude, log_dirs;
+  // The two parts of follow.topics, whose patterns have the exclusions built in.
+  std::vector<std::string> included;
+  TopicPatterns excluded;
   std::string http;                  // "" or HOST:PORT of the status page, from the flag or the property
   WrittenSecurity written_security;  // emptied by ReadSettings
 
@@ -43,20 +47,17 @@ struct FollowSettings {
   std::vector<std::string> notices;           // remarks about the settings, to print once
 };
 
-// Reads the config file, then the properties, then the flags; later ones win. kInvalidArgument names what is wrong, and
-// where.
+// Flags win over properties, those over the config file, and that over variables. kInvalidArgument names what is wrong,
+// and where.
 absl::Status ReadSettings(const FollowOptions& options, FollowSettings& settings);
 // Does the same if brokers, topics or log dirs may be missing. Without topics all are meant.
 absl::Status ReadSomeSettings(const FollowOptions& options, FollowSettings& settings);
 // Returns what ReadSomeSettings reads, and where from.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const FollowOptions& options);
-// Reads from the same file only how to connect to its cluster; "": the defaults. `notice` gets a line about settings
-// without effect, or "". `request_bytes`: gets max.request.size, for a cluster that is written to.
-absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& config_file, std::string& notice,
-                                              int32_t* request_bytes = nullptr);
-// Returns what ReadClientConfig reads, and where from.
-absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const std::string& config_file,
-                                                             int32_t* request_bytes = nullptr);
+// REQUIRES: `settings` outlives the table.
+PropertyTable FollowProperties(FollowSettings& settings);
+// Adds those of its settings that say how to connect to a cluster.
+void AddFollowClientProperties(PropertyTable& table, FollowSettings& settings);
 // Adds max.request.size of a mirror under this name. REQUIRES: `bytes` outlives the table.
 void AddRequestSizeProperty(PropertyTable& table, const char* name, int32_t& bytes);
 // Returns the changed properties that apply only after a restart.

@@ -24,13 +24,6 @@ namespace {
 constexpr uint64_t kConfigFileBytesMax = 1 << 20;
 constexpr size_t kUnknownKeysNamedMax = 10, kKeyBytesShownMax = 120;
 
-// Returns true for settings that are never suggested: a wrong guess could delete copied records.
-bool DeletesRecords(absl::string_view name) {
-  for (const char* word : {"retention", "delete", "cleanup", "gap.policy", "compaction"})
-    if (absl::StrContains(name, word)) return true;
-  return false;
-}
-
 // Returns true for settings with which a lower value deletes records earlier.
 bool LimitsWhatIsKept(absl::string_view name) {
   return IsRetentionTime(name) || name == "retention.bytes" || name == "delete.retention.ms" ||
@@ -70,6 +63,12 @@ std::string AsOrigin(std::string place) {
 
 }  // namespace
 
+bool DeletesRecords(absl::string_view name) {
+  for (const char* word : {"retention", "delete", "cleanup", "gap.policy", "compaction"})
+    if (absl::StrContains(name, word)) return true;
+  return false;
+}
+
 void PropertyTable::AddAlias(std::string alias, std::string name, std::chrono::milliseconds unit) {
   aliases_.push_back({std::move(alias), std::move(name), unit, /*is_limit=*/false});
 }
@@ -92,7 +91,7 @@ std::string PropertyTable::Hint(absl::string_view key) const {
   for (const Setting& property : properties_) names.push_back(property.name);
   for (const Alias& alias : aliases_) names.push_back(alias.alias);
   std::string nearest = MeantName(key, names);
-  return DeletesRecords(nearest) ? "" : nearest;
+  return DeletesRecords(nearest) ? "" : nearest;  // a wrong guess could delete copied records
 }
 
 std::string PropertyTable::OneLetterOff(absl::string_view key) const {

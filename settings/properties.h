@@ -37,10 +37,13 @@ struct SettingInUse {
   std::string name;
   // "(hidden)" for a secret that is set; "" for an ignored setting, which may be one; "${env:HOST}" as written
   std::string value;
-  std::string origin;    // "default", "--property", "copy.properties:3", or "copy.properties:3, log.retention.hours"
-  bool ignored = false;  // Kafka has it, Slipstream has not
+  std::string origin;        // "default", "--property", "SLIPSTREAM_HTTP", "a.properties:3, log.retention.hours"
+  bool ignored = false;      // Kafka has it, Slipstream has not
   std::string warning = {};  // that the value has a second meaning
 };
+
+// Returns true for the settings that say when records are deleted.
+bool DeletesRecords(absl::string_view name);
 
 // The settings of a subcommand. The value that a field has when it is added is the default. The Add functions return
 // the declaration, which is valid until the next one is added. REQUIRES: the fields outlive the table.
@@ -108,10 +111,16 @@ class PropertyTable {
   absl::Status ApplyFlags(const std::vector<std::string>& texts, absl::string_view flag = "--property");  // "KEY=VALUE"
   // Reads a Java properties file. Values may refer to others, as "${file:PATH:KEY}": see ConfigProviders.
   absl::Status ApplyFile(const std::string& path);
+  // Takes the settings that no file or flag has set from the environment, so call it after those. With the prefix
+  // "source.", client.id is SLIPSTREAM_SOURCE_CLIENT_ID; later prefixes win. A variable for a setting that can cost
+  // data only gets a warning, as does one that is misspelt by a letter. Other variables are not looked at.
+  absl::Status ApplyVariables(const std::vector<std::string>& prefixes = {""},
+                              const std::function<bool(const std::string& name)>& is_wanted = nullptr);
+  bool IsFromVariable(absl::string_view name) const;
 
   // Checks the written numbers. Call it after the last Apply, because a flag may replace a wrong value of the file.
   absl::Status CheckBounds() const;
-  // Replaces "--help" in the error about unknown keys.
+  // Replaces "--help-all" in the error about unknown keys.
   void SetHelpCommand(std::string command) { help_command_ = std::move(command); }
 
   std::span<const Setting> settings() const { return properties_; }
@@ -135,7 +144,7 @@ class PropertyTable {
   std::map<std::string, std::string> Values() const;  // of all settings, as text that can be compared
   // Returns all settings in their order, then the ignored ones.
   std::vector<SettingInUse> SettingsInUse() const;
-  // Returns the part of --help that lists the properties. `written`: where a user writes them.
+  // Returns the part of --help-all that lists the properties. `written`: where a user writes them.
   std::string Help(absl::string_view written = "--property KEY=VALUE, or lines of a --config file") const;
   std::vector<SettingDescription> Describe() const;
 
@@ -164,7 +173,7 @@ class PropertyTable {
   std::map<std::string, std::string> references_;  // by the setting's own name: "${env:HOST}" as written
   std::map<std::string, std::string> warnings_;    // by the setting's own name
   std::vector<WrittenSetting> ignored_;
-  std::string file_, help_command_ = "--help";
+  std::string file_, help_command_ = "--help-all";
   bool refuses_doubtful_limits_ = true;
 };
 

@@ -49,7 +49,8 @@ absl::StatusOr<SecurityConfig> ReadClientSecurity(const PropertyTable& table, co
   absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(written);
   if (!security.ok()) return table.Locate(security.status());
   const std::string user_place = table.PlaceOf("sasl.username");
-  RenewRefusedPassword(*security, {.path = table.file(),
+  const bool is_fixed = table.IsFromVariable("sasl.password") || table.IsFromVariable("sasl.jaas.config");
+  RenewRefusedPassword(*security, {.path = is_fixed ? "" : table.file(),
                                    .keeps_user = !user_place.empty() && !absl::StartsWith(user_place, table.file())});
   return security;
 }

@@ -21,6 +21,7 @@
 #include "tool/backup/restore_command.h"
 #include "tool/broker/join.h"
 #include "tool/broker/lead_command.h"
+#include "tool/common_flags.h"
 #include "tool/config_command.h"
 #include "tool/console/consume.h"
 #include "tool/console/produce.h"
@@ -69,6 +70,12 @@ std::vector<std::string> ReadWords(int argc, char** argv) {
   return words;
 }
 
+constexpr char kProgramExamples[] =
+    "Examples:\n"
+    "  slipstream follow -b broker1:9092 -t 'orders.*' --log-dir /data/copy\n"
+    "  slipstream mirror -b east1:9092 -t 'orders.*' --target west1:9092\n"
+    "  slipstream backup -b broker1:9092 --to s3://bucket/east\n"
+    "  slipstream mirror --help\n";
 constexpr char kFollowExamples[] =
     "Examples:\n"
     "  slipstream follow --bootstrap-server broker1:9092 --topic 'orders.*' --log-dir /data/copy\n"
@@ -88,6 +95,7 @@ constexpr char kTranslateExamples[] =
 constexpr char kVerifyExamples[] =
     "Examples:\n"
     "  slipstream verify 'kafka://broker1:9092/orders.*' /data/copy\n"
+    "  slipstream verify --source east1:9092 --target west1:9092 --topic 'orders.*' --records\n"
     "  slipstream verify s3://bucket/east 'kafka://broker1:9092/.*' --records\n";
 constexpr char kBackupExamples[] =
     "Examples:\n"
@@ -185,7 +193,10 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   AddFollowFlags(*follow, chosen.follow);
   AddLogFlags(*follow, chosen.log);
   follow->footer(kFollowExamples + FollowPropertiesHelp());
-  follow->callback([&chosen] { chosen.run = [&chosen] { return RunFollow(chosen.follow); }; });
+  follow->callback([&chosen] {
+    chosen.run = [&chosen] { return RunFollow(chosen.follow); };
+    chosen.result_is_printed = chosen.follow.dry_run;
+  });
 
   CLI::App* const mirror = app.add_subcommand("mirror", "copy topics of a cluster to another cluster");
   AddMirrorFlags(*mirror, chosen.mirror);
@@ -202,9 +213,10 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   mirror->callback([&chosen, mirror, promote, translate] {
     if (promote->parsed()) CheckFlagsBefore(*promote, *mirror, {"--dry-run", "--topic", "--exclude"}, chosen.warnings);
     if (translate->parsed())
-      CheckFlagsBefore(*translate, *mirror,
-                       {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config"},
-                       chosen.warnings);
+      CheckFlagsBefore(
+          *translate, *mirror,
+          {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config", "--property"},
+          chosen.warnings);
     chosen.run = [&chosen] { return RunMirror(chosen.mirror); };
     if (promote->parsed()) chosen.run = [&chosen] { return RunPromote(chosen.promote); };
     if (translate->parsed()) chosen.run = [&chosen] { return RunTranslate(chosen.translate); };
@@ -232,9 +244,10 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   AddPruneFlags(*prune, chosen.prune);
   prune->footer(kPruneExamples);
   backup->callback([&chosen, backup, list, prune] {
-    chosen.result_is_printed = list->parsed() || prune->parsed();
+    const bool has_subcommand = list->parsed() || prune->parsed();
+    chosen.result_is_printed = has_subcommand || chosen.backup.dry_run;
     // "backup --keep 90d prune" must not prune with another time.
-    if (chosen.result_is_printed && !backup->parse_order().empty())
+    if (has_subcommand && !backup->parse_order().empty())
       throw CLI::ValidationError(backup->parse_order().front()->get_name(), "write it after list or prune");
     chosen.run = [&chosen] { return RunBackup(chosen.backup); };
     if (list->parsed()) chosen.run = [&chosen] { return RunListBackup(chosen.list_backup); };
@@ -268,7 +281,10 @@ void AddServingCommands(CLI::App& app, CommandLine& chosen) {
       app.add_subcommand("produce", "write lines from standard input to a topic, or the records of a log dir");
   AddProduceFlags(*produce, chosen.produce);
   produce->footer(kProduceExamples + ProducePropertiesHelp());
-  produce->callback([&chosen] { chosen.run = [&chosen] { return RunProduce(chosen.produce); }; });
+  produce->callback([&chosen] {
+    chosen.run = [&chosen] { return RunProduce(chosen.produce); };
+    chosen.result_is_printed = chosen.produce.dry_run;
+  });
 
   CLI::App* const consume = app.add_subcommand("consume", "print the records of a topic, from a cluster or a backup");
   AddConsumeFlags(*consume, chosen.consume);
@@ -308,6 +324,7 @@ void AddSettingsCommands(CLI::App& app, CommandLine& chosen) {
   });
 
   app.add_subcommand("settings", "list every setting with its default and accepted values, as Markdown")
+      ->footer("Example:\n  slipstream settings | grep retention\n")
       ->callback([&chosen] {
         chosen.run = [] {
           PrintTo(stdout, "{}", SettingsPage());
@@ -341,8 +358,10 @@ int RunSlipstream(int argc, char** argv) {
   EndOnUncaughtRefusal();
   CLI::App app("Copies Kafka topics to files, to object storage, or to another cluster.", "slipstream");
   app.set_version_flag("-v,--version", SLIPSTREAM_VERSION);
+  app.set_help_all_flag("--help-all", "Print every flag and setting and exit");
+  app.footer(kProgramExamples);
   app.require_subcommand(1);
-  app.formatter_fn(HelpText);  // subcommands inherit it
+  app.formatter_fn(HelpText);  // subcommands inherit it, and --help-all
   Login::SetDefaultNoticeSink([](const LoginNotice& notice) { PrintTrouble(notice.text); });
   CommandLine chosen;
   AddCopyCommands(app, chosen);
@@ -358,7 +377,12 @@ int RunSlipstream(int argc, char** argv) {
   AddSettingsCommands(app, chosen);
   WatchFlagValues(app, chosen.warnings);
 
-  const std::vector<std::string> words = ReadWords(argc, argv);
+  const absl::StatusOr<std::vector<std::string>> translated = TranslateCommonFlags(app, ReadWords(argc, argv));
+  if (!translated.ok()) {
+    PrintError(translated.status().message());
+    return static_cast<int>(ExitCode::kUsage);
+  }
+  const std::vector<std::string>& words = *translated;
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::ParseError& error) {

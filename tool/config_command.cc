@@ -27,10 +27,10 @@ namespace slipstream {
 namespace {
 
 constexpr char kConfigFooter[] =
-    "Write `config` in front of a subcommand to see the settings that result from its flags and files. Passwords and "
-    "keys are not shown.\n\n"
     "Example:\n"
-    "  slipstream config follow --config copy.properties --property segment.bytes=64MB\n";
+    "  slipstream config follow --config copy.properties --property segment.bytes=64MB\n\n"
+    "Write `config` in front of a subcommand to see the settings that result from its flags, files and SLIPSTREAM_* "
+    "variables. Passwords and keys are not shown.\n";
 
 void PrintSetting(const SettingInUse& setting, bool json) {
   if (!setting.warning.empty()) PrintTrouble(setting.warning);
@@ -63,7 +63,7 @@ std::vector<std::string> OwnMirrorFlags() {
   AddMirrorFlags(command, flags);
   std::vector<std::string> names;
   for (const CLI::Option* const flag : command.get_options()) names.push_back(flag->get_name());
-  for (const char* other : {"--help", "--format", "--config", "--source-config", "--target-config"})
+  for (const char* other : {"--help", "--format", "--config", "--source-config", "--target-config", "--property"})
     std::erase(names, other);
   return names;
 }
@@ -100,8 +100,7 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
                        const std::vector<std::string>& own_flags) {
     CLI::App* const command = config->add_subcommand(name, absl::StrCat("settings of ", name));
     add_flags(*command, its_flags);
-    if (name != absl::string_view("mirror"))
-      command->footer(absl::StrCat("slipstream ", name, " --help lists the KEYs."));
+    command->footer(absl::StrCat("Example:\n  slipstream config ", name, " --config ", name, ".properties\n"));
     AddLogFlags(*command, flags.ignored);
     for (CLI::Option* const option : command->get_options()) option->required(false);
     if (command->get_option_no_throw("--format") == nullptr)
@@ -111,7 +110,8 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
     command->callback([&flags, &its_flags, choose, own] {
       choose([&flags, &its_flags, own] {
         const bool json = flags.format == "json" || flags.follow.format == "json" || flags.mirror.format == "json" ||
-                          flags.backup.format == "json";
+                          flags.backup.format == "json" || flags.produce.format == "json" ||
+                          flags.consume.backup.format == "json";
         return PrintSettings(
             own, [&its_flags] { return ListSettings(its_flags); }, json);
       });

@@ -1,16 +1,53 @@
 #include "tool/help_text.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 #include <absl/strings/string_view.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
+
+#include "tool/common_flags.h"
 
 namespace slipstream {
 namespace {
 
-constexpr size_t kHelpTextColumn = 30;
+constexpr size_t kHelpTextColumn = 30, kHelpWidth = 100;
+
+// The flags that --help explains. It only names the others. Subcommands that are not listed have few enough.
+constexpr std::pair<absl::string_view, absl::string_view> kMainFlags[] = {
+    {"follow",
+     "--bootstrap-server --topic --exclude --log-dir --until --on-gap --throttle --property --config --dry-run --http "
+     "--format"},
+    {"mirror",
+     "--config --source --target --source-config --target-config --property --topic --exclude --group --until "
+     "--on-gap --dry-run --format"},
+    {"backup",
+     "--bootstrap-server --to --topic --exclude --until --interval --keep --endpoint --property --config --dry-run "
+     "--http --format"},
+    {"restore",
+     "--at --log-dir --target --topic --exclude --accept-gaps --dry-run --check --target-config --property "
+     "--topic-prefix --format --config --endpoint"},
+    {"verify", "--bootstrap-server --target --topic --exclude --records --config --property --at --format"},
+    {"doctor", "--bootstrap-server --log-dir --target --exclude --group --property --topic --config --format"},
+    {"produce", "--bootstrap-server --topic --from-log-dir --property --producer-property --config --dry-run --format"},
+    {"consume",
+     "--bootstrap-server --topic --from-beginning --partition --offset --max-messages --timeout-ms --property "
+     "--consumer-property --config --format --at"},
+    {"lead", "--log-dir --listen --advertise --generate --property --config --controller --join --http --auto-create"},
+};
+
+bool IsMainFlag(absl::string_view path, const std::string& flag) {
+  for (const auto& [command, flags] : kMainFlags)
+    if (command == absl::StripPrefix(path, "config "))
+      return absl::StrContains(absl::StrCat(flags, " "), absl::StrCat(flag, " "));
+  return true;
+}
 
 std::string HelpLine(absl::string_view name, absl::string_view text) {
   std::string line = absl::StrCat("  ", name);
@@ -44,21 +81,62 @@ std::string ValueInHelp(const CLI::Option& option) {
                       option.get_required() ? " REQUIRED" : "");
 }
 
-std::string HelpSection(const CLI::App& app, absl::string_view title, bool positional) {
-  std::string lines;
+// "-b,--bootstrap-server,--source". Unless `all` are wanted, only the letter and the first long name.
+std::string NamesInHelp(const CLI::App& app, absl::string_view path, const CLI::Option& option, bool all) {
+  if (option.get_positional()) return option.get_name(true);
+  std::string letter, others;
+  for (const std::string& flag : CommonFlagsFor(app, path, option.get_name())) {
+    if (absl::StartsWith(flag, "--"))
+      absl::StrAppend(&others, ",", flag);
+    else
+      letter = flag + ",";
+  }
+  if (all) return absl::StrCat(letter, option.get_name(false, true), others);
+  return absl::StrCat(option.get_snames().empty() ? letter : "-" + option.get_snames().front() + ",",
+                      option.get_name());
+}
+
+std::string HelpSection(const CLI::App& app, absl::string_view path, bool positional, bool all) {
+  std::string lines, more;
   for (const CLI::Option* const option : app.get_options()) {
     if (option->get_group().empty() || option->get_positional() != positional) continue;
-    const std::string name = absl::StrCat(option->get_name(positional, !positional), ValueInHelp(*option),
-                                          OthersInHelp(app, "Needs", option->get_needs()),
-                                          OthersInHelp(app, "Excludes", option->get_excludes()));
+    if (!all && !positional && !IsMainFlag(path, option->get_name())) {
+      if (!absl::StartsWith(option->get_name(), "--help")) absl::StrAppend(&more, " ", option->get_name());
+      continue;
+    }
+    std::string name = absl::StrCat(NamesInHelp(app, path, *option, all), ValueInHelp(*option));
+    if (all)
+      absl::StrAppend(&name, OthersInHelp(app, "Needs", option->get_needs()),
+                      OthersInHelp(app, "Excludes", option->get_excludes()));
     absl::StrAppend(&lines, HelpLine(name, option->get_description()));
   }
-  return lines.empty() ? "" : absl::StrCat("\n", title, ":\n", lines);
+  if (!more.empty()) absl::StrAppend(&lines, HelpLine("in --help-all:", more.substr(1)));
+  return lines.empty() ? "" : absl::StrCat(positional ? "\nPositionals:\n" : "\nOptions:\n", lines);
+}
+
+// Breaks the lines that are too long: a command before a flag, so that a shell still takes it, others at a blank.
+std::string WrapHelp(absl::string_view text, bool are_examples) {
+  std::vector<std::string> lines;
+  for (const absl::string_view whole : absl::StrSplit(text, '\n')) {
+    const bool is_command = are_examples && absl::StartsWith(whole, "  slipstream ");
+    const size_t indent = !absl::StartsWith(whole, " ") ? 0 : are_examples ? 6 : kHelpTextColumn;
+    std::string line(whole);
+    while (line.size() > kHelpWidth) {
+      const size_t blank = is_command ? line.rfind(" --", kHelpWidth - 2) : line.rfind(' ', kHelpWidth);
+      if (blank == std::string::npos || blank <= indent) break;
+      lines.push_back(absl::StrCat(line.substr(0, blank), is_command ? " \\" : ""));
+      line.replace(0, blank + 1, indent, ' ');
+    }
+    lines.push_back(line);
+  }
+  return absl::StrJoin(lines, "\n");
 }
 
 }  // namespace
 
-std::string HelpText(const CLI::App* app, const std::string& name, CLI::AppFormatMode /*mode*/) {
+std::string HelpText(const CLI::App* app, const std::string& name, CLI::AppFormatMode mode) {
+  const bool all = mode == CLI::AppFormatMode::All;
+  const std::string path = absl::StrContains(name, ' ') ? name.substr(name.find(' ') + 1) : "";
   std::string usage = absl::StrCat("Usage: ", name, " [OPTIONS]");
   for (const CLI::Option* const option : app->get_options()) {
     if (option->get_positional()) absl::StrAppend(&usage, " ", option->get_name(true));
@@ -71,9 +149,17 @@ std::string HelpText(const CLI::App* app, const std::string& name, CLI::AppForma
     absl::StrAppend(&usage, app->get_require_subcommand_min() > 0 ? " SUBCOMMAND" : " [SUBCOMMAND]");
     subcommands = absl::StrCat("\nSubcommands:\n", subcommands);
   }
+  const std::string body = absl::StrCat(app->get_description(), "\n", usage, "\n", HelpSection(*app, path, true, all),
+                                        HelpSection(*app, path, false, all), subcommands);
   const std::string footer = app->get_footer();
-  return absl::StrCat(app->get_description(), "\n", usage, "\n", HelpSection(*app, "Positionals", true),
-                      HelpSection(*app, "Options", false), subcommands, "\n", footer, footer.empty() ? "" : "\n");
+  if (all) return absl::StrCat(body, "\n", footer, footer.empty() ? "" : "\n");
+  // A footer has examples, then remarks, then the list of settings.
+  const std::string before_settings = footer.substr(0, footer.find("Properties ("));
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(before_settings, absl::MaxSplits("\n\n", 1));
+  const absl::string_view remarks = absl::StripAsciiWhitespace(parts.second);
+  return absl::StrCat(WrapHelp(absl::StripAsciiWhitespace(parts.first), true), "\n\n", WrapHelp(body, false),
+                      remarks.empty() ? "" : absl::StrCat("\n", WrapHelp(remarks, false), "\n"));
 }
 
 }  // namespace slipstream

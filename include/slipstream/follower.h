@@ -91,7 +91,7 @@ class Follower final {
     std::vector<Partition> partitions;
     // Created if they do not exist. New partitions are spread over them.
     std::vector<std::filesystem::path> log_dirs;
-    // The settings that `slipstream follow --help` lists, such as {"throttle", "50MB/s"}.
+    // The settings that `slipstream follow --help-all` lists, such as {"throttle", "50MB/s"}.
     std::map<std::string, std::string> properties;
     // Called on a thread of its own, one event after the other, possibly before Start returns. It may take its time,
     // and call everything but Close and the destructor. These wait for it, so their caller must hold no lock that it

@@ -144,7 +144,8 @@ class PlanTest(MoveTestCase):
 
     def test_flags_that_do_not_fit(self):
         address = self.source.proxy.address
-        for flags, words in ((["--source", address], "--target"), (["--group", "a"], "--source"), (["--throttle", "1MB/s"], "needs --source"),
+        for flags, words in ((["--target", address], "--source is missing"), (["--group", "a"], "--source"),
+                             (["--throttle", "1MB/s"], "needs --source"),
                              (["--source", address, "--target", address, "--bootstrap-server", address], "--bootstrap-server")):
             self.assertIn(words, self.check(EXIT_USAGE, "doctor", *flags).stderr)
         same = self.check(EXIT_RUNTIME, "doctor", "--source", address, "--target", address, "--topic", "none").stdout

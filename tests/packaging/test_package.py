@@ -58,7 +58,7 @@ class PackageTest(ProgramTestCase):
         for command in ("", *self.commands):
             name = f"slipstream-{command}" if command else "slipstream"
             page = gzip.open(self.root / f"usr/share/man/man1/{name}.1.gz", "rt").read().replace("\\-", "-")
-            told = output_of(program(), *command.split(), "--help")
+            told = output_of(program(), *command.split(), "--help-all")
             flags = re.findall(r"(?<=^  )--[\w-]+|(?<=,)--[\w.-]+", told, re.MULTILINE)
             self.assertIn("--help", flags)
             for flag in flags:

@@ -1,4 +1,4 @@
-"""packaging/pages.py reads --help as each version of CLI11 writes it."""
+"""packaging/pages.py reads --help-all as each version of CLI11 writes it."""
 
 import sys
 import unittest

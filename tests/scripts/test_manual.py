@@ -65,8 +65,8 @@ def broken_links(path, text):
 
 @functools.cache
 def help_of(*command):
-    """Returns the flags and the subcommands that --help lists."""
-    text = subprocess.run([program(), *command, "--help"], capture_output=True, text=True, check=True).stdout
+    """Returns the flags and the subcommands that --help-all lists."""
+    text = subprocess.run([program(), *command, "--help-all"], capture_output=True, text=True, check=True).stdout
     flags = FLAG.findall(" ".join(re.findall(r"^  (-\S+)", text, re.MULTILINE)))
     subcommands = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
     return set(flags), set(re.findall(r"^  ([a-z-]+) ", subcommands, re.MULTILINE))

@@ -113,7 +113,7 @@ TEST_F(FollowSettingsTest, SettingsThatMustNotBeIgnoredAreRefused) {
               HasSubstr("line 4: security.protocol = 'TLS' is none of PLAINTEXT, SSL"));
   EXPECT_THAT(ErrorOf(absl::StrCat(kWhole, "security.protocol=SASL_SSL\nsasl.mechanism=NTLM")),
               HasSubstr("line 5: sasl.mechanism = 'NTLM' is not supported"));
-  EXPECT_THAT(ErrorOf(absl::StrCat(kWhole, "topics.exclude=test-.*")), HasSubstr("(?!test-).*"));
+  EXPECT_THAT(ErrorOf(absl::StrCat(kWhole, "topics.exclude=test-(")), HasSubstr("line 4: 'test-(' is not a regular"));
   EXPECT_THAT(ErrorOf(absl::StrCat(kWhole, "segment.bytes=5")),
               HasSubstr("line 4: segment.bytes is 5, must be at least 14, such as 1GiB"));
 }

@@ -30,7 +30,7 @@ TEST(HelpTextTest, SaysTheSameWithEveryVersionOfCli11) {
   copy->add_flag("--all", everything, "also internal topics")->needs(topic);
   copy->footer("Example:\n  program copy x");
 
-  EXPECT_EQ(app.help(),
+  EXPECT_EQ(app.help("", CLI::AppFormatMode::All),
             "Copies topics.\n"
             "Usage: program [OPTIONS] SUBCOMMAND\n"
             "\n"
@@ -40,7 +40,7 @@ TEST(HelpTextTest, SaysTheSameWithEveryVersionOfCli11) {
             "Subcommands:\n"
             "  copy                        copy topics\n"
             "\n");
-  EXPECT_EQ(copy->help("program"),
+  EXPECT_EQ(copy->help("program", CLI::AppFormatMode::All),
             "copy topics\n"
             "Usage: program copy [OPTIONS] FILE\n"
             "\n"

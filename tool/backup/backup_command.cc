@@ -13,6 +13,7 @@
 #include "backup/backup.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
+#include "tool/doctor/copy_plan.h"
 #include "tool/http/status_server.h"
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
@@ -118,6 +119,13 @@ absl::Status RunBackup(const BackupFlags& flags) {
     return WithExitCode(
         absl::InvalidArgumentError("--bootstrap-server is required, or bootstrap.servers in a --config file"),
         ExitCode::kUsage);
+  if (flags.dry_run) {
+    FollowConfig source;
+    source.bootstrap = settings.backup.bootstrap;
+    source.client = settings.backup.client;
+    return PrintCopyPlan(source, {.patterns = settings.backup.topics, .exclude = settings.backup.exclude},
+                         settings.location, flags.format == "json");
+  }
   // Over a long link responses vary in size. On the heap they would leave 50 MiB of holes.
   (void)::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   std::atomic<bool> abort = false;

@@ -101,7 +101,13 @@ absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
     for (const std::string& flag : setting.flags)
       if (const auto given = flags.shortcuts.find(flag); given != flags.shortcuts.end() && !given->second.empty())
         SLIP_RETURN_IF_ERROR(table.Apply({{setting.name, absl::StrJoin(given->second, ","), flag}}));
-  return absl::OkStatus();
+  if (flags.login) SLIP_RETURN_IF_ERROR(ApplyClientOptions(*flags.login, table));
+  return table.ApplyVariables({""}, [&flags](const std::string& name) {
+    // A prune deletes, so its command line or its file must say where.
+    if (name == "to") return flags.takes_location_variable && flags.use != BackupUse::kPrune;
+    if (name == "keep.ms") return flags.use != BackupUse::kRead;  // for the warning
+    return flags.use == BackupUse::kWrite || absl::StartsWith(name, "s3.");
+  });
 }
 
 absl::Status ParseWritten(const PropertyTable& table, WrittenBackup& written, BackupConfig& backup) {
@@ -208,6 +214,9 @@ void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
       command.add_option("--until", flags.until, "caught-up: stop once the present moment can be restored")
           ->transform(OneOf({"caught-up"}));
   AddTimeoutFlag(command, until, flags.timeout);
+  AddGapFlags(command, flags.on_gap, {"continue"},
+              "continue: with --until, exit with code 0 instead of 5 if the source deleted records before they were "
+              "copied. A backup never stops at a gap");
   AddShortcut(command, flags, "--interval", "time between two moments that can be restored (default: 1m)");
   AddKeepFlag(command, flags, "delete what no moment of this time needs, such as 30d (default: keep everything)");
   AddShortcut(command, flags, "--spool", "memory for records that the store does not have yet (default: 96MiB)");
@@ -219,10 +228,11 @@ void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
             "promise that no other backup writes there; needed for stores that ignore If-None-Match");
   AddSwitch(command, flags, "--recheck",
             "at the start, read all records that the newest moment needs, and copy the damaged ones again");
-  command.add_option("--property", flags.properties, "KEY=VALUE; see below")->allow_extra_args(false);
+  command.add_option("--property", flags.properties, "KEY=VALUE; --help-all lists the keys")->allow_extra_args(false);
   command
       .add_option("--config", flags.config, "file of KEY=VALUE lines; flags win; TLS and SASL settings as for follow")
       ->check(NotEmpty());
+  command.add_flag("--dry-run", flags.dry_run, "list the topics that would be copied, and change nothing");
   AddShortcut(command, flags, "--http", "HOST:PORT at which to serve /status, /metrics and a live page");
   AddBackupFormatFlag(command, flags);
 }
@@ -235,6 +245,7 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
   if (table.PlaceOf("spool.bytes").empty()) settings.backup.spool_bytes = FitToMemory(settings.backup.spool_bytes);
   settings.has_keep = !table.PlaceOf("keep.ms").empty();
+  settings.backup.accepts_gaps = !flags.on_gap.empty();
   NoteBucketSettings(table, settings);
   settings.notice = table.Warnings();
   return ParseWritten(table, written, settings.backup);

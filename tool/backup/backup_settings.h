@@ -8,11 +8,13 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "backup/backup_config.h"
 #include "backup/store/open_store.h"
+#include "settings/client_settings.h"
 #include "settings/properties.h"
 
 namespace slipstream {
@@ -24,8 +26,11 @@ struct BackupFlags {
   std::string config;
   std::vector<std::string> properties;
   std::map<std::string, std::vector<std::string>> shortcuts;  // by flag: the values of those that stand for a property
-  std::string until, timeout;
-  std::string format = "human";  // or "json"
+  std::string until, timeout, on_gap;
+  bool dry_run = false;
+  bool takes_location_variable = true;  // SLIPSTREAM_TO
+  std::optional<ClientOptions> login;   // of a command that reads a cluster with the login in the backup's file
+  std::string format = "human";         // or "json"
 };
 
 struct BackupSettings {
@@ -49,8 +54,8 @@ bool NamesLocation(const BackupFlags& flags);
 void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags);
 void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help);
 
-// Reads the config file, then the properties, then the other flags; later ones win. kInvalidArgument names what is
-// wrong, and where. Brokers and location may be missing.
+// Flags win over properties, those over the config file, and that over variables. kInvalidArgument names what is wrong,
+// and where. Brokers and location may be missing.
 absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings);
 
 std::string BackupPropertiesHelp();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "backup/topic_history.h"
+#include "fetcher/client/topic_filter.h"
 #include "fetcher/follow/notice_joiner.h"
 #include "log/status.h"
 #include "tool/backup/moment_time.h"
@@ -21,7 +22,7 @@ namespace {
 constexpr std::chrono::minutes kMomentIsFarBefore{5};
 
 // Somebody who restores a topic mostly wants it as it was before it was deleted.
-absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& plan, const TopicPatterns& topics,
+absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& plan, const TopicFilter& topics,
                                  const std::set<std::string>& present, bool are_named) {
   for (const auto& [topic, deletion] : FindDeletedTopics(backup.history, plan.summary.entry)) {
     SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(topic));
@@ -39,17 +40,21 @@ absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& 
 absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const RestoreFlags& flags,
                                        const MomentSummary* noted) {
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags.topics));
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags));
+  const TopicFilter filter{topics, exclude};
   std::set<std::string> all;
   const auto is_chosen = [&](const TopicPartition& each) -> absl::StatusOr<bool> {
     all.insert(each.topic);
     if (!flags.partitions.empty() && std::ranges::count(flags.partitions, each.partition) == 0) return false;
-    return topics.Matches(each.topic);
+    return filter.Matches(each.topic);
   };
   SLIP_ASSIGN_OR_RETURN(RestorePlan plan,
                         noted != nullptr ? backup.Plan(*noted, is_chosen) : backup.Plan(flags.at, is_chosen));
-  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, plan, topics, all, !flags.topics.empty()));
+  SLIP_RETURN_IF_ERROR(WarnOfDeletedTopics(backup, plan, filter, all, !flags.topics.empty()));
   SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses, topics.ExplainMisses({{all.begin(), all.end()}, {}}));
   if (all.empty() && !misses.empty()) misses = {"the source had no topics; choose an earlier moment with --at"};
+  if (misses.empty() && !flags.exclude.empty() && flags.partitions.empty() && plan.source.topics.empty())
+    misses.emplace_back("all matching topics are excluded");
   for (const int32_t number : flags.partitions)
     if (misses.empty() &&
         std::ranges::none_of(plan.source.topics, [&](const auto& topic) { return number < topic.second.partitions; }))
@@ -160,6 +165,11 @@ absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vect
   absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(texts.empty() ? std::vector<std::string>{".*"} : texts);
   if (!patterns.ok()) return WithExitCode(Annotate(patterns.status(), flag), ExitCode::kUsage);
   return patterns;
+}
+
+absl::StatusOr<TopicPatterns> ParseExcludeFlag(const RestoreFlags& flags) {
+  if (flags.exclude.empty()) return TopicPatterns();
+  return ParsePatternFlag("--exclude", flags.exclude);
 }
 
 void LostRangeReporter::Report(const PlannedRange& range, const absl::Status& why) {

@@ -21,6 +21,9 @@ namespace slipstream {
 // Returns the patterns of a flag that may be repeated. Without any they match all names.
 absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vector<std::string>& texts);
 
+// Returns the patterns of --exclude. Without any they match no name.
+absl::StatusOr<TopicPatterns> ParseExcludeFlag(const RestoreFlags& flags);
+
 // Names each range that is lost, once. Any thread.
 class LostRangeReporter {
  public:

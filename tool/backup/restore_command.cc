@@ -28,6 +28,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
           "regular expression for whole topic names, or several separated by commas; may be repeated (default: all)")
       ->allow_extra_args(false)
       ->check(NotEmpty());
+  AddExcludeFlag(command, flags.exclude);
   command.add_option("--partition", flags.partitions, "only this partition of each topic; may be repeated")
       ->allow_extra_args(false)
       ->delimiter(',')
@@ -39,8 +40,14 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
                       "the consumer groups, as for --topic (default: all, but none under another topic name)")
           ->allow_extra_args(false)
           ->check(NotEmpty());
-  command.add_flag("--accept-gaps", flags.accepts_gaps,
-                   "restore a moment even if some of its records are missing or damaged");
+  CLI::Option* const accepts_gaps = command.add_flag(
+      "--accept-gaps", flags.accepts_gaps, "restore a moment even if some of its records are missing or damaged");
+  command
+      .add_option_function<std::string>(
+          "--on-gap", [&flags](const std::string& choice) { flags.accepts_gaps = choice == "continue"; },
+          "stop: refuse a moment that lacks records (default); continue: same as --accept-gaps")
+      ->transform(OneOf({"stop", "continue"}))
+      ->excludes(accepts_gaps);
   command.add_flag("--dry-run", flags.dry_run, "say what would be restored and what it costs; download no records");
   CLI::Option* const check =
       command.add_flag("--check", flags.check, "download and check everything, but write nothing")
@@ -50,6 +57,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
       ->transform(Path())
       ->needs(target);
+  AddClientPropertyFlag(command, flags.properties, "KEY=VALUE: how to connect to the target")->needs(target);
   command.add_option("--topic-prefix", flags.topic_prefix, "prefix for topic names at the target, such as restored.")
       ->check(NotEmpty())
       ->needs(target);

@@ -14,12 +14,12 @@ namespace slipstream {
 struct RestoreFlags {
   BackupFlags backup;
   std::string at, log_dir, age_max;
-  std::vector<std::string> topics, groups;
+  std::vector<std::string> topics, exclude, groups;
   std::vector<int32_t> partitions;
   bool accepts_gaps = false, dry_run = false, check = false;
   // For a running cluster.
   std::string target, target_config, topic_prefix;
-  std::vector<std::string> renames;
+  std::vector<std::string> renames, properties;
   bool no_groups = false, acls = false, applies_retention = false;
 };
 

@@ -8,9 +8,10 @@
 
 #include "backup/read/coordinator_state.h"
 #include "backup/restore_point_source.h"
+#include "fetcher/client/topic_filter.h"
 #include "log/status.h"
 #include "mirror/cluster_restore.h"
-#include "settings/follow_settings.h"
+#include "settings/client_settings.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/planned_restore.h"
 #include "tool/backup/restore_order_of.h"
@@ -34,9 +35,11 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   absl::StatusOr<std::vector<Endpoint>> brokers = ParseEndpoints(flags.target);
   if (!brokers.ok()) return Annotate(brokers.status(), "--target");
   config.target.bootstrap = *std::move(brokers);
-  std::string notice;
-  SLIP_ASSIGN_OR_RETURN(config.target.client, ReadClientConfig(flags.target_config, notice, &config.produce_bytes));
-  if (!notice.empty()) PrintTrouble(notice);
+  SLIP_RETURN_IF_ERROR(RefuseOtherProperties(flags.properties, {ClusterRole::kOnlyTarget}));
+  const ClientOptions options{ClusterRole::kOnlyTarget, flags.target_config, flags.properties};
+  SLIP_ASSIGN_OR_RETURN(const ClientSettings target, ReadClientSettings(options, &config.produce_bytes));
+  if (!target.notice.empty()) PrintTrouble(target.notice);
+  config.target.client = target.client;
   return config;
 }
 
@@ -78,9 +81,11 @@ class ClusterRestoreRun {
   // Returns the notes that earlier runs with these topics and these names have left.
   absl::StatusOr<RestoreTarget::Notes> ChosenNotes() const {
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
+    SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags_));
+    const TopicFilter filter{topics, exclude};
     RestoreTarget::Notes chosen;
     for (const auto& [partition, note] : target_.notes()) {
-      SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(note.source_topic));
+      SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(note.source_topic));
       if (matches && names_.Of(note.source_topic) == partition.topic) chosen.emplace(partition, note);
     }
     return chosen;

@@ -247,7 +247,7 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   command.add_option("--segment-bytes", flags.segment_bytes, "maximum size of a log segment")
       ->transform(Size())
       ->default_str(absl::StrCat(options.log.segment_bytes));
-  command.add_option("--property", flags.properties, "KEY=VALUE; see below")->allow_extra_args(false);
+  command.add_option("--property", flags.properties, "KEY=VALUE; --help-all lists the keys")->allow_extra_args(false);
   command.add_option("--config", flags.config, "file of KEY=VALUE lines; --property wins")->transform(Path());
   command.add_flag("--controller", options.cluster.is_controller,
                    "begin a cluster of several lead processes; this one chooses the leader of each partition");
@@ -267,7 +267,7 @@ std::string LeadPropertiesHelp() {
   WrittenSecurity written;
   return absl::StrCat(
       "There are no transactions.\n"
-      "A topic's own settings, made with kafka-topics or kafka-configs, win over these properties.\n\n",
+      "A topic's own settings, made with kafka-topics or kafka-configs, win over the properties.\n\n",
       LeadProperties(options, written).Help(), "\n", kUnitsHelp);
 }
 

@@ -85,7 +85,7 @@ absl::Status ApplyConsumerFlags(const ConsumeFlags& flags, PropertyTable& table)
   if (!flags.isolation_level.empty())
     SLIP_RETURN_IF_ERROR(table.Apply({{"isolation.level", flags.isolation_level, "--isolation-level"}}));
   if (flags.from_beginning) SLIP_RETURN_IF_ERROR(table.Apply({{"auto.offset.reset", kEarliest, "--from-beginning"}}));
-  return absl::OkStatus();
+  return table.ApplyVariables();
 }
 
 absl::Status CheckConsumer(const PropertyTable& table, const ConsumeReaderConfig& config) {
@@ -172,14 +172,17 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
       ->default_str("-1");
   command.add_option("--timeout-ms", flags.timeout_ms, "end when no record has come for this time; -1: no limit")
       ->default_str("-1");
+  AddGapFlags(command, flags.on_gap, {"stop", "continue"},
+              "what to do if records were deleted before they were read; stop: exit with code 5; continue: print the "
+              "records after them (default)");
   command.add_option("--isolation-level", flags.isolation_level, "same as isolation.level")->check(NotEmpty());
   command
       .add_option("--property,--formatter-property", flags.formatter_properties,
-                  "KEY=VALUE: how records are printed; see below")
+                  "KEY=VALUE: how records are printed; --help-all lists the keys")
       ->allow_extra_args(false);
   command
       .add_option("--consumer-property,--command-property", flags.consumer_properties,
-                  "KEY=VALUE: how records are read; see below")
+                  "KEY=VALUE: how records are read; --help-all lists the keys")
       ->allow_extra_args(false);
   command.add_option(
       "--config,--consumer.config,--command-config", flags.config,
@@ -232,6 +235,7 @@ absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings) 
   SLIP_RETURN_IF_ERROR(Annotate(ValidateTopicName(flags.topic), "--topic"));
   settings.reader.topic = flags.topic;
   settings.reader.partition = flags.partition;
+  settings.reader.stops_at_gap = flags.on_gap == "stop";
   PropertyTable formatter = FormatterProperties(settings.lines);
   SLIP_RETURN_IF_ERROR(ApplyLineFlags(flags.formatter_properties, formatter, kConsumerFlag, SaysHowRecordsAreRead));
   settings.lines.json_topic = flags.backup.format == "json" ? flags.topic : "";

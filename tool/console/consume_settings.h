@@ -18,7 +18,7 @@
 namespace slipstream {
 
 struct ConsumeFlags {
-  std::string bootstrap_server, topic, config, offset, isolation_level;
+  std::string bootstrap_server, topic, config, offset, isolation_level, on_gap;
   std::vector<std::string> formatter_properties, consumer_properties;
   std::optional<int32_t> partition;
   int64_t max_messages = -1, timeout_ms = -1;  // -1: no limit
@@ -42,7 +42,7 @@ std::vector<SettingDescription> DescribeConsumerSettings();
 std::vector<SettingDescription> DescribeRecordSettings();
 // Returns the properties for lines, then those of the consumer, and where they are from.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ConsumeFlags& flags);
-// Reads the config file, then the consumer properties, then the other flags; later ones win. kInvalidArgument names
+// Flags win over consumer properties, those over the config file, and that over variables. kInvalidArgument names
 // what is wrong, and where.
 absl::Status ReadSettings(const ConsumeFlags& flags, ConsumeSettings& settings);
 

@@ -110,14 +110,17 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
     if (!is_wanted(name)) continue;
     const PartitionMark& mark = partition.mark;
     const Offset start = config.offset.value_or(config.start == kLatestTimestamp ? mark.end : mark.start);
+    std::vector<std::string> lacking;
     if (start < mark.start || start > mark.end)
-      PrintTrouble(absl::StrCat(name.ToString(), " has no offset ", start.value, ": it starts at ", mark.start.value,
-                                " and ends at ", mark.end.value));
+      lacking.push_back(absl::StrCat(name.ToString(), " has no offset ", start.value, ": it starts at ",
+                                     mark.start.value, " and ends at ", mark.end.value));
     for (const OffsetRange& gap : mark.gaps)
       if (gap.to > start)
-        PrintTrouble(absl::StrCat(name.ToString(), " lacks offsets ", gap.from.value, " to ", gap.to.value - 1));
+        lacking.push_back(absl::StrCat(name.ToString(), " lacks offsets ", gap.from.value, " to ", gap.to.value - 1));
     if (mark.end_is_unknown)
-      PrintTrouble(absl::StrCat(name.ToString(), " may lack records from offset ", mark.end.value, " on"));
+      lacking.push_back(absl::StrCat(name.ToString(), " may lack records from offset ", mark.end.value, " on"));
+    if (config.stops_at_gap && !lacking.empty()) return StopAtGap(lacking.front());
+    for (const std::string& line : lacking) PrintTrouble(line);
     topic.starts[name.partition] = std::max(start, mark.start);
   }
   if (config.start >= Timestamp{0})

@@ -33,6 +33,10 @@ ConsumerConfig ConsumerOf(const ConsumeReaderConfig& config) {
 
 }  // namespace
 
+absl::Status StopAtGap(const std::string& lacking) {
+  return WithExitCode(absl::OutOfRangeError(lacking + "; --on-gap continue prints the other records"), ExitCode::kGap);
+}
+
 ConsumedTopic::ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink)
     : io_(io),
       config_(std::move(config)),
@@ -183,6 +187,9 @@ void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
     case ReadEvent::Kind::kInterrupted:
     case ReadEvent::Kind::kRefused: return OnFailure(LeaderOf(cursor.partition()), event.why);
     case ReadEvent::Kind::kOutOfRange:
+      if (event.log_start_offset > cursor.offset() && config_.stops_at_gap)
+        return End(StopAtGap(absl::StrCat(cursor.partition().ToString(), " lacks offsets ", cursor.offset().value,
+                                          " to ", event.log_start_offset.value - 1)));
       if (event.log_start_offset > cursor.offset()) return Seek(partition, event.log_start_offset);
       cursor.Withdraw();
       partition.seek_to = kLatestTimestamp;

@@ -31,11 +31,15 @@ struct ConsumeReaderConfig {
   std::optional<Offset> offset;        // where to begin; nullopt: at `start`
   Timestamp start = kLatestTimestamp;  // or kEarliestTimestamp, or a time
   bool read_committed = false;
+  bool stops_at_gap = false;  // else it resumes after records that are gone
   int32_t fetch_bytes_min = 1;
   int32_t fetch_bytes_max = 50 << 20;
   int32_t partition_bytes_max = 1 << 20;
   std::chrono::milliseconds fetch_wait_max{500};
 };
+
+// Returns the error of --on-gap stop. `lacking` says which records are gone.
+absl::Status StopAtGap(const std::string& lacking);
 
 // Where `consume` gets its records. Used on one thread.
 class ConsumedRecords {

@@ -10,9 +10,12 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/cluster_id.h"
 #include "session/producer/producer.h"
 #include "tool/console/produce_log_dir.h"
 #include "tool/exit_code.h"
+#include "tool/output/counted.h"
+#include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/stop_signals.h"
 #include "tool/wipe_freed_memory.h"
@@ -57,6 +60,8 @@ class ProduceRun {
         producer_(producer),
         transactional_(settings.producer.transactional_id.has_value()),
         signals_(io_, [] {}) {}
+
+  int64_t lines() const { return read_; }
 
   absl::Status Run() {
     if (transactional_) {
@@ -148,6 +153,35 @@ class ProduceRun {
   int64_t read_ = 0;
 };
 
+// --dry-run. It uses no producer, whose request for the topic may create it. Returns the number of lines.
+absl::StatusOr<int64_t> CheckProducedLines(const ProduceFlags& flags, const ProduceSettings& settings) {
+  const ProducerConfig& config = settings.producer;
+  asio::io_context io;
+  ClusterClient cluster(io, config.bootstrap, config.client);
+  if (const absl::StatusOr<std::string> id = FindClusterId(io, cluster, config.on_trouble); !id.ok())
+    return CannotStart(id.status());
+  if (!cluster.metadata().topics.contains(flags.topic))
+    PrintTrouble(absl::StrCat("the cluster shows no topic ", flags.topic, "; create it, unless the brokers do so"));
+  LineReader lines(
+      STDIN_FILENO, [] { return false; }, static_cast<size_t>(config.max_request_size) + kSeparatorBytesMax);
+  for (int64_t read = 0;; ++read) {
+    const absl::StatusOr<std::optional<absl::string_view>> line = lines.Next();
+    if (line.ok() && !*line) return read;
+    const absl::Status parsed = line.ok() ? ParseLine(**line, settings.lines).status() : line.status();
+    if (!parsed.ok()) return Annotate(parsed, absl::StrCat("line ", read + 1));
+  }
+}
+
+absl::StatusOr<int64_t> ProduceLines(const ProduceFlags& flags, const ProduceSettings& settings) {
+  absl::StatusOr<std::unique_ptr<Producer>> producer = Producer::Create(settings.producer);
+  if (!producer.ok()) return WithExitCode(producer.status(), ExitCode::kUsage);
+  if (const absl::StatusOr<int32_t> partitions = (*producer)->PartitionCount(flags.topic); !partitions.ok())
+    return CannotStart(partitions.status());
+  ProduceRun run(flags, settings, **producer);
+  SLIP_RETURN_IF_ERROR(run.Run());
+  return run.lines();
+}
+
 }  // namespace
 
 absl::Status RunProduce(const ProduceFlags& flags) {
@@ -162,11 +196,13 @@ absl::Status RunProduce(const ProduceFlags& flags) {
     PrintTrouble(absl::StrCat(why.message(), "; trying again"));
   };
   if (!flags.from_log_dir.empty()) return ProduceLogDir(flags, std::move(settings.producer));
-  absl::StatusOr<std::unique_ptr<Producer>> producer = Producer::Create(settings.producer);
-  if (!producer.ok()) return WithExitCode(producer.status(), ExitCode::kUsage);
-  if (const absl::StatusOr<int32_t> partitions = (*producer)->PartitionCount(flags.topic); !partitions.ok())
-    return CannotStart(partitions.status());
-  return ProduceRun(flags, settings, **producer).Run();
+  SLIP_ASSIGN_OR_RETURN(const int64_t records,
+                        flags.dry_run ? CheckProducedLines(flags, settings) : ProduceLines(flags, settings));
+  if (flags.format == "json")
+    PrintJsonLine({{"type", "end"}, {"records", records}, {"dry_run", flags.dry_run}});
+  else if (flags.dry_run)
+    PrintTo(stdout, "{} would be written to {}\n", Counted(records, "record", "records"), flags.topic);
+  return absl::OkStatus();
 }
 
 }  // namespace slipstream

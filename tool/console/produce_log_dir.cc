@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "fetcher/topic_patterns.h"
 #include "log/checkpoint_file.h"
 #include "log/compression.h"
 #include "log/control_record.h"
@@ -24,6 +25,7 @@
 #include "session/producer/producer.h"
 #include "settings/paths.h"
 #include "tool/exit_code.h"
+#include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/stop_signals.h"
 #include "tool/verify/log_dir_source.h"
@@ -222,17 +224,30 @@ class LogDirRun {
 // Returns the partitions to write. An error names one that the cluster lacks: another one may have no room for its
 // keys.
 absl::StatusOr<std::vector<TopicPartition>> PartitionsToWrite(const BatchSource& source, const std::string& topic,
+                                                              const TopicPatterns& exclude,
                                                               const ClusterMetadata& cluster) {
   std::vector<TopicPartition> chosen;
   for (const TopicPartition& partition : source.partitions()) {
-    if (!topic.empty() && partition.topic != topic) continue;
+    SLIP_ASSIGN_OR_RETURN(const bool is_excluded, exclude.Matches(partition.topic));
+    if (is_excluded || (!topic.empty() && partition.topic != topic)) continue;
     if (!cluster.LeaderOf(partition))
       return absl::NotFoundError(absl::StrCat("the cluster has no partition ", partition.ToString(),
                                               ", or does not show it to this user; nothing was written"));
     chosen.push_back(partition);
   }
+  if (chosen.empty() && exclude.size() > 0) return absl::NotFoundError("--exclude leaves no partition to write");
   if (chosen.empty()) return absl::NotFoundError(absl::StrCat(source.name(), " has no partition of topic ", topic));
   return chosen;
+}
+
+void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const Progress& progress, bool json) {
+  for (const TopicPartition& partition : partitions) {
+    const int64_t from = progress.WrittenTo(partition).value;
+    if (json)
+      PrintJsonLine({{"type", "partition"}, {"partition", partition.ToString()}, {"from_offset", from}});
+    else
+      PrintTo(stdout, "{} would be written from offset {}\n", partition.ToString(), from);
+  }
 }
 
 }  // namespace
@@ -242,6 +257,8 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
     return WithExitCode(
         absl::InvalidArgumentError("--property and transactional.id are for lines, and not for --from-log-dir"),
         ExitCode::kUsage);
+  const absl::StatusOr<TopicPatterns> exclude = TopicPatterns::Parse(flags.exclude);
+  if (!exclude.ok()) return WithExitCode(Annotate(exclude.status(), "--exclude"), ExitCode::kUsage);
   config.max_request_size = std::max(config.max_request_size, kRequestBytesMin);
   config.buffer_memory = std::max(config.buffer_memory, kBufferBytesMin);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> source,
@@ -250,13 +267,18 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   ClusterClient cluster(io, config.bootstrap, config.client);
   const absl::StatusOr<std::string> cluster_id = FindClusterId(io, cluster, config.on_trouble);
   if (!cluster_id.ok()) return CannotStart(cluster_id.status());
-  absl::StatusOr<std::vector<TopicPartition>> partitions = PartitionsToWrite(*source, flags.topic, cluster.metadata());
+  absl::StatusOr<std::vector<TopicPartition>> partitions =
+      PartitionsToWrite(*source, flags.topic, *exclude, cluster.metadata());
   if (!partitions.ok()) return WithExitCode(partitions.status(), ExitCode::kCannotStart);
   const std::filesystem::path path = std::filesystem::path(SplitPaths(SystemFileIo(), flags.from_log_dir).front()) /
                                      absl::StrCat("produced-to-", *cluster_id, "-offset-checkpoint");
   absl::StatusOr<OffsetCheckpoint> before = ReadOffsetCheckpoint(SystemFileIo(), path);
   if (!before.ok()) return WithExitCode(before.status(), ExitCode::kCannotStart);
   Progress progress(path, *std::move(before));
+  if (flags.dry_run) {
+    PrintPartitionsToWrite(*partitions, progress, flags.format == "json");
+    return absl::OkStatus();
+  }
   if (const absl::Status saved = progress.Save(); !saved.ok())
     return WithExitCode(Annotate(saved, "cannot note what is written"), ExitCode::kCannotStart);
   absl::StatusOr<std::unique_ptr<Producer>> producer = Producer::Create(std::move(config));
@@ -264,7 +286,9 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   LogDirRun run(*source, *std::move(partitions), flags.skips_open_transactions, **producer, progress);
   SLIP_RETURN_IF_ERROR(run.Run());
   const int64_t records = progress.records();
-  if (records == 0)
+  if (flags.format == "json")
+    PrintJsonLine({{"type", "end"}, {"records", records}, {"dry_run", false}});
+  else if (records == 0)
     PrintTo(stdout, "nothing to write: this cluster got all records of {} before; to write them again, remove {}\n",
             flags.from_log_dir, path.string());
   else

@@ -157,6 +157,7 @@ absl::Status ApplyProducerFlags(const ProduceFlags& flags, PropertyTable& table)
     if (written == flags.shortcuts.end() || written->second.empty()) continue;
     SLIP_RETURN_IF_ERROR(table.Apply({{property, written->second, flag}}));
   }
+  SLIP_RETURN_IF_ERROR(table.ApplyVariables());
   return table.CheckBounds();
 }
 
@@ -196,21 +197,26 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
           "write the records of this log dir instead of lines, to the topics of the same names, or with --topic "
           "to one of them; a further run writes only what is new")
       ->transform(Path());
+  AddExcludeFlag(command, flags.exclude)
+      ->description("regular expression for topics of the log dir to leave out; may be repeated")
+      ->needs(command.get_option("--from-log-dir"));
   command.add_flag(
       "--skip-open-transactions", flags.skips_open_transactions,
       "leave out transactions that have no end in the log dir, and write what is behind them: for a log dir "
       "that gets no more records");
   command
-      .add_option("--property,--reader-property", flags.reader_properties, "KEY=VALUE: how lines are read; see below")
+      .add_option("--property,--reader-property", flags.reader_properties,
+                  "KEY=VALUE: how lines are read; --help-all lists the keys")
       ->allow_extra_args(false);
   command
       .add_option("--producer-property,--command-property", flags.producer_properties,
-                  "KEY=VALUE: how records are sent; "
-                  "see below")
+                  "KEY=VALUE: how records are sent; --help-all lists the keys")
       ->allow_extra_args(false);
   command.add_option(
       "--config,--producer.config,--command-config", flags.config,
       "file of KEY=VALUE lines, as for --producer-property, which wins; TLS and SASL settings as for follow");
+  command.add_flag("--dry-run", flags.dry_run, "check the lines, or list the log dir's partitions, and write nothing");
+  command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
   command.add_flag("--sync", flags.sync, "wait until a record is written before the next one is sent");
   for (const auto& [flag, property] : ProducerShortcuts()) {
     std::string& value = flags.shortcuts[flag];

@@ -19,9 +19,11 @@ struct ProduceFlags {
   std::string bootstrap_server, topic, config;
   std::string from_log_dir;              // "": lines from standard input
   bool skips_open_transactions = false;  // of that log dir
+  std::vector<std::string> exclude;      // the same
   std::vector<std::string> reader_properties, producer_properties;
   std::map<std::string, std::string> shortcuts;  // by flag: the values of those that stand for one producer property
-  bool sync = false;
+  bool sync = false, dry_run = false;
+  std::string format = "human";  // or "json"
 };
 
 struct ProduceSettings {
@@ -37,7 +39,7 @@ std::vector<SettingDescription> DescribeProducerSettings();
 std::vector<SettingDescription> DescribeLineSettings();
 // Returns the properties for lines, then those of the producer, and where they are from.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const ProduceFlags& flags);
-// Reads the config file, then the producer properties, then the other flags; later ones win. kInvalidArgument names
+// Flags win over producer properties, those over the config file, and that over variables. kInvalidArgument names
 // what is wrong, and where.
 absl::Status ReadSettings(const ProduceFlags& flags, ProduceSettings& settings);
 

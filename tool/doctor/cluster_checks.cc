@@ -76,6 +76,12 @@ class TopicSearch {
 
 }  // namespace
 
+TopicChoice TopicChoiceOf(const FollowSettings& settings) {
+  return {.patterns = TopicPatterns::Parse(settings.included),
+          .exclude = settings.excluded,
+          .exclude_internal_topics = settings.follow.exclude_internal_topics};
+}
+
 size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::string>& topics) {
   size_t partitions = 0;
   for (const std::string& name : topics) partitions += metadata.topics.at(name).partitions.size();
@@ -95,13 +101,10 @@ std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice
   return chosen;
 }
 
-void CheckCluster(const FollowConfig& config, const ReportFinding& report) {
+void CheckCluster(const FollowConfig& config, const TopicChoice& choice, const ReportFinding& report) {
   ClusterCheckup checkup(config, report, ClusterUse::kAny);
   if (!checkup.Find()) return;
-  const std::vector<std::string> topics =
-      ChooseTopics(checkup, {.patterns = TopicPatterns::Parse(config.topics),
-                             .exclude = {},
-                             .exclude_internal_topics = config.exclude_internal_topics});
+  const std::vector<std::string> topics = ChooseTopics(checkup, choice);
   const Finding files = CheckOpenFiles(OpenFilesLimit(), CountPartitions(checkup.metadata(), topics));
   if (files.health != CheckOpenFiles(OpenFilesLimit(), 0).health) report(files);
   checkup.ReadTopics(topics);

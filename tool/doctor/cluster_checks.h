@@ -7,6 +7,7 @@
 
 #include "fetcher/follow_config.h"
 #include "fetcher/topic_patterns.h"
+#include "settings/follow_settings.h"
 #include "tool/doctor/cluster_checkup.h"
 #include "tool/doctor/finding.h"
 
@@ -18,6 +19,8 @@ struct TopicChoice {
   bool exclude_internal_topics = true;
 };
 
+TopicChoice TopicChoiceOf(const FollowSettings& settings);
+
 // REQUIRES: the metadata has these topics.
 size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::string>& topics);
 
@@ -26,6 +29,6 @@ size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::s
 std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice& choice);
 
 // Blocks until everything is checked.
-void CheckCluster(const FollowConfig& config, const ReportFinding& report);
+void CheckCluster(const FollowConfig& config, const TopicChoice& choice, const ReportFinding& report);
 
 }  // namespace slipstream

@@ -4,7 +4,6 @@
 #include <absl/strings/string_view.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -24,6 +23,7 @@
 #include "tool/flag_checks.h"
 #include "tool/mirror/flow_conflicts.h"
 #include "tool/mirror/mirror_command.h"
+#include "tool/mirror/mirror_settings.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
@@ -98,7 +98,7 @@ absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string
   for (const auto& [flag, is_there] :
        {std::pair("--bootstrap-server", !options.bootstrap_server.empty()),
         std::pair("--topic", !options.topics.empty()), std::pair("--log-dir", !options.log_dirs.empty()),
-        std::pair("--property", !options.properties.empty())})
+        std::pair("--exclude", !options.exclude.empty()), std::pair("--property", !options.properties.empty())})
     if (is_there)
       return WrongDoctorFlag(
           absl::StrCat(flag, " is for follow, and ", path,
@@ -106,11 +106,14 @@ absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string
   return absl::OkStatus();
 }
 
-// The mirror's other flags need --source.
 absl::Status RefuseFlagsOfMirror(const MirrorFlags& flags) {
   for (const auto& [flag, is_there] :
        {std::pair("--follow-deletes", !flags.follow_deletes.empty()), std::pair("--start-at", !flags.start_at.empty()),
-        std::pair("--throttle", !flags.throttle.empty())})
+        std::pair("--throttle", !flags.throttle.empty()), std::pair("--group", !flags.groups.empty()),
+        std::pair("--target-config", !flags.target_config.empty()), std::pair("--rename", !flags.renames.empty()),
+        std::pair("--topic-prefix", !flags.topic_prefix.empty()),
+        std::pair("--topic-config", !flags.topic_configs.empty()),
+        std::pair("--replication-factor", flags.replication_factor > 0)})
     if (is_there) return WrongDoctorFlag(absl::StrCat(flag, " needs --source and --target, or the file of a mirror"));
   return absl::OkStatus();
 }
@@ -133,7 +136,8 @@ std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
       replaced.push_back(option);
   }
   for (CLI::Option* const option : unused) command.remove_option(option);
-  command.get_option("--source")->description("HOST:PORT of one or more brokers: plans a mirror from this cluster");
+  command.get_option("--source")->description("same as --bootstrap-server");
+  command.get_option("--target")->description("HOST:PORT of one or more brokers: plans a mirror to this cluster");
   command.get_option("--target-config")->description("file that says how to connect to the target");
   command.get_option("--replication-factor")->description("replication factor of new topics at the target");
   return replaced;
@@ -157,16 +161,19 @@ absl::Status CheckMirrors(const MirrorFlags& flags, const std::string& format) {
 
 void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
   FollowOptions& options = flags.follow;
-  const std::array of_follow = {
+  options.reads_variables = true;
+  CLI::Option* const brokers =
       command
           .add_option("--bootstrap-server", options.bootstrap_server,
                       "HOST:PORT of one or more brokers, separated by commas: checks the way to this cluster")
-          ->check(NotEmpty()),
+          ->check(NotEmpty());
+  CLI::Option* const log_dir =
       command.add_option("--log-dir", options.log_dirs, "checks the disk of this directory; may be repeated")
           ->allow_extra_args(false)
-          ->check(NotEmpty()),
-      command.add_option("--property", options.properties, "KEY=VALUE, as for follow")->allow_extra_args(false)};
+          ->check(NotEmpty());
   const std::vector<CLI::Option*> of_mirror = AddPlanFlags(command, flags.mirror);
+  command.add_option("--property", options.properties, "KEY=VALUE, as for follow; with --target as for mirror")
+      ->allow_extra_args(false);
   command.add_option("--topic", options.topics, "topics to check, as for follow and mirror (default: all)")
       ->allow_extra_args(false)
       ->check(NotEmpty());
@@ -178,11 +185,10 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
               "plans each flow")
           ->check(NotEmpty());
   command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
-  CLI::Option* const source = command.get_option("--source");
-  source->needs(command.get_option("--target"))->excludes(config);
-  for (CLI::Option* const option : of_follow) source->excludes(option);
+  command.get_option("--source")->excludes(brokers);
+  command.get_option("--target")->excludes(log_dir);
   for (CLI::Option* const option : of_mirror)
-    if (option != source) option->needs(source);
+    if (option->get_name() != "--source" && option->get_name() != "--exclude") option->excludes(config);
 }
 
 absl::Status CheckThatMirrorsCanWork(MirrorFlows flows) {
@@ -192,13 +198,19 @@ absl::Status CheckThatMirrorsCanWork(MirrorFlows flows) {
 }
 
 absl::Status RunDoctor(const DoctorFlags& flags) {
-  const FollowOptions& options = flags.follow;
+  FollowOptions options = flags.follow;
   MirrorFlags mirror = flags.mirror;
-  if (!mirror.source.empty()) {
+  if (options.bootstrap_server.empty()) options.bootstrap_server = mirror.source;
+  if (!mirror.target.empty()) {
+    mirror.source = options.bootstrap_server;
     mirror.topics = options.topics;
+    mirror.properties = options.properties;
+    SLIP_RETURN_IF_ERROR(WithExitCode(FillFromVariables(mirror).status(), ExitCode::kUsage));
     if (mirror.topics.empty()) mirror.topics.emplace_back(".*");
     return CheckMirrors(mirror, options.format);
   }
+  options.exclude = mirror.exclude;
+  if (options.config.empty()) options.config = mirror.source_config;
   mirror.config = ExpandHome(options.config);
   if (IsMirrorFile(mirror.config)) {
     SLIP_RETURN_IF_ERROR(RefuseFlagsOfFollow(options, mirror.config));
@@ -218,7 +230,7 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   add(CheckOpenFiles(OpenFilesLimit(), 0));
   for (const std::filesystem::path& log_dir : settings.logs.log_dirs)
     CheckDisk(log_dir, settings.logs.log.segment_bytes, add);
-  if (!settings.follow.bootstrap.empty()) CheckCluster(settings.follow, add);
+  if (!settings.follow.bootstrap.empty()) CheckCluster(settings.follow, TopicChoiceOf(settings), add);
   return report.Finish();
 }
 

@@ -19,6 +19,7 @@
 #include "session/cluster_id.h"
 #include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
+#include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/follow/description_keeper.h"
@@ -298,6 +299,7 @@ class FollowRun {
 }  // namespace
 
 void AddFollowFlags(CLI::App& command, FollowOptions& options) {
+  options.reads_variables = true;
   command
       .add_option("--bootstrap-server", options.bootstrap_server,
                   "HOST:PORT of one or more brokers, separated by commas")
@@ -308,6 +310,7 @@ void AddFollowFlags(CLI::App& command, FollowOptions& options) {
                   "regular expression for whole topic names, or several separated by commas; may be repeated")
       ->allow_extra_args(false)
       ->check(NotEmpty());
+  AddExcludeFlag(command, options.exclude);
   command
       .add_option(
           "--log-dir", options.log_dirs,
@@ -320,15 +323,19 @@ void AddFollowFlags(CLI::App& command, FollowOptions& options) {
                       "caught-up: stop when the copy has everything that the leaders had at the start")
           ->transform(OneOf({"caught-up"}));
   AddTimeoutFlag(command, until, options.timeout);
+  AddGapFlags(command, options.on_gap, {"stop", "continue", "set-aside", "restart"},
+              "what to do if the source deleted records before they were copied; stop: stop copying that partition "
+              "(default); continue: set the old copy aside and begin a new one; restart: delete the old copy");
   AddAcceptKeysFlag(command, options.accept_keys);
   command.add_option("--throttle", options.throttle, "average rate limit, such as 50MB/s")->check(NotEmpty());
-  command.add_option("--property", options.properties, "KEY=VALUE; see below")->allow_extra_args(false);
+  command.add_option("--property", options.properties, "KEY=VALUE; --help-all lists the keys")->allow_extra_args(false);
   command
       .add_option("--config", options.config,
                   "file of KEY=VALUE lines; --property wins; read again at SIGHUP, which applies num.replica.fetchers, "
                   "throttle, follower.replication.throttled.*, replica.log.dirs and "
                   "replica.alter.log.dirs.io.max.bytes.per.second")
       ->check(NotEmpty());
+  command.add_flag("--dry-run", options.dry_run, "list the topics that would be copied, and change nothing");
   AddHttpFlag(command, options.http);
   command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
 }
@@ -340,6 +347,11 @@ absl::Status RunFollow(const FollowOptions& options) {
   if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
   if (const std::string warning = WarnOfPrivateTmp(settings.logs.log_dirs); !warning.empty()) PrintTrouble(warning);
+  if (options.dry_run) {
+    const std::vector<std::string> log_dirs(settings.logs.log_dirs.begin(), settings.logs.log_dirs.end());
+    return PrintCopyPlan(settings.follow, TopicChoiceOf(settings), absl::StrJoin(log_dirs, ","),
+                         options.format == "json");
+  }
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   LocalRemoteStorage remote_storage(SystemFileIo(), settings.remote_log_storage_dir);
   if (!settings.remote_log_storage_dir.empty()) settings.follow.fetcher.remote_storage = &remote_storage;

@@ -13,6 +13,7 @@
 #include "link/lost_link.h"
 #include "log/status.h"
 #include "tool/broker/broker_run.h"
+#include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/mirror/link_control.h"
 #include "tool/output/print.h"
@@ -34,17 +35,16 @@ absl::Status CheckFlags(const MirrorFlags& flags) {
         "has "
         "the topic and --source is the right cluster, delete the topic at the target: the link copies it again");
   for (const auto& [flag, is_missing] :
-       {std::pair("--source", flags.source.empty()), std::pair("--target-config", flags.target_config.empty()),
-        std::pair("--topic", flags.topics.empty())})
+       {std::pair("--target-config", flags.target_config.empty()), std::pair("--topic", flags.topics.empty())})
     if (is_missing) return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
   for (const auto& [flag, is_there] :
        {std::pair("--config", !flags.config.empty()), std::pair("--target", !flags.target.empty()),
         std::pair("--acls", flags.acls), std::pair("--group-id", !flags.group_id.empty()),
         std::pair("--until", !flags.until.empty()), std::pair("--start-at", !flags.start_at.empty()),
         std::pair("--uncopied-dir", !flags.uncopied_dir.empty()),
-        std::pair("--topic-config", !flags.topic_configs.empty()), std::pair("--dry-run", flags.dry_run)})
+        std::pair("--topic-config", !flags.topic_configs.empty())})
     if (is_there) return absl::InvalidArgumentError(absl::StrCat(flag, " cannot be used with --mode link"));
-  return absl::OkStatus();
+  return RefuseOtherProperties(flags.properties, {ClusterRole::kSource});
 }
 
 class LinkTask final : public BrokerTask {
@@ -155,6 +155,13 @@ absl::Status RunLink(const MirrorFlags& flags) {
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   for (const std::string& notice : settings->notices) PrintTrouble(notice);
   SLIP_RETURN_IF_ERROR(WithExitCode(ReadLossFlags(flags, config), ExitCode::kUsage));
+  if (flags.dry_run) {
+    FollowConfig source;
+    source.bootstrap = config.source.bootstrap;
+    source.client = config.source.client;
+    return PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target",
+                         flags.format == "json");
+  }
   FitBuffersToMemory(config, 1);
   config.failback = flags.failback;
   config.target.client = settings->member.replicas.client;

@@ -24,6 +24,7 @@
 #include "tool/http/status_server.h"
 #include "tool/mirror/flow_conflicts.h"
 #include "tool/mirror/link_command.h"
+#include "tool/mirror/mirror_settings.h"
 #include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
@@ -58,11 +59,6 @@ absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
   if (!flags.config.empty()) {
     SLIP_ASSIGN_OR_RETURN(flows, ReadMirrorProperties(flags.config));
   } else {
-    for (const auto& [flag, is_there] :
-         {std::pair("--source", !flags.source.empty()), std::pair("--target", !flags.target.empty()),
-          std::pair("--topic", !flags.topics.empty())})
-      if (!is_there)
-        return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
     SLIP_RETURN_IF_ERROR(ReadMirrorFlags(flags, flows.flows.emplace_back().config));
   }
   SLIP_ASSIGN_OR_RETURN(const std::vector<StartAt> start_at, ReadStartFlags(flags));
@@ -333,7 +329,8 @@ class MirrorRun {
 
 }  // namespace
 
-absl::Status RunMirror(const MirrorFlags& flags) {
+absl::Status RunMirror(MirrorFlags flags) {
+  SLIP_RETURN_IF_ERROR(WithExitCode(FillFromVariables(flags).status(), ExitCode::kUsage));
   if (flags.mode == "link") return RunLink(flags);
   if (flags.failback) return WithExitCode(absl::InvalidArgumentError("--failback needs --mode link"), ExitCode::kUsage);
   absl::StatusOr<MirrorFlows> flows = ReadFlows(flags);

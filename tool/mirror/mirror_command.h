@@ -10,6 +10,6 @@ namespace slipstream {
 
 // Reads the flows of the --config file, or else the one of the flags.
 absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags);
-absl::Status RunMirror(const MirrorFlags& flags);
+absl::Status RunMirror(MirrorFlags flags);
 
 }  // namespace slipstream

@@ -11,7 +11,6 @@
 #include "log/machine_limits.h"
 #include "log/status.h"
 #include "session/endpoint.h"
-#include "settings/follow_settings.h"
 #include "settings/mirror/topic_configs.h"
 #include "settings/units.h"
 #include "tool/flag_checks.h"
@@ -39,15 +38,6 @@ template <typename T>
 absl::Status Take(absl::string_view flag, absl::StatusOr<T> parsed, T& field) {
   if (!parsed.ok()) return Annotate(parsed.status(), flag);
   field = *std::move(parsed);
-  return absl::OkStatus();
-}
-
-absl::Status ReadClient(const std::string& config_file, ClientConfig& client, int32_t* request_bytes = nullptr) {
-  if (config_file.empty()) return absl::OkStatus();
-  std::string notice;
-  SLIP_ASSIGN_OR_RETURN(client, ReadClientConfig(config_file, notice, request_bytes));
-  if (!notice.empty()) PrintTrouble(notice);
-  client.client_rack.clear();  // leaders would name a replica to read from, and send nothing
   return absl::OkStatus();
 }
 
@@ -82,14 +72,23 @@ void FitBuffersToMemory(MirrorConfig& config, size_t flows) {
   config.fetch_bytes = static_cast<int32_t>(FitToMemory(config.fetch_bytes, flows));
 }
 
-absl::Status ReadCluster(absl::string_view flag, const std::string& brokers, const std::string& file,
-                         MirroredCluster& cluster) {
-  SLIP_RETURN_IF_ERROR(Take(flag, ParseEndpoints(brokers), cluster.bootstrap));
-  return ReadClient(file, cluster.client);
+absl::Status ReadCluster(const std::string& brokers, const ClientOptions& options, MirroredCluster& cluster,
+                         int32_t* request_bytes) {
+  const char* const flag = options.role == ClusterRole::kSource ? "--source" : "--target";
+  if (!brokers.empty()) SLIP_RETURN_IF_ERROR(Take(flag, ParseEndpoints(brokers), cluster.bootstrap));
+  SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(options, request_bytes));
+  if (!read.notice.empty()) PrintTrouble(read.notice);
+  cluster.client = read.client;
+  cluster.client.client_rack.clear();  // leaders would name a replica to read from, and send nothing
+  if (!brokers.empty()) return absl::OkStatus();
+  if (read.bootstrap_servers.empty())
+    return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
+  return Take(read.bootstrap_place, ParseEndpoints(read.bootstrap_servers), cluster.bootstrap);
 }
 
 absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config) {
-  SLIP_RETURN_IF_ERROR(ReadCluster("--source", flags.source, flags.source_config, config.source));
+  const ClientOptions source{ClusterRole::kSource, flags.source_config, flags.properties};
+  SLIP_RETURN_IF_ERROR(ReadCluster(flags.source, source, config.source));
   SLIP_RETURN_IF_ERROR(Take("--topic", TopicPatterns::Parse(flags.topics), config.topics));
   if (!flags.exclude.empty())
     SLIP_RETURN_IF_ERROR(Take("--exclude", TopicPatterns::Parse(flags.exclude), config.exclude));
@@ -104,10 +103,11 @@ absl::Status ReadSourceFlags(const MirrorFlags& flags, MirrorConfig& config) {
 
 absl::Status ReadMirrorFlags(const MirrorFlags& flags, MirrorConfig& config) {
   SLIP_RETURN_IF_ERROR(ReadSourceFlags(flags, config));
-  SLIP_RETURN_IF_ERROR(Take("--target", ParseEndpoints(flags.target), config.target.bootstrap));
-  SLIP_RETURN_IF_ERROR(Take("--topic-config", ParseTopicConfigs(absl::StrJoin(flags.topic_configs, ",")),
-                            config.setting_rules.of_target));
-  return ReadClient(flags.target_config, config.target.client, &config.produce_bytes);
+  const ClientOptions target{ClusterRole::kTarget, flags.target_config, flags.properties};
+  SLIP_RETURN_IF_ERROR(ReadCluster(flags.target, target, config.target, &config.produce_bytes));
+  if (flags.topics.empty()) return absl::InvalidArgumentError("--topic is missing (see slipstream mirror --help)");
+  return Take("--topic-config", ParseTopicConfigs(absl::StrJoin(flags.topic_configs, ",")),
+              config.setting_rules.of_target);
 }
 
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
@@ -162,6 +162,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
                   "that this process becomes there")
       ->excludes(config)
       ->transform(Path());
+  AddClientPropertyFlag(command, flags.properties, kPropertyOfTwoClusters)->excludes(config);
   // allow_extra_args(false): a further word after one of these flags is a mistake, not another value.
   command
       .add_option("--topic", flags.topics,
@@ -169,10 +170,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
       ->excludes(config)
       ->allow_extra_args(false)
       ->check(NotEmpty());
-  command.add_option("--exclude", flags.exclude, "topics to leave out, written as for --topic")
-      ->excludes(config)
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
+  AddExcludeFlag(command, flags.exclude)->excludes(config);
   command
       .add_option(
           "--group", flags.groups,
@@ -204,6 +202,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
                   "written as for --topic")
       ->allow_extra_args(false)
       ->transform(GapChoice());
+  AddAcceptGapsFlag(command, [&flags] { flags.on_gap = {"continue"}; });
   command
       .add_option(
           "--follow-deletes", flags.follow_deletes,

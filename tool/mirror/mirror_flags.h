@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "mirror/mirror_config.h"
+#include "settings/client_settings.h"
 
 namespace slipstream {
 
@@ -17,6 +18,7 @@ struct MirrorFlags {
   std::string config;                        // MirrorMaker's file; then no other flag says what to copy
   std::string source, target;                // HOST:PORT lists
   std::string source_config, target_config;  // files that say how to connect
+  std::vector<std::string> properties;       // KEY=VALUE, which win over these
   std::vector<std::string> topics, exclude, groups, renames;
   std::string topic_prefix, group_id;
   std::string throttle;  // "" or bytes per second
@@ -47,9 +49,9 @@ absl::StatusOr<std::vector<StartAt>> ReadStartFlags(const MirrorFlags& flags);
 std::string UncopiedDir(const MirrorFlags& flags);
 absl::Status ReadThrottle(const MirrorFlags& flags, MirrorConfig& config);
 
-// Reads the value of --source or --target, and its file; "": it has none.
-absl::Status ReadCluster(absl::string_view flag, const std::string& brokers, const std::string& file,
-                         MirroredCluster& cluster);
+// Reads how to connect. `brokers`: the value of --source or --target; "": the cluster's bootstrap.servers.
+absl::Status ReadCluster(const std::string& brokers, const ClientOptions& options, MirroredCluster& cluster,
+                         int32_t* request_bytes = nullptr);
 
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags);
 void AddMirrorFlags(CLI::App& command, MirrorFlags& flags);

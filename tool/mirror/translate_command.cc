@@ -54,9 +54,11 @@ absl::StatusOr<SparkOffsets> ReadSparkOffsets() {
 absl::StatusOr<MirrorConfig> ReadTranslatedClusters(const TranslateFlags& flags) {
   const WipeFreedMemory wipe;
   MirrorConfig config;
-  if (!flags.source.empty())
-    SLIP_RETURN_IF_ERROR(ReadCluster("--source", flags.source, flags.source_config, config.source));
-  SLIP_RETURN_IF_ERROR(ReadCluster("--target", flags.target, flags.target_config, config.target));
+  const ClientOptions source{ClusterRole::kSource, flags.source_config, flags.properties};
+  const ClientOptions target{ClusterRole::kTarget, flags.target_config, flags.properties};
+  SLIP_RETURN_IF_ERROR(flags.source.empty() ? RefuseOtherProperties(flags.properties, {target.role})
+                                            : ReadCluster(flags.source, source, config.source));
+  SLIP_RETURN_IF_ERROR(ReadCluster(flags.target, target, config.target));
   SLIP_ASSIGN_OR_RETURN(config.names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   return config;
 }
@@ -111,6 +113,7 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
       ->needs(source);
   command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
       ->transform(Path());
+  AddClientPropertyFlag(command, flags.properties, kPropertyOfTwoClusters);
   command.add_option("--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names")
       ->check(NotEmpty());
   AddRenameFlag(command, flags.renames);

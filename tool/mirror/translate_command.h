@@ -14,7 +14,7 @@ struct TranslateFlags {
   std::string source, target;  // HOST:PORT lists
   std::string source_config, target_config;
   std::string topic_prefix;
-  std::vector<std::string> renames;
+  std::vector<std::string> renames, properties;
   std::string timeout = "30s";
   bool allows_repeats = false;
 };

@@ -197,13 +197,15 @@ void AddControlCommands(CLI::App& app, ControlFlags& flags,
   add_http(*status);
   status->add_flag("--all", flags.all, "list every partition");
   status->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
-  status->footer("The exit code is 1 if a partition has failed.");
+  status->footer(
+      "Example:\n  slipstream status --http 127.0.0.1:8080\n\nThe exit code is 1 if a partition has failed.");
   status->callback([&flags, choose] { choose([&flags] { return RunStatusCommand(flags); }); });
   for (const std::string action : {"pause", "resume"}) {
     CLI::App* const command = app.add_subcommand(
         action, action == "pause" ? "pause topics of a running mirror"
                                   : "resume paused topics of a running mirror, and retry failed ones");
     add_http(*command);
+    command->footer(absl::StrCat("Example:\n  slipstream ", action, " --http 127.0.0.1:8080 --topic 'orders.*'\n"));
     command
         ->add_option("--topic", flags.topics,
                      "regular expression for whole topic names at the source, or several separated by commas; may be "

@@ -35,8 +35,8 @@ absl::StatusOr<std::vector<TopicPartition>> WantedOf(const std::vector<TopicPart
 
 std::set<std::string> TopicsOfClusters(const BatchSource& a, const BatchSource& b) {
   std::set<std::string> topics;
-  for (const BatchSource* side : {&a, &b})  // a pattern chooses topics of a cluster
-    if (side->is_cluster())
+  for (const BatchSource* side : {&a, &b})  // a pattern chooses topics of a cluster, if there is one
+    if (side->is_cluster() || (!a.is_cluster() && !b.is_cluster()))
       for (const TopicPartition& partition : side->partitions()) topics.insert(partition.topic);
   return topics;
 }
@@ -73,6 +73,11 @@ absl::Status SidePatterns::Add(const std::string& pattern, const TopicRenaming* 
   return absl::OkStatus();
 }
 
+absl::Status SidePatterns::Exclude(const std::vector<std::string>& patterns) {
+  SLIP_ASSIGN_OR_RETURN(exclude_, TopicPatterns::Parse(patterns));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
   // A copy made with .* has no internal topics, so a comparison with .* must not expect them.
   if (!patterns_.empty() && IsInternalTopic(topic) && !names_internal_) return false;
@@ -83,7 +88,9 @@ absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
     if (!matches.ok()) return WithExitCode(matches.status(), ExitCode::kUsage);
     if (!*matches) return false;
   }
-  return true;
+  const absl::StatusOr<bool> is_excluded = exclude_.Matches(topic);
+  if (!is_excluded.ok()) return WithExitCode(is_excluded.status(), ExitCode::kUsage);
+  return !*is_excluded;
 }
 
 std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) const {

@@ -15,11 +15,13 @@
 
 namespace slipstream {
 
-// Chooses topics by the TOPIC-REGEX of each side that is a cluster: every pattern must match the whole name.
+// Chooses topics by --topic and the TOPIC-REGEX of each side that is a cluster: every pattern must match the whole
+// name.
 class SidePatterns {
  public:
   // `names`: of the second side, whose pattern may also match the name that a rule gives. They outlive this.
   absl::Status Add(const std::string& pattern, const TopicRenaming* names = nullptr);
+  absl::Status Exclude(const std::vector<std::string>& patterns);  // by the names of the first side
   // Returns true if topics such as __consumer_offsets are to be compared: a pattern begins with __.
   bool names_internal() const { return names_internal_; }
   // An error, with ExitCode::kUsage, says that a pattern cannot be applied to this name.
@@ -36,6 +38,7 @@ class SidePatterns {
   };
 
   std::vector<OfSide> patterns_;
+  TopicPatterns exclude_;
   bool names_internal_ = false;
 };
 

@@ -1,17 +1,12 @@
 #include "tool/verify/verify.h"
 
-#include <absl/strings/match.h>
-#include <absl/strings/str_cat.h>
-#include <absl/strings/strip.h>
-
-#include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "log/status.h"
-#include "settings/follow_settings.h"
 #include "tool/backup/backup_source.h"
 #include "tool/end_on_signal.h"
 #include "tool/exit_code.h"
@@ -25,75 +20,18 @@
 #include "tool/verify/record_comparison.h"
 #include "tool/verify/renamed_source.h"
 #include "tool/verify/restored_comparison.h"
+#include "tool/verify/verified_sides.h"
 #include "tool/verify/verify_report.h"
-#include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
 namespace {
 
-constexpr absl::string_view kClusterScheme = "kafka://";
-
-// A or B as given on the command line.
-struct Side {
-  std::string text;
-  std::vector<Endpoint> brokers;  // empty: log dirs
-  ClientConfig client;            // for the brokers
-  std::optional<BackupSettings> backup;
-};
-
-// Reads `config` as a file of `backup`. nullopt: it is none, such as one of `follow`.
-std::optional<BackupSettings> ReadAsBackupFile(const std::string& config, BackupFlags flags) {
-  const WipeFreedMemory wipe;
-  flags.config = config;
-  BackupSettings settings;
-  if (!ReadSettings(flags, settings).ok() || settings.location.empty()) return std::nullopt;
-  return settings;
-}
-
-absl::StatusOr<Side> ParseSide(const std::string& text, const std::string& config, const BackupFlags& store,
-                               SidePatterns& filter, const TopicRenaming* names = nullptr) {
-  Side side{.text = text, .brokers = {}, .client = {}, .backup = ReadAsBackupFile(config, store)};
-  if (NamesBackup(text)) {
-    if (!side.backup) SLIP_RETURN_IF_ERROR(ReadSettings(store, side.backup.emplace()));
-    side.backup->location = text;
-    return side;
-  }
-  const std::optional<BackupSettings> of_backup = std::exchange(side.backup, std::nullopt);
-  absl::string_view rest = text;
-  if (!absl::ConsumePrefix(&rest, kClusterScheme)) {
-    const bool is_there = SystemFileIo().Exists(text);
-    const size_t host_end = std::min(text.find('/'), text.size());
-    if (!is_there && ParseEndpoints(text.substr(0, host_end)).ok())
-      return absl::InvalidArgumentError(absl::StrCat("'", text, "' does not exist; a cluster is written kafka://",
-                                                     text.substr(0, host_end), "/TOPIC-REGEX"));
-    if (absl::StrContains(text, "://"))
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", text, "' is neither a log dir nor kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX nor s3://BUCKET/PREFIX"));
-    return side;
-  }
-  const size_t slash = rest.find('/');
-  if (slash == absl::string_view::npos || slash + 1 == rest.size())
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", text, "' names no topics: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX is expected"));
-  SLIP_ASSIGN_OR_RETURN(side.brokers, ParseEndpoints(rest.substr(0, slash)));
-  SLIP_RETURN_IF_ERROR(filter.Add(std::string(rest.substr(slash + 1)), names));
-  if (of_backup) {
-    side.client = of_backup->backup.client;
-    return side;
-  }
-  const WipeFreedMemory wipe;
-  std::string notice;
-  SLIP_ASSIGN_OR_RETURN(side.client, ReadClientConfig(config, notice));
-  if (!notice.empty()) PrintTrouble(notice);
-  return side;
-}
-
 // Begins to connect, so that two clusters are opened at the same time. nullptr: the side is no cluster.
-std::unique_ptr<ClusterSource> ConnectTo(const Side& side) {
+std::unique_ptr<ClusterSource> ConnectTo(const VerifiedSide& side) {
   return side.brokers.empty() ? nullptr : std::make_unique<ClusterSource>(side.brokers, side.client, side.text);
 }
 
-absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const Side& side, std::unique_ptr<ClusterSource> cluster,
+absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const VerifiedSide& side, std::unique_ptr<ClusterSource> cluster,
                                                       const VerifyOptions& options,
                                                       std::vector<const BackupSource*>& backups) {
   if (side.backup) {
@@ -120,8 +58,8 @@ absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
   return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
 }
 
-absl::Status VerifyRecords(const VerifyOptions& options, const Side& a, const Side& b, const SidePatterns& filter,
-                           const TopicRenaming& names) {
+absl::Status VerifyRecords(const VerifyOptions& options, const VerifiedSide& a, const VerifiedSide& b,
+                           const SidePatterns& filter, const TopicRenaming& names) {
   if (a.brokers.empty() || b.brokers.empty())
     return WithExitCode(
         absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX"),
@@ -140,14 +78,21 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
                   "a log dir, kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX, or a backup: s3://BUCKET/PREFIX or its "
                   "directory; several log dirs of one broker are "
                   "separated by commas; a log dir may be in use, and is not changed")
-      ->required()
       ->transform(Path());
   command
       .add_option("B", options.b,
                   "as A; a cluster's TOPIC-REGEX also applies to files; it matches Kafka's internal topics only if it "
                   "begins with __")
-      ->required()
       ->transform(Path());
+  command.add_option("--bootstrap-server", options.source, "HOST:PORT of one or more brokers, in place of A")
+      ->check(NotEmpty());
+  command.add_option("--target", options.target, "HOST:PORT of one or more brokers, in place of B")->check(NotEmpty());
+  command
+      .add_option("--topic", options.topics,
+                  "regular expression for whole topic names in A, or several separated by commas; may be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  AddExcludeFlag(command, options.exclude);
   command
       .add_option("--max-lag", options.lag_max,
                   "exit with code 4 if one side is behind the other by more than this many offsets (default: no limit)")
@@ -168,6 +113,10 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
       ->allow_extra_args(false)
       ->expected(1, 2)
       ->check(NotEmpty());
+  command.add_option("--source-config", options.source_config, "as --config, only for A")->check(NotEmpty());
+  command.add_option("--target-config", options.target_config, "as --config, only for B")->check(NotEmpty());
+  AddClientPropertyFlag(command, options.properties,
+                        "KEY=VALUE: how to connect to the first cluster; target.KEY for B");
   AddAtFlag(command, options.at);
   AddMaxAgeFlag(command, options.age_max);
   AddStoreFlags(command, options.store);
@@ -177,25 +126,23 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
 absl::Status RunVerify(const VerifyOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const TopicRenaming names, ReadRenameFlags(options.renames, options.topic_prefix));
   SidePatterns filter;
-  const std::vector<std::string> configs = options.configs.empty() ? std::vector<std::string>{""} : options.configs;
-  const absl::StatusOr<Side> side_a = ParseSide(options.a, configs.front(), options.store, filter);
-  if (!side_a.ok()) return WithExitCode(side_a.status(), ExitCode::kUsage);
-  const absl::StatusOr<Side> side_b = ParseSide(options.b, configs.back(), options.store, filter, &names);
-  if (!side_b.ok()) return WithExitCode(side_b.status(), ExitCode::kUsage);
-  const bool has_backup = side_a->backup || side_b->backup;
+  const absl::StatusOr<std::array<VerifiedSide, 2>> sides = ReadVerifiedSides(options, names, filter);
+  if (!sides.ok()) return WithExitCode(sides.status(), ExitCode::kUsage);
+  const auto& [side_a, side_b] = *sides;
+  const bool has_backup = side_a.backup || side_b.backup;
   if (!options.at.empty() && !has_backup)
     return WithExitCode(absl::InvalidArgumentError("--at chooses the moment of a backup, but neither side is one"),
                         ExitCode::kUsage);
   if (!options.age_max.empty() && !has_backup)
     return WithExitCode(absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one"),
                         ExitCode::kUsage);
-  if (options.records && !has_backup) return VerifyRecords(options, *side_a, *side_b, filter, names);
+  if (options.records && !has_backup) return VerifyRecords(options, side_a, side_b, filter, names);
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
   std::vector<const BackupSource*> backups;
-  std::unique_ptr<ClusterSource> cluster_b = ConnectTo(*side_b);
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(*side_a, ConnectTo(*side_a), options, backups));
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(*side_b, std::move(cluster_b), options, backups));
+  std::unique_ptr<ClusterSource> cluster_b = ConnectTo(side_b);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(side_a, ConnectTo(side_a), options, backups));
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(side_b, std::move(cluster_b), options, backups));
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names));
   if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
   SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
@@ -208,11 +155,11 @@ absl::Status RunVerify(const VerifyOptions& options) {
   }
   report.Begin(choice.common.size(), std::move(choice.left_out));
   for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
-  if (options.records && side_a->backup && !side_b->brokers.empty())
-    CompareRestoredPartitions(*backups.front(), {side_b->brokers, side_b->client}, names, choice.common, report);
+  if (options.records && side_a.backup && !side_b.brokers.empty())
+    CompareRestoredPartitions(*backups.front(), {side_b.brokers, side_b.client}, names, choice.common, report);
   for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
-  if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a->brokers.empty() && !side_b->brokers.empty())
+  if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a.brokers.empty() && !side_b.brokers.empty())
     PrintTrouble(
         "if a mirror made one side from the other, or compaction has run, add --records to compare records, not "
         "batches");

@@ -16,13 +16,15 @@ namespace slipstream {
 
 struct VerifyOptions {
   std::string a, b;                // log dirs of a node, a backup, or kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX
+  std::string source, target;      // brokers, in place of the first and the second side
   std::optional<int64_t> lag_max;  // in offsets: a side that is further behind differs
   bool records = false;            // compare records, not batches; of a backup: read them
   std::string topic_prefix;        // of B's topics
-  std::vector<std::string> renames;
-  std::string format = "human";      // or "json"
-  std::vector<std::string> configs;  // files that say how to connect to clusters; a second one is for `b`
-  std::string at;                    // the moment of a backup; "": its newest
+  std::vector<std::string> topics, exclude, renames, properties;
+  std::string source_config, target_config;  // they win over `configs`
+  std::string format = "human";              // or "json"
+  std::vector<std::string> configs;          // files that say how to connect to clusters; a second one is for `b`
+  std::string at;                            // the moment of a backup; "": its newest
   std::string age_max;
   BackupFlags store;  // how to reach its bucket
 };

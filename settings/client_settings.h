@@ -1,0 +1,45 @@
+// How to connect to one of a command's clusters: from a file of `follow`, from --property, and from variables.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "session/client_config.h"
+#include "settings/properties.h"
+
+namespace slipstream {
+
+// Says which keys are meant for a cluster. Those without a prefix are for the first cluster of a command.
+enum class ClusterRole : uint8_t {
+  kSource,      // KEY and source.KEY
+  kTarget,      // target.KEY
+  kOnlyTarget,  // KEY and target.KEY
+};
+
+struct ClientOptions {
+  ClusterRole role = ClusterRole::kSource;
+  std::string config;                   // "": none
+  std::vector<std::string> properties;  // KEY=VALUE, for all clusters of the command
+};
+
+struct ClientSettings {
+  ClientConfig client;
+  std::string bootstrap_servers, bootstrap_place;  // "": not written
+  std::string notice;                              // a line about settings without effect; "": none
+};
+
+// Properties win over the file, and that over variables. `request_bytes`: gets max.request.size, for a cluster that is
+// written to.
+absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, int32_t* request_bytes = nullptr);
+// Returns what ReadClientSettings reads, and where from. `has_brokers`: a flag names them.
+absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const ClientOptions& options, bool has_brokers,
+                                                             int32_t* request_bytes = nullptr);
+// Applies the cluster's properties and variables to a table that has read the file.
+absl::Status ApplyClientOptions(const ClientOptions& options, PropertyTable& table);
+// kInvalidArgument: a property is meant for none of these clusters, and would have no effect.
+absl::Status RefuseOtherProperties(const std::vector<std::string>& properties, const std::vector<ClusterRole>& roles);
+
+}  // namespace slipstream

@@ -1,0 +1,102 @@
+// The part of PropertyTable that reads SLIPSTREAM_* variables.
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "log/nearest.h"
+#include "log/status.h"
+#include "settings/properties.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kVariablePrefix[] = "SLIPSTREAM_";
+constexpr size_t kSuggestedNameBytesMin = 6;  // shorter names, such as `to`, are a letter away from too many words
+
+using SettingVariables = std::map<std::string, std::string>;
+
+// Leaves out the empty ones. A secret of Kubernetes often ends with a new line, which is removed.
+SettingVariables ReadSettingVariables() {
+  SettingVariables variables;
+  for (char** each = environ; each != nullptr && *each != nullptr; ++each) {
+    if (!absl::StartsWith(*each, kVariablePrefix)) continue;
+    const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(*each, absl::MaxSplits('=', 1));
+    if (const absl::string_view value = absl::StripAsciiWhitespace(parts.second); !value.empty())
+      variables.emplace(std::string(parts.first), std::string(value));
+  }
+  return variables;
+}
+
+std::string VariableOfKey(const std::string& key) {
+  return kVariablePrefix + absl::AsciiStrToUpper(absl::StrReplaceAll(key, {{".", "_"}, {"-", "_"}}));
+}
+
+// A variable is inherited unseen, so it must not decide what is deleted, or switch off a safeguard.
+bool CanCostData(absl::string_view name) {
+  return DeletesRecords(name) || name == "keep.ms" || name == "only.writer" || name == "replica.id";
+}
+
+// An alias of one word, such as `keep`, is too likely to be a script's own variable.
+std::vector<std::string> KeysOfVariables(const PropertyTable& table, const std::string& name) {
+  std::vector<std::string> keys = table.AliasesOf(name);
+  std::erase_if(keys, [](const std::string& key) { return !absl::StrContains(key, '.'); });
+  keys.push_back(name);
+  return keys;
+}
+
+// Returns the variable that is a letter away from `meant`; empty: there is none.
+std::string FindMisspeltVariable(const SettingVariables& unknown, const std::string& meant) {
+  for (const auto& [variable, value] : unknown)
+    if (EditDistance(variable, meant) == 1) return variable;
+  return "";
+}
+
+}  // namespace
+
+absl::Status PropertyTable::ApplyVariables(const std::vector<std::string>& prefixes,
+                                           const std::function<bool(const std::string& name)>& is_wanted) {
+  const SettingVariables variables = ReadSettingVariables();
+  if (variables.empty()) return absl::OkStatus();
+  SettingVariables unknown = variables;
+  std::vector<std::string> unset;
+  for (const Setting& setting : properties_) {
+    for (const std::string& prefix : prefixes)
+      for (const std::string& key : KeysOfVariables(*this, setting.name)) unknown.erase(VariableOfKey(prefix + key));
+    // A user name would replace the whole login of a file.
+    const bool is_written =
+        places_.contains(setting.name) || (setting.name == "sasl.username" && places_.contains("sasl.jaas.config"));
+    if (!is_written && (is_wanted == nullptr || is_wanted(setting.name))) unset.push_back(setting.name);
+  }
+  const Replace as_written = [](absl::string_view value) { return std::string(value); };
+  for (const std::string& name : unset) {
+    std::optional<WrittenSetting> found;
+    for (const std::string& prefix : prefixes) {
+      for (const std::string& key : KeysOfVariables(*this, name))
+        if (const auto variable = variables.find(VariableOfKey(prefix + key)); variable != variables.end())
+          found = WrittenSetting{key, variable->second, variable->first};
+      const std::string meant = VariableOfKey(prefix + name);
+      if (const std::string misspelt = FindMisspeltVariable(unknown, meant);
+          !misspelt.empty() && name.size() >= kSuggestedNameBytesMin && !CanCostData(name))
+        warnings_[name] = absl::StrCat(misspelt, " has no effect; did you mean ", meant, "?");
+    }
+    if (!found) continue;
+    if (CanCostData(name))
+      warnings_[name] = absl::StrCat(found->place, " has no effect, because ", name,
+                                     " can cost data; write it into a --config file or on the command line");
+    else
+      SLIP_RETURN_IF_ERROR(Set(*found, as_written));
+  }
+  return absl::OkStatus();
+}
+
+bool PropertyTable::IsFromVariable(absl::string_view name) const {
+  const std::string place = PlaceOf(name);
+  return absl::StartsWith(place, kVariablePrefix) && !absl::StrContains(place, " line ");
+}
+
+}  // namespace slipstream

@@ -1,0 +1,45 @@
+#include "tool/doctor/copy_plan.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <vector>
+
+#include "tool/exit_code.h"
+#include "tool/output/counted.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+
+absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
+                           bool json) {
+  if (!choice.patterns.ok()) return WithExitCode(choice.patterns.status(), ExitCode::kUsage);
+  absl::Status failure;
+  const ReportFinding report = [&failure](const Finding& finding) {
+    if (finding.health == Health::kOk) return;
+    const std::string text = absl::StrCat(finding.check, ": ", finding.text);
+    PrintTrouble(Printable(text));
+    if (finding.health == Health::kFailed)
+      failure.Update(MarkReported(WithExitCode(absl::FailedPreconditionError(text), finding.exit_code)));
+  };
+  ClusterCheckup checkup(config, report, ClusterUse::kAny);
+  if (!checkup.Find()) {
+    failure.Update(CannotStart(absl::UnavailableError("the cluster names no broker")));
+    return failure;
+  }
+  const std::vector<std::string> topics = ChooseTopics(checkup, choice);
+  for (const std::string& topic : topics) {
+    const size_t partitions = checkup.metadata().topics.at(topic).partitions.size();
+    if (json)
+      PrintJsonLine({{"type", "topic"}, {"source", topic}, {"partitions", partitions}});
+    else
+      PrintTo(stdout, "{} ({}) -> {}\n", Printable(topic), PartitionsAtTerminal(partitions), destination);
+  }
+  if (topics.empty())
+    failure.Update(CannotStart(absl::NotFoundError("no topic would be copied; check --topic and --exclude")));
+  else
+    checkup.ReadTopics(topics);
+  return failure;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,18 @@
+// --dry-run of `follow`, `backup` and a link.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <string>
+
+#include "fetcher/follow_config.h"
+#include "tool/doctor/cluster_checks.h"
+
+namespace slipstream {
+
+// Prints the topics that would be copied to `destination`, and on stderr what `doctor` finds wrong with the cluster.
+// Changes nothing. Fails if a check does, or if no topic would be copied.
+absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
+                           bool json);
+
+}  // namespace slipstream
