@@ -1,0 +1,89 @@
+"""Settings from SLIPSTREAM_* variables."""
+
+import pathlib
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+
+from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT, ProgramTestCase
+
+COMMANDS = ("follow", "mirror", "backup", "consume", "produce")
+
+
+def variables(**values):
+    return {"prefix": ["env", *(f"SLIPSTREAM_{name}={value}" for name, value in values.items())]}
+
+
+class VariablesTest(ProgramTestCase):
+    def write(self, name, *lines):
+        (self.work / name).write_text("\n".join(lines))
+        return self.work / name
+
+    def lead(self, name, listen, *flags):
+        run = self.start("lead", "--log-dir", self.work / name, "--listen", listen, *flags)
+        return run.wait_for_output(r"listening on \S*?(127\S+)")[1]
+
+    def shown(self, *words, **values):
+        return "\n" + self.check(EXIT_DONE, "config", *words, **variables(**values)).stdout
+
+    def test_flags_and_files_win(self):
+        file = self.write("named", "client.id=file")
+        for command in COMMANDS:
+            self.assertIn("client.id = me  (SLIPSTREAM_CLIENT_ID)\n", self.shown(command, CLIENT_ID="me\n"))
+            self.assertIn("client.id = file  (", self.shown(command, "--command-config", file, CLIENT_ID="me"))
+            self.assertIn("client.id = flag  (", self.shown(command, "-X", "client.id=flag", CLIENT_ID="me"))
+            self.assertNotIn("SLIPSTREAM_", self.shown(command, CLIENT_ID=""))
+            self.assertNotIn("127.0.0.1:2", self.shown(command, "-b", "127.0.0.1:1", BOOTSTRAP_SERVERS="127.0.0.1:2"))
+        self.assertIn("\ntopic = a  (SLIPSTREAM_TOPICS)\n", self.shown("mirror", TOPICS="a"))
+        self.assertNotIn("SLIPSTREAM_", self.shown("mirror", "-t", "b", TOPICS="a"))
+        self.assertIn("\nssl.truststore.location = /ca  (SLIPSTREAM_SSL_CA_LOCATION", self.shown("follow", SSL_CA_LOCATION="/ca"))
+        self.assertNotIn("SLIPSTREAM_", self.shown("follow", "--config", self.write("jaas", "sasl.jaas.config=a required;"), SASL_USERNAME="u"))
+
+    def test_those_of_kubernetes_and_of_our_scripts_change_nothing(self):
+        names = {f"{service}{rest}" for service in ("", "MIRROR_", "HTTP_", "BACKUP_", "SOURCE_", "TARGET_", "TO_", "TOPICS_")
+                 for rest in ("SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_HTTP", "PORT", "PORT_9092_TCP", "PORT_9092_TCP_ADDR")}
+        for folder in "scripts", "tests", "bench", "packaging", ".ci":
+            for path in (ROOT / folder).rglob("*"):
+                if path.suffix in ("", ".py", ".txt", ".cmake", ".cc") and path.name != "test_variables.py" and path.is_file():
+                    names.update(re.findall(r"\bSLIPSTREAM_([A-Z_0-9]+)", path.read_text(errors="replace")))
+        for header in (ROOT / "include").rglob("*.h"):  # the constants of the C interface are no variables
+            names.difference_update(re.findall(r"\bSLIPSTREAM_([A-Z_0-9]+)", header.read_text()))
+        self.assertLessEqual({"KEEP", "CELLS", "KAFKA_VERSION"}, names)
+        for command in COMMANDS:
+            run = self.check(EXIT_DONE, "config", command, **variables(**dict.fromkeys(names, "1d")))
+            self.assertEqual((run.stdout, run.stderr), (self.check(EXIT_DONE, "config", command).stdout, ""))
+
+    def test_none_enables_deletion(self):
+        for command, name, value in (("backup", "KEEP_MS", "1d"), ("backup", "ONLY_WRITER", "true"), ("follow", "RETENTION_MS", "1h"),
+                                     ("follow", "LOG_RETENTION_HOURS", "1"), ("follow", "RETENTION_BYTES", "1MB"),
+                                     ("follow", "CLEANUP_POLICY", "compact"), ("follow", "GAP_POLICY", "restart")):
+            run = self.assert_one_line(EXIT_DONE, [f"SLIPSTREAM_{name} has no effect"], "config", command, **variables(**{name: value}))
+            self.assertEqual(run.stdout, self.check(EXIT_DONE, "config", command).stdout)
+        self.assert_one_line(EXIT_USAGE, ["BACKUP is required"], "backup", "prune", "--keep", "1d", **variables(TO=self.work))
+
+    def test_a_mistake_names_the_variable(self):
+        self.assert_one_line(EXIT_USAGE, ["SLIPSTREAM_THROTTLE", "'fast'"], "config", "follow", **variables(THROTTLE="fast"))
+        self.assert_one_line(EXIT_USAGE, ["SLIPSTREAM_TOPICS", "regular expression"], "mirror", **variables(TOPICS="("))
+        run = self.assert_one_line(EXIT_DONE, ["did you mean SLIPSTREAM_SASL_PASSWORD?"], "config", "follow", **variables(SASL_PASWORD="canary"))
+        self.assertNotIn("canary", run.output)
+
+    def test_variables_alone_log_in_and_no_secret_is_shown(self):
+        users = self.write("users", "sasl.enabled.mechanisms=PLAIN", 'sasl.jaas.config=a.PlainLoginModule required user_u="canary";')
+        source = self.lead("locked", "SASL_PLAINTEXT://127.0.0.1:0", "--config", users, "--generate", "orders:1:10kB")
+        login = {"BOOTSTRAP_SERVERS": source, "SECURITY_PROTOCOL": "SASL_PLAINTEXT", "SASL_MECHANISM": "PLAIN", "SASL_USERNAME": "u",
+                 "SASL_PASSWORD": "canary", "TOPICS": "orders", "LOG_DIRS": self.work / "copy", "TO": self.work / "backup",
+                 "TARGET_BOOTSTRAP_SERVERS": self.lead("open", "127.0.0.1:0")}
+        until = ("--until", "caught-up")
+        runs = [self.check(EXIT_DONE, *command, **variables(**login)) for command in (
+            ("follow", *until), ("mirror", *until), ("backup", *until), ("backup", "list"), ("verify", "-b", source, self.work / "copy"),
+            ("verify", self.work / "backup", "--target", source),
+            ("verify", "-b", source, "--target", login["TARGET_BOOTSTRAP_SERVERS"], "--records"),
+            ("consume", "-t", "orders", "--timeout-ms", 500), ("produce", "-t", "orders"), *(("config", name) for name in COMMANDS))]
+        self.assertIn("sasl.password = (hidden)  (SLIPSTREAM_SASL_PASSWORD)", runs[-1].stdout)
+        for wrong in "canary-wrong", "${canary}", "${env:canary}", '"canary" # canary':
+            runs.append(self.check(EXIT_AUTHENTICATION, "follow", *until, **variables(**login | {"SASL_PASSWORD": wrong})))
+            runs.append(self.check(EXIT_DONE, "config", "mirror", **variables(**login | {"SASL_PASSWORD": wrong})))
+        runs.append(self.check(EXIT_USAGE, "follow", **variables(**login | {"SASL_USERNAME": "", "SASL_JAAS_CONFIG": "canary canary canary"})))
+        for run in runs:
+            self.assertNotIn("canary", run.output)
