@@ -89,6 +89,8 @@ void FetchChannel::SetBehind(Cursor& cursor, bool is_behind) {
 void FetchChannel::Restart(Cursor& cursor) {
   cursor.is_checked_ = false;
   has_unchecked_ = true;
+  // A response names a partition that is new in the session, but others only if they have changed.
+  if (session_.Wants(cursor.partition()) || session_.forgotten() > 0) session_.StartOver();
   Request(cursor);
 }
 
@@ -145,6 +147,7 @@ void FetchChannel::DoubtAll() {
     cursor->is_checked_ = false;
   }
   has_unchecked_ = true;
+  session_.StartOver();
 }
 
 asio::awaitable<void> FetchChannel::Run() {
@@ -207,7 +210,6 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   const bool wants_ends = has_unchecked_;
   while (has_unchecked_ && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors());
   if (cursors_.empty()) co_return absl::OkStatus();
-  if (wants_ends) session_.StartOver();
   FetchRequest& request = exchange_.request;
   session_.Build(request, has_topic_ids_);
   request.max_wait_ms = wants_ends ? 0 : static_cast<int32_t>(consumer_.config_.fetch_wait_max.count());

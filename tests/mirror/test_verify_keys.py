@@ -1,8 +1,8 @@
 """`verify --records` on compacted topics."""
 
 import json
-from unittest.mock import ANY
 import subprocess
+from unittest.mock import ANY
 
 from two_leaders import TwoLeadersTestCase
 
