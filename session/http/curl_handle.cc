@@ -9,6 +9,7 @@
 #include <cstdlib>
 
 #include "log/status.h"
+#include "session/security/system_cas.h"
 #include "session/shared_library.h"
 
 namespace slipstream {
@@ -87,7 +88,14 @@ absl::Status CurlHandle::Prepare(const std::string& method, const std::string& u
   Set(CURLOPT_USERAGENT, "slipstream/" SLIPSTREAM_VERSION);
   Set(CURLOPT_NOSIGNAL, 1L);
   Set(CURLOPT_ERRORBUFFER, why_.data());
-  if (trusted_certificates.empty()) return absl::OkStatus();
+  const SystemCas cas = FindSystemCas();
+  Set(CURLOPT_PROXY_CAINFO, cas.file);
+  Set(CURLOPT_PROXY_CAPATH, cas.directory);
+  if (trusted_certificates.empty()) {
+    Set(CURLOPT_CAINFO, cas.file);
+    Set(CURLOPT_CAPATH, cas.directory);
+    return absl::OkStatus();
+  }
   std::string certificates = trusted_certificates;
   curl_blob blob{certificates.data(), certificates.size(), CURL_BLOB_COPY};
   if (Set(CURLOPT_CAINFO_BLOB, &blob) != CURLE_OK)

@@ -13,6 +13,7 @@
 
 #include "log/status.h"
 #include "session/security/certificate_store.h"
+#include "session/security/system_cas.h"
 #include "session/security/tls_offer.h"
 
 namespace slipstream {
@@ -35,7 +36,11 @@ absl::Status TrustCertificates(const TlsConfig& config, TlsRole role, SSL_CTX* c
       return absl::InvalidArgumentError(
           "ssl.truststore.location is missing: ssl.client.auth asks clients for a certificate, and any from one of the "
           "system's CAs, so from anybody, would do. Name the file with the CA of your clients");
-    SSL_CTX_set_default_verify_paths(context);
+    SSL_CTX_set_default_verify_store(context);
+    const SystemCas cas = FindSystemCas();
+    if (cas.file != nullptr) SSL_CTX_load_verify_file(context, cas.file);
+    if (cas.directory != nullptr) SSL_CTX_load_verify_dir(context, cas.directory);
+    ERR_clear_error();  // without CAs the handshake fails, and says why
     return absl::OkStatus();
   }
   SLIP_ASSIGN_OR_RETURN(
