@@ -40,7 +40,7 @@ target:  # the fields are those of source
 
 # Names or regular expressions. An empty list is the command's default: all topics and groups. follow needs topics.
 topics: []
-excludeTopics: []  # mirror and backup
+excludeTopics: []
 groups: []  # mirror, backup and restore
 
 mirror:

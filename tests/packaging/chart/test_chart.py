@@ -150,8 +150,7 @@ class ChartTest(KafkaTestCase):
         whole = {"image": {"repository": "r"}, "source": {"bootstrapServers": "a:1"}, "target": {"bootstrapServers": "b:1"}}
         for mistake, words in (({"topic": ["a"]}, "'topic' not allowed"), ({"target": {}}, "target.bootstrapServers is missing"),
                                ({"settings": {"source.sasl.password": "x"}}, "would be readable in a ConfigMap"),
-                               ({"command": "backup", "store": {"location": "bucket/east"}}, "needs volume.existingClaim"),
-                               ({"command": "follow", "topics": [".*"], "excludeTopics": ["a"]}, "has no effect on follow")):
+                               ({"command": "backup", "store": {"location": "bucket/east"}}, "needs volume.existingClaim")):
             self.assertIn(words, self.helm_install("wrong", json.dumps(whole | mistake), check=False).stderr)
 
     def test_the_namespace_refuses_a_pod_that_is_not_restricted(self):

@@ -10,6 +10,9 @@
 {{- range .Values.topics }}
 - {{ print "--topic=" . | quote }}
 {{- end }}
+{{- range .Values.excludeTopics }}
+- {{ print "--exclude=" . | quote }}
+{{- end }}
 {{- range .Values.groups }}
 - {{ print "--group=" . | quote }}
 {{- end }}

@@ -96,9 +96,6 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{/* The file for --config. */}}
 {{- define "slipstream.config" -}}
 {{- $command := .Values.command }}
-{{- if and .Values.excludeTopics (has $command (list "follow" "restore")) }}
-  {{- fail (print "excludeTopics has no effect on " $command "; leave those topics out of topics") }}
-{{- end }}
 {{- $all := include (eq $command "restore" | ternary "slipstream.store" (print "slipstream." $command)) . | fromJson }}
 {{- if ne $command "restore" }}
   {{- /* The pod waits for a cluster that is down. It would gain nothing from a restart. */}}
