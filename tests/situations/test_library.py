@@ -11,7 +11,7 @@ from commands import Command
 from program_runs import Slipstream, program
 from records import log
 from runner import ROWS, TableTestCase
-from table import HEALTHY, Cell, NotApplicable, all_continue, row
+from table import FALSE_ALARM, HEALTHY, Cell, NotApplicable, all_continue, row
 
 TRUNCATION, NEW_TOPIC = 1, 3  # steps of a delivery
 STATES = ["fetching", "throttled", "delayed", "awaiting_leader", "offline", "failed", "stopped_by_gap"]
@@ -114,7 +114,7 @@ def policy_allows_a_gap(scene):
     scene.source.serve(log("........ij"))
 
 
-@row(3, library=replace(CONTINUES, has="ij"))
+@row(3, library=Cell("begins there", status=HEALTHY, has="ij", never=FALSE_ALARM))
 def first_run_begins_at_the_log_start(scene):
     scene.serve(log("........ij"))
 
