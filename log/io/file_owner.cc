@@ -18,13 +18,27 @@ struct FileOwner {
   gid_t group = 0;
 };
 
+std::filesystem::path DirectoryOf(const std::filesystem::path& path) {
+  return path.has_parent_path() ? path.parent_path() : ".";
+}
+
+bool IsOnlyForRoot(const struct stat& directory) {
+  return directory.st_uid == 0 && (directory.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+// Returns false if a new file certainly stays with this process's user. That takes one system call, and
+// ParentDirectory three, which counts with thousands of partitions.
+bool MayHaveHeir(const std::filesystem::path& path) {
+  struct stat found {};
+  return ::geteuid() == 0 && (::stat(DirectoryOf(path).c_str(), &found) != 0 || !IsOnlyForRoot(found));
+}
+
 // The directory of a new file. It stays open, so that nobody can replace it between the look at its owner and the
 // creation.
 class ParentDirectory {
  public:
   explicit ParentDirectory(const std::filesystem::path& path)
-      : descriptor_(
-            ::open(path.has_parent_path() ? path.parent_path().c_str() : ".", O_PATH | O_DIRECTORY | O_CLOEXEC)) {}
+      : descriptor_(::open(DirectoryOf(path).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {}
   ParentDirectory(const ParentDirectory&) = delete;
   ParentDirectory& operator=(const ParentDirectory&) = delete;
   ~ParentDirectory() {
@@ -40,7 +54,7 @@ class ParentDirectory {
     struct stat found {};
     if (::fstat(descriptor_, &found) != 0 || (found.st_mode & S_ISVTX) != 0) return std::nullopt;  // such as /tmp
     if (found.st_uid != 0) return FileOwner{found.st_uid, found.st_gid};
-    if ((found.st_mode & (S_IWGRP | S_IWOTH)) == 0) return std::nullopt;
+    if (IsOnlyForRoot(found)) return std::nullopt;
     // A mounted volume often belongs to root, and the service writes as a member of its group. The first file of a log
     // dir or a backup then shows the service's user.
     for (const char* first_file : {"meta.properties", "backup.json"})
@@ -59,7 +73,7 @@ void GiveToHeir(int descriptor, FileOwner heir) { (void)!::fchown(descriptor, he
 // Returns 0 or the error number.
 int CreateOneDirectory(const std::filesystem::path& path) {
   constexpr mode_t kAsUmaskAllows = 0777;
-  if (::geteuid() != 0) return ::mkdir(path.c_str(), kAsUmaskAllows) == 0 ? 0 : errno;
+  if (!MayHaveHeir(path)) return ::mkdir(path.c_str(), kAsUmaskAllows) == 0 ? 0 : errno;
   const ParentDirectory parent(path);
   if (parent.descriptor() < 0) return errno;
   const std::filesystem::path name = path.filename();
@@ -88,7 +102,7 @@ int CreateWithParents(const std::filesystem::path& path) {
 }  // namespace
 
 int CreateFileForOwner(const std::filesystem::path& path, int flags, mode_t mode) {
-  if (::geteuid() == 0) {
+  if (MayHaveHeir(path)) {
     const ParentDirectory parent(path);
     if (const std::optional<FileOwner> heir = parent.Heir()) {
       // With O_EXCL, because a file that exists may be a hard link to any of root's.
