@@ -48,7 +48,13 @@ void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
   // A dead mirror's late batch continues its own records, whatever a later mirror has noted for another epoch.
   const std::pair<int64_t, int16_t> producer(RecordBatchView(batch).producer_id(),
                                              RecordBatchView(batch).producer_epoch());
-  if (std::exchange(last_producer_, producer) == producer) next_ = after_last_batch_;
+  const int32_t sequence = RecordBatchView(batch).base_sequence();
+  if (std::exchange(last_producer_, producer) == producer) {
+    next_ = after_last_batch_;
+    // Where rows repeat, its records may look like the next ones.
+    if (sequence <= last_sequence_) trace_.Report("ONCE", absl::StrCat(name_, ": sequence ", sequence, " comes again"));
+  }
+  last_sequence_ = sequence;
   for (const ModelRecord& copy : RecordsOf(batch)) {
     if (!copy.tombstone_header.empty() && copy.tombstone_header != kRowHeader) {
       OnRepaired(copy);
@@ -134,7 +140,9 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
   // A note of an older epoch may arrive late. The next mirror sees that it no longer counts.
   const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
   const auto later = std::next(producer);
-  const bool is_new = is_unknown && (later == producers_.end() || later->first != producer->first);
+  // A deleted note may have named an epoch that nobody has written with.
+  const bool is_unused = has_compared && !is_late && *producer > last_producer_;
+  const bool is_new = (is_unknown || is_unused) && (later == producers_.end() || later->first != producer->first);
   // The same holds once a newer producer id has written. Such a note permits no duplicate.
   const bool is_outdated = is_late && note.producer.producer_id < last_producer_.first;
   if (!is_new || is_outdated || note.next.source >= copied_to()) return;
@@ -148,6 +156,12 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
     trace_.Report("ONCE", absl::StrCat(name_, ": a note goes back to ", note.next.source.value, " from ",
                                        copied_to().value, ", though only ", missing, " offsets are missing"));
   next_ = static_cast<size_t>(next - written_.begin());
+}
+
+bool CopyCheck::CanBePlaced(bool ends_late) const {
+  if (!may_lack_position_ && !ends_late) return true;
+  const auto is_removed = [this](size_t source) { return source != kNone && written_[source].is_removed; };
+  return !rows_repeat_ && doubles_ == 0 && std::ranges::none_of(copies_, is_removed);
 }
 
 bool CopyCheck::has_all() const {

@@ -39,6 +39,9 @@ class CopyCheck {
   void CheckKeys(const std::map<std::string, std::string>& at_target);
 
   bool has_all() const;
+  // Returns false if neither a note nor the source's records show where the copy ends. `ends_late`: a dead mirror's
+  // request has outdated the note.
+  bool CanBePlaced(bool ends_late) const;
   Offset copied_to() const;  // of the source: after the last copied record
   // Returns where a group continues that has read the source up to `read`, so that it repeats nothing.
   Offset TargetOf(Offset read) const;
@@ -70,6 +73,7 @@ class CopyCheck {
   const std::string name_;
   const bool rows_repeat_;
   std::pair<int64_t, int16_t> last_producer_;  // id and epoch of the target's last batch
+  int32_t last_sequence_ = -1;                 // its first one
   size_t after_last_batch_ = 0;                // next_, without the notes since that batch
   std::vector<Written> written_;
   std::map<Offset, size_t> by_offset_;

@@ -115,6 +115,15 @@ class Simulation {
         trace_.violation() && ((appended.is_unchecked && (is_late || was_late)) || follows_late_with_a_jump);
   }
 
+  // The mirror asks its user for --start-at. That is right only if nothing else can tell.
+  void OnNoPlace(const std::vector<TopicPartition>& partitions) {
+    for (const TopicPartition& name : partitions) {
+      if (trace_.violation()) return;
+      is_undecidable_ = !checks_[static_cast<size_t>(name.partition)].CanBePlaced(ends_late_[name.partition]);
+      trace_.Report("RUNS", absl::StrCat(name.ToString(), ": the mirror does not find where the copy ends"));
+    }
+  }
+
   MirrorConfig ConfigFor(Network& network, bool repairs) {
     MirrorConfig config;
     for (MirroredCluster* cluster : {&config.source, &config.target}) {
@@ -144,6 +153,8 @@ class Simulation {
                                                 trace_.Tell("mirror ", number, ": ", notice.text);
                                                 if (absl::StrContains(notice.text, "repaired: removed"))
                                                   ++process.repaired;
+                                                if (absl::StrContains(notice.text, "are not in the source's"))
+                                                  OnNoPlace(notice.partitions);
                                               });
     tasks_.Spawn(RunOne(process, number));
     return process;
