@@ -144,6 +144,8 @@ absl::Status Follower::Engine::WaitUntilCaughtUp(std::chrono::milliseconds timeo
       if (!deliveries && IsCaughtUp()) deliveries = deliveries_begun_;
       if (deliveries && (is_callback || deliveries_ended_ >= *deliveries)) co_return absl::OkStatus();
       if (deliveries && late) co_return absl::DeadlineExceededError("not caught up yet: on_batches has more to take");
+      if (!deliveries && import_ != nullptr)
+        if (absl::Status gap = import_->FirstGap(); !gap.ok()) co_return gap;
       if (ended_ && !deliveries)
         co_return result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
       if (late) co_return absl::DeadlineExceededError(absl::StrCat("not caught up yet: ", DescribeWhatIsBehind()));

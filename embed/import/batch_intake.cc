@@ -45,6 +45,8 @@ void BatchIntake::Begin(ImportedPartition& partition, const Uuid& topic_id) {
   ImportPosition& position = partition.position;
   partition.cursor.Withdraw();
   partition.source_topic_id = topic_id;
+  if (std::exchange(partition.divergence, std::nullopt) && partition.step == Step::kComparing)
+    partition.step = Step::kDelivering;
   position.cluster = cluster_tag_;
   if (partition.step == Step::kNew) {
     position = {.cluster = cluster_tag_, .topic_id = topic_id, .keys = {.whole_at = SystemClock().WallTime()}};
@@ -62,8 +64,9 @@ void BatchIntake::Begin(ImportedPartition& partition, const Uuid& topic_id) {
 
 void BatchIntake::Seek(ImportedPartition& partition) {
   const ImportPosition& position = partition.position;
-  const Offset offset = partition.step == Step::kComparing ? position.last->offset : position.offset;
-  partition.cursor.Seek(partition.source_topic_id, offset, position.last_epoch());
+  const Offset offset = partition.step == Step::kComparing ? partition.compared()->offset : position.offset;
+  partition.cursor.Seek(partition.source_topic_id, offset,
+                        partition.divergence ? LeaderEpoch{} : position.last_epoch());
 }
 
 void BatchIntake::OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) {
@@ -91,7 +94,7 @@ void BatchIntake::Compare(ImportedPartition& partition, const PartitionData& dat
   if (walker.Next()) {
     const absl::Status intact = CheckCrc(walker.batch());
     if (!intact.ok()) return Fail(partition, intact);
-    return EndComparing(partition, CompareAtOffset(*partition.position.last, walker.batch()));
+    return EndComparing(partition, CompareAtOffset(*partition.compared(), walker.batch()));
   }
   // Otherwise the response had no room for the batch, or a new leader's high watermark lags.
   if (const absl::Status walked = CheckFetched(data.records.bytes, walker); !walked.ok()) Fail(partition, walked);
@@ -100,7 +103,8 @@ void BatchIntake::Compare(ImportedPartition& partition, const PartitionData& dat
 void BatchIntake::EndComparing(ImportedPartition& partition, Sameness sameness) {
   ImportPosition& position = partition.position;
   if (sameness == Sameness::kDifferent)
-    return OnReplaced(partition, absl::StrCat("it has another record at offset ", position.last->offset.value));
+    return OnReplaced(partition, absl::StrCat("it has another record at offset ", partition.compared()->offset.value));
+  if (const auto leader = std::exchange(partition.divergence, std::nullopt)) return Truncate(partition, *leader);
   if (sameness == Sameness::kUnproved && !std::exchange(partition.is_unproved_reported, true))
     sinks_.reporter.Report(partition.name(), {NoticeKind::kPartition, NoticeSeverity::kInfo,
                                               "the source no longer has the last delivered record, so nothing proves "
@@ -108,7 +112,7 @@ void BatchIntake::EndComparing(ImportedPartition& partition, Sameness sameness) 
   partition.step = Step::kDelivering;
   if (!partition.source_topic_id.IsZero()) {
     position.topic_id = partition.source_topic_id;
-    position.last = std::nullopt;
+    position.first = position.last = std::nullopt;
     DeliverPosition(partition);
   }
   Seek(partition);
@@ -140,6 +144,7 @@ absl::Status BatchIntake::TakeBatches(ImportedPartition& partition, const Partit
     if (LacksOffsets(batch, position.offset)) sinks_.tombstones.OnHole(partition.name());
     position.Pass(batch);
     position.last = std::nullopt;
+    if (position.topic_id.IsZero() && !position.first) position.first = FingerprintLastRecord(batch, position.offset);
     if (position.topic_id.IsZero() && (!has_batch || !rest.empty() || !walker.batch().CrcValid()))
       position.last = FingerprintLastRecord(batch, position.offset);
     if (!rest.empty()) {
@@ -227,18 +232,27 @@ void BatchIntake::OnOutOfRange(ImportedPartition& partition, Offset log_start) {
   position.offset = log_start;
   position.epochs.clear();
   position.has_older_epochs = false;
-  position.last = std::nullopt;
+  position.first = position.last = std::nullopt;
   if (partition.step != Step::kNew) Deliver(partition, {.kind = BatchDelivery::Kind::kGap});
   Seek(partition);
 }
 
 void BatchIntake::OnDiverged(ImportedPartition& partition, const EpochEndOffset& leader) {
-  ImportPosition& position = partition.position;
-  const Offset end = position.offset;
+  const ImportPosition& position = partition.position;
   // Records are only lost in an election. Without one, and without a topic id, the shorter log is that of a new topic.
   const LeaderEpoch present = partition.cursor.leader_epoch();
   if (position.topic_id.IsZero() && present >= LeaderEpoch{0} && present <= position.last_epoch())
-    return OnReplaced(partition, absl::StrCat("its log ends before offset ", end.value));
+    return OnReplaced(partition, absl::StrCat("its log ends before offset ", position.offset.value));
+  if (!position.topic_id.IsZero() || !position.first || position.first->offset >= leader.end_offset)
+    return Truncate(partition, leader);
+  partition.divergence = leader;
+  partition.step = Step::kComparing;
+  Seek(partition);
+}
+
+void BatchIntake::Truncate(ImportedPartition& partition, const EpochEndOffset& leader) {
+  ImportPosition& position = partition.position;
+  const Offset end = position.offset;
   ImportPosition truncated = position;
   if (!truncated.Truncate(leader))
     return OnReplaced(partition, absl::StrCat("it lacks the last ", position.epochs.size(), " leader epochs"));

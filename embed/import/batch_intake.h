@@ -56,6 +56,7 @@ class BatchIntake : private Consumer::Events {
 
   void OnOutOfRange(ImportedPartition& partition, Offset log_start);
   void OnDiverged(ImportedPartition& partition, const EpochEndOffset& leader);
+  void Truncate(ImportedPartition& partition, const EpochEndOffset& leader);
   void OnReplaced(ImportedPartition& partition, const std::string& detail);
   // Reports a loss. Returns false if gap.policy has stopped the partition.
   bool MayContinue(ImportedPartition& partition, const std::string& what, const std::string& detail,

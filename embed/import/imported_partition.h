@@ -15,13 +15,14 @@ namespace slipstream {
 struct ImportedPartition {
   enum class Step : uint8_t {
     kNew,        // begins at the log start, wherever that is
-    kComparing,  // fetches position.last again
+    kComparing,  // fetches compared() again
     kDelivering,
     kStopped,  // by gap.policy
   };
 
   explicit ImportedPartition(TopicPartition name) : cursor(std::move(name)) { cursor.owner = this; }
   const TopicPartition& name() const { return cursor.partition(); }
+  const std::optional<StoredRecordPrint>& compared() const { return divergence ? position.first : position.last; }
 
   // A missing permission stays the reason, because the source then hides the topic too.
   void NoteTrouble(const absl::Status& why) {
@@ -34,8 +35,9 @@ struct ImportedPartition {
   Cursor cursor;
   ImportPosition position;  // after the last delivery
   Step step = Step::kNew;
-  Uuid source_topic_id;  // becomes that of the position once the topic is known to be the same
-  Offset log_start;      // of the source
+  std::optional<EpochEndOffset> divergence;  // the leader's; it counts once position.first has been compared
+  Uuid source_topic_id;                      // becomes that of the position once the topic is known to be the same
+  Offset log_start;                          // of the source
   Offset high_watermark;
   Offset readable_end;  // the high watermark, or the first open transaction
   Offset first_end;     // readable_end in the first response

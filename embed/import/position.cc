@@ -53,9 +53,9 @@ bool ParsePositionWord(absl::string_view word, ImportPosition& position) {
     EpochStart& start = position.epochs.emplace_back();
     return ParseNumberPair(value, start.epoch.value, start.start_offset.value) && start.epoch > before;
   }
-  if (name != "last") return true;
-  StoredRecordPrint& last = position.last.emplace();
-  return ParseNumberPair(value, last.offset.value, last.crc);
+  if (name != "first" && name != "last") return true;
+  StoredRecordPrint& print = (name == "first" ? position.first : position.last).emplace();
+  return ParseNumberPair(value, print.offset.value, print.crc);
 }
 
 absl::Status ParsePosition(absl::string_view text, ImportPositions& positions) {
@@ -112,6 +112,7 @@ bool ImportPosition::Truncate(const EpochEndOffset& leader) {
     offset = std::min(offset, epochs.back().start_offset);
     epochs.pop_back();
   }
+  if (first && first->offset >= offset) first = std::nullopt;
   if (last && last->offset >= offset) last = std::nullopt;
   return !epochs.empty() || !has_older_epochs || offset == Offset{0};
 }
@@ -129,6 +130,7 @@ std::string PrintPosition(const TopicPartition& partition, const ImportPosition&
   if (position.has_older_epochs) absl::StrAppend(&text, " older");
   for (const EpochStart& start : position.epochs)
     absl::StrAppend(&text, " epoch=", start.epoch.value, ":", start.start_offset.value);
+  if (position.first) absl::StrAppend(&text, " first=", position.first->offset.value, ":", position.first->crc);
   if (position.last) absl::StrAppend(&text, " last=", position.last->offset.value, ":", position.last->crc);
   if (position.keys != KeyMark{}) absl::StrAppend(&text, " ", PrintKeyMark(position.keys));
   return text;

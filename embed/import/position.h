@@ -27,12 +27,13 @@ std::optional<StoredRecordPrint> FingerprintLastRecord(const RecordBatchView& ba
 Sameness CompareAtOffset(const StoredRecordPrint& delivered, const RecordBatchView& source);
 
 struct ImportPosition {
-  Offset offset{0};                       // the next one to deliver
-  std::string cluster;                    // ClusterTag of the source; empty: unknown
-  Uuid topic_id;                          // zero: unknown, or the source has none
-  std::vector<EpochStart> epochs;         // the last four of the delivered batches, rising
-  bool has_older_epochs = false;          // batches were delivered before those of `epochs`
-  std::optional<StoredRecordPrint> last;  // only while there is no topic id
+  Offset offset{0};                        // the next one to deliver
+  std::string cluster;                     // ClusterTag of the source; empty: unknown
+  Uuid topic_id;                           // zero: unknown, or the source has none
+  std::vector<EpochStart> epochs;          // the last four of the delivered batches, rising
+  bool has_older_epochs = false;           // batches were delivered before those of `epochs`
+  std::optional<StoredRecordPrint> last;   // only while there is no topic id
+  std::optional<StoredRecordPrint> first;  // likewise; tells a new, shorter topic from lost records
   KeyMark keys;
 
   LeaderEpoch last_epoch() const { return epochs.empty() ? LeaderEpoch{} : epochs.back().epoch; }

@@ -110,9 +110,13 @@ asio::awaitable<absl::Status> TopicImport::Run() {
   co_await tombstones_.Finish();
   co_await tasks.WaitForAll();
   reporter_.Flush();
+  co_return FirstGap();
+}
+
+absl::Status TopicImport::FirstGap() const {
   for (const auto& [name, partition] : partitions_)
-    if (partition.step == Step::kStopped) co_return Annotate(partition.trouble, name.ToString());
-  co_return absl::OkStatus();
+    if (partition.step == Step::kStopped) return Annotate(partition.trouble, name.ToString());
+  return absl::OkStatus();
 }
 
 void TopicImport::Stop() {

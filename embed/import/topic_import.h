@@ -27,6 +27,7 @@ class TopicImport {
 
   // Returns true if there are partitions, and each was delivered up to where it ended in its first response.
   bool CaughtUp() const;
+  absl::Status FirstGap() const;                              // OK: gap.policy has stopped no partition
   std::vector<PartitionSnapshot> PartitionSnapshots() const;  // by name
 
  private:

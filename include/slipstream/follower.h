@@ -135,6 +135,7 @@ class Follower final {
   Follower& operator=(const Follower&) = delete;
 
   // Waits until every partition has what its leader had at the start. kTimeout names the partitions that are behind.
+  // With on_batches, kOutOfRange: a gap has stopped a partition.
   Status WaitUntilCaughtUp(std::chrono::milliseconds timeout);
 
   // Returns the progress of every partition, by name; nothing after Close. With thousands of partitions, call it once a

@@ -33,7 +33,7 @@ struct BatchDelivery {
   std::span<const std::byte> batches;
   int64_t next_offset = 0;      // where the partition continues
   int64_t high_watermark = -1;  // of the leader; -1: unknown
-  // One line of at most 600 ASCII characters, which replaces the partition's last one. Store it with the batches or
+  // One line of at most 700 ASCII characters, which replaces the partition's last one. Store it with the batches or
   // after them: a Follower that starts with it continues after this delivery.
   std::string position;
   // Keeps `batches` valid, on any thread and also after Close.

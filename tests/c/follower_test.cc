@@ -126,6 +126,7 @@ TEST_F(CFollower, GapStopsThePartition) {
   EXPECT_EQ(event->notice->severity, SLIPSTREAM_ERROR);
   ASSERT_EQ(event->partition_count, 1U);
   EXPECT_EQ(event->notice->offsets[0].to, 1);
+  EXPECT_ERROR(slipstream_follower_wait_until_caught_up(follower_, -1, &error), SLIPSTREAM_OUT_OF_RANGE, "orders-0");
   EXPECT_ERROR(slipstream_follower_close(follower_, &error), SLIPSTREAM_OUT_OF_RANGE, "offsets 0 to 0");
 
   MUST(Start({.properties = "gap.policy=restart", .positions = "orders-0 offset=0"}));
