@@ -132,6 +132,18 @@ Replicas::Status Replicas::Engine::SetBrokerEpochs(const std::map<int32_t, int64
   });
 }
 
+namespace {
+
+Replicas::Status StatusOfState(KafkaError error, const Replicas::State& state) {
+  const TopicPartition partition = ToTopicPartition(state.partition);
+  if (error != KafkaError::kInvalidRequest) return ToStatus(error, partition);
+  return MakeStatus(Replicas::Code::kInvalidArgument, error,
+                    absl::StrCat(partition.ToString(), ": another broker leads in leader epoch ", state.leader_epoch,
+                                 "; raise leader_epoch with each new leader"));
+}
+
+}  // namespace
+
 std::vector<Replicas::Status> Replicas::Engine::BecomeAll(const std::vector<State>& states) {
   std::vector<Status> results(states.size());
   for (const std::unique_ptr<ReplicaShard>& shard : shards_) {
@@ -143,8 +155,7 @@ std::vector<Replicas::Status> Replicas::Engine::BecomeAll(const std::vector<Stat
       DeltaResult result;
       const Status whole = shard->Await([&] { return shard->Apply(std::move(delta), result); });
       for (size_t i = 0; i < places.size(); ++i)
-        results[places[i]] =
-            whole.ok() ? ToStatus(result.changed[i], ToTopicPartition(states[places[i]].partition)) : whole;
+        results[places[i]] = whole.ok() ? StatusOfState(result.changed[i], states[places[i]]) : whole;
       delta = {};
       places.clear();
       named.clear();

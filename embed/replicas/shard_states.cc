@@ -1,13 +1,31 @@
 // ReplicaShard: what the embedder's controller and its operator decide.
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+
 #include "embed/replicas/shard.h"
 
 namespace slipstream {
 
 asio::awaitable<Replicas::Status> ReplicaShard::Apply(MetadataDelta delta, DeltaResult& result) {
+  // Followers truncate by epochs, so two leaders in one epoch would fork the log unnoticed.
+  std::vector<size_t> forking;
+  for (size_t i = delta.changed.size(); i-- > 0;) {
+    const AssignedPartition& state = delta.changed[i];
+    const auto known = replicas_->replicas().find(state.partition);
+    if (known == replicas_->replicas().end()) continue;
+    const AssignedPartition& before = known->second.state;
+    if (state.leader_epoch != before.leader_epoch || state.topic_id != before.topic_id ||
+        state.leader == before.leader || std::min(state.leader, before.leader) < BrokerId{0})
+      continue;
+    forking.insert(forking.begin(), i);
+    delta.changed.erase(delta.changed.begin() + static_cast<ptrdiff_t>(i));
+  }
   result = co_await replicas_->Apply(std::move(delta));
-  co_return result.error == KafkaError::kNone ? Status() : Closed();  // meanwhile
+  if (result.error != KafkaError::kNone) co_return Closed();  // meanwhile
+  for (const size_t i : forking)
+    result.changed.insert(result.changed.begin() + static_cast<ptrdiff_t>(i), KafkaError::kInvalidRequest);
+  co_return Status();
 }
 
 int64_t ReplicaShard::EpochOf(BrokerId broker) const {

@@ -8,6 +8,16 @@ using ::testing::FieldsAre;
 using KafkaErrorsTest = EmbeddedBrokers;
 using LeaderEpochCallsTest = EmbeddedBrokers;
 
+TEST_F(KafkaErrorsTest, ANewLeaderNeedsANewLeaderEpoch) {
+  StartTwo();
+  Replicas::State forking = state_;
+  forking.leader = 2;
+  ++forking.partition_epoch;
+  for (const int32_t id : {1, 2})
+    EXPECT_THAT(broker(id).Become(forking), FailsWith(Code::kInvalidArgument, KafkaError::kInvalidRequest));
+  EXPECT_THAT(Append(1, BatchOf("a")), Succeeds());
+}
+
 TEST_F(KafkaErrorsTest, WrongBatchesHaveTheirCodes) {
   StartTwo();
   const auto of_producer = [](int32_t sequence) {

@@ -19,7 +19,7 @@ enum {
   SLIPSTREAM_NOT_FOUND = 4,            // no such partition here
   SLIPSTREAM_NOT_LEADER = 5,           // this broker has a replica, but does not lead the partition
   SLIPSTREAM_STALE = 6,                // a state or an epoch is older than this broker's
-  SLIPSTREAM_NOT_ENOUGH_REPLICAS = 7,  // the ISR is smaller than min.insync.replicas; nothing was appended
+  SLIPSTREAM_NOT_ENOUGH_REPLICAS = 7,  // the ISR is too small, or a transaction check timed out; nothing was appended
   SLIPSTREAM_OUT_OF_RANGE = 8,         // before the log start, or beyond the log end; a gap
   SLIPSTREAM_TIMEOUT = 9,              // of an append: the batch is in this log, but not yet in all in-sync replicas
   SLIPSTREAM_CLOSED = 10,              // the handle was closed

@@ -32,7 +32,7 @@ typedef struct slipstream_fetched {
   size_t length;           // 0: there are no newer records yet
   int64_t next_offset;     // where to read on; not with SLIPSTREAM_AS_REGION
   int64_t log_start, high_watermark, last_stable_offset;
-  const slipstream_aborted_range* aborted;  // with SLIPSTREAM_READ_COMMITTED: what the reader must skip
+  const slipstream_aborted_range* aborted;  // with SLIPSTREAM_READ_COMMITTED: for the client's Fetch response
   uint32_t aborted_count;
   int32_t diverging_epoch;
   int64_t diverging_end_offset;  // 0 or more: the reader has records from there on that this log lacks

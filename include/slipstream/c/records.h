@@ -35,6 +35,7 @@ typedef struct slipstream_reader slipstream_reader;
 slipstream_code slipstream_reader_new(const void* batches, size_t length, int64_t from, slipstream_reader** reader,
                                       slipstream_error* error);
 // Returns the next record, which is valid until the next call; NULL: the end. Decompresses batches, and skips markers.
+// It does not know which transactions were aborted, and returns their records too.
 // SLIPSTREAM_FAILED: the bytes are corrupt.
 slipstream_code slipstream_reader_next(slipstream_reader* reader, const slipstream_record** record,
                                        slipstream_error* error);
