@@ -70,7 +70,9 @@ asio::awaitable<absl::Status> CutOver::Begin() {
     if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
     SLIP_CO_RETURN_IF_ERROR(co_await WaitForRecords());
     if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());
-    tell_("the target has all records");
+    co_await link_.promoted_watch().Look();
+    tell_(link_.promoted_watch().written().empty() ? "the target has all records"
+                                                   : "the target has all records of the topics that are promoted now");
     TellOfOthers();
   }
   co_await TellOfLateRecords();

@@ -15,7 +15,8 @@ constexpr std::chrono::seconds kLookAtPromoted{5};
 }  // namespace
 
 std::string PromotedWatch::Written::Describe() const {
-  return absl::StrCat("the source has got ", offsets, " records since the topic was promoted, which the target lacks");
+  return absl::StrCat("the source has got ", offsets,
+                      " records since the topic was promoted, which the target lacks: from offset ", from.value, " on");
 }
 
 PromotedWatch::PromotedWatch(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
@@ -66,18 +67,20 @@ asio::awaitable<void> PromotedWatch::Look() {
     for (const auto& [number, leader] : topic->partitions) {
       const auto end = ends.find({promoted.link.source_topic, number});
       if (end == ends.end() || !end->second.ok()) continue;
-      Note({copy, number}, end->first, OffsetsAfterPromote(promoted, topic->topic_id, number, *end->second));
+      Note({copy, number}, end->first, OffsetsAfterPromote(promoted, topic->topic_id, number, *end->second),
+           *end->second);
     }
   }
 }
 
-void PromotedWatch::Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets) {
+void PromotedWatch::Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets, Offset end) {
   if (offsets <= 0) {
     written_.erase(target);
     return;
   }
-  const auto [entry, is_new] = written_.try_emplace(target, Written{offsets, std::chrono::system_clock::now()});
+  const auto [entry, is_new] = written_.try_emplace(target, Written{.since = std::chrono::system_clock::now()});
   entry->second.offsets = offsets;
+  entry->second.from = end + -offsets;
   if (is_new)
     notice_({.kind = NoticeKind::kPartition,
              .severity = NoticeSeverity::kError,

@@ -21,6 +21,7 @@ class PromotedWatch {
   struct Written {
     int64_t offsets = 0;
     std::chrono::system_clock::time_point since;  // when it was noticed
+    Offset from;                                  // of the source
     std::string Describe() const;
   };
 
@@ -40,7 +41,7 @@ class PromotedWatch {
  private:
   // Returns nullptr if the source has deleted the topic, or the link was started without it.
   const TopicMetadata* FindAtSource(const PromotedTopic& topic) const;
-  void Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets);
+  void Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets, Offset end);
 
   const MirrorConfig& config_;
   const ClusterMetadata& source_;
