@@ -111,7 +111,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   for (const auto& [name, partition] : partitions_)
     if (partition->is_copied_here()) result.Update(CheckRetention(*partition));
   result.Update(repair_.refusal());
-  result.Update(repair_misses_);
+  result.Update(idle_patterns_["--repair-keys"]);
   Stop();
   co_await tasks_.WaitForAll();
   co_return result;
@@ -173,9 +173,7 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
   roster_.Update(topics, naming_.refused());
   SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
-  if (const absl::Status misses = CheckRepairPatterns(selected);
-      std::exchange(repair_misses_, misses) != misses && !misses.ok())
-    notice_({.severity = NoticeSeverity::kWarning, .text = std::string(misses.message())});
+  ReportIdlePatterns(selected);
   if (wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty())
     why_no_topics_ = "source: every topic that matches came from the target, and is not copied back";
   if (!may_write) co_return absl::OkStatus();
@@ -194,15 +192,25 @@ absl::Status Mirror::CheckPatterns(const MirroredTopics& topics) {
   return absl::OkStatus();
 }
 
-absl::Status Mirror::CheckRepairPatterns(const MirroredTopics& topics) const {
+absl::Status Mirror::CheckTopicsOfFlag(const char* flag, const TopicPatterns& patterns,
+                                       const MirroredTopics& topics) const {
   // The topic may belong to another flow of the file.
-  if (config_.repaired_keys.size() == 0 || !config_.mirror_maker.source.empty()) return absl::OkStatus();
+  if (patterns.size() == 0 || !config_.mirror_maker.source.empty()) return absl::OkStatus();
   std::vector<std::string> names;
   for (const auto& [from, to] : topics) names.push_back(from);
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config_.repaired_keys.FindMisses(names));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, patterns.FindMisses(names));
   if (misses.empty()) return absl::OkStatus();
   return absl::NotFoundError(
-      absl::StrCat("--repair-keys: no mirrored topic matches '", misses.front(), "'; use its name at the source"));
+      absl::StrCat(flag, ": no mirrored topic matches '", misses.front(), "'; use its name at the source"));
+}
+
+void Mirror::ReportIdlePatterns(const MirroredTopics& topics) {
+  for (const auto& [flag, patterns] :
+       {std::pair("--repair-keys", &config_.repaired_keys), std::pair("--on-gap", &config_.with_gaps),
+        std::pair("--follow-deletes", &config_.purged)})
+    if (const absl::Status misses = CheckTopicsOfFlag(flag, *patterns, topics);
+        std::exchange(idle_patterns_[flag], misses) != misses && !misses.ok())
+      notice_({.severity = NoticeSeverity::kWarning, .text = std::string(misses.message())});
 }
 
 asio::awaitable<void> Mirror::LookForEarlierRuns() {
@@ -278,7 +286,7 @@ asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan(StaleKey
     plan.push_back({from, to, clusters_.source().topics.at(from).partitions.size(),
                     there == clusters_.target().topics.end() ? 0 : there->second.partitions.size()});
   }
-  SLIP_CO_RETURN_IF_ERROR(CheckRepairPatterns(topics));
+  SLIP_CO_RETURN_IF_ERROR(CheckTopicsOfFlag("--repair-keys", config_.repaired_keys, topics));
   for (const PlannedTopic& topic : plan) {
     if (!stale_keys || !config_.repaired_keys.Matches(topic.source).value_or(false)) continue;
     for (int32_t index = 0; std::cmp_less(index, std::min(topic.partitions, topic.target_partitions)); ++index) {

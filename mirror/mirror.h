@@ -84,7 +84,8 @@ class Mirror {
   // Reports the patterns that match no topic, and sets why_no_topics_.
   absl::Status CheckPatterns(const MirroredTopics& topics);
   // Returns an error if a pattern of --repair-keys matches none of the topics.
-  absl::Status CheckRepairPatterns(const MirroredTopics& topics) const;
+  absl::Status CheckTopicsOfFlag(const char* flag, const TopicPatterns& patterns, const MirroredTopics& topics) const;
+  void ReportIdlePatterns(const MirroredTopics& topics);
   void WantRefresh();  // soon, not at the next interval
   void ReportOtherOffsets();
   // Ends the first start if the target names an earlier mirror, even one whose notes are deleted.
@@ -113,11 +114,11 @@ class Mirror {
   LeaderlessWatch leaderless_;
   InterruptibleSleep wake_, pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
-  MirroredTopics copied_;                     // as of the last refresh
-  std::optional<uint64_t> last_group_pass_;   // the run ends when this pass is done
-  std::string why_no_topics_;                 // "": topics are selected
-  std::set<std::string> with_other_offsets_;  // topics that were reported
-  absl::Status repair_misses_;
+  MirroredTopics copied_;                              // as of the last refresh
+  std::optional<uint64_t> last_group_pass_;            // the run ends when this pass is done
+  std::string why_no_topics_;                          // "": topics are selected
+  std::set<std::string> with_other_offsets_;           // topics that were reported
+  std::map<std::string, absl::Status> idle_patterns_;  // by flag, as reported
   bool patterns_are_checked_ = false;
   bool refresh_wanted_ = false;
 };

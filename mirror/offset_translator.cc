@@ -74,6 +74,7 @@ asio::awaitable<absl::Status> OffsetTranslator::ReadNotes() {
     SLIP_CO_RETURN_IF_ERROR(found.incomplete);
     for (const FetchedOffsetsOfGroup& group : found.groups) groups.push_back(group.group_id);
   }
+  SLIP_CO_ASSIGN_OR_RETURN(topic_notes_, co_await ReadTopicNotes(target_groups_, /*only_listed=*/true));
   notes_.clear();
   for (const std::string& group : groups) {
     SLIP_CO_ASSIGN_OR_RETURN(NotesByPartition notes, co_await ReadPositionNotes(target_groups_, group));
@@ -87,6 +88,13 @@ absl::StatusOr<const PositionNote*> OffsetTranslator::NoteOf(const TopicPartitio
   if (!target_.metadata().LeaderOf(copy))
     return absl::NotFoundError(absl::StrCat("the target has no ", copy.ToString(),
                                             "; give the mirror's --topic-prefix and --rename, if it has any"));
+  if (const auto noted = topic_notes_.find(copy.topic); noted != topic_notes_.end())
+    for (const auto& [cluster, original] : noted->second.copy_of)
+      if (original != name.topic &&
+          (has_source() ? cluster == source_.metadata().cluster_id : noted->second.copy_of.size() == 1))
+        return absl::FailedPreconditionError(
+            absl::StrCat("the target's ", copy.topic, " is the copy of topic ", original,
+                         "; give that name, and the mirror's --topic-prefix and --rename"));
   if (notes_.count(copy) > 1)
     return absl::FailedPreconditionError("mirrors from several clusters have written it; name one with --source");
   const auto found = notes_.find(copy);

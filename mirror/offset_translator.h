@@ -9,6 +9,7 @@
 #include "mirror/groups/target_place.h"
 #include "mirror/mirror_clusters.h"
 #include "mirror/position/position_store.h"
+#include "mirror/topics/topic_origins.h"
 
 namespace slipstream {
 
@@ -42,6 +43,7 @@ class OffsetTranslator {
   Admin target_groups_;
   PartitionReader source_records_, target_records_;
   std::multimap<TopicPartition, PositionNote> notes_;  // one of each source that was copied there
+  NotesByTopic topic_notes_;
   InterruptibleSleep pause_;
 };
 

@@ -59,6 +59,7 @@ constexpr CommonFlagRule kCommonFlagRules[] = {
     {"--dry-run", "verify,consume,doctor,dump,status,settings,backup list,mirror translate", "",
      "the same command without it, which changes nothing"},
     {"--format", "lead,join", "", "--log-format"},
+    {"--format", "mirror promote", "", "its exit code, and slipstream status --format json"},
     {"--format", "mirror translate", "", "the same command without it, which prints JSON"},
 
     {"", "status,pause,resume", "", "--http to name the running program, whose own flags count"},

@@ -24,13 +24,14 @@ class CopyNaming {
 
   // Returns kInvalidArgument if the rules give a topic an illegal name, or two topics a name that has no owner yet.
   absl::Status CheckRules(const MirroredTopics& selected, const TopicOwners& noted) const;
+  // Returns the names of the topics that Decide has not seen yet, and decides nothing.
+  AssignedNames AssignNewTopics(const MirroredTopics& selected, const TopicOwners& noted) const;
   // Returns the topics that may be copied. Reports the others once, and also idle rules and names that have changed.
   MirroredTopics Decide(const MirroredTopics& selected, const TopicOwners& noted);
   // Why selected topics are not copied, by the source's names; as of the last Decide.
   const std::map<std::string, absl::Status>& refused() const { return refused_; }
 
  private:
-  AssignedNames AssignNewTopics(const MirroredTopics& selected, const TopicOwners& noted) const;
   // Takes the name for this flow, unless the mirror's own records or another flow's go there.
   absl::Status Claim(const std::string& topic, const std::string& copy);
   void ReportOtherCopies(const MirroredTopics& topics, const TopicOwners& noted) const;

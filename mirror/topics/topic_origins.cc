@@ -162,11 +162,11 @@ bool TopicOrigins::IsNotedCopy(const std::string& topic_at_target) const {
   return note != at_target_.end() && note->second.origins.contains(source_.cluster_id);
 }
 
-TopicOwners TopicOrigins::NotedOwners() const {
+TopicOwners OwnersIn(const NotesByTopic& notes, const ClusterMetadata& source, const ClusterMetadata& target) {
   TopicOwners owners;
-  for (const auto& [copy, note] : at_target_)
-    if (const auto owner = note.copy_of.find(source_.cluster_id);
-        owner != note.copy_of.end() && target_.topics.contains(copy))
+  for (const auto& [copy, note] : notes)
+    if (const auto owner = note.copy_of.find(source.cluster_id);
+        owner != note.copy_of.end() && target.topics.contains(copy))
       owners.emplace(copy, owner->second);
   return owners;
 }
@@ -210,9 +210,9 @@ void TopicOrigins::Report(const absl::Status& result) {
   notice_({.text = absl::StrCat("circles of mirrors over a third cluster are not recognised: ", result.message())});
 }
 
-asio::awaitable<absl::StatusOr<TopicOrigins::NotesByTopic>> TopicOrigins::Read(Admin& cluster) const {
+asio::awaitable<absl::StatusOr<NotesByTopic>> ReadTopicNotes(Admin& cluster, bool only_listed) {
   std::vector<FetchedOffsetsOfTopic> topics;
-  if (changes_nothing_) {
+  if (only_listed) {
     const Admin::GroupFilter has_notes = [](const ListedGroup& group) { return group.group_id == kOriginsGroup; };
     GroupsWithOffsets listed = co_await cluster.ReadGroups(has_notes, std::set<std::string>());
     if (!listed.groups.empty()) topics = std::move(listed.groups.front().topics);

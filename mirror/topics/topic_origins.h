@@ -51,6 +51,13 @@ enum class Circle : uint8_t {
 std::string PrintNote(const TopicNote& note);
 TopicNote ParseNote(absl::string_view text);  // leaves out what it does not understand
 
+// Returns the notes of a cluster, by its topics. `only_listed`: asks for no group that the cluster does not list, which
+// would make a new cluster create a topic.
+using NotesByTopic = std::map<std::string, TopicNote>;
+asio::awaitable<absl::StatusOr<NotesByTopic>> ReadTopicNotes(Admin& cluster, bool only_listed);
+// Returns the target's topics that are noted as copies of this source's. Earlier releases have noted no names.
+TopicOwners OwnersIn(const NotesByTopic& notes, const ClusterMetadata& source, const ClusterMetadata& target);
+
 // Used on one thread.
 class TopicOrigins {
  public:
@@ -68,8 +75,7 @@ class TopicOrigins {
   void ForgetTarget(const std::string& topic_at_target);  // which was deleted
   // Returns true if a mirror has noted in the target that this topic comes from the source.
   bool IsNotedCopy(const std::string& topic_at_target) const;
-  // Returns the target's topics that are noted as copies of the source's. Earlier releases have noted no names.
-  TopicOwners NotedOwners() const;
+  TopicOwners NotedOwners() const { return OwnersIn(at_target_, source_, target_); }
   // From now on it reads only notes that are listed. Asking for others would make a new cluster create a topic.
   void ChangeNothing() { changes_nothing_ = true; }
   // The settings that the mirrors have given to the topic, as far as they decide about deletion.
@@ -92,8 +98,9 @@ class TopicOrigins {
   void Close();
 
  private:
-  using NotesByTopic = std::map<std::string, TopicNote>;
-  asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster) const;
+  asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster) const {
+    return ReadTopicNotes(cluster, changes_nothing_);
+  }
   // Returns true if a topic that came from the target would be copied into the one that it came from.
   bool GoesBack(const std::string& topic, const TopicNote& note) const;
   // `has_ended`: this mirror has.

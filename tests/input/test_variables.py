@@ -62,6 +62,13 @@ class VariablesTest(ProgramTestCase):
             self.assertEqual(run.stdout, self.check(EXIT_DONE, "config", command).stdout)
         self.assert_one_line(EXIT_USAGE, ["BACKUP is required"], "backup", "prune", "--keep", "1d", **variables(TO=self.work))
 
+    def test_doctor_checks_the_clusters_of_a_mirror(self):
+        clusters = variables(SOURCE_BOOTSTRAP_SERVERS=self.lead("east", "127.0.0.1:0", "--generate", "orders:1:10kB"),
+                             TARGET_BOOTSTRAP_SERVERS=self.lead("west", "127.0.0.1:0"), TOPICS="orders", GAP_POLICY="continue")
+        run = self.check(EXIT_DONE, "doctor", **clusters)
+        self.assertIn("the mirror can create the missing copies: 1", run.stdout)
+        self.assertIn("SLIPSTREAM_GAP_POLICY has no effect", run.stderr)
+
     def test_a_mistake_names_the_variable(self):
         self.assert_one_line(EXIT_USAGE, ["SLIPSTREAM_THROTTLE", "'fast'"], "config", "follow", **variables(THROTTLE="fast"))
         self.assert_one_line(EXIT_USAGE, ["SLIPSTREAM_TOPICS", "regular expression"], "mirror", **variables(TOPICS="("))

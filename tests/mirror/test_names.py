@@ -99,6 +99,24 @@ class NamesTest(TwoLeadersTestCase):
         self.mirror(*changed, "--start-at", "clicks=beginning")
         self.assertEqual((self.copies()["a"], self.target.offset("a", 0)), ("clicks", 13))
 
+    def test_a_copy_is_not_taken_for_that_of_another_topic(self):
+        self.fill("orders", "prod.orders")
+        self.mirror("--exclude", "orders", "--rename", r"prod\.(.*)=$1")
+        clusters = ("--source", self.source.address, "--target", self.target.address)
+        for command in ("doctor",), ("mirror", "--dry-run"):
+            self.assertIn("copy of topic prod.orders", self.check(EXIT_RUNTIME, *command, *clusters, "--topic", "orders").output)
+        for given in clusters, clusters[2:]:
+            translated = subprocess.run([program(), "mirror", "translate", *given], input='{"orders":{"0":2}}', text=True, capture_output=True,
+                                        timeout=120)
+            self.assertEqual((translated.returncode, translated.stdout), (EXIT_RUNTIME, ""))
+            self.assertIn("is the copy of topic prod.orders", translated.stderr)
+
+    def test_patterns_about_losses_name_the_source(self):
+        self.fill("orders")
+        run = self.mirror("--rename", "orders=sales", "--on-gap", "sales=continue", "--follow-deletes", "oders")
+        for words in "--on-gap: no mirrored topic matches 'sales'", "--follow-deletes: no mirrored topic matches 'oders'":
+            self.assertIn(words, run.stderr)
+
     def test_the_way_back_needs_the_opposite_rule(self):
         for topic, there, names in (("orders", "sales", ("--rename", "orders=sales")), ("clicks", "east.clicks", ("--topic-prefix", "east."))):
             self.fill(topic)

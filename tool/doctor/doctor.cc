@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <span>
@@ -201,7 +202,9 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   FollowOptions options = flags.follow;
   MirrorFlags mirror = flags.mirror;
   if (options.bootstrap_server.empty()) options.bootstrap_server = mirror.source;
-  if (!mirror.target.empty()) {
+  const char* const target_variable = std::getenv("SLIPSTREAM_TARGET_BOOTSTRAP_SERVERS");
+  const bool is_for_follow = !options.config.empty() || !options.log_dirs.empty();
+  if (!mirror.target.empty() || (!is_for_follow && target_variable != nullptr && *target_variable != '\0')) {
     mirror.source = options.bootstrap_server;
     mirror.topics = options.topics;
     mirror.properties = options.properties;

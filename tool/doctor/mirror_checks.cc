@@ -11,6 +11,7 @@
 
 #include "log/status.h"
 #include "mirror/position/position_store.h"
+#include "mirror/topics/copy_naming.h"
 #include "mirror/topics/kept_names.h"
 #include "mirror/topics/topic_origins.h"
 #include "mirror/topics/topic_sync.h"
@@ -88,12 +89,24 @@ class MirrorCheckup {
   }
 
   void ChooseCopies(const std::vector<std::string>& topics) {
-    const AssignedNames assigned = config_.names.Assign(topics);
+    TopicOwners owners;
+    target_
+        .AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
+          SLIP_CO_ASSIGN_OR_RETURN(const NotesByTopic notes, co_await ReadTopicNotes(admin, /*only_listed=*/true));
+          owners = OwnersIn(notes, source_.metadata(), target_.metadata());
+          co_return absl::OkStatus();
+        })
+        .IgnoreError();  // the check `groups` names a missing permission
+    MirroredTopics selected;
+    for (const std::string& topic : topics) selected.emplace(topic, config_.names.Of(topic));
+    const std::function<void(const FollowNotice&)> no_notices;
+    const AssignedNames assigned = CopyNaming(config_, no_notices).AssignNewTopics(selected, owners);
     for (const auto& [topic, why] : assigned.refused)
       target_.Report({.check = "names",
                       .health = Health::kFailed,
                       .text = absl::StrCat(topic, " would not be copied: ", why.message()),
-                      .exit_code = ExitCode::kUsage});
+                      .exit_code = absl::IsInvalidArgument(why) ? ExitCode::kUsage : ExitCode::kRuntime,
+                      .topics = {topic}});
     if (!topics.empty())
       for (const std::string& sentence : config_.names.ExplainIdleRules(topics))
         target_.Report({.check = "names", .health = Health::kWarning, .text = sentence});

@@ -47,6 +47,8 @@ absl::StatusOr<std::vector<SettingInUse>> FillFromVariables(MirrorFlags& flags) 
   if (flags.http.empty()) table.AddText("http", "", flags.http);
   int64_t rate = kUnlimitedRate;
   if (flags.throttle.empty()) table.AddByteRate("throttle", "", rate);
+  std::string gap_policy;
+  table.AddText("gap.policy", "", gap_policy);  // for the warning that its variable has no effect
   SLIP_RETURN_IF_ERROR(table.ApplyVariables());
   if (rate != kUnlimitedRate) flags.throttle = absl::StrCat(rate);
   if (const std::string warnings = table.Warnings(); !warnings.empty()) PrintTrouble(warnings);
