@@ -140,9 +140,9 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
   // A note of an older epoch may arrive late. The next mirror sees that it no longer counts.
   const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
   const auto later = std::next(producer);
-  // A deleted note may have named an epoch that nobody has written with.
-  const bool is_unused = has_compared && !is_late && *producer > last_producer_;
-  const bool is_new = (is_unknown || is_unused) && (later == producers_.end() || later->first != producer->first);
+  // An earlier note may have named an epoch that nobody has written with.
+  const bool is_unused = !is_late && *producer > last_producer_;
+  const bool is_new = is_unused || (is_unknown && (later == producers_.end() || later->first != producer->first));
   // The same holds once a newer producer id has written. Such a note permits no duplicate.
   const bool is_outdated = is_late && note.producer.producer_id < last_producer_.first;
   if (!is_new || is_outdated || note.next.source >= copied_to()) return;

@@ -94,7 +94,7 @@ class Simulation {
                   trace_.Tell("group ", group, " at ", offset.offset.value, " of ", partition, " ", offset.metadata);
                   CopyCheck& check = checks_[static_cast<size_t>(partition)];
                   if (const std::optional<PositionNote> note = ParsePositionNote(offset.metadata))
-                    check.OnNoted(*note, network_.is_request_late());
+                    OnNoted(partition, *note);
                   if (group != kReaders) return;
                   check.OnGroupMoved(source_.offsets(kReaders)[partition].offset, offset.offset,
                                      target_.logs()[static_cast<size_t>(partition)].OffsetsBelow(offset.offset));
@@ -113,6 +113,13 @@ class Simulation {
                                           trace_.violation() && trace_.violation()->rule != "ALL";
     is_undecidable_ =
         trace_.violation() && ((appended.is_unchecked && (is_late || was_late)) || follows_late_with_a_jump);
+  }
+
+  // Late requests may also arrive between the next mirror's search and its note.
+  void OnNoted(int32_t partition, const PositionNote& note) {
+    if (trace_.violation()) return;
+    checks_[static_cast<size_t>(partition)].OnNoted(note, network_.is_request_late());
+    is_undecidable_ = trace_.violation() && ends_late_[partition];
   }
 
   // The mirror asks its user for --start-at. That is right only if nothing else can tell.
