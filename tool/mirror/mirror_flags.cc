@@ -247,7 +247,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
       ->allow_extra_args(false)
       ->check(NotEmpty());
   command.add_flag("--dry-run", flags.dry_run,
-                   "list the topics that would be copied, fail where doctor would, and change nothing");
+                   "list the topics that would be copied, fail if records would be lost, and change nothing");
   AddHttpFlag(command, flags.http);
   command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
 }

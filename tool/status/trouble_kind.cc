@@ -39,7 +39,7 @@ TroubleText DescribeTrouble(TroubleKind kind) {
               "Check the brokers and the network; copying resumes by itself."};
     case TroubleKind::kOldFormat:
       return {"old-format", "The source has records in a message format from before Kafka 0.11.",
-              "Leave the topic out, or write these records again in a newer format."};
+              "Leave the topic out, or copy it with mirror, which converts the records."};
     case TroubleKind::kOpenTransaction:
       return {"open-transaction", "Records wait after a transaction that is still open at the source.",
               "Wait until it ends, or abort it with kafka-transactions."};
