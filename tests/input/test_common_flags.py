@@ -110,6 +110,16 @@ class FlagsWorkTest(ProgramTestCase):
     def partitions(self, name):
         return sorted(path.name for path in (self.work / name).glob("o*-[0-9]"))
 
+    def test_the_config_of_verify_takes_no_side(self):
+        file, copy = self.work / "empty.properties", self.work / "verified"
+        file.write_text("")
+        lead = self.start("lead", "--log-dir", copy, "--listen", "127.0.0.1:0", "--generate", "a:1:10kB")
+        side = "kafka://" + lead.wait_for_output(r"listening on (\S+)")[1] + "/a"
+        for words in (("--config", file, side, copy), ("--config", file, side, copy, "--max-lag", 0), (side, "--config", file, copy),
+                      ("--config", file, "--config", file, side, side), ("--config", file, file, side, side), (side, side, "--config", file, file)):
+            self.assertIn("identical", self.check(EXIT_DONE, "verify", *words).stdout)
+        self.assert_one_line(EXIT_USAGE, ["more"], "verify", side, copy, "more")
+
     def test_follow_and_verify_leave_out_what_is_excluded(self):
         copy = self.work / "copy"
         self.check(EXIT_DONE, "follow", *self.chosen, "--log-dir", copy, "--until", "caught-up")

@@ -72,6 +72,26 @@ absl::Status VerifyRecords(const VerifyOptions& options, const VerifiedSide& a, 
 
 }  // namespace
 
+namespace {
+
+// Scripts also write "--config ONE OTHER". The word after the flag's value is then a file, and the other two are sides.
+void TakeSecondConfig(const CLI::App& command, const CLI::Option& config, VerifyOptions& options) {
+  if (options.configs.size() > 2) throw CLI::ValidationError("--config", "give it once, or once for each side");
+  if (options.third.empty()) return;
+  std::vector<std::string> words = {options.a, options.b, options.third};
+  const std::vector<CLI::Option*>& order = command.parse_order();
+  const auto flag = std::ranges::find(order, &config);
+  if (options.configs.size() != 1 || flag + 1 == order.end() || !flag[1]->get_positional())
+    throw CLI::ExtrasError({options.third});
+  const auto second = words.begin() + std::count_if(order.begin(), flag, std::mem_fn(&CLI::Option::get_positional));
+  options.configs.push_back(*second);
+  words.erase(second);
+  options.a = words[0];
+  options.b = words[1];
+}
+
+}  // namespace
+
 void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
   command
       .add_option("A", options.a,
@@ -107,12 +127,15 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
   command.add_option("--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A")
       ->check(NotEmpty());
   AddRenameFlag(command, options.renames);
-  command
-      .add_option("--config", options.configs,
-                  "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
-      ->allow_extra_args(false)
-      ->expected(1, 2)
-      ->check(NotEmpty());
+  CLI::Option* const config =
+      command
+          .add_option(
+              "--config", options.configs,
+              "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
+          ->allow_extra_args(false)
+          ->check(NotEmpty());
+  command.add_option("THIRD", options.third)->transform(Path())->group("");
+  command.parse_complete_callback([&command, config, &options] { TakeSecondConfig(command, *config, options); });
   command.add_option("--source-config", options.source_config, "as --config, only for A")->check(NotEmpty());
   command.add_option("--target-config", options.target_config, "as --config, only for B")->check(NotEmpty());
   AddClientPropertyFlag(command, options.properties,

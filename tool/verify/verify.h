@@ -16,6 +16,7 @@ namespace slipstream {
 
 struct VerifyOptions {
   std::string a, b;                // log dirs of a node, a backup, or kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX
+  std::string third;               // a further word on the command line
   std::string source, target;      // brokers, in place of the first and the second side
   std::optional<int64_t> lag_max;  // in offsets: a side that is further behind differs
   bool records = false;            // compare records, not batches; of a backup: read them
