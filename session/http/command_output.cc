@@ -1,5 +1,6 @@
 #include "session/http/command_output.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -9,6 +10,7 @@
 
 #include <array>
 #include <csignal>
+#include <filesystem>
 
 namespace slipstream {
 namespace {
@@ -16,13 +18,27 @@ namespace {
 constexpr size_t kCommandOutputBytesMax = 1 << 20;
 constexpr int kCommandPollMs = 20;
 
+void CloseAllButStandardStreams(posix_spawn_file_actions_t& files) {
+#if __GLIBC_PREREQ(2, 34)
+  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+#else
+  // A socket that another thread opens after this listing stays open in the command until it ends.
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end; entry != end; entry.increment(error)) {
+    int descriptor = 0;
+    if (absl::SimpleAtoi(entry->path().filename().string(), &descriptor) && descriptor > STDERR_FILENO)
+      ::posix_spawn_file_actions_addclose(&files, descriptor);
+  }
+#endif
+}
+
 // Returns the process id, which is that of its own process group too; -1: it cannot be started.
 pid_t StartShell(std::string command, int output) {
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);
   ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
   ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  CloseAllButStandardStreams(files);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   sigset_t none;
