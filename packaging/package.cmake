@@ -23,7 +23,7 @@ endforeach()
 set(pages ${PROJECT_BINARY_DIR}/pages)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_custom_command(TARGET slipstream POST_BUILD
-  COMMAND ${Python3_EXECUTABLE} ${packaging}/pages.py $<TARGET_FILE:slipstream> ${pages} VERBATIM)
+  COMMAND ${Python3_EXECUTABLE} ${packaging}/pages.py $<TARGET_FILE:slipstream> ${pages} ${CMAKE_CROSSCOMPILING_EMULATOR} VERBATIM)
 set_property(TARGET slipstream APPEND PROPERTY LINK_DEPENDS ${packaging}/pages.py)
 
 foreach(COMMAND follow mirror backup join)

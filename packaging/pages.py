@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the man pages and the completion for bash, both made from what the program prints for --help-all.
 
-usage: pages.py PROGRAM DIRECTORY       writes DIRECTORY/*.1.gz and DIRECTORY/slipstream
+usage: pages.py PROGRAM DIRECTORY [EMULATOR...]       writes DIRECTORY/*.1.gz and DIRECTORY/slipstream
 """
 
 import gzip
@@ -39,8 +39,8 @@ class Help:
     footer: list[str] = field(default_factory=list)
 
 
-def read_help(program: str, command: str) -> Help:
-    words = [program, *command.split(), "--help-all"]
+def read_help(program: list[str], command: str) -> Help:
+    words = [*program, *command.split(), "--help-all"]
     lines = subprocess.run(words, capture_output=True, text=True, check=True).stdout.splitlines()
     usage = next(i for i, line in enumerate(lines) if line.startswith("Usage: "))
     result = Help(command, " ".join(lines[:usage]), lines[usage].removeprefix("Usage: "))
@@ -183,11 +183,11 @@ complete -o default -F _slipstream slipstream
 
 
 def main() -> int:
-    if len(sys.argv) != 3:
+    if len(sys.argv) < 3:
         print((__doc__ or "").strip())
         return 2
-    program, directory = sys.argv[1], Path(sys.argv[2])
-    version = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
+    program, directory = [*sys.argv[3:], sys.argv[1]], Path(sys.argv[2])
+    version = subprocess.run([*program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
     whole = read_help(program, "")
     texts = [whole]
     for entry in whole.sections["Subcommands"]:

@@ -23,7 +23,9 @@ def copied_bytes(log_dir):
     return sum(path.stat().st_size for path in log_dir.glob("*/*.log"))
 
 
-class LoginsTest(KafkaTestCase):
+class LoginTestCase(KafkaTestCase):
+    """A broker with one listener for OIDC and one for Kerberos, and the servers of both."""
+
     @classmethod
     def set_up_class(cls):
         cls.certificates = make_certificates(cls.work / "certificates")
@@ -110,6 +112,8 @@ class LoginsTest(KafkaTestCase):
         self.assertNotIn("canary", run.output)
         return " ".join(run.output.split())
 
+
+class LoginsTest(LoginTestCase):
     def test_every_command_logs_in(self):
         for listener, config, got in (
             ("OIDC", self.oauth(), "got the token of client 'copy'"),
