@@ -1,4 +1,5 @@
 # An image of the program alone: docker build -f packaging/Dockerfile -t slipstream .
+# The workflow for releases replaces the first stage with the packages of scripts/release.
 FROM debian:13 AS build
 WORKDIR /slipstream
 COPY . .
@@ -8,8 +9,8 @@ FROM debian:13-slim
 # The user's id stays the same, so that a directory of the host can belong to it.
 RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/slipstream --shell /usr/sbin/nologin slipstream
 RUN --mount=from=build,source=/slipstream/build/release/packages,target=/packages \
-    apt-get update && apt-get install -y --no-install-recommends /packages/slipstream_*.deb && rm -rf /var/lib/apt/lists/* \
-    && install -d -o slipstream /data
+    apt-get update && apt-get install -y --no-install-recommends /packages/slipstream_*_"$(dpkg --print-architecture)".deb \
+    && rm -rf /var/lib/apt/lists/* && install -d -o slipstream /data
 USER slipstream
 VOLUME /data
 ENTRYPOINT ["slipstream"]

@@ -15,10 +15,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [asan, tsan, mutants, fuzz, soak]
+        part: [asan, tsan, mutants, fuzz, soak, release]
     container:
       image: debian:12
-      # For io_uring, which Docker blocks by default, and for the loop device of the soak run.
+      # For io_uring, which Docker blocks by default, for the loop device of the soak run, and for the mounts of the release's tests.
       options: --privileged
     defaults:
       run:
@@ -27,6 +27,10 @@ jobs:
       - name: Install git
         run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
+      - if: matrix.part == 'release'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - name: Compiler cache, Kafka and the fuzzers' inputs
         uses: actions/cache@v4
         with:
