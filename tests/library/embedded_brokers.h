@@ -44,7 +44,10 @@ class EmbeddedBrokers : public ::testing::Test {
   }
 
   Replicas::Options OptionsOf(int32_t id) {
-    Replicas::Options options{id, "embedded", {dir_.path() / std::to_string(id)}, "127.0.0.1:0", {}};
+    Replicas::Options options{.broker_id = id,
+                              .cluster_id = "embedded",
+                              .log_dirs = {dir_.path() / std::to_string(id)},
+                              .listen = "127.0.0.1:0"};
     options.on_isr_changes = [](const auto&) {};
     options.on_transaction_check = [this, id](const Replicas::TransactionCheck& check) {
       const std::lock_guard guard(mutex_);
