@@ -202,6 +202,7 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   FollowOptions options = flags.follow;
   MirrorFlags mirror = flags.mirror;
   if (options.bootstrap_server.empty()) options.bootstrap_server = mirror.source;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
   const char* const target_variable = std::getenv("SLIPSTREAM_TARGET_BOOTSTRAP_SERVERS");
   const bool is_for_follow = !options.config.empty() || !options.log_dirs.empty();
   if (!mirror.target.empty() || (!is_for_follow && target_variable != nullptr && *target_variable != '\0')) {
