@@ -26,6 +26,8 @@ class ControlPlane(contextlib.ExitStack):
         etcd, peers = (f"http://127.0.0.1:{free_port_range(1)}" for _ in range(2))
         port = free_port_range(1)
         (keys / "tokens").write_text("test-token,test,1,system:masters\n")
+        signing = keys / "accounts.key"
+        subprocess.run(["openssl", "genrsa", "-out", signing, "2048"], check=True, capture_output=True)
         self._config.touch(0o600)
         self._config.write_text(json.dumps({
             "current-context": "test", "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test", "namespace": NAMESPACE}}],
@@ -35,8 +37,8 @@ class ControlPlane(contextlib.ExitStack):
                     f"--listen-peer-urls={peers}", f"--initial-advertise-peer-urls={peers}", f"--initial-cluster=default={peers}")
         self._spawn("kube-apiserver", f"--etcd-servers={etcd}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", f"--secure-port={port}",
                     "--endpoint-reconciler-type=none", f"--tls-cert-file={keys}/server.pem", f"--tls-private-key-file={keys}/server.key",
-                    f"--token-auth-file={keys}/tokens", "--service-account-issuer=https://127.0.0.1", f"--service-account-key-file={keys}/client.key",
-                    f"--service-account-signing-key-file={keys}/client.key", "--service-cluster-ip-range=192.0.2.0/24")
+                    f"--token-auth-file={keys}/tokens", "--service-account-issuer=https://127.0.0.1", f"--service-account-key-file={signing}",
+                    f"--service-account-signing-key-file={signing}", "--service-cluster-ip-range=192.0.2.0/24")
         wait_until(lambda: self.call("kubectl", "get", "--raw=/readyz", check=False).returncode == 0, f"the API server; see {keys}", 300, 2)
         self._spawn("kube-controller-manager", f"--kubeconfig={self._config}", "--secure-port=0", "--leader-elect=false",
                     f"--controllers={CONTROLLERS}")

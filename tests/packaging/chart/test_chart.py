@@ -118,7 +118,7 @@ class ChartTest(KafkaTestCase):
         address, keys = f"127.0.0.1:{free_port_range(1)}", make_certificates(self.work / "keys")
 
         def serve(password, topic):
-            (keys / "lead").write_text(f"ssl.certificate.location={keys}/server.pem\nssl.key.location={keys}/server.key\n"
+            (keys / "lead").write_text(f"ssl.keystore.location={keys}/server.p12\nssl.keystore.password=canary-key-password\n"
                                        f"ssl.client.auth=required\nssl.truststore.location={keys}/ca.pem\nsasl.enabled.mechanisms=PLAIN\n"
                                        f'sasl.jaas.config=a.PlainLoginModule required user_u="{password}";\n')
             self.store_secret("user", password=password)
