@@ -9,7 +9,8 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 
-from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_GAP, EXIT_RUNTIME, EXIT_USAGE, program
+from with_leaders import WithLeadersTestCase
 
 FLAGS = ("-b", "--bootstrap-server", "--source", "--target", "--config", "--command-config", "--source-config", "--target-config",
          "-X", "--property", "-t", "--topic", "--exclude", "--on-gap", "--accept-gaps", "--dry-run", "--format")
@@ -97,11 +98,7 @@ class AllSubcommandsTest(unittest.TestCase):
             self.assertIn(f"\n{line}  (", "\n" + ended.stdout)
 
 
-class FlagsWorkTest(ProgramTestCase):
-    @classmethod
-    def lead(cls, name, *flags):
-        return cls.start("lead", "--log-dir", cls.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
-
+class FlagsWorkTest(WithLeadersTestCase):
     @classmethod
     def set_up_class(cls):
         cls.source = cls.lead("source", "--generate", "orders:2:100kB", "--generate", "orders-test:1:10kB", "--generate", "other:1:10kB")
@@ -111,10 +108,8 @@ class FlagsWorkTest(ProgramTestCase):
         return sorted(path.name for path in (self.work / name).glob("o*-[0-9]"))
 
     def test_the_config_of_verify_takes_no_side(self):
-        file, copy = self.work / "empty.properties", self.work / "verified"
-        file.write_text("")
-        lead = self.start("lead", "--log-dir", copy, "--listen", "127.0.0.1:0", "--generate", "a:1:10kB")
-        side = "kafka://" + lead.wait_for_output(r"listening on (\S+)")[1] + "/a"
+        file, copy = self.write("empty.properties"), self.work / "verified"
+        side = f"kafka://{self.lead(copy.name, '--generate', 'a:1:10kB')}/a"
         for words in (("--config", file, side, copy), ("--config", file, side, copy, "--max-lag", 0), (side, "--config", file, copy),
                       ("--config", file, "--config", file, side, side), ("--config", file, file, side, side), (side, side, "--config", file, file)):
             self.assertIn("identical", self.check(EXIT_DONE, "verify", *words).stdout)

@@ -7,21 +7,14 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 
 from ports import free_port_range
-from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, ProgramTestCase, program, wait_until
+from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
+from with_leaders import WithLeadersTestCase
 
 
-class InputTest(ProgramTestCase):
-    @classmethod
-    def lead(cls, name, *flags):
-        return cls.start("lead", "--log-dir", cls.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
-
+class InputTest(WithLeadersTestCase):
     @classmethod
     def set_up_class(cls):
         cls.source = cls.lead("source", "--generate", "orders:2:100kB")
-
-    def write(self, name, *lines):
-        (self.work / name).write_text("\n".join(lines))
-        return self.work / name
 
     def flow(self, source, target, *lines):
         return self.write("flow", "clusters=a,b", f"a.bootstrap.servers={source}", f"b.bootstrap.servers={target}", "a->b.enabled=true", *lines)

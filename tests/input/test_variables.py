@@ -6,7 +6,8 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 
-from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT, ProgramTestCase
+from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT
+from with_leaders import WithLeadersTestCase
 
 COMMANDS = ("follow", "mirror", "backup", "consume", "produce")
 
@@ -15,15 +16,7 @@ def variables(**values):
     return {"prefix": ["env", *(f"SLIPSTREAM_{name}={value}" for name, value in values.items())]}
 
 
-class VariablesTest(ProgramTestCase):
-    def write(self, name, *lines):
-        (self.work / name).write_text("\n".join(lines))
-        return self.work / name
-
-    def lead(self, name, listen, *flags):
-        run = self.start("lead", "--log-dir", self.work / name, "--listen", listen, *flags)
-        return run.wait_for_output(r"listening on \S*?(127\S+)")[1]
-
+class VariablesTest(WithLeadersTestCase):
     def shown(self, *words, **values):
         return "\n" + self.check(EXIT_DONE, "config", *words, **variables(**values)).stdout
 
@@ -63,8 +56,8 @@ class VariablesTest(ProgramTestCase):
         self.assert_one_line(EXIT_USAGE, ["BACKUP is required"], "backup", "prune", "--keep", "1d", **variables(TO=self.work))
 
     def test_doctor_checks_the_clusters_of_a_mirror(self):
-        clusters = variables(SOURCE_BOOTSTRAP_SERVERS=self.lead("east", "127.0.0.1:0", "--generate", "orders:1:10kB"),
-                             TARGET_BOOTSTRAP_SERVERS=self.lead("west", "127.0.0.1:0"), TOPICS="orders", GAP_POLICY="continue")
+        clusters = variables(SOURCE_BOOTSTRAP_SERVERS=self.lead("east", "--generate", "orders:1:10kB"),
+                             TARGET_BOOTSTRAP_SERVERS=self.lead("west"), TOPICS="orders", GAP_POLICY="continue")
         run = self.check(EXIT_DONE, "doctor", **clusters)
         self.assertIn("the mirror can create the missing copies: 1", run.stdout)
         self.assertIn("SLIPSTREAM_GAP_POLICY has no effect", run.stderr)
@@ -77,10 +70,10 @@ class VariablesTest(ProgramTestCase):
 
     def test_variables_alone_log_in_and_no_secret_is_shown(self):
         users = self.write("users", "sasl.enabled.mechanisms=PLAIN", 'sasl.jaas.config=a.PlainLoginModule required user_u="canary";')
-        source = self.lead("locked", "SASL_PLAINTEXT://127.0.0.1:0", "--config", users, "--generate", "orders:1:10kB")
+        source = self.lead("locked", "--config", users, "--generate", "orders:1:10kB", listen="SASL_PLAINTEXT://127.0.0.1:0")
         login = {"BOOTSTRAP_SERVERS": source, "SECURITY_PROTOCOL": "SASL_PLAINTEXT", "SASL_MECHANISM": "PLAIN", "SASL_USERNAME": "u",
                  "SASL_PASSWORD": "canary", "TOPICS": "orders", "LOG_DIRS": self.work / "copy", "TO": self.work / "backup",
-                 "TARGET_BOOTSTRAP_SERVERS": self.lead("open", "127.0.0.1:0")}
+                 "TARGET_BOOTSTRAP_SERVERS": self.lead("open")}
         until = ("--until", "caught-up")
         runs = [self.check(EXIT_DONE, *command, **variables(**login)) for command in (
             ("follow", *until), ("mirror", *until), ("backup", *until), ("backup", "list"), ("verify", "-b", source, self.work / "copy"),
