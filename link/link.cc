@@ -226,6 +226,11 @@ HostedPartition* Link::Led(const TopicPartition& target) const {
   return hosted == nullptr || hosted->leaving ? nullptr : hosted;
 }
 
+bool Link::IsAloneInIsr(const TopicPartition& target) const {
+  const AssignedPartition* const assigned = parts_.member.image().Find(target);
+  return assigned != nullptr && assigned->isr.size() == 1 && assigned->isr.front() == parts_.self;
+}
+
 void Link::BeginWhereLeading() {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, partition] : partitions_) {
@@ -238,7 +243,7 @@ void Link::BeginWhereLeading() {
       SearchAgain(*partition, absl::OkStatus());
     const bool may_search = partition->copy.state() == MirrorState::kFindingPosition && !partition->is_searching &&
                             !partition->is_appending && now >= partition->search_at;
-    if (may_search && hosted != nullptr && has_source_) {
+    if (may_search && hosted != nullptr && has_source_ && IsAloneInIsr(partition->copy.target)) {
       partition->is_searching = true;
       tasks_.Spawn(FindPosition(*partition));
     } else if (partition->copy.state() == MirrorState::kRunning && hosted == nullptr) {

@@ -73,6 +73,8 @@ class Link final : private Consumer::Events {
   bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.copy.target.topic); }
   bool IsLinked(const std::string& target_topic) const { return parts_.linked.Find(target_topic) != nullptr; }
   HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
+  // Returns true if the controller has this broker as the only member of the ISR.
+  bool IsAloneInIsr(const TopicPartition& target) const;
   bool has_target() const { return notes_.has_value(); }     // false: it has not responded yet
   bool has_source() const { return has_source_; }            // likewise
 
@@ -130,7 +132,8 @@ class Link final : private Consumer::Events {
   void StoreFirstId(const std::string& copy, const TopicMetadata& source);
   std::vector<TombstoneWatch::Copy> ListCopies() const;
   bool MayChangeSettings(const std::string& copy) const;
-  // Begins to copy the partitions that this broker leads by now.
+  // Begins to copy the partitions that this broker leads alone by now. A follower in the ISR could be elected without
+  // the last records, and this broker would truncate them.
   void BeginWhereLeading();
   asio::awaitable<void> FindPosition(LinkedPartition& partition);
   asio::awaitable<absl::Status> CompareLogs(LinkedPartition& partition);
