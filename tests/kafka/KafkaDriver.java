@@ -29,6 +29,8 @@ import javax.management.remote.JMXServiceURL;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -48,6 +50,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ElectionNotNeededException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.resource.PatternType;
@@ -70,7 +73,11 @@ public class KafkaDriver {
 
   KafkaDriver(String bootstrap) {
     this.bootstrap = bootstrap;
-    this.admin = Admin.create(Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", "60000"));
+    this.admin = createAdmin(bootstrap);
+  }
+
+  private static Admin createAdmin(String bootstrap) {
+    return Admin.create(Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", "60000"));
   }
 
   public static void main(String[] args) throws Exception {
@@ -206,10 +213,22 @@ public class KafkaDriver {
     Map<TopicPartition, OffsetSpec> asked = new HashMap<>();
     int partitions = describePartitions(topic).size();
     for (int p = 0; p < partitions; p++) asked.put(new TopicPartition(topic, p), spec);
-    var answers = admin.listOffsets(asked).all().get();
+    var answers = listOffsets(asked);
     List<Long> result = new ArrayList<>();
     for (int p = 0; p < partitions; p++) result.add(answers.get(new TopicPartition(topic, p)).offset());
     return result;
+  }
+
+  // An admin client that has once seen a leader waits for it even after it has left the cluster (KAFKA-20673). A new client asks again.
+  private Map<TopicPartition, ListOffsetsResultInfo> listOffsets(Map<TopicPartition, OffsetSpec> asked) throws Exception {
+    try {
+      return admin.listOffsets(asked, new ListOffsetsOptions().timeoutMs(10_000)).all().get();
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof TimeoutException)) throw e;
+      try (Admin fresh = createAdmin(bootstrap)) {
+        return fresh.listOffsets(asked).all().get();
+      }
+    }
   }
 
   // A setting without a value is taken back.

@@ -2,9 +2,11 @@
 
 `join` keeps every confirmed record that Kafka keeps, and takes writes whenever Kafka does."""
 
+import base64
 import functools
 import itertools
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -43,6 +45,12 @@ class Broker:
         log_dir.mkdir(parents=True, exist_ok=True)
         cluster_id = (self.test.cluster.directory / "cluster.id").read_text().strip()
         (log_dir / "meta.properties").write_text(f"version=1\ncluster.id={cluster_id}\nnode.id={self.node}\ndirectory.id={new_cluster_id()}\n")
+
+    def count_assigned_replicas(self):
+        """Counts the ids of its log dirs in the controller's log, beyond those of its first registration."""
+        metadata = read_log(self.test.cluster.data_dir(1) / "__cluster_metadata-0")
+        ids = [re.search(r"directory\.id=(\S+)", (log_dir / "meta.properties").read_text())[1] for log_dir in self.log_dirs]
+        return sum(metadata.count(base64.urlsafe_b64decode(f"{text}==")) - 1 for text in ids)
 
     def start(self, *flags):
         """Returns once it has joined, or has ended."""
@@ -179,6 +187,8 @@ class MissingDiskTest(LikeKafkaTestCase):
         name = f"{self.kind}-{next(node_ids)}"
         broker = Broker(self, self.kind, [self.work / f"{name}-{number}" for number in range(count)]).start()
         self.create(broker, partitions=count)
+        # Kafka reports the log dir of a new replica later. If it stops before, the replica stays offline once a log dir is replaced.
+        wait_until(lambda: broker.count_assigned_replicas() >= len(self.topics) * count, "the controller knows the log dir of each replica")
         broker.stop()
         return broker, broker.log_dirs[-1]
 
