@@ -10,6 +10,7 @@ namespace slipstream {
 
 absl::Status FollowConfig::Validate() const {
   SLIP_RETURN_IF_ERROR(Annotate(TopicPatterns::Parse(topics).status(), "topic"));
+  SLIP_RETURN_IF_ERROR(Annotate(TopicPatterns::Parse(exclude).status(), "exclude"));
   SLIP_RETURN_IF_ERROR(Annotate(TopicPatterns::Parse(accept_keys).status(), "accept-keys"));
   SLIP_RETURN_IF_ERROR(client.Validate());
   SLIP_RETURN_IF_ERROR(fetcher.Validate());

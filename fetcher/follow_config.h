@@ -37,6 +37,7 @@ struct FollowConfig {
   bool scales_fetchers = false;
   // Patterns, like `topics`. Their copies lose the mark that they may have missed tombstones.
   std::vector<std::string> accept_keys;
+  std::vector<std::string> exclude;  // patterns, like `topics`: these topics are left out
 
   absl::Status Validate() const;  // names field, value and bound
 };

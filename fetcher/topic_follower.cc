@@ -112,12 +112,13 @@ absl::StatusOr<std::unique_ptr<TopicFollower>> TopicFollower::Create(asio::io_co
                                                                      FollowConfig config, NoticeSink notice) {
   SLIP_RETURN_IF_ERROR(config.Validate());
   SLIP_ASSIGN_OR_RETURN(TopicPatterns topics, TopicPatterns::Parse(config.topics));
+  SLIP_ASSIGN_OR_RETURN(TopicPatterns exclude, TopicPatterns::Parse(config.exclude));
   return std::unique_ptr<TopicFollower>(
-      new TopicFollower(io, logs, std::move(config), std::move(topics), std::move(notice)));
+      new TopicFollower(io, logs, std::move(config), std::move(topics), std::move(exclude), std::move(notice)));
 }
 
 TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfig config, TopicPatterns topics,
-                             NoticeSink notice)
+                             TopicPatterns exclude, NoticeSink notice)
     : io_(io),
       logs_(logs),
       config_(std::move(config)),
@@ -126,7 +127,7 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       cluster_(io, config_.bootstrap, config_.client),
       log_dirs_(logs_, reporter_),
       troubles_(copies_, log_dirs_, config_.fetcher, reporter_),
-      topics_(std::move(topics), config_.partitions, config_.exclude_internal_topics, reporter_),
+      topics_(std::move(topics), std::move(exclude), config_.partitions, config_.exclude_internal_topics, reporter_),
       old_copies_(logs_, config_.fetcher, reporter_),
       planner_(copies_, old_copies_),
       log_opener_(logs_, copies_, old_copies_, config_.fetcher.flush_mode,
@@ -198,7 +199,8 @@ asio::awaitable<absl::Status> TopicFollower::Begin() {
   if (found_topics_ || stopping_) co_return absl::OkStatus();
   if (until_caught_up_)
     co_return absl::NotFoundError(absl::StrCat("no topic that matches '", absl::StrJoin(config_.topics, "' or '"),
-                                               "' can be read at the moment"));
+                                               config_.exclude.empty() ? "'" : "' and is not excluded",
+                                               " can be read at the moment"));
   if (!topics_.any_missed())
     reporter_.Report({.severity = NoticeSeverity::kWarning,
                       .text = "no topic that matches can be read at the moment, waiting for one"});

@@ -82,7 +82,8 @@ class TopicFollower final : public LogOwner {
     bool scales = false;
   };
 
-  TopicFollower(asio::io_context& io, LogManager& logs, FollowConfig config, TopicPatterns topics, NoticeSink notice);
+  TopicFollower(asio::io_context& io, LogManager& logs, FollowConfig config, TopicPatterns topics,
+                TopicPatterns exclude, NoticeSink notice);
   void LookAt(const TopicPartition& partition, Look look) override;
 
   // --- a run

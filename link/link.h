@@ -75,8 +75,8 @@ class Link final : private Consumer::Events {
   HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
   // Returns true if the controller has this broker as the only member of the ISR.
   bool IsAloneInIsr(const TopicPartition& target) const;
-  bool has_target() const { return notes_.has_value(); }     // false: it has not responded yet
-  bool has_source() const { return has_source_; }            // likewise
+  bool has_target() const { return notes_.has_value(); }  // false: it has not responded yet
+  bool has_source() const { return has_source_; }         // likewise
 
   // For the cut-over (link_hand_over.cc).
   NoteKeeper& notes() { return *notes_; }               // REQUIRES: has_target()

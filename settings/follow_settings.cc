@@ -228,26 +228,9 @@ absl::Status ParseSecurity(const PropertyTable& table, FollowSettings& settings)
   return absl::OkStatus();
 }
 
-// Makes each pattern of the follower leave out the excluded topics: "a.*" without "ab" is "(?!(?:ab)$)(?:a.*)".
-absl::Status ReadExclusions(const FollowOptions& options, const PropertyTable& table, FollowSettings& settings) {
-  settings.included = settings.follow.topics;
-  if (settings.exclude.empty()) return absl::OkStatus();
-  absl::StatusOr<TopicPatterns> excluded = TopicPatterns::Parse({settings.exclude});
-  if (!excluded.ok()) return table.Blame("topics.exclude", excluded.status());
-  settings.excluded = *std::move(excluded);
-  SLIP_RETURN_IF_ERROR(Annotate(TopicPatterns::Parse(settings.included).status(), options.names.topics));
-  // Groups are numbered through the whole pattern, so a back reference would get another meaning.
-  const std::string all = absl::StrCat(settings.exclude, ",", absl::StrJoin(settings.included, ","));
-  for (char digit = '1'; digit <= '9'; ++digit)
-    if (absl::StrContains(all, std::string{'\\', digit}))
-      return table.Blame("topics.exclude",
-                         absl::InvalidArgumentError("cannot be used with back references such as \\1; name the group"));
-  const std::string unless = absl::StrCat("(?!(?:", absl::StrJoin(SplitPatterns(settings.exclude), ")$|(?:"), ")$)");
-  settings.follow.topics.clear();
-  for (const std::string& text : settings.included)
-    for (const std::string& pattern : SplitPatterns(text))
-      settings.follow.topics.push_back(absl::StrCat(unless, "(?:", pattern, ")"));
-  return table.Blame("topics.exclude", TopicPatterns::Parse(settings.follow.topics).status());
+absl::Status ReadExclusions(const PropertyTable& table, FollowSettings& settings) {
+  if (!settings.exclude.empty()) settings.follow.exclude = {settings.exclude};
+  return table.Blame("topics.exclude", TopicPatterns::Parse(settings.follow.exclude).status());
 }
 
 void AddNotices(const PropertyTable& table, FollowSettings& settings) {
@@ -390,7 +373,7 @@ absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSe
   SLIP_RETURN_IF_ERROR(ApplyProperties(options, table));
   SLIP_RETURN_IF_ERROR(ParseSecurity(table, settings));
   SLIP_RETURN_IF_ERROR(ReadSourceAndTarget(options, table, all_are_needed, settings));
-  SLIP_RETURN_IF_ERROR(ReadExclusions(options, table, settings));
+  SLIP_RETURN_IF_ERROR(ReadExclusions(table, settings));
   if (settings.follow.num_replica_alter_log_dirs_threads == 0)
     settings.follow.num_replica_alter_log_dirs_threads =
         static_cast<int32_t>(std::clamp<size_t>(settings.logs.log_dirs.size(), 1, 64));

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "fetcher/topic_follower.h"
-#include "fetcher/topic_patterns.h"
 #include "settings/follow_options.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"
@@ -37,9 +36,6 @@ struct FollowSettings {
   std::string remote_log_storage_dir;  // "": none
   // The text of these properties. Flags with the same meaning win over them.
   std::string bootstrap_servers, topics, exclude, log_dirs;
-  // The two parts of follow.topics, whose patterns have the exclusions built in.
-  std::vector<std::string> included;
-  TopicPatterns excluded;
   std::string http;                  // "" or HOST:PORT of the status page, from the flag or the property
   WrittenSecurity written_security;  // emptied by ReadSettings
 

@@ -71,6 +71,7 @@ absl::StatusOr<ImportConfig> MakeImportConfig(const FollowSettings& settings, co
       .cluster_id = settings.logs.cluster_id,
       .buffer_bytes = batches.buffer_bytes};
   SLIP_ASSIGN_OR_RETURN(config.topics, TopicPatterns::Parse(settings.follow.topics));
+  SLIP_ASSIGN_OR_RETURN(config.exclude, TopicPatterns::Parse(settings.follow.exclude));
   if (!settings.follow.accept_keys.empty()) {
     SLIP_ASSIGN_OR_RETURN(config.accept_keys, TopicPatterns::Parse(settings.follow.accept_keys));
   }

@@ -17,7 +17,7 @@ struct ImportConfig {
   FollowConfig follow;
   ConsumerConfig consumer;
   std::string cluster_id;
-  TopicPatterns topics, accept_keys;
+  TopicPatterns topics, exclude, accept_keys;
   size_t buffer_bytes = 0;
 };
 

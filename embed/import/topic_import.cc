@@ -179,9 +179,10 @@ void TopicImport::RemoveDeleted() {
 
 absl::Status TopicImport::AddNew() {
   const FollowConfig& follow = config_.follow;
+  const TopicFilter filter{config_.topics, config_.exclude};
   for (const auto& [topic, metadata] : cluster_.metadata().topics) {
     if ((follow.exclude_internal_topics && IsInternal(topic, metadata)) || !ValidateTopicName(topic).ok()) continue;
-    SLIP_ASSIGN_OR_RETURN(const bool matches, config_.topics.Matches(topic));
+    SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(topic));
     if (!matches) continue;
     const auto named = follow.partitions.find(topic);
     for (const auto& [index, leader] : metadata.partitions) {

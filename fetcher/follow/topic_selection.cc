@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/topic_filter.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -39,7 +40,7 @@ void TopicSelection::CheckMissedPatterns(const ClusterMetadata& metadata) {
 
 bool TopicSelection::Selects(const std::string& name, const TopicMetadata& topic) {
   if ((topic.internal && exclude_internal_topics_) || too_slow_.contains(name)) return false;
-  const absl::StatusOr<bool> matches = patterns_.Matches(name);
+  const absl::StatusOr<bool> matches = TopicFilter{patterns_, exclude_}.Matches(name);
   if (matches.ok()) return *matches;
   // The topic is new since CheckPatterns. The others are still followed.
   too_slow_.insert(name);

@@ -18,9 +18,10 @@ namespace slipstream {
 class TopicSelection {
  public:
   // `partitions`: see FollowConfig.
-  TopicSelection(TopicPatterns patterns, std::map<std::string, std::set<int32_t>> partitions,
+  TopicSelection(TopicPatterns patterns, TopicPatterns exclude, std::map<std::string, std::set<int32_t>> partitions,
                  bool exclude_internal_topics, NoticeReporter& reporter)
       : patterns_(std::move(patterns)),
+        exclude_(std::move(exclude)),
         partitions_(std::move(partitions)),
         exclude_internal_topics_(exclude_internal_topics),
         reporter_(reporter) {}
@@ -37,7 +38,7 @@ class TopicSelection {
  private:
   TopicNames NamesIn(const ClusterMetadata& metadata) const;
 
-  TopicPatterns patterns_;
+  TopicPatterns patterns_, exclude_;
   std::map<std::string, std::set<int32_t>> partitions_;
   bool exclude_internal_topics_;
   NoticeReporter& reporter_;

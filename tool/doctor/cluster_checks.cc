@@ -77,8 +77,8 @@ class TopicSearch {
 }  // namespace
 
 TopicChoice TopicChoiceOf(const FollowSettings& settings) {
-  return {.patterns = TopicPatterns::Parse(settings.included),
-          .exclude = settings.excluded,
+  return {.patterns = TopicPatterns::Parse(settings.follow.topics),
+          .exclude = TopicPatterns::Parse(settings.follow.exclude).value_or(TopicPatterns()),  // checked when read
           .exclude_internal_topics = settings.follow.exclude_internal_topics};
 }
 

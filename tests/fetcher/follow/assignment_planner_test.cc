@@ -40,7 +40,7 @@ class AssignmentPlannerTest : public testing::Test {
   ClusterMetadata metadata_;
   std::unique_ptr<LogManager> logs_ = *LogManager::Open(SystemFileIo(), {.log_dirs = {dir_.path()}});
   NoticeReporter reporter_{io_, [](const FollowNotice&) {}};
-  TopicSelection topics_{*TopicPatterns::Parse({"t"}), {}, /*exclude_internal_topics=*/true, reporter_};
+  TopicSelection topics_{*TopicPatterns::Parse({"t"}), {}, {}, /*exclude_internal_topics=*/true, reporter_};
   ReadReplicas read_replicas_;
   OldCopies old_copies_{*logs_, config_, reporter_};
   PartitionCopies copies_;
