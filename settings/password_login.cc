@@ -21,6 +21,7 @@ namespace slipstream {
 namespace {
 
 constexpr uint64_t kPasswordFileBytesMax = 1 << 20;
+constexpr char kNeedsRestart[] = "a new password needs a restart";
 
 // Which brokers accept the password. Thread-safe.
 class PasswordVerdicts {
@@ -74,7 +75,7 @@ using WrittenLogin = std::map<std::string, std::string>;
 absl::StatusOr<WrittenLogin> ReadLoginAgain(const PasswordFile& file, SaslMechanism mechanism) {
   std::error_code missing;
   if (file.path.empty() || std::filesystem::is_other(file.path, missing))  // a pipe cannot be read twice
-    return absl::FailedPreconditionError("a new password needs a restart");
+    return absl::FailedPreconditionError(kNeedsRestart);
   SLIP_ASSIGN_OR_RETURN(const std::string content, ReadUserFile(file.path, kPasswordFileBytesMax));
   SLIP_ASSIGN_OR_RETURN(std::vector<PropertyLine> lines, ParseJavaProperties(content));
   const ConfigProviders providers(lines);
@@ -95,13 +96,16 @@ absl::StatusOr<WrittenLogin> ReadLoginAgain(const PasswordFile& file, SaslMechan
     if (!replaced.ok()) return absl::InvalidArgumentError(absl::StrCat(name, " ", replaced.status().message()));
     value = *std::move(replaced);
   }
+  for (const auto& [name, value] : file.written_elsewhere)
+    if (is_wanted(name)) login[name] = value;
   return login;
 }
 
 // Returns the login that the file has now. An error says why there is no other one than `refused`.
 absl::StatusOr<SaslConfig> ReadNewPassword(const PasswordFile& file, const SaslConfig& refused) {
   SLIP_ASSIGN_OR_RETURN(WrittenLogin login, ReadLoginAgain(file, refused.mechanism));
-  if (file.keeps_user) login["sasl.username"] = refused.username;
+  if (file.written_elsewhere.contains(login.contains("sasl.username") ? "sasl.password" : "sasl.jaas.config"))
+    return absl::FailedPreconditionError(kNeedsRestart);
   SLIP_ASSIGN_OR_RETURN(SaslConfig read, ReadSaslConfig(SecurityProperties(login)));
   if (read == refused) return absl::FailedPreconditionError(absl::StrCat(file.path, " has no new password yet"));
   return read;

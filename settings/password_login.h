@@ -1,6 +1,7 @@
 // Reads a password again after a broker has refused it, so that it can be rotated without a restart.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -10,10 +11,10 @@ namespace slipstream {
 
 // Where sasl.username, sasl.password and sasl.jaas.config are written.
 struct PasswordFile {
-  std::string path;                          // "": nowhere
-  std::vector<std::string> prefixes = {""};  // of these keys, such as "east."; later ones win
-  std::string own_jaas_key = {};             // a key of sasl.jaas.config that wins over sasl.username
-  bool keeps_user = false;                   // a flag has named the user
+  std::string path;                                           // "": nowhere
+  std::vector<std::string> prefixes = {""};                   // of these keys, such as "east."; later ones win
+  std::string own_jaas_key = {};                              // a key of sasl.jaas.config that wins over sasl.username
+  std::map<std::string, std::string> written_elsewhere = {};  // by flags and variables; these values stay
 };
 
 // Gives a config with a password a Login. Once a broker has accepted the

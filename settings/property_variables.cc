@@ -67,9 +67,8 @@ absl::Status PropertyTable::ApplyVariables(const std::vector<std::string>& prefi
   for (const Setting& setting : properties_) {
     for (const std::string& prefix : prefixes)
       for (const std::string& key : KeysOfVariables(*this, setting.name)) unknown.erase(VariableOfKey(prefix + key));
-    // A user name would replace the whole login of a file.
     const bool is_written =
-        places_.contains(setting.name) || (setting.name == "sasl.username" && places_.contains("sasl.jaas.config"));
+        places_.contains(setting.name) || (setting.is_set_indirectly && setting.is_set_indirectly());
     if (!is_written && (is_wanted == nullptr || is_wanted(setting.name))) unset.push_back(setting.name);
   }
   const Replace as_written = [](absl::string_view value) { return std::string(value); };

@@ -6,6 +6,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include "session/login/login_settings.h"
 #include "session/security/security_config.h"
 #include "settings/password_login.h"
 #include "settings/paths.h"
@@ -28,6 +29,9 @@ void AddSecurityProperty(PropertyTable& table, std::string name, std::string hel
     return secret ? absl::StrCat(absl::HashOf(found->second)) : found->second;
   };
   Setting& added = table.Add(std::move(name), std::move(help), set, get, secret);
+  added.is_set_indirectly = [name = added.name, &written] {
+    return HasJaasOptionFor(SecurityProperties(written), name);
+  };
   if (added.name == "security.protocol") added.Accepts(kProtocols);
   if (absl::EndsWith(added.name, ".rules")) added.Holds(ValueKind::kVerbatim);
 }
@@ -48,10 +52,11 @@ std::string ValueOf(const WrittenSecurity& written, const std::string& name) {
 absl::StatusOr<SecurityConfig> ReadClientSecurity(const PropertyTable& table, const WrittenSecurity& written) {
   absl::StatusOr<SecurityConfig> security = ParseSecurityConfig(written);
   if (!security.ok()) return table.Locate(security.status());
-  const std::string user_place = table.PlaceOf("sasl.username");
-  const bool is_fixed = table.IsFromVariable("sasl.password") || table.IsFromVariable("sasl.jaas.config");
-  RenewRefusedPassword(*security, {.path = is_fixed ? "" : table.file(),
-                                   .keeps_user = !user_place.empty() && !absl::StartsWith(user_place, table.file())});
+  PasswordFile file{.path = table.file()};
+  for (const auto& [name, value] : written)
+    if (!absl::StartsWith(table.PlaceOf(name), table.file() + " line ")) file.written_elsewhere.emplace(name, value);
+  if (file.path.empty()) file.written_elsewhere.clear();
+  RenewRefusedPassword(*security, std::move(file));
   return security;
 }
 

@@ -66,6 +66,7 @@ struct Setting {
   std::vector<std::string> flags;
   ValueKind kind = ValueKind::kPlain;
   DoubtFinder find_doubt = nullptr;
+  std::function<bool()> is_set_indirectly;  // by another written setting, which then wins over a variable
   bool is_live = false, may_be_empty = false;
 
   std::optional<SettingBounds> bounds;

@@ -3,11 +3,11 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 #include <openssl/pem.h>
 
 #include <algorithm>
-#include <initializer_list>
 #include <utility>
 
 #include "log/status.h"
@@ -22,6 +22,27 @@ namespace slipstream {
 namespace {
 
 constexpr char kTokenUrl[] = "sasl.oauthbearer.token.endpoint.url";
+
+// The options of sasl.jaas.config that mean the same as a property. The first one wins.
+constexpr std::pair<absl::string_view, absl::string_view> kJaasOptionsByProperty[] = {
+    {"sasl.username", "username"},
+    {"sasl.password", "password"},
+    {kTokenUrl, "oauth.token.endpoint.uri"},
+    {"sasl.oauthbearer.client.credentials.client.id", "clientId oauth.client.id"},
+    {"sasl.oauthbearer.client.credentials.client.secret", "clientSecret oauth.client.secret"},
+    {"sasl.oauthbearer.scope", "scope oauth.scope"},
+    {"https.ca.pem", "ssl.truststore.certificates oauth.ssl.truststore.certificates"},
+    {"https.ca.location", "ssl.truststore.location oauth.ssl.truststore.location"},
+    {"sasl.kerberos.service.name", "serviceName"},
+    {"sasl.kerberos.principal", "principal"},
+    {"sasl.kerberos.keytab", "keyTab"},
+};
+
+absl::string_view JaasOptionsFor(absl::string_view property) {
+  for (const auto& [name, options] : kJaasOptionsByProperty)
+    if (name == property) return options;
+  return "";
+}
 
 // The properties, and the options in sasl.jaas.config, which count where no property is set.
 class LoginSettings {
@@ -41,18 +62,22 @@ class LoginSettings {
   LoginSettings(const LoginSettings&) = delete;
   LoginSettings& operator=(const LoginSettings&) = delete;
 
-  // Returns the first value that is not empty; "": none is. `property`: "" if only options can say it.
-  absl::string_view Find(absl::string_view property, std::initializer_list<const char*> options) const {
-    if (!property.empty() && !properties.Find(property).value_or("").empty()) return *properties.Find(property);
-    for (const char* const name : options)
-      if (const auto found = jaas.options.find(name); found != jaas.options.end() && !found->second.empty())
+  // Returns the value of the property, or else of an option that means the same; "": neither is set.
+  absl::string_view Find(absl::string_view property) const {
+    const absl::string_view own = properties.Find(property).value_or("");
+    return own.empty() ? FindOptionFor(property) : own;
+  }
+  absl::string_view FindOptionFor(absl::string_view property) const { return FindOption(JaasOptionsFor(property)); }
+  // Returns the first value that is not empty. `names` are separated by blanks.
+  absl::string_view FindOption(absl::string_view names) const {
+    for (const absl::string_view name : absl::StrSplit(names, ' ', absl::SkipEmpty()))
+      if (const auto found = jaas.options.find(std::string(name));
+          found != jaas.options.end() && !found->second.empty())
         return found->second;
     return "";
   }
-  std::string Text(absl::string_view property, std::initializer_list<const char*> options) const {
-    return std::string(Find(property, options));
-  }
-  std::string Option(const char* name) const { return Text("", {name}); }
+  std::string Text(absl::string_view property) const { return std::string(Find(property)); }
+  std::string Option(const char* name) const { return std::string(FindOption(name)); }
 
   const SecurityProperties& properties;
   JaasEntry jaas;
@@ -64,8 +89,8 @@ absl::Status ReadPassword(const LoginSettings& settings, SaslConfig& sasl) {
   sasl.password = settings.properties.Hidden("sasl.password");
   if (sasl.username.empty()) {
     SLIP_RETURN_IF_ERROR(settings.jaas_status);
-    sasl.username = settings.Option("username");
-    sasl.password = Secret(settings.Find("", {"password"}));
+    sasl.username = std::string(settings.FindOptionFor("sasl.username"));
+    sasl.password = Secret(settings.FindOptionFor("sasl.password"));
   }
   if (sasl.username.empty())
     return WrongSetting("sasl.username is missing: ", SaslMechanismName(sasl.mechanism),
@@ -96,14 +121,12 @@ NamedValues ReadExtensions(const LoginSettings& settings) {
 
 // Returns the CAs of the token endpoint as PEM; "": none are named. Those of the brokers do not count, as in Java.
 absl::StatusOr<std::string> ReadEndpointCertificates(const LoginSettings& settings) {
-  const std::string text =
-      settings.Text("https.ca.pem", {"ssl.truststore.certificates", "oauth.ssl.truststore.certificates"});
-  const std::string file =
-      settings.Text("https.ca.location", {"ssl.truststore.location", "oauth.ssl.truststore.location"});
+  const std::string text = settings.Text("https.ca.pem");
+  const std::string file = settings.Text("https.ca.location");
   if (text.empty() && (file.empty() || file == "probe")) return "";
   const char* const own = text.empty() ? "https.ca.location" : "https.ca.pem";
-  const char* const setting = settings.Find(own, {}).empty() ? "sasl.jaas.config: its truststore" : own;
-  const Secret password(settings.Find("", {"ssl.truststore.password", "oauth.ssl.truststore.password"}));
+  const char* const setting = settings.properties.Text(own).empty() ? "sasl.jaas.config: its truststore" : own;
+  const Secret password(settings.FindOption("ssl.truststore.password oauth.ssl.truststore.password"));
   SLIP_ASSIGN_OR_RETURN(const CertificateStore store,
                         text.empty() ? ReadStoreFile(file, password, setting) : ReadPem(text, Secret(), setting));
   if (store.certificates.empty()) return WrongSetting(setting, " has no certificate in it");
@@ -121,15 +144,14 @@ absl::StatusOr<LoginSource> ReadOauthClient(const LoginSettings& settings, const
   // The grant client_credentials would log in as another user.
   for (const char* const grant :
        {"oauth.refresh.token", "oauth.password.grant.username", "oauth.access.token", "oauth.access.token.location"})
-    if (!settings.Find("", {grant}).empty())
+    if (!settings.FindOption(grant).empty())
       return WrongSetting("sasl.jaas.config has ", grant, ", which is not supported: keep a token in a file, and set ",
                           kTokenUrl, "=file:///PATH");
   OauthClient client;
   client.endpoint = url;
-  client.id = settings.Text("sasl.oauthbearer.client.credentials.client.id", {"clientId", "oauth.client.id"});
-  client.secret = Secret(
-      settings.Find("sasl.oauthbearer.client.credentials.client.secret", {"clientSecret", "oauth.client.secret"}));
-  client.scope = settings.Text("sasl.oauthbearer.scope", {"scope", "oauth.scope"});
+  client.id = settings.Text("sasl.oauthbearer.client.credentials.client.id");
+  client.secret = Secret(settings.Find("sasl.oauthbearer.client.credentials.client.secret"));
+  client.scope = settings.Text("sasl.oauthbearer.scope");
   client.audience = settings.Option("oauth.audience");
   client.proxy = settings.properties.Hidden("sasl.oauthbearer.token.endpoint.proxy");
   client.escapes_header = absl::EqualsIgnoreCase(settings.properties.Text("sasl.oauthbearer.header.urlencode"), "true");
@@ -140,7 +162,8 @@ absl::StatusOr<LoginSource> ReadOauthClient(const LoginSettings& settings, const
   client.extensions = ReadExtensions(settings);
   if (std::ranges::any_of(client.extensions, IsMalformedExtension))
     return WrongSetting(
-        settings.Find("sasl.oauthbearer.extensions", {}).empty() ? "sasl.jaas.config" : "sasl.oauthbearer.extensions",
+        settings.properties.Text("sasl.oauthbearer.extensions").empty() ? "sasl.jaas.config"
+                                                                        : "sasl.oauthbearer.extensions",
         " has an extension that brokers refuse: its name must be letters and not 'auth', and it needs a value");
   SLIP_ASSIGN_OR_RETURN(client.trusted_certificates, ReadEndpointCertificates(settings));
   return OauthLogin(std::move(client));
@@ -153,8 +176,8 @@ absl::StatusOr<LoginSource> ReadMskClient(const LoginSettings& settings, bool is
       .profile = settings.Option("awsProfileName"),
       .role = {settings.Option("awsRoleArn"), settings.Option("awsRoleSessionName"),
                settings.Option("awsRoleExternalId"), settings.Option("awsStsRegion")},
-      .keys_for_role = {settings.Option("awsRoleAccessKeyId"), Secret(settings.Find("", {"awsRoleSecretAccessKey"})),
-                        Secret(settings.Find("", {"awsRoleSessionToken"}))}};
+      .keys_for_role = {settings.Option("awsRoleAccessKeyId"), Secret(settings.FindOption("awsRoleSecretAccessKey")),
+                        Secret(settings.FindOption("awsRoleSessionToken"))}};
   if (client.keys_for_role.id.empty() != client.keys_for_role.secret.empty())
     return WrongSetting("sasl.jaas.config needs both awsRoleAccessKeyId and awsRoleSecretAccessKey, or neither");
   if (!client.keys_for_role.id.empty() && client.role.arn.empty())
@@ -165,15 +188,14 @@ absl::StatusOr<LoginSource> ReadMskClient(const LoginSettings& settings, bool is
 absl::StatusOr<LoginSource> ReadKerberosClient(const LoginSettings& settings) {
   SLIP_RETURN_IF_ERROR(settings.jaas_status);
   KerberosClient client;
-  if (std::string service = settings.Text("sasl.kerberos.service.name", {"serviceName"}); !service.empty())
+  if (std::string service = settings.Text("sasl.kerberos.service.name"); !service.empty())
     client.service = std::move(service);
   const std::string host = absl::AsciiStrToLower(OwnHostName().value_or("localhost"));
-  client.principal =
-      absl::StrReplaceAll(settings.Find("sasl.kerberos.principal", {"principal"}), {{"/_HOST", "/" + host}});
+  client.principal = absl::StrReplaceAll(settings.Find("sasl.kerberos.principal"), {{"/_HOST", "/" + host}});
   client.ticket_cache = settings.Option("ticketCache");
-  if (!settings.Find("sasl.kerberos.keytab", {}).empty() ||
+  if (!settings.properties.Text("sasl.kerberos.keytab").empty() ||
       absl::EqualsIgnoreCase(settings.Option("useKeyTab"), "true"))
-    client.keytab = std::string(absl::StripPrefix(settings.Find("sasl.kerberos.keytab", {"keyTab"}), "file:"));
+    client.keytab = std::string(absl::StripPrefix(settings.Find("sasl.kerberos.keytab"), "file:"));
   if (client.keytab && client.principal.empty())
     return WrongSetting(
         "sasl.kerberos.principal is missing, or principal in sasl.jaas.config: it says whose key in the keytab to use");
@@ -190,7 +212,7 @@ bool IsLocalWithoutScheme(absl::string_view url) {
 
 // Returns nullopt for a token that another program keeps in a file.
 absl::StatusOr<std::optional<LoginSource>> ReadBearerLogin(const LoginSettings& settings, SaslConfig& sasl) {
-  const std::string url = settings.Text(kTokenUrl, {"oauth.token.endpoint.uri"});
+  const std::string url = settings.Text(kTokenUrl);
   const std::string handler = settings.properties.Text("sasl.login.callback.handler.class");
   if (absl::string_view path = url; absl::ConsumePrefix(&path, "file:") && !path.empty()) {
     while (absl::StartsWith(path, "//")) path.remove_prefix(1);
@@ -212,6 +234,12 @@ absl::StatusOr<std::optional<LoginSource>> ReadBearerLogin(const LoginSettings& 
 }
 
 }  // namespace
+
+bool HasJaasOptionFor(const SecurityProperties& properties, absl::string_view property) {
+  if (JaasOptionsFor(property).empty()) return false;
+  const LoginSettings settings(properties);
+  return !settings.jaas_status.ok() || !settings.FindOptionFor(property).empty();
+}
 
 absl::StatusOr<SaslConfig> ReadSaslConfig(const SecurityProperties& properties) {
   const LoginSettings settings(properties);

@@ -11,4 +11,8 @@ namespace slipstream {
 // Contacts nobody. Errors are those of ParseSecurityConfig.
 absl::StatusOr<SaslConfig> ReadSaslConfig(const SecurityProperties& properties);
 
+// Returns true if sasl.jaas.config has an option that means the same as the property, such as clientId. An entry
+// that cannot be parsed may have any.
+bool HasJaasOptionFor(const SecurityProperties& properties, absl::string_view property);
+
 }  // namespace slipstream

@@ -47,10 +47,11 @@ class ClientSecretTest(ProgramTestCase):
                    "--generate", "orders:1:10kB").wait_for_output("listening")
         (self.work / "secret").write_text("canary-old")
         (self.work / "client").write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.client.id=copy\n"
-                                          f"sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:{tokens.server_port}/token\n"
+                                          "sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:1/replaced-by-the-flag\n"
                                           f"sasl.oauthbearer.client.secret=${{dir:{self.work}:secret}}\n")
         run = self.start("follow", "--bootstrap-server", proxy.address, "--topic", "orders", "--log-dir", self.work / "copy",
-                         "--config", self.work / "client", "--format", "json")
+                         "--config", self.work / "client", "--format", "json",
+                         "-X", f"sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:{tokens.server_port}/token")
         self.wait_while_running(run, lambda: self.last_progress(run, "caught_up"), "the copy", step=0.1)
         (self.work / "secret").write_text("canary-new")
         tokens.secret = "canary-new"

@@ -8,7 +8,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support
 
 from ports import free_port_range
 from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program, wait_until
-from with_leaders import WithLeadersTestCase
+from with_leaders import WithLeadersTestCase, variables
 
 
 class InputTest(WithLeadersTestCase):
@@ -96,7 +96,8 @@ class InputTest(WithLeadersTestCase):
         def expect_record(number):
             self.assertEqual(self.produce(address, f"record {number}\n", "--config", client).returncode, EXIT_DONE)
             if not runs:
-                runs.extend(self.start(*command) for command in commands)
+                unused = variables(SASL_JAAS_CONFIG="a.PlainLoginModule required;")
+                runs.extend(self.start(*command, **unused) for command in commands)
             runs[-1].wait_for_output(f"record {number}")
             wait_until(lambda: all(self.last_progress(run, "records") == number for run in runs[:-1]), lambda: "\n".join(map(str, runs)))
 

@@ -8,6 +8,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support
 from program_runs import ProgramTestCase
 
 
+def variables(**values):
+    return {"prefix": ["env", *(f"SLIPSTREAM_{name}={value}" for name, value in values.items())]}
+
+
 class WithLeadersTestCase(ProgramTestCase):
     @classmethod
     def lead(cls, name, *flags, listen="127.0.0.1:0"):
