@@ -19,6 +19,15 @@ groups:
           summary: Slipstream on {{ $labels.instance }} has started {{ $value }} times in 30 minutes
           runbook: "SlipstreamRestarts in /usr/share/doc/slipstream/operate/monitoring.md"
 
+      - alert: SlipstreamNotStarted
+        expr: slipstream_starting == 1
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: Slipstream on {{ $labels.instance }} has not reached its clusters since its start
+          runbook: "SlipstreamNotStarted in /usr/share/doc/slipstream/operate/monitoring.md"
+
       - alert: SlipstreamPartitionFailed
         expr: count without (partition) (slipstream_partition_state{state=~"failed|offline|diverged"}) > 0
         for: 5m

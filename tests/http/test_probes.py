@@ -2,6 +2,7 @@
 
 import pathlib
 import sys
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 
@@ -29,15 +30,25 @@ class ProbeTest(ProgramTestCase):
         def probes():
             return {(probe(address, "/healthz"), probe(address, "/readyz")) for address in addresses}
 
+        def count_metric(line):
+            count = 0
+            for address in addresses:
+                with urllib.request.urlopen(f"http://{address}/metrics", timeout=30) as response:
+                    count += response.read().decode().splitlines().count(line)
+            return count
+
         for run in runs:
             run.wait_for_output("trying again")
         self.assertEqual(probes(), {(200, 503)})
+        self.assertEqual(count_metric("slipstream_starting 1"), len(runs))
+        self.assertIn("still starting", self.check(EXIT_DONE, "status", "--http", addresses[-1]).stdout)
         leader = self.lead("source", source, "--generate", "orders:2:100kB")
         wait_until(lambda: probes() == {(200, 200)}, lambda: "\n".join(map(str, runs)))
         before = [run.stderr for run in runs]
         leader.kill()
         wait_until(lambda: all(source in run.stderr[len(text):] for run, text in zip(runs, before, strict=True)), lambda: "\n".join(map(str, runs)))
         self.assertEqual(probes(), {(200, 200)})
+        self.assertEqual(count_metric("slipstream_starting 0"), len(runs))
         self.assertEqual({probe(address, "/status") for address in addresses}, {403})
         for run in runs:
             self.assertEqual(run.terminate(), EXIT_DONE, run)
@@ -47,5 +58,5 @@ class ProbeTest(ProgramTestCase):
         run = self.start("follow", "--bootstrap-server", source, "--topic", "orders", "--log-dir", self.work / "none", "--http", address,
                          "--property", "bootstrap.timeout.ms=none")
         run.wait_for_output("trying again")
-        self.assertEqual(probe(address, "/metrics"), 503)
+        self.assertEqual(probe(address, "/status"), 503)
         self.assertEqual(run.terminate(), EXIT_DONE, run)

@@ -39,6 +39,12 @@ HttpResponse Readiness() {
   return ProbeResponse(503, state == ServiceState::kStarting ? "starting" : "stopping");
 }
 
+RunStatus StatusOf(StatusSource& source) {
+  RunStatus status = source.Status();
+  status.is_starting = service_state() == ServiceState::kStarting;
+  return status;
+}
+
 // Reads {"topics": "orders.*"}, or a list of patterns.
 absl::StatusOr<TopicPatterns> ReadTopics(const std::string& body) {
   const nlohmann::json json = nlohmann::json::parse(body, nullptr, false);
@@ -95,14 +101,15 @@ HttpResponse StatusServer::Handle(const HttpRequest& request) {
   // Probes and scrapers use any name.
   if (reads && request.path == "/healthz") return ProbeResponse(200, "ok");
   if (reads && request.path == "/readyz") return Readiness();
-  if (source_ == nullptr) return Refuse(503, "the program is still starting");
   if (reads && request.path == "/metrics")
-    return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = MetricsText(source_->Status())};
+    return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
+            .body = source_ == nullptr ? StartingMetricText(true) : MetricsText(StatusOf(*source_))};
+  if (source_ == nullptr) return Refuse(503, "the program is still starting");
   if (const absl::Status host = CheckHost(request.host, host_); !host.ok()) return Refuse(403, host.message());
   if (request.path == "/" || request.path == "/status") {
     if (!reads) return Refuse(405, "only GET works here");
     if (request.path == "/") return {.content_type = "text/html; charset=utf-8", .body = std::string(StatusPage())};
-    RunStatus status = source_->Status();
+    RunStatus status = StatusOf(*source_);
     status.history = history_.samples();
     status.eta_seconds = eta_.SecondsFor(status.counts.lag);
     return {.content_type = kJson, .body = StatusJson(status, std::chrono::system_clock::now())};

@@ -172,6 +172,14 @@ void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
 
 }  // namespace
 
+std::string StartingMetricText(bool is_starting) {
+  const RunStatus none;
+  MetricsWriter metrics(none);
+  metrics.Single("slipstream_starting", "gauge", "1 until the program has reached its clusters and works, then 0.",
+                 is_starting ? 1 : 0);
+  return metrics.Take();
+}
+
 std::string MetricsText(const RunStatus& status) {
   MetricsWriter metrics(status);
   metrics.Single("slipstream_start_time_seconds", "gauge", "When the program started, in seconds since 1970.",
@@ -204,7 +212,9 @@ std::string MetricsText(const RunStatus& status) {
                          &PartitionStatus::log_end_offset);
     metrics.OfPartitions("kafka_log_log_size", "gauge", "Size of the log in bytes.", &PartitionStatus::size);
   }
-  return metrics.Take();
+  std::string text = metrics.Take();
+  text += StartingMetricText(status.is_starting);
+  return text;
 }
 
 }  // namespace slipstream

@@ -98,6 +98,7 @@ struct RunStatus {
   bool has_source = true;                                    // it copies, so its partitions can be behind
   std::vector<RunHistory::Sample> history;                   // the server of the status has it
   std::optional<double> eta_seconds;                         // and this too
+  bool is_starting = false;                                  // and this: it has not been ready yet
   std::optional<FollowFigures> follow;
   std::optional<BackupFigures> backup;
   std::optional<ReplicaFigures> replicas;

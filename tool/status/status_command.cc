@@ -164,6 +164,8 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
   for (const nlohmann::json& clusters : status.value("clusters", nlohmann::json::array()))
     text += fmt::format("{}{} -> {}\n", clusters.contains("flow") ? clusters.value("flow", "") + ": " : "",
                         clusters.value("source", ""), clusters.value("target", "files"));
+  if (partitions.empty() && status.value("starting", false))
+    text += "still starting: it has not reached its clusters yet; its log has the reason\n";
   if (status.contains("newest_moment_age_seconds")) text += DescribeNewestMoment(status);
   if (status.contains("replicas")) text += DescribeReplicas(status["replicas"]);
   for (const nlohmann::json& rule : status.value("not_enforced", nlohmann::json::array()))

@@ -155,6 +155,7 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
     object.Text("command", status.command);
     object.Text("version", SLIPSTREAM_VERSION);
     object.Time("started", status.started);
+    object.Value("starting", status.is_starting ? "true" : "false");
     object.Value("bytes", status.bytes);
     object.Value("records", status.records);
     object.Value("partitions", status.partitions.size());
