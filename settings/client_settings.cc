@@ -56,8 +56,9 @@ absl::Status ApplyClientOptions(const ClientOptions& options, PropertyTable& tab
       const std::string& property = own.emplace_back(text.substr(prefix.size()));
       const std::string key(absl::StripAsciiWhitespace(property.substr(0, property.find('='))));
       if (table.Has(key) && !is_of_clients(key))
-        return absl::InvalidArgumentError(
-            absl::StrCat("--property ", key, " has no effect here: only settings of connections, TLS and SASL do"));
+        return absl::InvalidArgumentError(absl::StrCat(
+            "--property ", key,
+            " has no effect here: only settings of connections, TLS and SASL do; --help lists the flags for the rest"));
     }
     SLIP_RETURN_IF_ERROR(table.ApplyFlags(own));
   }
@@ -69,8 +70,9 @@ absl::Status RefuseOtherProperties(const std::vector<std::string>& properties, c
     const std::string prefix = PrefixOfProperty(text);
     const auto takes_it = [&](ClusterRole role) { return std::ranges::count(PrefixesOfRole(role), prefix) > 0; };
     if (std::ranges::none_of(roles, takes_it))
-      return absl::InvalidArgumentError(absl::StrCat("--property ", text.substr(0, text.find('=')),
-                                                     " has no effect: this command is no client of such a cluster"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("--property ", text.substr(0, text.find('=')),
+                       " has no effect, because this command is no client of such a cluster; leave it out"));
   }
   return absl::OkStatus();
 }

@@ -114,7 +114,7 @@ class PropertyTable {
   // Takes the settings that no file or flag has set from the environment, so call it after those. With the prefix
   // "source.", client.id is SLIPSTREAM_SOURCE_CLIENT_ID; later prefixes win. A variable for a setting that can cost
   // data only gets a warning, as does one that is misspelt by a letter. Other variables are not looked at.
-  absl::Status ApplyVariables(const std::vector<std::string>& prefixes = {""},
+  absl::Status ApplyVariables(const std::vector<std::string>& prefixes = {"", "source."},
                               const std::function<bool(const std::string& name)>& is_wanted = nullptr);
   bool IsFromVariable(absl::string_view name) const;
 

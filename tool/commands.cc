@@ -391,6 +391,7 @@ int RunSlipstream(int argc, char** argv) {
     PrintError(ExplainUsageError(app, error, words));
     return static_cast<int>(ExitCode::kUsage);
   }
+  for (std::string& warning : WarnOfFlagVariables(app)) chosen.warnings.push_back(std::move(warning));
   ExitCode code = ExitCode::kRuntime;
   try {
     code = Run(chosen);

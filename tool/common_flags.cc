@@ -6,6 +6,8 @@
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
+#include <cstdlib>
+
 namespace slipstream {
 namespace {
 
@@ -72,6 +74,24 @@ constexpr CommonFlagRule kCommonFlagRules[] = {
     {"", "", "", "slipstream follow, mirror, backup or restore, which copy topics"},
 };
 
+// Variables are named after settings, and some subcommands read few of them.
+struct FlagVariable {
+  const char *variable, *flag;
+  absl::string_view commands = {};  // empty: all that have the flag
+};
+
+constexpr FlagVariable kFlagVariables[] = {
+    {"SLIPSTREAM_DRY_RUN", "--dry-run"},
+    {"SLIPSTREAM_EXCLUDE", "--exclude"},
+    {"SLIPSTREAM_CONFIG", "--config"},
+    {"SLIPSTREAM_FORMAT", "--format"},
+    {"SLIPSTREAM_ON_GAP", "--on-gap"},
+    {"SLIPSTREAM_ACCEPT_GAPS", "--accept-gaps"},
+    {"SLIPSTREAM_TOPICS", "--topic", "restore,verify"},
+    {"SLIPSTREAM_TOPICS_EXCLUDE", "--exclude", "restore,verify"},
+    {"SLIPSTREAM_GROUPS", "--group", "restore"},
+};
+
 bool CommaListHas(absl::string_view list, absl::string_view word) {
   const std::vector<absl::string_view> words = absl::StrSplit(list, ',');
   return list.empty() || absl::c_linear_search(words, word);
@@ -91,6 +111,20 @@ const CLI::App* SubcommandNamed(const CLI::App& app, const std::string& word) {
 }
 
 }  // namespace
+
+std::vector<std::string> WarnOfFlagVariables(const CLI::App& app) {
+  const CLI::App* command = &app;
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  std::vector<std::string> warnings;
+  for (const auto& [variable, flag, commands] : kFlagVariables) {
+    const char* const value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+    const CLI::Option* const option = command->get_option_no_throw(flag);
+    if (value == nullptr || *value == '\0' || option == nullptr || option->count() > 0) continue;
+    if (CommaListHas(commands, command->get_name()))
+      warnings.push_back(absl::StrCat(variable, " has no effect on ", command->get_name(), "; use ", flag));
+  }
+  return warnings;
+}
 
 std::vector<std::string> CommonFlagsFor(const CLI::App& command, absl::string_view path, const std::string& own) {
   std::vector<std::string> flags = absl::StrSplit(kCommonFlags, ',');

@@ -6,15 +6,58 @@
 
 #include <CLI/App.hpp>
 
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "tool/flag_checks.h"
+
 namespace slipstream {
+
+inline CLI::Option* AddExcludeFlag(CLI::App& command, std::vector<std::string>& patterns) {
+  return command.add_option("--exclude", patterns, "topics to leave out, written as for --topic")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+}
+
+inline constexpr char kPropertyOfTwoClusters[] = "KEY=VALUE: how to connect to the source; target.KEY for the target";
+
+// For a command that has no settings but those of its clusters. See settings/client_settings.h.
+inline CLI::Option* AddClientPropertyFlag(CLI::App& command, std::vector<std::string>& properties,
+                                          const std::string& help) {
+  return command.add_option("--property", properties, help)->allow_extra_args(false);
+}
+
+// REQUIRES: the command has --on-gap.
+inline void AddAcceptGapsFlag(CLI::App& command, std::function<void()> accept) {
+  command.add_flag_callback("--accept-gaps", std::move(accept), "same as --on-gap continue")
+      ->excludes(command.get_option("--on-gap"));
+}
+
+// Adds --on-gap and --accept-gaps. `choice` gets one of `choices`.
+inline void AddGapFlags(CLI::App& command, std::string& choice, std::vector<std::string> choices,
+                        const std::string& help) {
+  command.add_option("--on-gap", choice, help)->transform(OneOf(std::move(choices)));
+  AddAcceptGapsFlag(command, [&choice] { choice = "continue"; });
+}
+
+inline void AddAcceptKeysFlag(CLI::App& command, std::vector<std::string>& topics) {
+  command
+      .add_option("--accept-keys", topics,
+                  "topics whose copies may keep deleted keys: removes that warning; may be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+}
 
 // Returns the words with each common flag replaced by the subcommand's own: "mirror -b H" becomes "mirror --source H".
 // kInvalidArgument: the subcommand does not take a common flag; the message says what to use instead.
 absl::StatusOr<std::vector<std::string>> TranslateCommonFlags(const CLI::App& app,
                                                               const std::vector<std::string>& words);
+
+// Returns a warning for each variable that looks as if it stood for a flag of the parsed subcommand, such as
+// SLIPSTREAM_DRY_RUN, and has no effect.
+std::vector<std::string> WarnOfFlagVariables(const CLI::App& app);
 
 // Returns the common flags that stand for a flag of the subcommand. `path`: "mirror translate".
 std::vector<std::string> CommonFlagsFor(const CLI::App& command, absl::string_view path, const std::string& own);

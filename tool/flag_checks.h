@@ -9,7 +9,6 @@
 #include <CLI/Validators.hpp>
 
 #include <cstdint>
-#include <functional>
 #include <limits>
 #include <string>
 #include <utility>
@@ -70,41 +69,6 @@ inline CLI::Validator Path() {
         return std::string(value.empty() ? "must not be empty" : "");
       },
       "");
-}
-
-inline CLI::Option* AddExcludeFlag(CLI::App& command, std::vector<std::string>& patterns) {
-  return command.add_option("--exclude", patterns, "topics to leave out, written as for --topic")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
-}
-
-inline constexpr char kPropertyOfTwoClusters[] = "KEY=VALUE: how to connect to the source; target.KEY for the target";
-
-// For a command that has no settings but those of its clusters. See settings/client_settings.h.
-inline CLI::Option* AddClientPropertyFlag(CLI::App& command, std::vector<std::string>& properties,
-                                          const std::string& help) {
-  return command.add_option("--property", properties, help)->allow_extra_args(false);
-}
-
-// REQUIRES: the command has --on-gap.
-inline void AddAcceptGapsFlag(CLI::App& command, std::function<void()> accept) {
-  command.add_flag_callback("--accept-gaps", std::move(accept), "same as --on-gap continue")
-      ->excludes(command.get_option("--on-gap"));
-}
-
-// Adds --on-gap and --accept-gaps. `choice` gets one of `choices`.
-inline void AddGapFlags(CLI::App& command, std::string& choice, std::vector<std::string> choices,
-                        const std::string& help) {
-  command.add_option("--on-gap", choice, help)->transform(OneOf(std::move(choices)));
-  AddAcceptGapsFlag(command, [&choice] { choice = "continue"; });
-}
-
-inline void AddAcceptKeysFlag(CLI::App& command, std::vector<std::string>& topics) {
-  command
-      .add_option("--accept-keys", topics,
-                  "topics whose copies may keep deleted keys: removes that warning; may be repeated")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
 }
 
 }  // namespace slipstream

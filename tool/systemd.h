@@ -12,7 +12,7 @@ namespace slipstream {
 
 enum class ServiceState : uint8_t { kStarting, kReady, kStopping };
 
-// These three work on any thread. The state only moves forward, and systemd is told of each change.
+// These three work on any thread. The state only moves forward, and each change is reported to systemd.
 ServiceState service_state();
 void BecomeReady();  // the program serves or copies
 void BecomeStopping();

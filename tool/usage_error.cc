@@ -62,6 +62,7 @@ std::string Rephrase(const CLI::App& command, std::string text) {
     if (option != nullptr && option->get_expected_max() == 0) return flag.first + " takes no value";
     return absl::StrCat(flag.first, ": '", flag.second, "' is not a whole number in its range");
   }
+  if (absl::StartsWith(text, "--config excludes ")) return text + "; write that as a setting into the file";
   if (absl::StrContains(what, "true/false") || absl::StrContains(what, "inputs for a flag"))
     return name + " takes no value";
   return text;
@@ -100,6 +101,8 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error,
                         " ...", help);
   if (const std::string with = command == &app ? SubcommandsWith(word, app) : ""; !with.empty())
     return absl::StrCat("the subcommand comes first; '", word, "' is a flag of ", with, help);
+  if ((word == "--json" || word == "-J") && absl::c_linear_search(known, "--format"))
+    return absl::StrCat("unknown argument '", word, "'", DidYouMean("--format json"), help);
   for (std::string& name : SubcommandNames(*command)) known.push_back(std::move(name));
   return absl::StrCat("unknown argument '", word, "'", DidYouMean(MeantName(word, known)), help);
 }

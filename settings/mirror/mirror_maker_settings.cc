@@ -106,6 +106,8 @@ UnsupportedSetting ExplainUnsupported(absl::string_view key, absl::string_view v
             found->is_refused};
   const std::string no_effect = absl::StrCat(key, " is not supported, so it has no effect");
   const std::string nearest = NearestWord(name, known), meant = MeantName(name, known);
+  if (key == nearest && !flows.empty())
+    return {absl::StrCat(no_effect, " without a flow in front; write ", flows.front(), ".", key)};
   if (found != kExplained.end() || name == nearest) return {no_effect};
   const std::string advice = meant.empty() ? "" : absl::StrCat(", did you mean ", meant, "?");
   if (!nearest.empty() && EditDistance(name, nearest) <= 2)

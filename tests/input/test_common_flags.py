@@ -115,10 +115,17 @@ class FlagsWorkTest(WithLeadersTestCase):
             self.assertIn("identical", self.check(EXIT_DONE, "verify", *words).stdout)
         self.assert_one_line(EXIT_USAGE, ["more"], "verify", side, copy, "more")
 
+    def test_a_refusal_says_what_to_write(self):
+        self.assert_one_line(EXIT_USAGE, ["'--format json'"], "follow", "--json")
+        self.assert_one_line(EXIT_USAGE, ["never stops at a gap"], "backup", "--on-gap", "stop")
+        self.assert_one_line(EXIT_USAGE, ["as a setting into the file"], "mirror", "--config", "flow.properties", "--topic-prefix", "a.")
+
     def test_follow_and_verify_leave_out_what_is_excluded(self):
         copy = self.work / "copy"
         self.check(EXIT_DONE, "follow", *self.chosen, "--log-dir", copy, "--until", "caught-up")
         self.assertEqual(self.partitions("copy"), ["orders-0", "orders-1"])
+        self.assert_one_line(EXIT_CANNOT_START, ["matches 'ordres'", "did you mean 'orders'?"], "follow", "-b", self.source, "-t", "ordres",
+                             "--exclude", "x", "--log-dir", copy, "--until", "caught-up")
         self.assertEqual(self.check(EXIT_DONE, "verify", *self.chosen, copy).complaints, [])
         self.check(EXIT_DONE, "verify", copy, f"kafka://{self.source}", "-t", "orders")
         self.assertEqual(self.check(EXIT_DONE, "verify", copy, self.work / "source", "-t", "orders").complaints, [])

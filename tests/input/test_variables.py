@@ -7,13 +7,9 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 
 from program_runs import EXIT_AUTHENTICATION, EXIT_DONE, EXIT_USAGE, ROOT
-from with_leaders import WithLeadersTestCase
+from with_leaders import WithLeadersTestCase, variables
 
 COMMANDS = ("follow", "mirror", "backup", "consume", "produce")
-
-
-def variables(**values):
-    return {"prefix": ["env", *(f"SLIPSTREAM_{name}={value}" for name, value in values.items())]}
 
 
 class VariablesTest(WithLeadersTestCase):
@@ -31,7 +27,23 @@ class VariablesTest(WithLeadersTestCase):
         self.assertIn("\ntopic = a  (SLIPSTREAM_TOPICS)\n", self.shown("mirror", TOPICS="a"))
         self.assertNotIn("SLIPSTREAM_", self.shown("mirror", "-t", "b", TOPICS="a"))
         self.assertIn("\nssl.truststore.location = /ca  (SLIPSTREAM_SSL_CA_LOCATION", self.shown("follow", SSL_CA_LOCATION="/ca"))
-        self.assertNotIn("SLIPSTREAM_", self.shown("follow", "--config", self.write("jaas", "sasl.jaas.config=a required;"), SASL_USERNAME="u"))
+
+    def test_the_options_of_a_files_login_win(self):
+        for option, name in (("username", "SASL_USERNAME"), ("password", "SASL_PASSWORD"), ("clientSecret", "SASL_OAUTHBEARER_CLIENT_SECRET"),
+                             ("oauth.token.endpoint.uri", "SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL"), ("keyTab", "SASL_KERBEROS_KEYTAB")):
+            for written, is_taken in (option, False), ("other", True):
+                file = self.write("jaas", f'sasl.jaas.config=a required {written}="file";')
+                self.assertEqual(f"SLIPSTREAM_{name}" in self.shown("follow", "--config", file, **{name: "variable"}), is_taken, written)
+
+    def test_those_of_the_source_count_for_each_reader(self):
+        for command in "follow", "mirror", "backup", "consume":
+            self.assertIn("client.id = own  (SLIPSTREAM_SOURCE_CLIENT_ID)\n", self.shown(command, CLIENT_ID="all", SOURCE_CLIENT_ID="own"))
+
+    def test_none_makes_a_log_dir_go_back_to_its_source(self):
+        source = self.lead("origin", "--generate", "orders:1:10kB")
+        self.check(EXIT_DONE, "follow", "-b", source, "-t", "orders", "--log-dir", self.work / "kept", "--until", "caught-up")
+        self.assert_one_line(EXIT_USAGE, ["--bootstrap-server is required"], "produce", "--from-log-dir", self.work / "kept",
+                             **variables(BOOTSTRAP_SERVERS=source))
 
     def test_those_of_kubernetes_and_of_our_scripts_change_nothing(self):
         names = {f"{service}{rest}" for service in ("", "MIRROR_", "HTTP_", "BACKUP_", "SOURCE_", "TARGET_", "TO_", "TOPICS_")
@@ -54,6 +66,13 @@ class VariablesTest(WithLeadersTestCase):
             run = self.assert_one_line(EXIT_DONE, [f"SLIPSTREAM_{name} has no effect"], "config", command, **variables(**{name: value}))
             self.assertEqual(run.stdout, self.check(EXIT_DONE, "config", command).stdout)
         self.assert_one_line(EXIT_USAGE, ["BACKUP is required"], "backup", "prune", "--keep", "1d", **variables(TO=self.work))
+
+    def test_one_that_only_looks_like_a_flag_gets_a_warning(self):
+        reading = ("-b", self.lead("flags", "--generate", "orders:1:10kB"), "--to", self.work / "flags-backup", "--until", "caught-up")
+        self.assert_one_line(EXIT_DONE, ["SLIPSTREAM_DRY_RUN has no effect on backup; use --dry-run"], "backup", *reading, **variables(DRY_RUN="1"))
+        check = ("restore", self.work / "flags-backup", "--check")
+        self.assert_one_line(EXIT_DONE, ["SLIPSTREAM_TOPICS has no effect on restore; use --topic"], *check, **variables(TOPICS="orders"))
+        self.assertEqual(self.check(EXIT_DONE, *check, "-t", "orders", **variables(TOPICS="orders")).complaints, [])
 
     def test_doctor_checks_the_clusters_of_a_mirror(self):
         clusters = variables(SOURCE_BOOTSTRAP_SERVERS=self.lead("east", "--generate", "orders:1:10kB"),

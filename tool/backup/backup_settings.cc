@@ -12,6 +12,7 @@
 #include "settings/paths.h"
 #include "settings/security_properties.h"
 #include "settings/units.h"
+#include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
 #include "tool/flag_checks.h"
 #include "tool/time_limit.h"
@@ -56,6 +57,7 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
   table.AddText("topics.exclude", "same as --exclude, which wins", written.exclude)
       .Holds(ValueKind::kExcludedTopics)
       .Flag("--exclude");
+  table.AddAlias("topics.blacklist", "topics.exclude");
   table.AddText("groups", "same as --group, which wins", written.groups).Holds(ValueKind::kPatterns).Flag("--group");
   table.AddText("http", "same as --http, which wins", settings.http).Flag("--http");
   table
@@ -102,7 +104,7 @@ absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
       if (const auto given = flags.shortcuts.find(flag); given != flags.shortcuts.end() && !given->second.empty())
         SLIP_RETURN_IF_ERROR(table.Apply({{setting.name, absl::StrJoin(given->second, ","), flag}}));
   if (flags.login) SLIP_RETURN_IF_ERROR(ApplyClientOptions(*flags.login, table));
-  return table.ApplyVariables({""}, [&flags](const std::string& name) {
+  return table.ApplyVariables({"", "source."}, [&flags](const std::string& name) {
     // A prune deletes, so its command line or its file must say where.
     if (name == "to") return flags.takes_location_variable && flags.use != BackupUse::kPrune;
     if (name == "keep.ms") return flags.use != BackupUse::kRead;  // for the warning
@@ -217,6 +219,12 @@ void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
   AddGapFlags(command, flags.on_gap, {"continue"},
               "continue: with --until, exit with code 0 instead of 5 if the source deleted records before they were "
               "copied. A backup never stops at a gap");
+  command.get_option("--on-gap")->transform([](std::string choice) {
+    if (IsWord(choice, "stop"))
+      throw CLI::ValidationError(
+          "a backup never stops at a gap; without this flag, --until exits with code 5 after one");
+    return choice;
+  });
   AddShortcut(command, flags, "--interval", "time between two moments that can be restored (default: 1m)");
   AddKeepFlag(command, flags, "delete what no moment of this time needs, such as 30d (default: keep everything)");
   AddShortcut(command, flags, "--spool", "memory for records that the store does not have yet (default: 96MiB)");

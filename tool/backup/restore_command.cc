@@ -6,6 +6,7 @@
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/restore_to_cluster.h"
 #include "tool/backup/restore_to_log_dir.h"
+#include "tool/common_flags.h"
 #include "tool/flag_checks.h"
 #include "tool/rename_flag.h"
 

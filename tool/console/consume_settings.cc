@@ -19,6 +19,7 @@
 #include "settings/units.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
+#include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
 #include "tool/flag_checks.h"
 

@@ -16,6 +16,7 @@
 #include "settings/paths.h"
 #include "settings/security_properties.h"
 #include "settings/units.h"
+#include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
 #include "tool/flag_checks.h"
 
@@ -157,7 +158,10 @@ absl::Status ApplyProducerFlags(const ProduceFlags& flags, PropertyTable& table)
     if (written == flags.shortcuts.end() || written->second.empty()) continue;
     SLIP_RETURN_IF_ERROR(table.Apply({{property, written->second, flag}}));
   }
-  SLIP_RETURN_IF_ERROR(table.ApplyVariables());
+  // A variable may name the cluster that the log dir is a copy of, so as for `restore` none names the target.
+  const auto is_not_brokers = [](const std::string& name) { return name != "bootstrap.servers"; };
+  SLIP_RETURN_IF_ERROR(flags.from_log_dir.empty() ? table.ApplyVariables({""})
+                                                  : table.ApplyVariables({"", "target."}, is_not_brokers));
   return table.CheckBounds();
 }
 

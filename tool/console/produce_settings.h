@@ -19,7 +19,7 @@ struct ProduceFlags {
   std::string bootstrap_server, topic, config;
   std::string from_log_dir;              // "": lines from standard input
   bool skips_open_transactions = false;  // of that log dir
-  std::vector<std::string> exclude;      // the same
+  std::vector<std::string> exclude;      // topics of that log dir
   std::vector<std::string> reader_properties, producer_properties;
   std::map<std::string, std::string> shortcuts;  // by flag: the values of those that stand for one producer property
   bool sync = false, dry_run = false;

@@ -19,6 +19,7 @@
 #include "session/cluster_id.h"
 #include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
+#include "tool/common_flags.h"
 #include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"

@@ -13,6 +13,7 @@
 #include "session/endpoint.h"
 #include "settings/mirror/topic_configs.h"
 #include "settings/units.h"
+#include "tool/common_flags.h"
 #include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
 #include "tool/mirror/start_at_flag.h"

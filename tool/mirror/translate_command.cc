@@ -11,6 +11,7 @@
 #include "log/status.h"
 #include "mirror/offset_translator.h"
 #include "settings/printable.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/mirror/mirror_flags.h"

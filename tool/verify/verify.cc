@@ -8,6 +8,7 @@
 
 #include "log/status.h"
 #include "tool/backup/backup_source.h"
+#include "tool/common_flags.h"
 #include "tool/end_on_signal.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
