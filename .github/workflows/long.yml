@@ -15,10 +15,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [asan, tsan, mutants, fuzz, soak, release]
+        part: [asan, tsan, mutants, fuzz, soak, chart, release]
     container:
       image: debian:12
-      # For io_uring, which Docker blocks by default, for the loop device of the soak run, and for the mounts of the release's tests.
+      # For io_uring, which Docker blocks by default, for the loop device of the soak run, and for the mounts in the tests of chart and release.
       options: --privileged
     defaults:
       run:
@@ -27,7 +27,7 @@ jobs:
       - name: Install git
         run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
-      - if: matrix.part == 'release'
+      - if: matrix.part == 'chart' || matrix.part == 'release'
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

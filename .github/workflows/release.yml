@@ -26,6 +26,7 @@ jobs:
         run: |
           version=$(sed -n 's/^#define SLIPSTREAM_VERSION_[A-Z]* \([0-9]*\)$/\1/p' include/slipstream/version.h | paste -sd .)
           [[ $GITHUB_REF_NAME == "v$version" ]] || { echo "The tag is $GITHUB_REF_NAME, but include/slipstream/version.h has $version"; exit 1; }
+          grep -qx "appVersion: $version" packaging/helm/slipstream/Chart.yaml || { echo "The chart's appVersion is not $version"; exit 1; }
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -5,7 +5,7 @@
 command: mirror
 
 image:
-  repository: ""  # built from packaging/Dockerfile
+  repository: ""  # a release's image, or one built from packaging/Dockerfile
   tag: ""  # default: the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: []  # names
@@ -68,7 +68,7 @@ volume:
   size: 100Gi
   storageClassName: ""
 
-settings: {}  # further lines of the command's file, such as throttle: 50MB/s; they win over the values above
+settings: {}  # further lines of the command's file, such as throttle: 50MB/s; they win over the values above. restore: only s3.*
 extraArgs: []
 env: []
 extraVolumes: []

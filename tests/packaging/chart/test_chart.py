@@ -147,11 +147,31 @@ class ChartTest(KafkaTestCase):
         self.pods_of("east-to-west", 2)
 
     def test_mistakes_in_the_values_are_refused(self):
+        names = [line.split()[0] for line in self.check(EXIT_DONE, "config", "follow").stdout.splitlines() if line.startswith(("ssl.", "sasl."))]
+        runs = {name: self.start("config", "follow", "-X", f"{name}=x") for name in names}
+        secrets = [name for name, run in runs.items() if run.wait() != EXIT_DONE and "can read a command line" in run.stderr]
+        self.assertIn("sasl.password", secrets)
+        keytab = {"extraVolumes": [{"name": "k", "secret": {"secretName": "k"}}], "extraVolumeMounts": [{"name": "k", "mountPath": "/keytab"}]}
         whole = {"image": {"repository": "r"}, "source": {"bootstrapServers": "a:1"}, "target": {"bootstrapServers": "b:1"}}
         for mistake, words in (({"topic": ["a"]}, "'topic' not allowed"), ({"target": {}}, "target.bootstrapServers is missing"),
-                               ({"settings": {"source.sasl.password": "x"}}, "would be readable in a ConfigMap"),
-                               ({"command": "backup", "store": {"location": "bucket/east"}}, "needs volume.existingClaim")):
+                               *(({"settings": {f"source.{name}": "x"}}, "would be readable in a ConfigMap") for name in secrets),
+                               ({"command": "restore", "store": {"location": "s3://b/p"}, "settings": {"topics": "a"}}, "no effect on restore"),
+                               ({"command": "backup", "store": {"location": "bucket/east"}}, "with volume.existingClaim"),
+                               ({"command": "backup", "store": {"location": "/database"}, "volume": {"existingClaim": "c"}}, "below /data"),
+                               ({"command": "backup", "store": {"location": "/data/backup"}, **keytab}, "with volume.existingClaim")):
             self.assertIn(words, self.helm_install("wrong", json.dumps(whole | mistake), check=False).stderr)
+
+    def test_the_settings_of_a_strimzi_connector_have_an_effect(self):
+        [pod] = self.install("strimzi", source={"bootstrapServers": "127.0.0.1:1"}, target={"bootstrapServers": "127.0.0.1:2"},
+                             settings={"consumer.auto.offset.reset": "latest", "producer.override.max.request.size": 1000000})
+        write_volumes(self.work / "strimzi", pod, self.kubernetes)
+        shown = self.check(EXIT_DONE, "config", "mirror", "--config", next((self.work / "strimzi").rglob("mirror.properties"))).stdout
+        self.assertIn("source->target.consumer.auto.offset.reset = latest", shown)
+        self.assertRegex(shown, r"source->target.producer.max.request.size = (1000000|1MB)")
+
+    def test_the_chart_has_the_programs_version(self):
+        version = self.check(EXIT_DONE, "--version").stdout.strip()
+        self.assertIn(f"\nversion: {version}\nappVersion: {version}\n", (CHART / "Chart.yaml").read_text())
 
     def test_the_namespace_refuses_a_pod_that_is_not_restricted(self):
         self.kubernetes.call("kubectl", "create", "serviceaccount", "default")

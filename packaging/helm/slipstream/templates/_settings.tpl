@@ -6,7 +6,7 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{/* Writes a map as KEY=VALUE lines. Helm reads every number as a float, and would print 1e+06. */}}
 {{- define "slipstream.lines" -}}
 {{- range $key, $value := . }}
-{{- if and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem)$" $key) (not (hasPrefix "${" (toString $value))) }}
+{{- if and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem|endpoint\\.proxy)$" $key) (not (hasPrefix "${" (toString $value))) }}
 {{- fail (printf "%s would be readable in a ConfigMap; put it into a Secret, and name that in secretSettings" $key) }}
 {{- end }}
 {{ $key }}={{ kindIs "string" $value | ternary (toString $value) (toJson $value) | replace "\\" "\\\\" | replace "\n" "\\n" }}
@@ -58,8 +58,15 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- define "slipstream.store" -}}
 {{- $store := .Values.store }}
 {{- $all := dict "to" (required "store.location is missing" $store.location) }}
-{{- if and (not (hasPrefix "s3://" $store.location)) (not (or .Values.volume.existingClaim .Values.extraVolumes)) }}
-  {{- fail "store.location is no s3://BUCKET/PREFIX; a directory needs volume.existingClaim, which is mounted at /data" }}
+{{- /* Any other directory would be lost with the pod. */}}
+{{- $lasts := hasPrefix "s3://" $store.location }}
+{{- $mounts := .Values.extraVolumeMounts }}
+{{- if .Values.volume.existingClaim }}{{ $mounts = append $mounts (dict "mountPath" "/data") }}{{ end }}
+{{- range $mounts }}
+  {{- if hasPrefix (print (clean .mountPath) "/") (print (clean $store.location) "/") }}{{ $lasts = true }}{{ end }}
+{{- end }}
+{{- if not $lasts }}
+  {{- fail "store.location is no s3://BUCKET/PREFIX; a directory must be below /data with volume.existingClaim, or in one of extraVolumeMounts" }}
 {{- end }}
 {{- with $store.endpoint }}{{ $_ := set $all "s3.endpoint" . }}{{ end }}
 {{- with $store.region }}{{ $_ := set $all "s3.region" . }}{{ end }}
@@ -105,6 +112,15 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
   {{- with .Values.excludeTopics }}{{ $_ := set $all "topics.exclude" (join "," .) }}{{ end }}
   {{- if and .Values.groups (ne $command "follow") }}{{ $_ := set $all "groups" (join "," .Values.groups) }}{{ end }}
 {{- end }}
-{{- range $key, $value := .Values.settings }}{{ $_ := set $all $key $value }}{{ end }}
+{{- range $key, $value := .Values.settings }}
+  {{- if and (eq $command "restore") (not (hasPrefix "s3." $key)) }}
+    {{- fail (printf "settings.%s has no effect on restore, which reads only s3.* settings; use topics, groups or extraArgs" $key) }}
+  {{- end }}
+  {{- /* These are settings of a connector in Strimzi. MirrorMaker's file takes them only for a flow. */}}
+  {{- if and (eq $command "mirror") (regexMatch "^(consumer|producer\\.override)\\." $key) }}
+    {{- $key = printf "%s->%s.%s" $.Values.source.alias $.Values.target.alias $key }}
+  {{- end }}
+  {{- $_ := set $all $key $value }}
+{{- end }}
 {{- toJson $all }}
 {{- end }}
