@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <concepts>
 #include <iterator>
-#include <random>
 
 #include "broker/requests/authorized_operations.h"
 #include "broker/requests/configs_handler.h"
@@ -18,6 +17,7 @@
 #include "broker/requests/log_dirs_handler.h"
 #include "broker/requests/offsets_handler.h"
 #include "broker/requests/txn_markers_handler.h"
+#include "log/kernel_random.h"
 #include "log/status.h"
 #include "session/wire/messages/api_versions.h"
 #include "session/wire/messages/describe_configs.h"
@@ -62,7 +62,7 @@ void HandleInitProducerId(const InitProducerIdRequest& request, const ClientRigh
   }
 }
 
-uint64_t RandomSeed() { return (uint64_t{std::random_device{}()} << 32) | std::random_device{}(); }
+uint64_t RandomSeed() { return (uint64_t{KernelRandom{}()} << 32) | KernelRandom{}(); }
 
 }  // namespace
 

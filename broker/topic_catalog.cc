@@ -8,6 +8,7 @@
 #include <random>
 
 #include "log/check.h"
+#include "log/kernel_random.h"
 #include "log/many_logs.h"
 #include "log/status.h"
 
@@ -17,7 +18,7 @@ namespace {
 // The source of a copy goes on electing leaders, and writes its own records in the next epochs. If the copy were led
 // and written to in an epoch of the same number, nobody could tell the two apart, and a follower would mix them.
 int32_t EpochsToSkip() {
-  std::random_device random;
+  KernelRandom random;
   return std::uniform_int_distribution<int32_t>(1'000, 1'000'000)(random);
 }
 

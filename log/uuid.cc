@@ -3,7 +3,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
-#include <random>
+#include "log/kernel_random.h"
 
 namespace slipstream {
 namespace {
@@ -40,7 +40,7 @@ absl::StatusOr<Uuid> Uuid::Parse(absl::string_view text) {
 }
 
 Uuid Uuid::Random() {
-  std::random_device device;
+  const KernelRandom device;
   const auto word = [&device] { return static_cast<uint64_t>(device()) << 32 | device(); };
   for (;;) {
     const Uuid id{(word() & ~0xf000ULL) | 0x4000ULL, (word() & ~(3ULL << 62)) | (2ULL << 62)};

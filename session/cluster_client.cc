@@ -6,9 +6,9 @@
 
 #include <algorithm>
 #include <exception>
-#include <random>
 #include <utility>
 
+#include "log/kernel_random.h"
 #include "log/status.h"
 #include "session/backoff.h"
 
@@ -266,7 +266,7 @@ asio::awaitable<absl::Status> ClusterClient::RefreshInTime() {
     const absl::Status refreshed = co_await Refresh();
     if (refreshed.ok() || closed_ || AllAreHopeless()) co_return refreshed;
     const auto wait =
-        BackoffAfter(failures, config_.reconnect_backoff, config_.reconnect_backoff_max, std::random_device()());
+        BackoffAfter(failures, config_.reconnect_backoff, config_.reconnect_backoff_max, KernelRandom()());
     if (std::chrono::steady_clock::now() + wait >= give_up_at_) co_return refreshed;
     co_await sleep_.For(wait);
   }

@@ -3,8 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <netinet/tcp.h>
 
-#include <random>
-
+#include "log/kernel_random.h"
 #include "session/backoff.h"
 #include "session/cluster_metadata.h"
 #include "session/connection.h"
@@ -57,8 +56,7 @@ asio::awaitable<absl::Status> Connection::Open() {
     const absl::Status authenticated = co_await Authenticate();
     if (authenticated.ok()) break;
     if (closed_) co_return authenticated;
-    attempt_timer_.expires_after(
-        BackoffAfter(tries, kThrottledLoginPause, kThrottledLoginPauseMax, std::random_device()()));
+    attempt_timer_.expires_after(BackoffAfter(tries, kThrottledLoginPause, kThrottledLoginPauseMax, KernelRandom()()));
     if (attempt_timer_.expiry() >= std::min(give_up_at, not_after_))
       co_return Fail(absl::UnavailableError(authenticated.message()));
     stream_.reset();

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <map>
-#include <random>
 
+#include "log/kernel_random.h"
 #include "log/status.h"
 #include "session/backoff.h"
 #include "session/wire/messages/offset_for_leader_epoch.h"
@@ -64,7 +64,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> RemoteLeaderEndpoin
 
 asio::awaitable<absl::Status> RemoteLeaderEndpoint::Open(Link& link) {
   const auto wait =
-      BackoffAfter(link.failures, config_.reconnect_backoff, config_.reconnect_backoff_max, std::random_device()());
+      BackoffAfter(link.failures, config_.reconnect_backoff, config_.reconnect_backoff_max, KernelRandom()());
   if (wait.count() > 0) co_await link.backoff_sleep.For(wait);
   if (closed_) co_return absl::CancelledError("endpoint closed");
   // Stored before it is open, so that Close ends the opening too.

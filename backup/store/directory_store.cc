@@ -10,13 +10,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <mutex>
-#include <random>
 #include <set>
 
 #include "backup/store/object_content.h"
 #include "backup/store/store_retries.h"
 #include "log/io/file_io.h"
 #include "log/io/make_directory.h"
+#include "log/kernel_random.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -141,7 +141,7 @@ class DirectoryStore final : public ObjectStore {
   }
 
   std::filesystem::path NewTemporary() const {
-    std::random_device random;
+    KernelRandom random;
     return root_ / kStoreTemporaries / absl::StrCat(::getpid(), "-", random(), "-", random());
   }
 

@@ -6,6 +6,8 @@
 #include <random>
 #include <thread>
 
+#include "log/kernel_random.h"
+
 namespace slipstream {
 namespace {
 
@@ -47,7 +49,7 @@ absl::Status StoreRetries::RepeatQuietly(int attempts_max, absl::FunctionRef<abs
 
 void StoreRetries::PauseAfter(int failures) {
   const auto longest = std::min(kStorePauseFirst * (1 << std::min(failures - 1, 10)), kStorePauseMax).count();
-  std::random_device random;
+  KernelRandom random;
   std::chrono::milliseconds left(std::uniform_int_distribution(longest / 2, longest)(random));
   for (; left.count() > 0 && !is_stopped(); left -= kStorePauseFirst) clock_.sleep(std::min(left, kStorePauseFirst));
 }

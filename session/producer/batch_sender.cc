@@ -3,10 +3,10 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
 #include "log/check.h"
+#include "log/kernel_random.h"
 #include "session/backoff.h"
 #include "session/producer/batch_sender_state.h"
 #include "session/producer/record_fate.h"
@@ -302,7 +302,7 @@ void BatchSender::ReportSent(const std::shared_ptr<Partition>& partition) {
 
 void BatchSender::RetryLater(const std::shared_ptr<Partition>& partition) {
   const auto wait =
-      BackoffAfter(++partition->failures, config_.retry_backoff, config_.retry_backoff_max, std::random_device()());
+      BackoffAfter(++partition->failures, config_.retry_backoff, config_.retry_backoff_max, KernelRandom()());
   if (partition->backoff == nullptr) partition->backoff = std::make_unique<asio::steady_timer>(io_);
   partition->backoff->expires_after(wait);
   partition->backoff->async_wait(

@@ -5,9 +5,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
+#include "log/kernel_random.h"
 #include "session/backoff.h"
 #include "session/producer/batch_sender.h"
 #include "session/producer/batch_sender_state.h"
@@ -61,7 +61,7 @@ void BatchSender::Pump(const std::shared_ptr<Broker>& broker) {
 asio::awaitable<void> BatchSender::Connect(std::shared_ptr<Broker> broker, std::shared_ptr<bool> closed) {
   if (*closed) co_return;
   const auto wait =
-      BackoffAfter(broker->failures, client_.reconnect_backoff, client_.reconnect_backoff_max, std::random_device()());
+      BackoffAfter(broker->failures, client_.reconnect_backoff, client_.reconnect_backoff_max, KernelRandom()());
   if (wait.count() > 0) {
     broker->backoff.expires_after(wait);
     (void)co_await broker->backoff.async_wait(kAwait);

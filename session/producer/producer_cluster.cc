@@ -3,9 +3,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
+#include "log/kernel_random.h"
 #include "session/backoff.h"
 #include "session/wire/messages/init_producer_id.h"
 
@@ -34,9 +34,9 @@ asio::awaitable<void> ProducerCluster::Run() {
     idle_ = done.ok() && !metadata_needed_ && !producer_id_needed_;
     rounds = idle_ ? 0 : rounds + 1;
     if (rounds > 0 && rounds % kRoundsWithOneBroker == 0) cluster_.TurnToAnother();
-    co_await sleep_.For(
-        idle_ ? config_.client.metadata_max_age
-              : BackoffAfter(rounds, config_.retry_backoff, config_.retry_backoff_max, std::random_device()()));
+    co_await sleep_.For(idle_
+                            ? config_.client.metadata_max_age
+                            : BackoffAfter(rounds, config_.retry_backoff, config_.retry_backoff_max, KernelRandom()()));
     idle_ = false;
   }
 }

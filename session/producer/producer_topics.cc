@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <random>
 #include <utility>
 
+#include "log/kernel_random.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -28,8 +28,7 @@ absl::StatusOr<ProducerTopics::Topic*> ProducerTopics::Wait(std::unique_lock<std
   auto found = topics_.find(name);
   if (found == topics_.end()) {
     SLIP_RETURN_IF_ERROR(ValidateTopicName(name));
-    found =
-        topics_.emplace(name, std::make_unique<Topic>(Topic{.sticky = StickyPartition(std::random_device()())})).first;
+    found = topics_.emplace(name, std::make_unique<Topic>(Topic{.sticky = StickyPartition(KernelRandom()())})).first;
     lock.unlock();
     on_new_topic_();
     lock.lock();

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <map>
-#include <random>
 #include <utility>
 
+#include "log/kernel_random.h"
 #include "log/status.h"
 #include "session/backoff.h"
 #include "session/coordinator.h"
@@ -97,8 +97,7 @@ asio::awaitable<absl::Status> TransactionCoordinator::Call(Request request, type
     if (!IsRetriable(error)) co_return TransactionStatus(error, ApiKeyName(Request::kApiKey));
     if (called.ok()) called = absl::UnavailableError(KafkaErrorName(error));
     if (CoordinatorHasMoved(error) && connection_ != nullptr) std::exchange(connection_, nullptr)->Close();
-    const auto wait =
-        BackoffAfter(failures, config_.retry_backoff / 5, config_.retry_backoff_max, std::random_device()());
+    const auto wait = BackoffAfter(failures, config_.retry_backoff / 5, config_.retry_backoff_max, KernelRandom()());
     if (std::chrono::steady_clock::now() + wait >= deadline)
       co_return absl::DeadlineExceededError(
           absl::StrCat(ApiKeyName(Request::kApiKey), ": not done in time: ", called.message()));
