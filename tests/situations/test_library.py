@@ -126,3 +126,12 @@ class LibraryTest(TableTestCase):
         ROWS.extend([policy_allows_a_new_topic, policy_allows_a_shorter_topic_without_id, leader_lacks_the_last_epoch, policy_allows_a_gap,
                      leader_lacks_more_epochs_than_a_position_has, first_run_begins_at_the_log_start])
         self.check_columns({"library": Library}, at_a_time=30)
+
+    def test_an_excluded_topic_is_not_delivered(self):
+        leader = self.start("lead", "--log-dir", self.work / "both", "--listen", "127.0.0.1:0",
+                            "--generate", "hidden:1:1kB", "--generate", "shown:1:1kB")
+        address = leader.wait_for_output(r"listening on (\S+)")[1]
+        run = self.start(address, ".*", "topics.exclude=hid.*", "", "--until", "caught-up", command=program().with_name("print_deliveries"))
+        self.assertEqual(run.wait(), 0, run)
+        self.assertRegex(run.stdout, r" \| shown")
+        self.assertNotRegex(run.stdout, r" \| hidden")
