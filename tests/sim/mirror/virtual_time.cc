@@ -1,6 +1,7 @@
 #include "tests/sim/mirror/virtual_time.h"
 
 #include <sys/epoll.h>
+#include <sys/random.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -9,6 +10,7 @@
 #include <csignal>
 #include <ctime>
 #include <random>
+#include <span>
 
 #include "log/check.h"
 
@@ -55,11 +57,11 @@ std::chrono::system_clock::time_point std::chrono::system_clock::now() noexcept 
   return time_point(is_virtual ? kFirstDay + virtual_passed : ReadClock(CLOCK_REALTIME));
 }
 
-std::random_device::result_type std::random_device::_M_getval() {
-  if (slipstream::is_virtual) return slipstream::virtual_chance();
-  result_type drawn = 0;
-  SLIP_CHECK_EQ(::getentropy(&drawn, sizeof(drawn)), 0);
-  return drawn;
+extern "C" ssize_t getrandom(void* buffer, size_t length, unsigned int flags) {
+  if (!slipstream::is_virtual) return ::syscall(SYS_getrandom, buffer, length, flags);
+  for (std::byte& byte : std::span(static_cast<std::byte*>(buffer), length))
+    byte = static_cast<std::byte>(slipstream::virtual_chance());
+  return static_cast<ssize_t>(length);
 }
 
 // Without a timerfd, Asio compares its timers with the clock whenever it looks for events, and waits in epoll_wait.

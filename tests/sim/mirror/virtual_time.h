@@ -7,7 +7,7 @@
 
 namespace slipstream {
 
-// While one lives, std::chrono's clocks, std::random_device and the waiting of new io_contexts follow it, by functions
+// While one lives, std::chrono's clocks, getrandom and the waiting of new io_contexts follow it, by functions
 // that the linker finds before those of the system. For one thread, and one at a time.
 class VirtualTime {
  public:
