@@ -3,6 +3,7 @@ doubled, and each trouble is one line."""
 
 import re
 import time
+from datetime import datetime
 
 from backups import FaultyProxy, S3BackupTestCase, with_environment
 from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_GAP
@@ -20,15 +21,16 @@ class BackupTroublesTest(S3BackupTestCase):
         self.cluster.start_those_down()
 
     def wait_for_moment(self, backup):
-        """Until one is stored that began after this call."""
-        seen = set()
+        """Until one is stored that began after this call. Older ones may still wait for the store."""
+        called, later = time.time(), set()
 
-        def third_one():
-            seen.add(self.last_progress(backup, "newest_moment"))
-            return len(seen - {0, None}) >= 3
+        def second_one():
+            if (newest := self.last_progress(backup, "newest_moment")) and datetime.fromisoformat(newest).timestamp() > called:
+                later.add(newest)
+            return len(later) >= 2
 
-        wait_until(third_one, lambda: f"further moments of {backup}", 120)
-        return max(seen - {0, None})
+        wait_until(second_one, lambda: f"further moments of {backup}", 120)
+        return max(later)
 
     def test_kills_and_a_failing_store_lose_nothing(self):
         topic, location, log_dir = "storm", "s3://backups/storm", self.work / "storm"

@@ -45,7 +45,10 @@ def read():
 def main():
     threading.excepthook = lambda failure: fail_on(repr(failure.exc_value))
     threading.Thread(target=read, daemon=True).start()
-    transactional = Producer({**PRODUCER, "transactional.id": name, "transaction.timeout.ms": 600_000, "compression.type": "zstd"})
+    # If a broker becomes the leader between two batches, it refuses the second as out of order. librdkafka then fails the
+    # transaction, where Java's client sends both again. So this producer sends one batch per partition and flush.
+    one_batch = {"linger.ms": 1000, "batch.num.messages": 10_000, "batch.size": 1_000_000}
+    transactional = Producer({**PRODUCER, **one_batch, "transactional.id": name, "transaction.timeout.ms": 600_000, "compression.type": "zstd"})
     producers = {"idempotent": Producer(PRODUCER), "transactional": transactional}
     transactional.init_transactions()
     written = 0
