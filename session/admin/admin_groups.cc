@@ -31,10 +31,11 @@ asio::awaitable<absl::Status> FetchCommittedOffsets(Connection& coordinator, std
     }
     OffsetFetchResponse response;
     SLIP_CO_RETURN_IF_ERROR(co_await coordinator.Call(request, response));
-    if (takes_several)
-      std::ranges::move(response.groups, std::back_inserter(groups));
-    else
-      groups.push_back({request.group_id, std::move(response.topics), response.error_code});
+    if (!takes_several) response.groups.push_back({request.group_id, std::move(response.topics), response.error_code});
+    // Kafka sends no offsets for a group that it does not know. Other servers send this error.
+    for (FetchedOffsetsOfGroup& group : response.groups)
+      if (group.error_code == KafkaError::kGroupIdNotFound) group = {group.group_id, {}, KafkaError::kNone};
+    std::ranges::move(response.groups, std::back_inserter(groups));
   }
   co_return absl::OkStatus();
 }
