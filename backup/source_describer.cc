@@ -9,6 +9,7 @@
 #include "log/status.h"
 #include "session/admin/request_parts.h"
 #include "session/admin/topic_facts.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -17,7 +18,9 @@ absl::StatusOr<TopicSettings> SettingsIn(const DescribeConfigsResult& topic) {
   if (topic.error_code != KafkaError::kNone) {
     const std::string text = absl::StrCat("the source responds ", KafkaErrorName(topic.error_code));
     if (IsRetriable(topic.error_code)) return absl::UnavailableError(text);
-    return absl::PermissionDeniedError(absl::StrCat(text, "; allow this client DESCRIBE_CONFIGS for the topics"));
+    return WithKafkaError(
+        absl::PermissionDeniedError(absl::StrCat(text, "; allow this client DESCRIBE_CONFIGS for the topics")),
+        topic.error_code);
   }
   TopicSettings settings;
   for (const DescribeConfigsResourceResult& setting : topic.configs) {

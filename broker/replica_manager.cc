@@ -46,11 +46,13 @@ ReplicaManager::ReplicaManager(asio::io_context& io, const ReplicaManagerConfig&
   if (config_.on_high_watermark) followed_.OnHighWatermark(config_.on_high_watermark);
 }
 
-void ReplicaManager::Report(const TopicPartition& partition, absl::string_view what) {
+void ReplicaManager::Report(const TopicPartition& partition, absl::string_view what,
+                            std::optional<TroubleKind> trouble) {
   notice_({.kind = NoticeKind::kPartition,
            .severity = NoticeSeverity::kError,
            .text = absl::StrCat(partition.ToString(), what),
-           .partitions = {partition}});
+           .partitions = {partition},
+           .trouble = trouble});
 }
 
 void ReplicaManager::Close() {
@@ -118,7 +120,8 @@ asio::awaitable<KafkaError> ReplicaManager::Delete(TopicPartition partition) {
     undeleted_.erase(partition);
     co_return KafkaError::kNone;
   }
-  if (undeleted_.insert(partition).second) Report(partition, absl::StrCat(" cannot be deleted: ", deleted.message()));
+  if (undeleted_.insert(partition).second)
+    Report(partition, absl::StrCat(" cannot be deleted: ", deleted.message()), TroubleOf(deleted));
   co_return KafkaError::kKafkaStorageError;
 }
 
@@ -127,7 +130,7 @@ KafkaError ReplicaManager::SetAside(const TopicPartition& partition) {
   if (logs_.Find(partition) == nullptr) return KafkaError::kNone;
   const absl::StatusOr<std::filesystem::path> aside = logs_.SetAside(partition);
   if (!aside.ok()) {
-    Report(partition, absl::StrCat(" cannot be set aside: ", aside.status().message()));
+    Report(partition, absl::StrCat(" cannot be set aside: ", aside.status().message()), TroubleOf(aside.status()));
     return KafkaError::kKafkaStorageError;
   }
   notice_({.kind = NoticeKind::kPartition,
@@ -146,7 +149,8 @@ asio::awaitable<void> ReplicaManager::TryLogsAgain() {
 }
 
 KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why) {
-  if (unusable_.insert_or_assign(partition, why).second) Report(partition, absl::StrCat(" is not used: ", why));
+  if (unusable_.insert_or_assign(partition, why).second)
+    Report(partition, absl::StrCat(" is not used: ", why), TroubleKind::kLogOffline);
   return error;
 }
 

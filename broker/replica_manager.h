@@ -110,7 +110,7 @@ class ReplicaManager {
   KafkaError SetAside(const TopicPartition& partition);
   asio::awaitable<std::vector<KafkaError>> Become(std::vector<AssignedPartition> states);
   KafkaError Check(const AssignedPartition& state);
-  void Report(const TopicPartition& partition, absl::string_view what);
+  void Report(const TopicPartition& partition, absl::string_view what, std::optional<TroubleKind> trouble);
   // Reports once why the log in the log dir cannot be used. Returns `error`.
   KafkaError RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why);
   absl::StatusOr<PartitionLog*> OpenLog(const AssignedPartition& state);

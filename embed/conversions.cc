@@ -125,6 +125,7 @@ Follower::Progress ToProgress(const PartitionSnapshot& snapshot) {
                               .log_end = snapshot.log_end_offset.value,
                               .lag = snapshot.lag,
                               .keys_in_doubt = snapshot.keys_in_doubt};
+  if (const auto trouble = TroubleOf(snapshot)) progress.trouble = NameOf(*trouble);
   if (snapshot.leader) progress.leader = snapshot.leader->value;
   if (snapshot.high_watermark) progress.high_watermark = snapshot.high_watermark->value;
   return progress;

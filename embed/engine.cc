@@ -14,6 +14,7 @@
 #include "embed/conversions.h"
 #include "fetcher/partition_progress.h"
 #include "log/status.h"
+#include "log/trouble.h"
 #include "session/cluster_id.h"
 
 namespace slipstream {
@@ -96,9 +97,11 @@ absl::StatusOr<std::string> Follower::Engine::FindCluster() {
 void Follower::Engine::OnEnded(const absl::Status& result) {
   ended_ = true;
   result_ = result;
+  const TroubleKind unnamed = absl::IsOutOfRange(result) ? TroubleKind::kGap : TroubleKind::kFailed;
   Tell({.kind = Event::Kind::kEnded,
         .severity = result.ok() ? Event::Severity::kInfo : Event::Severity::kError,
-        .text = result.ok() ? "stopped" : absl::StrCat("stopped: ", result.message())});
+        .text = result.ok() ? "stopped" : absl::StrCat("stopped: ", result.message()),
+        .trouble = result.ok() ? "" : NameOf(TroubleOf(result).value_or(unnamed))});
   if (closing_) control_.Stop();
 }
 

@@ -5,6 +5,8 @@
 
 #include "fetcher/follow_notice.h"
 
+#include <optional>
+
 namespace slipstream {
 
 // `Code`: of Follower or Replicas. `invalid_argument`: its name for that.
@@ -23,10 +25,20 @@ Code ToCode(absl::StatusCode code, Code invalid_argument) {
   }
 }
 
+inline std::optional<TroubleKind> TroubleOf(const FollowNotice& notice) {
+  if (notice.severity == NoticeSeverity::kInfo) return std::nullopt;
+  if (notice.trouble) return notice.trouble;
+  if (notice.kind == NoticeKind::kGap) return TroubleKind::kGap;
+  if (notice.severity == NoticeSeverity::kError) return TroubleKind::kFailed;
+  if (notice.kind == NoticeKind::kLeader) return TroubleKind::kNoLeader;
+  return std::nullopt;
+}
+
 // Returns what the events of Follower and Replicas have in common.
 template <class Event>
 Event ToEventOf(const FollowNotice& notice) {
   Event event{.text = notice.text};
+  if (const auto trouble = TroubleOf(notice)) event.trouble = NameOf(*trouble);
   if (notice.severity == NoticeSeverity::kWarning) event.severity = Event::Severity::kWarning;
   if (notice.severity == NoticeSeverity::kError) event.severity = Event::Severity::kError;
   for (const TopicPartition& partition : notice.partitions)

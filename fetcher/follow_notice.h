@@ -9,6 +9,7 @@
 
 #include "log/offset.h"
 #include "log/topic_partition.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 
@@ -45,6 +46,7 @@ struct FollowNotice {
   std::string cause = {};     // the event without partition names, to group by; empty: see `text`
   // Of each of the partitions: what was truncated, or is missing at the source. Empty: the event is about neither.
   std::vector<OffsetRange> offsets = {};
+  std::optional<TroubleKind> trouble = {};  // nullopt: `kind` and `severity` say all that is known
 
   // For callbacks that take the line only.
   operator const std::string&() const { return text; }

@@ -8,6 +8,7 @@
 
 #include "log/offset.h"
 #include "log/topic_partition.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 
@@ -31,10 +32,25 @@ struct PartitionSnapshot {
   PartitionState state = PartitionState::kFetching;
   std::optional<BrokerId> leader;  // nullopt: none was known yet
   Offset log_start_offset, log_end_offset;
-  std::optional<Offset> high_watermark;  // of the last leader that responded
-  std::optional<int64_t> lag;            // offsets from log_end_offset to high_watermark
-  bool keys_in_doubt = false;            // the copy may have missed tombstones, and keep deleted keys
+  std::optional<Offset> high_watermark;   // of the last leader that responded
+  std::optional<int64_t> lag;             // offsets from log_end_offset to high_watermark
+  bool keys_in_doubt = false;             // the copy may have missed tombstones, and keep deleted keys
+  std::optional<TroubleKind> cause = {};  // of its last error
 };
+
+// Returns the trouble that holds the partition up; nullopt: it is being copied.
+constexpr std::optional<TroubleKind> TroubleOf(const PartitionSnapshot& partition) {
+  switch (partition.state) {
+    case PartitionState::kStoppedByGap: return TroubleKind::kGap;
+    case PartitionState::kOffline: return TroubleKind::kLogOffline;
+    case PartitionState::kFailed: return partition.cause.value_or(TroubleKind::kFailed);
+    case PartitionState::kAwaitingLeader: return partition.cause.value_or(TroubleKind::kNoLeader);
+    case PartitionState::kDelayed: return partition.cause.value_or(TroubleKind::kRetrying);
+    case PartitionState::kThrottled:
+    case PartitionState::kFetching: break;
+  }
+  return std::nullopt;
+}
 
 // All partitions of a run at one moment.
 struct FollowSnapshot {

@@ -10,6 +10,7 @@
 #include "log/status.h"
 #include "log/task_group.h"
 #include "session/connection.h"
+#include "session/wire/error_status.h"
 #include "session/wire/messages/allocate_producer_ids.h"
 #include "session/wire/messages/init_producer_id.h"
 
@@ -50,8 +51,9 @@ asio::awaitable<absl::Status> TargetProducerIds::TakeBlock(ControllerConnection&
   AllocateProducerIdsResponse block;
   SLIP_CO_RETURN_IF_ERROR(co_await controller.Call(request, block));
   if (block.error_code != KafkaError::kNone)
-    co_return absl::UnavailableError(
-        absl::StrCat("the controller gives out no producer ids: ", KafkaErrorName(block.error_code)));
+    co_return WithKafkaError(absl::UnavailableError(absl::StrCat("the controller gives out no producer ids: ",
+                                                                 KafkaErrorName(block.error_code))),
+                             block.error_code);
   next_ = std::max(next_, block.producer_id_start + block.producer_id_len);
   co_return absl::OkStatus();
 }
@@ -95,8 +97,10 @@ asio::awaitable<absl::Status> TargetProducerIds::SkipAtBroker(BrokerId id, Endpo
     SLIP_CO_RETURN_IF_ERROR(co_await connection->Call(InitProducerIdRequest{}, response));
     if (response.error_code == KafkaError::kNone) continue;
     if (!IsRetriable(response.error_code) || std::chrono::steady_clock::now() >= end)
-      co_return absl::FailedPreconditionError(
-          absl::StrCat("broker ", id.value, " gives out no producer ids: ", KafkaErrorName(response.error_code)));
+      co_return WithKafkaError(
+          absl::FailedPreconditionError(
+              absl::StrCat("broker ", id.value, " gives out no producer ids: ", KafkaErrorName(response.error_code))),
+          response.error_code);
     co_await pause.For(kAskAgain);
   }
   connection->Close();

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 
@@ -32,8 +33,10 @@ absl::StatusOr<bool> BatchHeaderReader::Next() {
   const auto magic = static_cast<int8_t>(bytes[BatchField::kMagic]);
   if (length < kLegacyMessageBytesMin) return corrupt("length ", length, " below ", kLegacyMessageBytesMin);
   if (magic == 0 || magic == 1)
-    return absl::UnimplementedError(absl::StrCat(file_.path().string(), ": record batch at byte ", next_.value,
-                                                 ": message format ", magic, " (before Kafka 0.11)"));
+    return WithTrouble(
+        absl::UnimplementedError(absl::StrCat(file_.path().string(), ": record batch at byte ", next_.value,
+                                              ": message format ", magic, " (before Kafka 0.11)")),
+        TroubleKind::kOldFormat);
   if (magic != 2) return corrupt("magic ", magic, " is not 2");
   const uint64_t size = kBatchOverheadBytes + static_cast<uint64_t>(length);
   if (size < kBatchHeaderBytes) return corrupt("length ", length, " below ", kBatchHeaderBytes - kBatchOverheadBytes);

@@ -12,6 +12,7 @@
 #include "log/segment_name.h"
 #include "log/status.h"
 #include "log/transaction_index.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -130,7 +131,7 @@ absl::Status PartitionLog::UndoFailedAppend(const absl::Status& failed) {
   if (IsDiskFailure(failed)) health_->TakeOffline(Annotate(failed, partition_.ToString()));
   const absl::Status undone = UndoUnwritten();
   if (undone.ok()) return failed;
-  return absl::Status(failed.code(), absl::StrCat(failed.message(), "; then: ", undone.message()));
+  return Restate(failed, failed.code(), absl::StrCat(failed.message(), "; then: ", undone.message()));
 }
 
 absl::Status PartitionLog::UndoUnwritten() {

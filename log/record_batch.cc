@@ -8,6 +8,7 @@
 
 #include "log/check.h"
 #include "log/crc32c.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -95,8 +96,9 @@ bool BatchWalker::Stop(ByteSpan rest) {
   if (rest.size() < kBatchPrefixBytes) return false;
   const auto magic = static_cast<int8_t>(rest[BatchField::kMagic]);
   if (magic == 0 || magic == 1) {
-    status_ = absl::UnimplementedError(absl::StrCat("record batch at byte ", (start_ + next_at_).value,
-                                                    ": message format ", magic, " (before Kafka 0.11)"));
+    status_ = WithTrouble(absl::UnimplementedError(absl::StrCat("record batch at byte ", (start_ + next_at_).value,
+                                                                ": message format ", magic, " (before Kafka 0.11)")),
+                          TroubleKind::kOldFormat);
     return false;
   }
   if (magic != 2) return corrupt("magic ", magic, " is not 0, 1 or 2");

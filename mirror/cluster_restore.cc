@@ -9,6 +9,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "log/trouble.h"
 #include "mirror/restore/record_restore.h"
 #include "mirror/restore/restored_groups.h"
 #include "mirror/restore/restored_topics.h"
@@ -134,7 +135,8 @@ asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
   const RestoreTarget::Step get_id = [&]() -> asio::awaitable<absl::Status> {
     const absl::StatusOr<ProducerStamp> given = co_await target_.admin().NewProducerId(BrokerId());
     if (given.ok()) producer = *given;
-    co_return absl::IsAborted(given.status()) ? absl::UnavailableError(given.status().message()) : given.status();
+    co_return absl::IsAborted(given.status()) ? Restate(given.status(), absl::StatusCode::kUnavailable)
+                                              : given.status();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(get_id));
   for (auto& [name, partition] : partitions_) {

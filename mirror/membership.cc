@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/trouble.h"
 #include "session/wire/messages/heartbeat.h"
 #include "session/wire/messages/leave_group.h"
 #include "session/wire/messages/sync_group.h"
@@ -218,7 +219,7 @@ asio::awaitable<absl::Status> Membership::GetAssignment(const JoinGroupResponse&
   if (!called.ok()) co_return called;
   if (response.error_code != KafkaError::kNone) {
     // Mostly the group rebalances again, which is no trouble.
-    co_return absl::UnavailableError(admin_.GroupRefusal(group_id_, "SyncGroup", response.error_code).message());
+    co_return Restate(admin_.GroupRefusal(group_id_, "SyncGroup", response.error_code), absl::StatusCode::kUnavailable);
   }
   absl::StatusOr<std::vector<TopicPartition>> partitions = DecodeShare(response.assignment);
   if (!partitions.ok()) co_return partitions.status();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/trouble.h"
 #include "mirror/topics/kept_names.h"
 
 namespace slipstream {
@@ -107,7 +108,8 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   }
   for (const auto& [name, partition] : partitions_)
     if (result.ok() && partition->needs_help()) result = Annotate(partition->reason(), name.ToString());
-  if (result.ok() && clusters_.is_replaced()) result = absl::FailedPreconditionError(clusters_.trouble());
+  if (result.ok() && clusters_.is_replaced())
+    result = Restate(clusters_.trouble(), absl::StatusCode::kFailedPrecondition);
   for (const auto& [name, partition] : partitions_)
     if (partition->is_copied_here()) result.Update(CheckRetention(*partition));
   result.Update(repair_.refusal());
@@ -149,8 +151,10 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   const absl::Status refreshed = co_await clusters_.Refresh();
   if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
   if (clusters_.is_replaced()) {
-    const absl::Status replaced = absl::FailedPreconditionError(absl::StrCat(
-        refreshed.message(), "; nothing is mirrored until that cluster is back, or the mirror is started again"));
+    const absl::Status replaced =
+        Restate(refreshed, absl::StatusCode::kFailedPrecondition,
+                absl::StrCat(refreshed.message(),
+                             "; nothing is mirrored until that cluster is back, or the mirror is started again"));
     roster_.FailAll(replaced);
     co_return replaced;
   }

@@ -54,7 +54,7 @@ class Mirror {
   bool is_ending() const { return phase_ >= Phase::kEnding; }
   MirrorTotals Totals() const { return roster_.Totals(); }
   // Returns why the metadata of source or target cannot be read now; "": it can. All other figures may be old then.
-  const std::string& cluster_trouble() const { return clusters_.trouble(); }
+  const absl::Status& cluster_trouble() const { return clusters_.trouble(); }
   bool has_replaced_cluster() const { return clusters_.is_replaced(); }
   const TombstoneWatch& tombstones() const { return control_.tombstones(); }
   // See SettingSync.

@@ -77,8 +77,8 @@ void MirrorClusters::ReportRetry(const absl::Status& why) {
 }
 
 void MirrorClusters::Report(const absl::Status& refreshed) {
-  const std::string before = std::exchange(trouble_, std::string(refreshed.message()));
-  if (trouble_ == before) return;
+  const absl::Status before = std::exchange(trouble_, refreshed);
+  if (trouble_.message() == before.message()) return;
   if (!refreshed.ok()) return ReportRetry(refreshed);
   notice_({.kind = NoticeKind::kLeader, .text = "source and target respond again", .ends_trouble = true});
 }

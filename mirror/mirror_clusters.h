@@ -30,7 +30,7 @@ class MirrorClusters {
   bool is_replaced() const;
   // Reports a failure that lasts once, and then its end.
   void Report(const absl::Status& refreshed);
-  const std::string& trouble() const { return trouble_; }  // as reported; "": none
+  const absl::Status& trouble() const { return trouble_; }  // as reported
   void Close();
 
   const ClusterMetadata& source() const { return source_.metadata(); }
@@ -49,7 +49,7 @@ class MirrorClusters {
   LoginWatch source_login_, target_login_;
   ClusterClient source_, target_;
   Admin source_admin_, target_admin_;
-  std::string trouble_;
+  absl::Status trouble_;
   std::optional<std::chrono::steady_clock::time_point> replaced_since_;
 };
 

@@ -18,6 +18,7 @@
 #include "log/check.h"
 #include "log/offset.h"
 #include "log/topic_partition.h"
+#include "log/trouble.h"
 #include "log/uuid.h"
 #include "mirror/groups/copied_offsets.h"
 #include "session/producer/batch_sender.h"
@@ -105,8 +106,9 @@ class MirroredPartition {
   bool IsStuck() const { return unconfirmed_bytes > 0 && !BatchSender::LastFailure(*sender).ok(); }
   // Returns why records of the source are not copied, though the partition runs; OK: none wait.
   absl::Status ReasonToWait() const {
-    return open_transaction.is_open() && source_end ? absl::UnavailableError(open_transaction.Describe(source))
-                                                    : fetch_refusal;
+    return open_transaction.is_open() && source_end
+               ? WithTrouble(absl::UnavailableError(open_transaction.Describe(source)), TroubleKind::kOpenTransaction)
+               : fetch_refusal;
   }
 
   // How far the copy is. Valid once the partition was kRunning.

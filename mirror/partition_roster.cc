@@ -258,7 +258,7 @@ void PartitionRoster::OnAssigned(std::vector<TopicPartition> partitions) {
 MirrorTotals PartitionRoster::Totals() const {
   MirrorTotals totals = forgotten_;
   // Without the group's coordinator no mirror has a share.
-  const bool is_unshared = membership_ && !membership_->has_share() && !clusters_.trouble().empty();
+  const bool is_unshared = membership_ && !membership_->has_share() && !clusters_.trouble().ok();
   for (const auto& [name, partition] : partitions_) {
     totals.Count(*partition);
     if (is_unshared && partition->state() == MirrorState::kElsewhere)

@@ -4,6 +4,8 @@
 
 #include <limits>
 
+#include "log/trouble.h"
+
 namespace slipstream {
 
 ClusterMetadata ClusterMetadata::From(const MetadataResponse& response) {
@@ -32,8 +34,9 @@ ClusterMetadata ClusterMetadata::From(const MetadataResponse& response) {
 }
 
 absl::Status OtherClusterError(const Endpoint& broker, const std::string& found, const std::string& expected) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("broker ", broker.ToString(), " belongs to cluster ", found, " now, expected cluster ", expected));
+  return WithTrouble(absl::FailedPreconditionError(absl::StrCat("broker ", broker.ToString(), " belongs to cluster ",
+                                                                found, " now, expected cluster ", expected)),
+                     TroubleKind::kOtherCluster);
 }
 
 std::optional<PartitionLeader> ClusterMetadata::LeaderOf(const TopicPartition& partition) const {

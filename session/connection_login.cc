@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "log/status.h"
+#include "log/trouble.h"
 #include "session/connection.h"
 #include "session/login/login.h"
 #include "session/security/sasl_client.h"
@@ -56,7 +57,7 @@ asio::awaitable<absl::Status> Connection::Authenticate() {
     const bool has_worked = watched != nullptr && watched->OnRefused(endpoint_.ToString());
     config_.security.sasl.login->OnRefused();
     // A broker refuses a new login under another name, which a new connection may have.
-    if (is_again || has_worked) result = absl::UnavailableError(result.message());
+    if (is_again || has_worked) result = Restate(result, absl::StatusCode::kUnavailable);
   }
   co_return Fail(result);
 }

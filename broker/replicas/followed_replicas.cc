@@ -1,6 +1,5 @@
 #include "broker/replicas/followed_replicas.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/post.hpp>
@@ -9,23 +8,20 @@
 #include <utility>
 
 #include "broker/replicas/fetcher_threads.h"
+#include "log/status.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
 
-// Returns true if the partition has failed because the leader sent this error.
-bool LeaderSent(const absl::Status& why, KafkaError error) {
-  return absl::IsFailedPrecondition(why) && absl::StrContains(why.message(), KafkaErrorName(error));
-}
-
 // The leader has only heard of an election before this broker has.
-bool AwaitsMetadata(const absl::Status& why) { return LeaderSent(why, KafkaError::kFencedLeaderEpoch); }
+bool AwaitsMetadata(const absl::Status& why) { return KafkaErrorOf(why) == KafkaError::kFencedLeaderEpoch; }
 
 // The other failures come from what the leader sends.
 bool IsWriteFailure(const absl::Status& why) { return !absl::IsFailedPrecondition(why) && !absl::IsDataLoss(why); }
 
 std::string ReasonOf(const absl::Status& why) {
-  if (!LeaderSent(why, KafkaError::kOffsetMovedToTieredStorage)) return std::string(why.message());
+  if (KafkaErrorOf(why) != KafkaError::kOffsetMovedToTieredStorage) return std::string(why.message());
   return "it lacks records that are only in remote storage, which this broker cannot read; reassign it to one of "
          "Kafka's brokers";
 }
@@ -40,12 +36,14 @@ class FollowedReplicas::Events final : public FetchEvents {
   // The controller says who leads next.
   void OnLeaderInDoubt(BrokerId, const std::string&) override {}
   void OnLeaderLost(BrokerId leader, const absl::Status& why) override {
-    asio::post(
-        replicas_.io_, [this, leader, text = absl::StrCat("leader ", leader.value, " is lost: ", why.message())] {
-          if (!replicas_.lost_leaders_.try_emplace(leader, text).second) return;
-          replicas_.notice_(
-              {.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = text, .leader = leader});
-        });
+    asio::post(replicas_.io_, [this, leader, lost = Annotate(why, absl::StrCat("leader ", leader.value, " is lost"))] {
+      if (!replicas_.lost_leaders_.try_emplace(leader, lost).second) return;
+      replicas_.notice_({.kind = NoticeKind::kLeader,
+                         .severity = NoticeSeverity::kWarning,
+                         .text = std::string(lost.message()),
+                         .leader = leader,
+                         .trouble = TroubleOf(lost)});
+    });
   }
   void OnLeaderReached(BrokerId leader, const Endpoint&) override {
     asio::post(replicas_.io_, [this, leader] { replicas_.lost_leaders_.erase(leader); });
@@ -176,7 +174,8 @@ void FollowedReplicas::NoteFailure(const TopicPartition& partition, const absl::
     notice_({.kind = NoticeKind::kPartition,
              .severity = NoticeSeverity::kError,
              .text = absl::StrCat(partition.ToString(), " is not followed: ", ReasonOf(why)),
-             .partitions = {partition}});
+             .partitions = {partition},
+             .trouble = TroubleOf(why)});
   if (IsWriteFailure(why) && !closed_) on_write_failed_();
 }
 
@@ -202,9 +201,13 @@ FollowedReplicas::State FollowedReplicas::StateOf(const Followed& followed) cons
   if (const auto failure = failures_.find(snapshot.partition); failure != failures_.end()) {
     snapshot.state = AwaitsMetadata(failure->second) ? PartitionState::kAwaitingLeader : PartitionState::kFailed;
     state.reason = ReasonOf(failure->second);
+    snapshot.cause = TroubleOf(failure->second);
   } else if (lost != lost_leaders_.end() || !progress.LeaderResponded()) {
     snapshot.state = PartitionState::kAwaitingLeader;
-    if (lost != lost_leaders_.end()) state.reason = lost->second;
+    if (lost != lost_leaders_.end()) {
+      state.reason = std::string(lost->second.message());
+      snapshot.cause = TroubleOf(lost->second);
+    }
     if (!snapshot.leader) state.reason = "it has no leader";
   } else if (progress.health != PartitionHealth::kFetching) {
     snapshot.state = PartitionState::kDelayed;

@@ -77,7 +77,7 @@ class FollowedReplicas {
   const Notice notice_;
   std::function<void(const TopicPartition&)> on_high_watermark_;  // may be empty
   std::function<void()> on_write_failed_ = [] {};
-  std::map<BrokerId, std::string> lost_leaders_;     // each is reported once, until it responds again
+  std::map<BrokerId, absl::Status> lost_leaders_;    // each is reported once, until it responds again
   std::map<TopicPartition, absl::Status> failures_;  // likewise, until it is copied again
   std::unique_ptr<Events> events_;
   std::unique_ptr<PartitionFetchers> fetchers_;

@@ -192,7 +192,8 @@ slipstream_code slipstream_follower_progress(slipstream_follower* follower, slip
                             .log_start = progress.log_start,
                             .log_end = progress.log_end,
                             .high_watermark = progress.high_watermark.value_or(-1),
-                            .lag = progress.lag.value_or(-1)};
+                            .lag = progress.lag.value_or(-1),
+                            .trouble = progress.trouble.data()};
     NeedOpen(follower, "follower");  // the list of a follower that was closed meanwhile is empty
     *list = owner.release()->shown();
   });

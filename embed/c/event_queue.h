@@ -51,8 +51,9 @@ std::unique_ptr<Event> MakeNotice(const Notice& notice, int32_t about, int32_t l
   const int32_t severity = notice.severity == Notice::Severity::kError     ? SLIPSTREAM_ERROR
                            : notice.severity == Notice::Severity::kWarning ? SLIPSTREAM_WARNING
                                                                            : SLIPSTREAM_INFO;
-  event->details = {sizeof(slipstream_notice), severity, about, leader,
-                    event->offsets.empty() ? nullptr : event->offsets.data()};
+  event->details = {
+      sizeof(slipstream_notice), severity, about, leader, event->offsets.empty() ? nullptr : event->offsets.data(),
+      notice.trouble.data()};
   event->shown()->notice = &event->details;
   return event;
 }

@@ -15,8 +15,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kImportBackoff{50}, kImportBackoffMax{2000};
 constexpr std::chrono::seconds kQuietTrouble{1};  // an election takes less, and is not worth a line
-constexpr char kNoLeaderToImport[] = "it has no leader";
-
 PartitionState StateOfImport(const ImportedPartition& partition, bool waits_for_embedder) {
   if (partition.step == ImportedPartition::Step::kStopped) return PartitionState::kStoppedByGap;
   if (!partition.trouble.ok() && !IsRetriable(partition.trouble)) return PartitionState::kFailed;
@@ -216,8 +214,9 @@ void TopicImport::Assign(ImportedPartition& partition) {
   has_trouble_ = true;
   const std::string& topic = partition.name().topic;
   if (missing_.FateOf(topic) == TopicFate::kForbidden) return partition.NoteTrouble(missing_.Forbidden(topic));
-  const bool is_listed = cluster_.metadata().LeaderOf(partition.name()).has_value();
-  partition.NoteTrouble(absl::UnavailableError(is_listed ? kNoLeaderToImport : "the source does not list it now"));
+  if (!cluster_.metadata().LeaderOf(partition.name()))
+    return partition.NoteTrouble(absl::UnavailableError("the source does not list it now"));
+  partition.NoteTrouble(WithTrouble(absl::UnavailableError("it has no leader"), TroubleKind::kNoLeader));
 }
 
 asio::awaitable<void> TopicImport::ReportTroubles() {
@@ -230,15 +229,16 @@ asio::awaitable<void> TopicImport::ReportTroubles() {
 void TopicImport::ReportTrouble(ImportedPartition& partition) {
   const TopicPartition& name = partition.name();
   if (partition.transaction.TakeIfLong())
-    reporter_.Report(name, {NoticeKind::kPartition, NoticeSeverity::kWarning, partition.transaction.Describe(name)});
+    reporter_.Report(name, {NoticeKind::kPartition, NoticeSeverity::kWarning, partition.transaction.Describe(name), "",
+                            TroubleKind::kOpenTransaction});
   const absl::Status& trouble = partition.trouble;
-  if (trouble.ok() || partition.is_trouble_reported || trouble.message() == kNoLeaderToImport) return;
+  if (trouble.ok() || partition.is_trouble_reported || TroubleOf(trouble) == TroubleKind::kNoLeader) return;
   if (std::chrono::steady_clock::now() - partition.trouble_since < kQuietTrouble) return;
   partition.is_trouble_reported = true;
   const bool may_pass = IsRetriable(trouble);
   reporter_.Report(name, {may_pass ? NoticeKind::kLeader : NoticeKind::kPartition,
                           may_pass ? NoticeSeverity::kWarning : NoticeSeverity::kError, std::string(trouble.message()),
-                          "trying again"});
+                          "trying again", TroubleOf(trouble)});
 }
 
 bool TopicImport::CaughtUp() const {
@@ -255,6 +255,7 @@ std::vector<PartitionSnapshot> TopicImport::PartitionSnapshots() const {
     PartitionSnapshot& snapshot = snapshots.emplace_back();
     snapshot.partition = name;
     snapshot.state = StateOfImport(partition, intake_.waits_for_embedder());
+    snapshot.cause = TroubleOf(partition.trouble);
     if (const auto leader = cluster_.metadata().LeaderOf(name); leader && leader->leader >= BrokerId{0})
       snapshot.leader = leader->leader;
     snapshot.log_end_offset = partition.position.offset;

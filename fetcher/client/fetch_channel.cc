@@ -12,6 +12,7 @@
 #include "log/record_batch.h"
 #include "log/status.h"
 #include "session/admin/broker_connections.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -224,8 +225,9 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   if (session_.OnResponse(response) == FetchSession::Verdict::kDrop) {
     wants_pause_ = true;
     if (IsRoutine(response.error_code)) co_return absl::OkStatus();
-    co_return absl::UnavailableError(
-        absl::StrCat("broker ", endpoint().ToString(), " responds ", KafkaErrorName(response.error_code)));
+    co_return WithKafkaError(absl::UnavailableError(absl::StrCat("broker ", endpoint().ToString(), " responds ",
+                                                                 KafkaErrorName(response.error_code))),
+                             response.error_code);
   }
   DoubtAfterPause();  // the request may have reached a new topic
   ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes)};

@@ -6,6 +6,7 @@
 #include "log/old_message.h"
 #include "log/record_batch_writer.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -20,14 +21,19 @@ size_t SizeOfEntry(ByteSpan entry) {
 absl::Status CheckFetched(ByteSpan records, const BatchWalker& walker) {
   if (!absl::IsUnimplemented(walker.status())) return walker.status();
   if (walker.valid_bytes() > 0 || records.size() < SizeOfEntry(records)) return absl::OkStatus();
-  if (!IsOldMessage(records)) return absl::DataLossError(absl::StrCat(walker.status().message(), ", or damaged"));
+  if (!IsOldMessage(records))
+    return Restate(walker.status(), absl::StatusCode::kDataLoss,
+                   absl::StrCat(walker.status().message(), ", or damaged"));
   const auto first = ReadBigEndian<int64_t>(records, BatchField::kBaseOffset);
   int64_t last = first;
   for (ByteSpan rest = records; IsOldMessage(rest); rest = rest.subspan(SizeOfEntry(rest)))
     last = ReadBigEndian<int64_t>(rest, BatchField::kBaseOffset);
-  return absl::UnimplementedError(absl::StrCat(
-      "at least offsets ", first, " to ", last, " have message format ", static_cast<int>(records[BatchField::kMagic]),
-      " (before Kafka 0.11), which cannot be read byte for byte; mirror, consume and verify --records convert it"));
+  return Restate(
+      walker.status(), absl::StatusCode::kUnimplemented,
+      absl::StrCat(
+          "at least offsets ", first, " to ", last, " have message format ",
+          static_cast<int>(records[BatchField::kMagic]),
+          " (before Kafka 0.11), which cannot be read byte for byte; mirror, consume and verify --records convert it"));
 }
 
 absl::Status CheckCrc(const RecordBatchView& batch) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/trouble.h"
+
 namespace slipstream {
 
 void TopicAbsence::Add(KafkaError response, Clock::TimePoint now) {
@@ -41,8 +43,10 @@ TopicFate MissingTopics::FateOf(const std::string& topic) const {
 }
 
 absl::Status MissingTopics::Forbidden(const std::string& topic) const {
-  return absl::PermissionDeniedError(absl::StrCat(
-      "the ", cluster_, " responds TOPIC_AUTHORIZATION_FAILED; allow this client to DESCRIBE topic ", topic, " there"));
+  return WithTrouble(absl::PermissionDeniedError(absl::StrCat(
+                         "the ", cluster_, " responds TOPIC_AUTHORIZATION_FAILED; allow this client to DESCRIBE topic ",
+                         topic, " there")),
+                     TroubleKind::kPermission);
 }
 
 asio::awaitable<void> MissingTopics::Run() {

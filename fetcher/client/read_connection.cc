@@ -9,6 +9,7 @@
 #include "log/old_message.h"
 #include "session/admin/broker_connections.h"
 #include "session/remote_leader_endpoint.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -50,12 +51,13 @@ std::unique_ptr<LeaderEndpoint> ConnectForReading(asio::io_context& io, ClientCo
 absl::Status StatusOfRefusal(KafkaError error, const std::string& topic, const std::string& cluster) {
   const std::string text = absl::StrCat("the ", cluster, "'s leader responds ", KafkaErrorName(error));
   if (error == KafkaError::kTopicAuthorizationFailed)
-    return absl::PermissionDeniedError(
-        absl::StrCat(text, "; allow this client to READ topic ", topic, " at the ", cluster));
+    return WithKafkaError(absl::PermissionDeniedError(
+                              absl::StrCat(text, "; allow this client to READ topic ", topic, " at the ", cluster)),
+                          error);
   // Hosted clusters throttle with POLICY_VIOLATION. An offset is out of range if records were just deleted.
   const bool may_pass = IsRetriable(error) || RuleForFetchError(error).leader_in_doubt ||
                         error == KafkaError::kPolicyViolation || error == KafkaError::kOffsetOutOfRange;
-  return may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+  return WithKafkaError(may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text), error);
 }
 
 asio::awaitable<absl::Status> ReadConnection::Fetch(FetchExchange& exchange, bool by_id) {

@@ -204,7 +204,8 @@ void TombstoneWatch::Warn(const TopicPartition& partition, int64_t open_producer
        "the copy may have missed tombstones and keep deleted keys, because it was behind for longer than "
        "delete.retention.ms",
        absl::StrCat(options_.may_repair ? "remove them with --repair-keys " + partition.topic : "copy the topic again",
-                    ", or accept that with --accept-keys ", partition.topic)},
+                    ", or accept that with --accept-keys ", partition.topic),
+       TroubleKind::kMissedTombstones},
       open_producer < 0 ? ""
                         : absl::StrCat("the open transaction of producer ", open_producer, " may lack its marker"));
 }

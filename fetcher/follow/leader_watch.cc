@@ -9,8 +9,10 @@ namespace {
 
 std::string Partitions(size_t count) { return count == 1 ? "1 partition" : absl::StrCat(count, " partitions"); }
 
-FollowNotice MakeNotice(NoticeSeverity severity, std::string text, std::optional<BrokerId> leader) {
-  return {.kind = NoticeKind::kLeader, .severity = severity, .text = std::move(text), .leader = leader};
+FollowNotice MakeNotice(NoticeSeverity severity, std::string text, std::optional<BrokerId> leader,
+                        std::optional<TroubleKind> trouble = {}) {
+  return {
+      .kind = NoticeKind::kLeader, .severity = severity, .text = std::move(text), .leader = leader, .trouble = trouble};
 }
 
 }  // namespace
@@ -20,7 +22,7 @@ std::optional<FollowNotice> LeaderWatch::OnLost(BrokerId leader, size_t partitio
   return MakeNotice(NoticeSeverity::kWarning,
                     absl::StrCat("leader ", leader.value, " is lost (", Partitions(partitions), "): ", why.message(),
                                  "; trying again"),
-                    leader);
+                    leader, TroubleOf(why));
 }
 
 std::optional<FollowNotice> LeaderWatch::OnReached(BrokerId leader, const Endpoint& endpoint) {
@@ -53,13 +55,14 @@ std::optional<FollowNotice> LeaderWatch::OnMetadata(int failures, const absl::St
     if (other_cluster_ == why.message()) return std::nullopt;
     other_cluster_ = std::string(why.message());
     cluster_lost_ = true;
-    return MakeNotice(NoticeSeverity::kError, absl::StrCat(why.message(), "; trying again"), std::nullopt);
+    return MakeNotice(NoticeSeverity::kError, absl::StrCat(why.message(), "; trying again"), std::nullopt,
+                      TroubleOf(why));
   }
   if (failures < kFailuresMin || cluster_lost_ || !lost_.empty()) return std::nullopt;
   cluster_lost_ = true;
   return MakeNotice(NoticeSeverity::kWarning,
                     absl::StrCat("no broker sends the cluster's metadata: ", why.message(), "; trying again"),
-                    std::nullopt);
+                    std::nullopt, TroubleOf(why));
 }
 
 }  // namespace slipstream

@@ -30,6 +30,7 @@ class LeaderWatch {
   std::optional<FollowNotice> OnMetadata(int failures, const absl::Status& why);
   bool IsLost(BrokerId leader) const { return lost_.contains(leader); }
   bool AnyLost() const { return !lost_.empty(); }
+  bool has_other_cluster() const { return !other_cluster_.empty(); }
 
  private:
   std::set<BrokerId> lost_;

@@ -21,7 +21,8 @@ absl::Status LogDirWatch::Check() {
     if (logs_.any_online())
       reporter_.Report({.kind = NoticeKind::kLogDir,
                         .severity = NoticeSeverity::kError,
-                        .text = absl::StrCat(line, "; what lies there is copied again only after a restart")});
+                        .text = absl::StrCat(line, "; what lies there is copied again only after a restart"),
+                        .trouble = TroubleKind::kLogOffline});
   }
   return logs_.any_online() ? absl::OkStatus() : offline_cause_;
 }
@@ -31,7 +32,8 @@ absl::Status LogDirWatch::OnCheckpointsWritten(const absl::Status& written) {
     if (checkpoint_trouble_ != written.message())
       reporter_.Report({.kind = NoticeKind::kLogDir,
                         .severity = NoticeSeverity::kError,
-                        .text = absl::StrCat("checkpoints: ", written.message(), "; will be retried")});
+                        .text = absl::StrCat("checkpoints: ", written.message(), "; will be retried"),
+                        .trouble = TroubleOf(written)});
     checkpoint_trouble_ = std::string(written.message());
     return absl::OkStatus();
   }

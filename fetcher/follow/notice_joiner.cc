@@ -24,6 +24,7 @@ std::vector<FollowNotice> NoticeJoiner::Take() {
     FollowNotice& notice = notices.emplace_back();
     notice.kind = joined.event.kind;
     notice.severity = joined.event.severity;
+    notice.trouble = joined.event.trouble;
     notice.text = Line(joined);
     bool have_details = false;
     for (const auto& [partition, detail] : joined.partitions) {

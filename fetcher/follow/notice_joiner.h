@@ -20,6 +20,7 @@ class NoticeJoiner {
     NoticeSeverity severity;
     std::string what;
     std::string remedy = {};  // what a person can do; stands at the end of the line
+    std::optional<TroubleKind> trouble = {};
     bool operator==(const Event&) const = default;
   };
 

@@ -1,11 +1,12 @@
 #include "fetcher/follow/troubled_copies.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/strip.h>
 
 #include "log/directory_health.h"
 #include "log/status.h"
+#include "log/trouble.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -26,9 +27,8 @@ std::string WithoutFullFile(const absl::Status& why, absl::string_view words, co
 
 std::string RemedyFor(const absl::Status& why, bool for_good) {
   if (for_good) return "only a restart can help";
-  if (absl::StrContains(why.message(), "AUTHORIZATION_FAILED"))
-    return "will be retried, allow this client to read the topic";
-  if (absl::StrContains(why.message(), "No space left")) return "make room there, it is tried again while this runs";
+  if (TroubleOf(why) == TroubleKind::kPermission) return "will be retried, allow this client to read the topic";
+  if (TroubleOf(why) == TroubleKind::kDiskFull) return "make room there, it is tried again while this runs";
   switch (why.code()) {
     case absl::StatusCode::kInvalidArgument: return "start again with a larger value of that setting";
     case absl::StatusCode::kUnimplemented:
@@ -52,13 +52,13 @@ void TroubledCopies::OnLogNotOpened(const TopicPartition& partition, const absl:
   if (copy.offline) {
     Add(partition, why, /*lasting=*/false,
         {NoticeKind::kPartition, NoticeSeverity::kError, "not copied, as a copy may lie in a log dir that is offline",
-         "start again with that log dir"});
+         "start again with that log dir", TroubleKind::kLogOffline});
     return;
   }
   const bool may_pass = IsDiskFailure(why) || absl::IsNotFound(why);
   const std::string cause = WithoutFullFile(why, why.message(), partition);
-  Add(partition, absl::Status(why.code(), cause), !may_pass,
-      {NoticeKind::kPartition, NoticeSeverity::kError, cause, RemedyFor(why, /*for_good=*/false)});
+  Add(partition, Restate(why, why.code(), cause), !may_pass,
+      {NoticeKind::kPartition, NoticeSeverity::kError, cause, RemedyFor(why, /*for_good=*/false), TroubleOf(why)});
 }
 
 void TroubledCopies::OnFailed(const TopicPartition& partition, const absl::Status& why, bool for_good) {
@@ -71,10 +71,10 @@ void TroubledCopies::OnFailed(const TopicPartition& partition, const absl::Statu
                        absl::IsUnimplemented(why) || absl::IsDataLoss(why);
   const std::string cause = WithoutFullFile(why, what, partition);
   // The leader has begun a new epoch, for example after a restart. The metadata that is read next has it.
-  const bool passes = absl::StrContains(why.message(), "FENCED_LEADER_EPOCH") && !for_good;
-  Add(partition, absl::Status(why.code(), cause), lasting,
+  const bool passes = KafkaErrorOf(why) == KafkaError::kFencedLeaderEpoch && !for_good;
+  Add(partition, Restate(why, why.code(), cause), lasting,
       {NoticeKind::kPartition, passes ? NoticeSeverity::kWarning : NoticeSeverity::kError, cause,
-       RemedyFor(why, for_good)});
+       RemedyFor(why, for_good), TroubleOf(why)});
 }
 
 void TroubledCopies::OnRecovered(const TopicPartition& partition) {

@@ -10,6 +10,8 @@
 #include "fetcher/lane/copied_records.h"
 #include "fetcher/lane/fetch_error.h"
 #include "log/old_message.h"
+#include "log/trouble.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -97,15 +99,19 @@ std::optional<size_t> FetchResponseHandler::ProcessPartition(FollowedPartition& 
       break;
     case FetchAction::kResetOffset: partitions_.Become(partition, FetchState::kResettingOffset); break;
     case FetchAction::kDelay: OnRefused(partition, data.error_code); break;
-    case FetchAction::kMarkFailed: partitions_.MarkFailed(partition, absl::FailedPreconditionError(error())); break;
+    case FetchAction::kMarkFailed:
+      partitions_.MarkFailed(partition, WithKafkaError(absl::FailedPreconditionError(error()), data.error_code));
+      break;
     case FetchAction::kRebuild:
       if (config_.remote_storage != nullptr) {
         partitions_.Become(partition, FetchState::kRebuilding);
         break;
       }
-      partitions_.MarkFailed(partition, absl::FailedPreconditionError(absl::StrCat(
-                                            error(), ": the leader has offset ", asked.fetch_offset.value,
-                                            " in remote storage only, and remote.log.storage.dir is not set")));
+      partitions_.MarkFailed(
+          partition, WithKafkaError(absl::FailedPreconditionError(
+                                        absl::StrCat(error(), ": the leader has offset ", asked.fetch_offset.value,
+                                                     " in remote storage only, and remote.log.storage.dir is not set")),
+                                    data.error_code));
       break;
   }
   return std::nullopt;
@@ -197,7 +203,8 @@ void FetchResponseHandler::OnUnusableRecords(FollowedPartition& partition, const
     partitions_.MarkFailed(partition, is_for_user ? CheckFetched(records, walker) : run.error);
   } else {
     // A damaged byte may look like an old format.
-    partitions_.DropResponse(partition, absl::DataLossError(absl::StrCat(run.error.message(), ", or damaged")));
+    partitions_.DropResponse(
+        partition, Restate(run.error, absl::StatusCode::kDataLoss, absl::StrCat(run.error.message(), ", or damaged")));
   }
 }
 

@@ -7,7 +7,9 @@
 
 #include "fetcher/client/read_connection.h"
 #include "log/check.h"
+#include "log/trouble.h"
 #include "session/backoff.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -164,7 +166,9 @@ void LanePartitions::ReportIfLasting(FollowedPartition& partition, absl::string_
       partition.progress().health.store(PartitionHealth::kFailed);
     }
   }
-  ReportFailure(partition, absl::FailedPreconditionError(absl::StrCat(request, ": ", KafkaErrorName(error))));
+  ReportFailure(
+      partition,
+      WithKafkaError(absl::FailedPreconditionError(absl::StrCat(request, ": ", KafkaErrorName(error))), error));
 }
 
 void LanePartitions::NoteThrottling(const FetchResponse& response) {
@@ -181,15 +185,16 @@ void LanePartitions::NoteHeldBack(absl::string_view how, int32_t throttle_time_m
 
 void LanePartitions::DropResponse(FollowedPartition& partition, const absl::Status& why) {
   if (++partition.damaged_responses >= kDamagedResponsesMax) {
+    const std::string text = absl::StrCat(
+        "records from offset ", partition.log().log_end_offset().value, " on stay damaged, leader ",
+        reports_.leader_address(), " sends them so (",
+        absl::StripPrefix(why.message(), absl::StrCat(partition.name().ToString(), ": ")),
+        "): another replica may have them undamaged, so elect that one, or the damage is done on the way to "
+        "this machine. ",
+        "Otherwise they can only be skipped, with kafka-delete-records.sh at the source, which also ",
+        "deletes all before them");
     MarkFailed(partition,
-               absl::DataLossError(absl::StrCat(
-                   "records from offset ", partition.log().log_end_offset().value, " on stay damaged, leader ",
-                   reports_.leader_address(), " sends them so (",
-                   absl::StripPrefix(why.message(), absl::StrCat(partition.name().ToString(), ": ")),
-                   "): another replica may have them undamaged, so elect that one, or the damage is done on the way to "
-                   "this machine. ",
-                   "Otherwise they can only be skipped, with kafka-delete-records.sh at the source, which also ",
-                   "deletes all before them")));
+               WithTrouble(absl::DataLossError(text), TroubleOf(why).value_or(TroubleKind::kDamagedRecords)));
     return;
   }
   reports_.CountFetchError();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "fetcher/lane/fetch_error.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -103,7 +104,7 @@ void LeaderQueries::OnEpochLookUpRefused(FollowedPartition& partition, KafkaErro
   const std::string what = absl::StrCat("epoch look-up: ", KafkaErrorName(error));
   reports_.LeaderInDoubt(what);
   if (error == KafkaError::kFencedLeaderEpoch) {
-    partitions_.MarkFailed(partition, absl::FailedPreconditionError(what));
+    partitions_.MarkFailed(partition, WithKafkaError(absl::FailedPreconditionError(what), error));
   } else {
     partitions_.Delay(partition);
     partitions_.ReportIfLasting(partition, "epoch look-up", error);
@@ -195,7 +196,7 @@ void LeaderQueries::OnLocalLogStartRefused(FollowedPartition& partition, const T
     reports_.LeaderInDoubt(absl::StrCat(partition.name().ToString(), ": ", answer.refused));
   if (fenced) {
     // The query carried the epoch that is known here, so only newer metadata helps (FT-33).
-    partitions_.MarkFailed(partition, absl::FailedPreconditionError(answer.refused));
+    partitions_.MarkFailed(partition, WithKafkaError(absl::FailedPreconditionError(answer.refused), answer.error));
   } else {
     reports_.CountFetchError();
     partitions_.BackOff(partition);

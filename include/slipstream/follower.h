@@ -21,6 +21,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "slipstream/bindings.h"
@@ -82,6 +83,7 @@ class Follower final {
       int64_t from = 0, to = 0;
     };
     std::vector<Offsets> offsets = {};  // kGap and kTruncation: what each of the partitions has lost, if it is known
+    std::string_view trouble = "";      // of a warning or an error: see Progress::trouble; "": it has no name
   };
 
   struct Options {
@@ -118,6 +120,9 @@ class Follower final {
     std::optional<int64_t> high_watermark;  // of the leader that responded last
     std::optional<int64_t> lag;             // offsets from log_end to high_watermark
     bool keys_in_doubt = false;             // the copy may have missed tombstones, and keep deleted keys
+    // What holds it up, such as "permission"; "": nothing. `slipstream status` has the same names, and
+    // docs/operate/troubleshooting.md lists them. They are string literals, and never change.
+    std::string_view trouble = "";
   };
 
   // Record batches as the leader sent them, in Kafka's format (magic 2).
@@ -159,6 +164,11 @@ class Follower final {
   const std::unique_ptr<Engine> engine_;
 };
 
+template <>
+struct BoundFields<Follower::Event> {
+  using S = Follower::Event;
+  static constexpr std::tuple kAll{&S::kind, &S::severity, &S::text, &S::partitions, &S::leader, &S::offsets};
+};
 template <>
 struct BoundFields<Follower::Progress> {
   using S = Follower::Progress;

@@ -8,6 +8,7 @@
 
 #include "log/segment_name.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -102,7 +103,8 @@ absl::StatusOr<std::vector<std::filesystem::path>> SwapSegments(FileIo& io, cons
   if (absl::IsResourceExhausted(swapped)) {
     const absl::Status back = steps.TakeBack();
     if (back.ok()) return swapped;
-    return absl::InternalError(absl::StrCat(swapped.message(), "; then, taking it back: ", back.message()));
+    return Restate(swapped, absl::StatusCode::kInternal,
+                   absl::StrCat(swapped.message(), "; then, taking it back: ", back.message()));
   }
   SLIP_RETURN_IF_ERROR(swapped);
   return steps.TargetsMarked(kDeletedMark);

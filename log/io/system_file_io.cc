@@ -19,6 +19,7 @@
 #include "log/io/open_files.h"
 #include "log/io/page_cache.h"
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -267,6 +268,7 @@ absl::Status ErrnoToStatus(int error_number, absl::string_view call, const std::
   std::string message = absl::StrCat(call, " ", path.string(), ": ", std::generic_category().message(error_number));
   if (error_number == EMFILE) absl::StrAppend(&message, "; ", DescribeOpenFilesLimit());
   if (error_number == EACCES) absl::StrAppend(&message, DescribeOtherOwner(path));
+  if (error_number == ENOSPC) return WithTrouble(absl::ResourceExhaustedError(message), TroubleKind::kDiskFull);
   switch (MeaningOf(error_number)) {
     case ErrnoMeaning::kMissing: return absl::NotFoundError(message);
     case ErrnoMeaning::kExists: return absl::AlreadyExistsError(message);
@@ -280,7 +282,7 @@ absl::Status ErrnoToStatus(int error_number, absl::string_view call, const std::
 }
 
 absl::Status SyncErrnoToStatus(int error_number, const std::filesystem::path& path) {
-  return absl::UnavailableError(ErrnoToStatus(error_number, "fsync", path).message());
+  return Restate(ErrnoToStatus(error_number, "fsync", path), absl::StatusCode::kUnavailable);
 }
 
 absl::Status FileIo::SyncDirectory(const std::filesystem::path& path) {

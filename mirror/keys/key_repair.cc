@@ -7,6 +7,7 @@
 
 #include "fetcher/client/same_topic.h"
 #include "log/status.h"
+#include "log/trouble.h"
 #include "mirror/keys/tombstone_writer.h"
 
 namespace slipstream {
@@ -16,7 +17,8 @@ constexpr std::chrono::milliseconds kLookForRepairs{100}, kLookAtHeld{10};
 constexpr std::chrono::milliseconds kRepairAgain{2'000};
 
 absl::Status AsRefusedRepair(const TopicPartition& name, const absl::Status& why) {
-  return absl::FailedPreconditionError(absl::StrCat(name.ToString(), ": its keys are not repaired: ", why.message()));
+  return Restate(why, absl::StatusCode::kFailedPrecondition,
+                 absl::StrCat(name.ToString(), ": its keys are not repaired: ", why.message()));
 }
 
 class StaleKeyList final : public StaleKeys::Sink {

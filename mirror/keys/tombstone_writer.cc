@@ -11,6 +11,7 @@
 #include "log/clock.h"
 #include "log/record_batch_writer.h"
 #include "log/status.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -86,7 +87,7 @@ void TombstoneWriter::OnRefused(BatchSender::Partition& /*partition*/, KafkaErro
   const bool may_pass = IsRetriable(error) || error == KafkaError::kOutOfOrderSequenceNumber ||
                         error == KafkaError::kInvalidProducerEpoch || error == KafkaError::kUnknownProducerId;
   const std::string text = absl::StrCat("the target responds ", KafkaErrorName(error), why.empty() ? "" : ": ", why);
-  failure_ = may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+  failure_ = WithKafkaError(may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text), error);
 }
 
 }  // namespace slipstream

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "fetcher/client/same_topic.h"
+#include "log/trouble.h"
 #include "mirror/position/way_back.h"
 
 namespace slipstream {
@@ -55,7 +56,8 @@ asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& pa
                       .end = end};
   const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(readers_.target, std::move(range));
   if (absl::IsFailedPrecondition(kept.status()))
-    co_return absl::FailedPreconditionError(
+    co_return Restate(
+        kept.status(), absl::StatusCode::kFailedPrecondition,
         absl::StrCat("the records that were never copied cannot be kept in a file: ", kept.status().message(),
                      "; they are still in the target's log, and nothing is copied behind them; solve that, or name ",
                      "another directory with --uncopied-dir"));

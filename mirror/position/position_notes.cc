@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -91,7 +92,7 @@ asio::awaitable<absl::Status> PositionNotes::RenewProducerIdFor(MirroredPartitio
   is_renewing_id_ = true;
   const absl::Status given = co_await GetProducerId(leader);
   is_renewing_id_ = false;
-  co_return given.ok() ? given : absl::UnavailableError(given.message());
+  co_return given.ok() ? given : Restate(given, absl::StatusCode::kUnavailable);
 }
 
 bool PositionNotes::Begin(MirroredPartition& partition, MirrorPosition position) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/trouble.h"
 
 namespace slipstream {
 namespace {
@@ -107,7 +108,7 @@ asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entri
       refused = why;
     } else {
       is_large = true;  // probably: the coordinator writes it as one batch
-      refused = absl::UnavailableError(why.message());
+      refused = Restate(why, absl::StatusCode::kUnavailable);
     }
   }
   for (auto& [partition, note] : sent) {

@@ -11,6 +11,7 @@
 #include "log/directory_lock.h"
 #include "log/log_offsets.h"
 #include "log/status.h"
+#include "log/trouble.h"
 #include "mirror/position/position_note.h"
 #include "mirror/position/record_stretch.h"
 
@@ -67,8 +68,8 @@ class RangeWriter {
 
  private:
   absl::Status NotStored(const absl::Status& why) const {
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot write to ", log_.directory().native(), ": ", why.message()));
+    return Restate(why, absl::StatusCode::kFailedPrecondition,
+                   absl::StrCat("cannot write to ", log_.directory().native(), ": ", why.message()));
   }
 
   // Returns the batches of a response that are still to be appended; nullopt: the log has others in their place.
@@ -144,7 +145,7 @@ asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::Keep(PartitionRead
   absl::StatusOr<KeptRecords> kept = co_await KeepInOrder(reader, range);
   if (--callers_ > 0) co_return kept;
   const absl::Status closed = CloseAll();
-  if (kept.ok() && !closed.ok()) co_return absl::FailedPreconditionError(closed.message());
+  if (kept.ok() && !closed.ok()) co_return Restate(closed, absl::StatusCode::kFailedPrecondition);
   co_return kept;
 }
 
@@ -156,13 +157,13 @@ asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::KeepInOrder(Partit
     const std::filesystem::path log_dir = directory_ / (number == 1 ? name : absl::StrCat(name, "-", number));
     const absl::StatusOr<LogManager*> logs = Open(log_dir, range.cluster_id);
     if (!logs.ok() && DirectoryLock::IsHeld(SystemFileIo(), log_dir))
-      co_return absl::UnavailableError(logs.status().message());
-    if (!logs.ok()) co_return absl::FailedPreconditionError(logs.status().message());
+      co_return Restate(logs.status(), absl::StatusCode::kUnavailable);
+    if (!logs.ok()) co_return Restate(logs.status(), absl::StatusCode::kFailedPrecondition);
     if (const PartitionLog* const there = (*logs)->Find(range.partition);
         there != nullptr && there->topic_id() && AreDifferentTopics(*there->topic_id(), range.topic_id))
       continue;
     const absl::StatusOr<PartitionLog*> log = (*logs)->GetOrCreate(range.partition, range.topic_id);
-    if (!log.ok()) co_return absl::FailedPreconditionError(log.status().message());
+    if (!log.ok()) co_return Restate(log.status(), absl::StatusCode::kFailedPrecondition);
     RangeWriter writer(**logs, **log, queue_, range);
     SLIP_CO_ASSIGN_OR_RETURN(const std::optional<int64_t> records, co_await writer.Write(reader));
     if (records) co_return KeptRecords{log_dir, *records};

@@ -9,6 +9,7 @@
 
 #include "log/machine_limits.h"
 #include "mirror/records/source_consumer.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -295,14 +296,16 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
       if (const size_t refused = flow.unconfirmed.empty() ? 0 : flow.unconfirmed.front().bytes;
           refused <= flow.limits.joined_bytes_max && flow.limits.joined_bytes_max > 0) {
         flow.limits.joined_bytes_max = refused > kJoinedBytesLast ? std::max(refused / 2, kJoinedBytesLast) : 0;
-        return owner_.LookForPosition(partition, {.why = absl::ResourceExhaustedError(text)});
+        return owner_.LookForPosition(partition, {.why = WithKafkaError(absl::ResourceExhaustedError(text), error)});
       }
       flow.limits.joined_bytes_max = kJoinedBytesMax;
       return owner_.StopPartition(
           partition, MirrorState::kFailed,
-          absl::ResourceExhaustedError(absl::StrCat(
-              text, "; raise ", error == KafkaError::kRecordListTooLarge ? "segment.bytes" : "max.message.bytes",
-              " of topic ", partition.target.topic, " there")));
+          WithKafkaError(
+              absl::ResourceExhaustedError(absl::StrCat(
+                  text, "; raise ", error == KafkaError::kRecordListTooLarge ? "segment.bytes" : "max.message.bytes",
+                  " of topic ", partition.target.topic, " there")),
+              error));
     case KafkaError::kInvalidRecord:
       if (!absl::StrContains(absl::AsciiStrToLower(why), "compacted") || partition.cursor.offset() <= flow.keyless_to)
         break;
@@ -328,13 +331,14 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
     case KafkaError::kTopicAuthorizationFailed:
       return owner_.StopPartition(
           partition, MirrorState::kFailed,
-          absl::PermissionDeniedError(
-              absl::StrCat(text, "; allow this client to WRITE to topic ", partition.target.topic, " there")));
+          WithKafkaError(absl::PermissionDeniedError(absl::StrCat(text, "; allow this client to WRITE to topic ",
+                                                                  partition.target.topic, " there")),
+                         error));
     default:
       // The target may have the batch, and have forgotten who wrote it: see section 3 of the README.
       if (IsRetriable(error)) return owner_.LookForPosition(partition, {.why = absl::UnavailableError(text)});
   }
-  owner_.StopPartition(partition, MirrorState::kFailed, absl::FailedPreconditionError(text));
+  owner_.StopPartition(partition, MirrorState::kFailed, WithKafkaError(absl::FailedPreconditionError(text), error));
 }
 
 }  // namespace slipstream

@@ -13,6 +13,7 @@
 #include "mirror/topics/topic_creation.h"
 #include "session/admin/request_parts.h"
 #include "session/reopening_connection.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -97,9 +98,11 @@ absl::StatusOr<std::vector<CreatableTopic>> TopicSync::PlanCreations(
     const std::string& from = result.resource_name;
     if (!source_.metadata().topics.contains(from) || !topics.contains(from)) continue;
     if (result.error_code != KafkaError::kNone) {
-      ReportOnce(topics.at(from), absl::FailedPreconditionError(absl::StrCat(
-                                      "topic ", from, " is not created at the target: the source refuses to describe ",
-                                      "its settings: ", KafkaErrorName(result.error_code))));
+      ReportOnce(topics.at(from),
+                 WithKafkaError(absl::FailedPreconditionError(absl::StrCat(
+                                    "topic ", from, " is not created at the target: the source refuses to describe ",
+                                    "its settings: ", KafkaErrorName(result.error_code))),
+                                result.error_code));
       continue;
     }
     CreatableTopic& topic = wanted.emplace_back(CreationOf(from, topics.at(from)));

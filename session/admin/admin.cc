@@ -6,6 +6,7 @@
 
 #include "log/status.h"
 #include "session/wire/entry_of.h"
+#include "session/wire/error_status.h"
 #include "session/wire/messages/init_producer_id.h"
 #include "session/wire/messages/unregister_broker.h"
 #include "session/wire/messages/write_txn_markers.h"
@@ -44,8 +45,8 @@ absl::Status Admin::Refusal(absl::string_view what, KafkaError error, const std:
     return absl::UnimplementedError(absl::StrCat("the ", cluster_, " has no authorizer"));
   std::string text = absl::StrCat("the ", cluster_, " responds ", KafkaErrorName(error), " (", what, ")");
   if (why && !why->empty()) absl::StrAppend(&text, ": ", *why);
-  if (error == KafkaError::kGroupAuthorizationFailed) return absl::PermissionDeniedError(text);
-  return IsRetriable(error) ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+  if (error == KafkaError::kGroupAuthorizationFailed) return WithKafkaError(absl::PermissionDeniedError(text), error);
+  return WithKafkaError(IsRetriable(error) ? absl::UnavailableError(text) : absl::FailedPreconditionError(text), error);
 }
 
 Admin::Result<ProducerStamp> Admin::NewProducerId(BrokerId broker) {
@@ -59,7 +60,8 @@ Admin::Result<ProducerStamp> Admin::NewProducerId(BrokerId broker) {
   const bool is_forbidden = response.error_code == KafkaError::kClusterAuthorizationFailed;
   const std::string why = absl::StrCat("the ", cluster_, " gives no producer id: ", KafkaErrorName(response.error_code),
                                        is_forbidden ? "; allow this client to WRITE to the topics there" : "");
-  co_return IsRetriable(response.error_code) ? absl::AbortedError(why) : absl::FailedPreconditionError(why);
+  if (IsRetriable(response.error_code)) co_return absl::AbortedError(why);
+  co_return WithKafkaError(absl::FailedPreconditionError(why), response.error_code);
 }
 
 Admin::Result<std::vector<ListedTransaction>> Admin::ListTransactions(BrokerId coordinator,

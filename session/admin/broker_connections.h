@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 
+#include "log/trouble.h"
 #include "session/cluster_metadata.h"
 #include "session/reopening_connection.h"
 
@@ -18,7 +19,7 @@ inline bool IsRetriable(const absl::Status& status) {
 
 // Returns a connection's error. Another broker or cluster at the address is an outage: fresh metadata may end it.
 inline absl::Status AsOutage(const absl::Status& status) {
-  return absl::IsFailedPrecondition(status) ? absl::UnavailableError(status.message()) : status;
+  return absl::IsFailedPrecondition(status) ? Restate(status, absl::StatusCode::kUnavailable) : status;
 }
 
 // Used on one thread; calls may overlap.

@@ -10,6 +10,7 @@
 #include "session/backoff.h"
 #include "session/producer/batch_sender_state.h"
 #include "session/producer/record_fate.h"
+#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
@@ -274,7 +275,8 @@ void BatchSender::Reject(const std::shared_ptr<Partition>& partition, uint64_t n
   partition->retrying = true;
   partition->ready_at = nullptr;  // no other batch leaves before the retry
   const std::string text = absl::StrCat(KafkaErrorName(outcome.error), outcome.why.empty() ? "" : ": ", outcome.why);
-  partition->last_failure = absl::UnavailableError(absl::StrCat(partition->name.ToString(), ": ", text));
+  const absl::Status failure = absl::UnavailableError(absl::StrCat(partition->name.ToString(), ": ", text));
+  partition->last_failure = WithTrouble(WithKafkaError(failure, outcome.error), outcome.trouble);
   // Behind a batch that failed, the leader refuses the next ones for their sequence: they have their turn again.
   const bool is_first = number == partition->first_number;
   const bool may_be_doubled = config_.owner_finds_position && batch.batch.may_be_appended &&

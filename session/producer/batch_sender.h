@@ -17,6 +17,7 @@
 
 #include "log/record_batch.h"
 #include "log/topic_partition.h"
+#include "log/trouble.h"
 #include "session/client_config.h"
 #include "session/cluster_metadata.h"
 #include "session/connection.h"
@@ -135,7 +136,8 @@ class BatchSender {
   struct Outcome {
     KafkaError error = KafkaError::kNone;
     Offset base_offset;
-    std::string why;  // "": the error's name says all
+    std::string why;                          // "": the error's name says all
+    std::optional<TroubleKind> trouble = {};  // of the connection
   };
   void SettleBatch(const std::shared_ptr<Partition>& partition, uint64_t number, const Outcome& outcome);
   void Accept(const std::shared_ptr<Partition>& partition, uint64_t number, const Outcome& outcome);

@@ -166,14 +166,16 @@ asio::awaitable<void> BatchSender::Exchange(std::shared_ptr<Broker> broker, std:
       is_too_large = request_size_.OnClosed(largest_bytes, link.lost_at);
     }
     if (request->bytes > request_size_.bytes(request->sent_at) && !is_too_large)
-      called = absl::UnavailableError(absl::StrCat(called.message(), "; a request of ", request->bytes,
-                                                   " bytes may exceed the broker's socket.request.max.bytes"));
+      called = Restate(called, called.code(),
+                       absl::StrCat(called.message(), "; a request of ", request->bytes,
+                                    " bytes may exceed the broker's socket.request.max.bytes"));
   }
   response_wait_.Interrupt();
   if (!called.ok() || config_.acks == 0) {
     const KafkaError error = called.ok() ? KafkaError::kNone : KafkaError::kNetworkException;
     for (std::vector<Request::Part>& topic : request->topics)
-      for (Request::Part& part : topic) part.outcome = {error, Offset{-1}, std::string(called.message())};
+      for (Request::Part& part : topic)
+        part.outcome = {error, Offset{-1}, std::string(called.message()), TroubleOf(called)};
   }
   Settle(*request);
   if (!*closed && is_too_large) events_.OnRequestsTooLarge();

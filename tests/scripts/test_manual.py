@@ -136,12 +136,13 @@ class ManualTest(unittest.TestCase):
         sources = "".join(path.read_text() for path in project_files()
                           if path.suffix in (".h", ".cc") and path.relative_to(ROOT).parts[0] not in ("tests", "bench"))
         sources = re.sub(r'"\s*,?\s*"', "", sources)  # joins the pieces of a text
+        sources += "No space left on device"  # the system words this one
         messages = [message for table in quoted_messages() for message in table]
         self.assertGreater(len(messages), 50)
         self.assertEqual([part for message in messages for part in message.split("...") if part.strip() not in sources], [])
 
     def test_troubleshooting_lists_the_name_of_every_trouble(self):
-        names = re.findall(r'return \{\s*"([a-z-]+)"', (ROOT / "tool" / "status" / "trouble_kind.cc").read_text())
+        names = re.findall(r': return "([a-z-]+)"', (ROOT / "log" / "trouble.cc").read_text())
         self.assertIn("gap", names)
         self.assertIn(sorted(names), list(quoted_messages()))
 

@@ -46,6 +46,7 @@ PartitionStatus BackupStatusOf(const SourcePartition& partition) {
                                     : NoticeSeverity::kInfo;
   status.reason = std::string(partition.trouble.message());
   status.reason_code = partition.trouble.code();
+  status.reason_trouble = TroubleOf(partition.trouble);
   status.awaits_leader = awaits_leader ? 1 : 0;
   if (partition.leader >= BrokerId{0}) status.leader = partition.leader.value;
   if (partition.high_watermark >= Offset{0}) status.high_watermark = partition.high_watermark.value;

@@ -1,7 +1,5 @@
 #include "tool/status/diagnosis.h"
 
-#include <absl/strings/match.h>
-
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -19,19 +17,6 @@ constexpr TroubleSign kTroubleByState[] = {
     {"stopped_by_gap", TroubleKind::kGap},
 };
 
-// Several troubles share a status code, and the notices of a follower have none. These parts of a reason decide then.
-constexpr TroubleSign kTroubleByReason[] = {
-    {"AUTHORIZATION_FAILED", TroubleKind::kPermission},
-    {"MESSAGE_TOO_LARGE", TroubleKind::kRecordTooLarge},
-    {"No space left", TroubleKind::kDiskFull},
-    {"before Kafka 0.11", TroubleKind::kOldFormat},
-    {"belongs to cluster", TroubleKind::kOtherCluster},
-    {"it refuses", TroubleKind::kAuthentication},
-    {"its certificate is", TroubleKind::kAuthentication},
-    {"stay damaged", TroubleKind::kDamagedRecords},
-    {"transaction that is still open", TroubleKind::kOpenTransaction},
-};
-
 std::optional<TroubleKind> TroubleOfCode(absl::StatusCode code, NoticeSeverity severity) {
   if (code == absl::StatusCode::kUnauthenticated) return TroubleKind::kAuthentication;
   if (code == absl::StatusCode::kPermissionDenied) return TroubleKind::kPermission;
@@ -46,8 +31,7 @@ std::optional<TroubleKind> HoldUpOf(const PartitionStatus& partition) {
   for (const auto& [state, kind] : kTroubleByState)
     if (partition.state == state) return kind;
   if (const auto kind = TroubleOfCode(partition.reason_code, partition.severity)) return kind;
-  for (const auto& [words, kind] : kTroubleByReason)
-    if (absl::StrContains(partition.reason, words)) return kind;
+  if (partition.reason_trouble) return partition.reason_trouble;
   if (partition.severity == NoticeSeverity::kError) return TroubleKind::kFailed;
   if (partition.state == "delayed") return TroubleKind::kRetrying;
   if (partition.awaits_leader == 1) return TroubleKind::kNoLeader;

@@ -29,6 +29,7 @@ PartitionStatus StatusOf(const PartitionSnapshot& partition) {
                         .lag = partition.lag};
   shown.awaits_leader = shown.severity == NoticeSeverity::kWarning ? 1 : 0;
   shown.keys_in_doubt = partition.keys_in_doubt;
+  shown.reason_trouble = TroubleOf(partition);
   if (partition.leader) shown.leader = partition.leader->value;
   if (partition.high_watermark) shown.high_watermark = partition.high_watermark->value;
   return shown;

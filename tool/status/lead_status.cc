@@ -21,7 +21,8 @@ PartitionStatus StatusOfLed(const PartitionLog& log, BrokerId broker) {
           .log_start_offset = log.log_start_offset().value,
           .log_end_offset = log.log_end_offset().value,
           .high_watermark = log.high_watermark().value,
-          .size = log.size_bytes()};
+          .size = log.size_bytes(),
+          .reason_trouble = TroubleOf(failure)};
 }
 
 void AddIsr(const HostedPartition& partition, PartitionStatus& shown) {

@@ -50,6 +50,7 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
   status.reason_code = of_copy.reason_code;
+  status.reason_trouble = of_copy.reason_trouble;
   status.since = of_copy.since;
   if (linked.copy.needs_help()) {
     status.state = of_copy.state;

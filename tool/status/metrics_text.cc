@@ -77,7 +77,7 @@ class MetricsWriter {
     for (size_t i = 0; i < labels_.size(); ++i) {
       for (const TroubleKind kind : TroublesOf(status_.partitions[i])) {
         if (!std::exchange(begun, true)) Begin(kName, "gauge", "1 for each trouble that the partition has.");
-        absl::StrAppend(&text_, kName, labels_[i], ",trouble=\"", DescribeTrouble(kind).name, "\"} 1\n");
+        absl::StrAppend(&text_, kName, labels_[i], ",trouble=\"", NameOf(kind), "\"} 1\n");
       }
     }
   }

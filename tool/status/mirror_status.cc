@@ -31,9 +31,14 @@ NoticeSeverity SeverityOf(GroupState state) {
   return state == GroupState::kFailed ? NoticeSeverity::kError : NoticeSeverity::kInfo;
 }
 
+void AddClusterTrouble(const Mirror& mirror, PartitionStatus& shown) {
+  shown.reason = std::string(mirror.cluster_trouble().message());
+  shown.reason_trouble = TroubleOf(mirror.cluster_trouble());
+}
+
 void AddTroubleOfMirror(const Mirror& mirror, const MirroredPartition& partition, PartitionStatus& shown) {
-  if (!mirror.cluster_trouble().empty()) {
-    shown.reason = mirror.cluster_trouble();
+  if (!mirror.cluster_trouble().ok()) {
+    AddClusterTrouble(mirror, shown);
     shown.awaits_leader = 1;
   } else if (const absl::Status retention = mirror.CheckRetention(partition); !retention.ok()) {
     shown.reason = std::string(retention.message());
@@ -55,7 +60,8 @@ PartitionStatus StatusOf(const MirroredPartition& partition, std::chrono::system
                          .awaits_leader = AwaitsLeader(partition, reason) ? 1 : 0,
                          .bytes = partition.bytes,
                          .records = partition.records,
-                         .reason_code = reason.code()};
+                         .reason_code = reason.code(),
+                         .reason_trouble = TroubleOf(reason)};
   if (!partition.name_refusal.ok()) status.target = std::nullopt;
   if (partition.copied_to.value >= 0) status.source_offset = partition.copied_to.value;
   if (partition.target_end.value >= 0) status.log_end_offset = partition.target_end.value;
@@ -92,7 +98,7 @@ RunStatus MirrorStatus::Status() {
       shown.keys_in_doubt = mirror->tombstones().IsInDoubt(name);
       if (is_elsewhere && mirror->has_replaced_cluster()) {
         shown.state = NameOf(MirrorState::kFailed);
-        shown.reason = mirror->cluster_trouble();
+        AddClusterTrouble(*mirror, shown);
         shown.severity = NoticeSeverity::kError;
       } else if (is_elsewhere) {
         shown.state = NameOf(MirrorState::kFindingPosition);

@@ -13,9 +13,9 @@
 #include "fetcher/follow_notice.h"
 #include "fetcher/topic_patterns.h"
 #include "log/topic_partition.h"
+#include "log/trouble.h"
 #include "tool/status/copied_clusters.h"
 #include "tool/status/run_history.h"
-#include "tool/status/trouble_kind.h"
 
 namespace slipstream {
 
@@ -45,6 +45,7 @@ struct PartitionStatus {
   // The source may have removed tombstones before they were copied. It changes neither `state` nor `severity`.
   bool keys_in_doubt = false;
   absl::StatusCode reason_code = absl::StatusCode::kUnknown;  // of the error in `reason`
+  std::optional<TroubleKind> reason_trouble;                  // likewise
   std::optional<TroubleKind> known_trouble;                   // nullopt: TroublesOf derives it from the other fields
 };
 

@@ -57,8 +57,7 @@ void WritePartition(std::string& json, const PartitionStatus& partition) {
   object.Text("partition", partition.partition.ToString());
   if (partition.target) object.Text("target", partition.target->ToString());
   WriteState(object, partition.state, partition.severity, partition.reason, partition.since);
-  if (const auto troubles = TroublesOf(partition); !troubles.empty())
-    object.Text("trouble", DescribeTrouble(troubles.front()).name);
+  if (const auto troubles = TroublesOf(partition); !troubles.empty()) object.Text("trouble", NameOf(troubles.front()));
   if (partition.keys_in_doubt) object.Value("keys_in_doubt", "true");
   object.ValueIfKnown("leader", partition.leader);
   object.ValueIfKnown("source_offset", partition.source_offset);
@@ -93,7 +92,7 @@ void WriteReplicaFigures(std::string& json, const ReplicaFigures& replicas) {
 void WriteTrouble(std::string& json, const std::pair<const TroubleKind, size_t>& counted) {
   const TroubleText text = DescribeTrouble(counted.first);
   ObjectWriter object(json);
-  object.Text("name", text.name);
+  object.Text("name", NameOf(counted.first));
   object.Value("partitions", counted.second);
   object.Text("cause", text.cause);
   object.Text("remedy", text.remedy);

@@ -5,70 +5,64 @@ namespace slipstream {
 TroubleText DescribeTrouble(TroubleKind kind) {
   switch (kind) {
     case TroubleKind::kAuthentication:
-      return {"authentication", "A broker and this client do not accept each other's credentials.",
+      return {"A broker and this client do not accept each other's credentials.",
               "Correct the password, token or certificate."};
     case TroubleKind::kDamagedRecords:
-      return {"damaged-records", "The leader keeps sending a damaged record batch.",
+      return {"The leader keeps sending a damaged record batch.",
               "Move the leadership to a replica whose log is intact."};
-    case TroubleKind::kDiskFull:
-      return {"disk-full", "The disk of a log dir is full.", "Make room, and copying resumes."};
+    case TroubleKind::kDiskFull: return {"The disk of a log dir is full.", "Make room, and copying resumes."};
     case TroubleKind::kDiverged:
-      return {"diverged", "The target has records that the source lacks.",
+      return {"The target has records that the source lacks.",
               "Check that source and target are not swapped, then see the troubleshooting page."};
     case TroubleKind::kFailed:
-      return {"failed", "An error has stopped the partition.", "Look up its reason on the troubleshooting page."};
+      return {"An error has stopped the partition.", "Look up its reason on the troubleshooting page."};
     case TroubleKind::kGap:
-      return {"gap", "The source deleted or lost records that the copy needs.",
+      return {"The source deleted or lost records that the copy needs.",
               "To continue without them, set gap.policy for follow, or --on-gap continue for a mirror."};
     case TroubleKind::kKeepsLess:
-      return {"keeps-less", "The copy has a setting that deletes records which the source keeps.",
+      return {"The copy has a setting that deletes records which the source keeps.",
               "Change it at the target, or give the topic its own mirror with that value as --topic-config."};
     case TroubleKind::kLeftOut:
-      return {"left-out", "The source does not list the topic, or it is not selected any more.",
+      return {"The source does not list the topic, or it is not selected any more.",
               "If you still need it, check the topic patterns and the DESCRIBE permission."};
     case TroubleKind::kLogOffline:
-      return {"log-offline", "The log cannot be used, usually because its disk has failed or is not mounted.",
+      return {"The log cannot be used, usually because its disk has failed or is not mounted.",
               "Repair, mount or replace the disk, then restart."};
     case TroubleKind::kMissedTombstones:
-      return {"missed-tombstones",
-              "The source may have removed tombstones before they were copied, so deleted keys may remain in the copy.",
+      return {"The source may have removed tombstones before they were copied, so deleted keys may remain in the copy.",
               "Make a new copy, or keep this one with --accept-keys TOPIC. A mirror that is no link also has "
               "--repair-keys TOPIC."};
     case TroubleKind::kNoLeader:
-      return {"no-leader", "A leader is missing, does not respond, or refuses the request.",
+      return {"A leader is missing, does not respond, or refuses the request.",
               "Check the brokers and the network; copying resumes by itself."};
     case TroubleKind::kOldFormat:
-      return {"old-format", "The source has records in a message format from before Kafka 0.11.",
+      return {"The source has records in a message format from before Kafka 0.11.",
               "Leave the topic out, or copy it with mirror, which converts the records."};
     case TroubleKind::kOpenTransaction:
-      return {"open-transaction", "Records wait after a transaction that is still open at the source.",
+      return {"Records wait after a transaction that is still open at the source.",
               "Wait until it ends, or abort it with kafka-transactions."};
     case TroubleKind::kOtherCluster:
-      return {"other-cluster", "An address leads to another cluster now.",
-              "Correct the address, or make a new copy of that cluster."};
+      return {"An address leads to another cluster now.", "Correct the address, or make a new copy of that cluster."};
     case TroubleKind::kOutOfSync:
-      return {"out-of-sync", "This broker's replica is outside the ISR.",
+      return {"This broker's replica is outside the ISR.",
               "If its lag does not shrink, check the throttle, the network and the disk."};
     case TroubleKind::kPermission:
-      return {"permission", "A cluster denies this client a permission.",
-              "Add the missing ACL for this client's user."};
+      return {"A cluster denies this client a permission.", "Add the missing ACL for this client's user."};
     case TroubleKind::kRecordTooLarge:
-      return {"record-too-large", "A record is larger than the target accepts.",
-              "Raise max.message.bytes of the topic at the target."};
+      return {"A record is larger than the target accepts.", "Raise max.message.bytes of the topic at the target."};
     case TroubleKind::kRetrying:
-      return {"retrying", "The partition waits after an error, and is tried again.",
+      return {"The partition waits after an error, and is tried again.",
               "If this lasts, look up its reason on the troubleshooting page."};
     case TroubleKind::kSourceSilent:
-      return {"source-silent", "The source of the link has not responded for 30 seconds.",
+      return {"The source of the link has not responded for 30 seconds.",
               "Bring it back, or run mirror promote --without-source if it is lost for good."};
     case TroubleKind::kStoreStalled:
-      return {"store-stalled", "The store of the backup fails or does not respond.",
+      return {"The store of the backup fails or does not respond.",
               "Check the store and its free space; the backup resumes by itself."};
     case TroubleKind::kUnderMinIsr:
-      return {"under-min-isr", "Fewer replicas are in sync than min.insync.replicas.", "Bring the other brokers back."};
+      return {"Fewer replicas are in sync than min.insync.replicas.", "Bring the other brokers back."};
     case TroubleKind::kWrittenAfterPromote:
-      return {"written-after-promote",
-              "The source's topic has got records since it was promoted; the target lacks them.",
+      return {"The source's topic has got records since it was promoted; the target lacks them.",
               "Move the producer to the target, and write these records there."};
   }
   return {};

@@ -1,39 +1,13 @@
-// The troubles that a partition can have. Each has a name that the troubleshooting page lists.
+// What the status tells the user about each kind of trouble.
 #pragma once
 
 #include <absl/strings/string_view.h>
 
-#include <cstdint>
+#include "log/trouble.h"
 
 namespace slipstream {
 
-enum class TroubleKind : uint8_t {
-  kAuthentication,
-  kDamagedRecords,
-  kDiskFull,
-  kDiverged,
-  kFailed,
-  kGap,
-  kKeepsLess,
-  kLeftOut,
-  kLogOffline,
-  kMissedTombstones,
-  kNoLeader,
-  kOldFormat,
-  kOpenTransaction,
-  kOtherCluster,
-  kOutOfSync,
-  kPermission,
-  kRecordTooLarge,
-  kRetrying,
-  kSourceSilent,
-  kStoreStalled,
-  kUnderMinIsr,
-  kWrittenAfterPromote,
-};
-
 struct TroubleText {
-  absl::string_view name;           // scripts and alerts match it, so it never changes
   absl::string_view cause, remedy;  // one sentence each
 };
 

@@ -69,6 +69,9 @@ typedef struct slipstream_notice {
   int32_t severity, about;
   int32_t leader;                     // its broker id; -1: the notice is about none
   const slipstream_offsets* offsets;  // what each of the event's partitions has lost; or NULL
+  // A static text from docs/operate/troubleshooting.md, such as "disk-full"; or "". Older libraries have a `size` that
+  // ends before it.
+  const char* trouble;
 } slipstream_notice;
 
 // The next step of one partition, for a follower without log dirs. See <slipstream/follower_batches.h>.

@@ -73,6 +73,7 @@ typedef struct slipstream_progress {
   int32_t keys_in_doubt;  // 1: the copy may have missed tombstones, and keep deleted keys
   int64_t log_start, log_end;
   int64_t high_watermark, lag;  // -1: unknown
+  const char* trouble;          // what holds it up, as in slipstream_notice; "": nothing
 } slipstream_progress;
 typedef struct slipstream_progress_list {
   size_t count;

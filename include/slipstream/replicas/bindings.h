@@ -2,6 +2,7 @@
 #pragma once
 
 #include "slipstream/bindings.h"
+#include "slipstream/replicas/options.h"
 #include "slipstream/replicas/states.h"
 
 namespace slipstream {
@@ -10,6 +11,11 @@ template <>
 struct BoundFields<ReplicasStates::Status> {
   using S = ReplicasStates::Status;
   static constexpr std::tuple kAll{&S::code, &S::message};
+};
+template <>
+struct BoundFields<ReplicasOptions::Event> {
+  using S = ReplicasOptions::Event;
+  static constexpr std::tuple kAll{&S::severity, &S::text, &S::partitions, &S::offsets};
 };
 template <>
 struct BoundFields<ReplicasStates::State> {

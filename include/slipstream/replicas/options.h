@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "slipstream/replicas/requests.h"
@@ -29,6 +30,8 @@ struct ReplicasOptions : ReplicasRequests {
     std::string text;                   // one line
     std::vector<Partition> partitions;  // empty: the event is not about single partitions
     std::vector<Offsets> offsets;       // of each of them: what was truncated, or is missing at its leader; or empty
+    // Of a warning or an error: a string literal from docs/operate/troubleshooting.md, such as "disk-full"; or "".
+    std::string_view trouble = "";
   };
 
   struct Options {

@@ -19,9 +19,9 @@ TEST(DiagnosisTest, NamesTheTroubleOfAPartition) {
       {"gap", {.state = "failed", .severity = kError, .reason_code = absl::StatusCode::kOutOfRange}},
       {"diverged", {.state = "diverged", .severity = kError}},
       {"authentication", {.severity = kWarning, .awaits_leader = 1, .reason_code = absl::StatusCode::kUnauthenticated}},
-      {"permission", {.state = "failed", .severity = kError, .reason = "TOPIC_AUTHORIZATION_FAILED"}},
-      {"disk-full", {.state = "failed", .severity = kError, .reason = "open /copy: No space left on device"}},
-      {"failed", {.state = "failed", .severity = kError, .reason = "something else"}},
+      {"permission", {.state = "failed", .severity = kError, .reason_trouble = TroubleKind::kPermission}},
+      {"log-offline", {.state = "offline", .severity = kError, .reason_trouble = TroubleKind::kDiskFull}},
+      {"failed", {.state = "failed", .severity = kError, .reason = "No space left on device"}},
       {"no-leader", {.state = "running", .severity = kWarning, .awaits_leader = 1}},
       {"retrying", {.state = "delayed", .severity = kWarning, .awaits_leader = 1}},
       {"store-stalled", {.state = "delayed", .severity = kWarning, .known_trouble = TroubleKind::kStoreStalled}},
@@ -30,7 +30,7 @@ TEST(DiagnosisTest, NamesTheTroubleOfAPartition) {
   };
   for (const auto& [name, partition] : cases) {
     const auto troubles = TroublesOf(partition);
-    EXPECT_EQ(troubles.empty() ? "" : DescribeTrouble(troubles.front()).name, name);
+    EXPECT_EQ(troubles.empty() ? "" : NameOf(troubles.front()), name);
   }
 }
 
