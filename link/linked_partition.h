@@ -1,4 +1,4 @@
-// What a link knows about one partition. Plain data.
+// What a link knows about one partition.
 #pragma once
 
 #include <chrono>
@@ -6,12 +6,15 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 
-#include "link/linked_log.h"
+#include "link/records/linked_log.h"
 #include "mirror/mirrored_partition.h"
 #include "mirror/records/held_response.h"
 
 namespace slipstream {
+
+inline constexpr std::chrono::seconds kSearchPositionAgain{1};  // after it was not found, or could not be used
 
 struct LinkedPartition {
   LinkedPartition(TopicPartition from, TopicPartition to) : copy(std::move(from), std::move(to)) {
@@ -38,6 +41,18 @@ struct LinkedPartition {
   bool is_empty = true;                             // so the first batch may begin below the fetch offset
   bool has_changed = false;                         // this run has written records to it, or has tried to
   Offset source_start;                              // the log start offset there
+
+  // Fetches no more, and drops what waits for the log.
+  void Detach() {
+    copy.cursor.Withdraw();
+    received.clear();
+    bytes_to_append = 0;
+  }
+  void SearchAgain(absl::Status why) {
+    Detach();
+    if (!why.ok()) search_at = std::chrono::steady_clock::now() + kSearchPositionAgain;
+    copy.BecomeFindingPosition(std::move(why));
+  }
 
   // What the source said last. Stays when it does not respond any more.
   std::optional<Offset> heard_end;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/topic_settings.h"
-#include "link/promoted_topic.h"
+#include "link/promote/promoted_topic.h"
 #include "log/io/file_io.h"
 
 namespace slipstream {

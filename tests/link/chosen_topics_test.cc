@@ -1,4 +1,4 @@
-#include "link/chosen_topics.h"
+#include "link/promote/chosen_topics.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "link/linked_log.h"
+#include "link/records/linked_log.h"
 
 #include <gtest/gtest.h>
 

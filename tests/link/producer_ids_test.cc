@@ -1,4 +1,4 @@
-#include "link/producer_ids.h"
+#include "link/promote/producer_ids.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "link/promoted_topic.h"
+#include "link/promote/promoted_topic.h"
 
 #include <gtest/gtest.h>
 

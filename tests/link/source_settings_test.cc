@@ -1,9 +1,9 @@
-#include "link/source_settings.h"
+#include "link/topics/source_settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "link/stored_settings.h"
+#include "link/topics/stored_settings.h"
 
 namespace slipstream {
 namespace {

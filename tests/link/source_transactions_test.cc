@@ -1,4 +1,4 @@
-#include "link/source_transactions.h"
+#include "link/promote/source_transactions.h"
 
 #include "tests/session/connection_testing.h"
 

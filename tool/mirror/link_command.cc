@@ -7,10 +7,10 @@
 #include <memory>
 #include <utility>
 
-#include "link/cut_over.h"
 #include "link/link.h"
 #include "link/link_cluster.h"
-#include "link/lost_link.h"
+#include "link/promote/cut_over.h"
+#include "link/promote/lost_link.h"
 #include "log/status.h"
 #include "tool/broker/broker_run.h"
 #include "tool/doctor/copy_plan.h"

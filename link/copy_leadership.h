@@ -1,0 +1,49 @@
+// Which copies this broker leads, and which of them a cut-over has taken from the link.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "broker/topic_catalog.h"
+#include "kraft/cluster_image.h"
+#include "link/linked_topics.h"
+#include "link/promote/chosen_topics.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog. Topics and partitions have the target's names.
+class CopyLeadership {
+ public:
+  // All outlive this.
+  CopyLeadership(BrokerId self, const ClusterImage& image, TopicCatalog& catalog, const LinkedTopics& linked)
+      : self_(self), image_(image), catalog_(catalog), linked_(linked) {}
+
+  HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
+  // Returns true if the controller has this broker as the only member of the ISR.
+  bool IsAloneInIsr(const TopicPartition& target) const;
+
+  // False also for a topic that the link has given back to the target's brokers, as somebody had written to it.
+  bool IsLinked(const std::string& topic) const { return linked_.Find(topic) != nullptr; }
+  // Returns true for a copy that no cut-over has stopped. Only this broker may be in the ISR of its partitions.
+  bool IsCopying(const std::string& topic) const { return IsLinked(topic) && !IsHeld(topic); }
+  // Returns true if a cut-over has stopped the topic, for now or for good.
+  bool IsHeld(const std::string& topic) const { return is_ending() || paused_.Has(topic) || linked_.IsPromoted(topic); }
+  // Returns true while a cut-over of all topics runs, and after it.
+  bool is_ending() const { return paused_.all || given_away_.all || linked_.has_cut_over_begun(); }
+
+  const ChosenCopies& paused() const { return paused_; }
+  void Pause(ChosenCopies copies) { paused_ = std::move(copies); }
+  ChosenCopies EndPause() { return std::exchange(paused_, {}); }  // returns those that were paused
+  const ChosenCopies& given_away() const { return given_away_; }
+  void GiveAway(const ChosenCopies& copies);  // REQUIRES: their cut-over has begun
+  void ForgetUnlinked();                      // among those given away
+
+ private:
+  const BrokerId self_;
+  const ClusterImage& image_;
+  TopicCatalog& catalog_;
+  const LinkedTopics& linked_;
+  ChosenCopies paused_, given_away_;
+};
+
+}  // namespace slipstream

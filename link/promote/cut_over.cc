@@ -1,0 +1,248 @@
+#include "link/promote/cut_over.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/requests/txn_markers_handler.h"
+#include "link/topics/source_settings.h"
+#include "link/topics/state_groups.h"
+#include "log/status.h"
+
+namespace slipstream {
+
+CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell tell)
+    : parts_(parts),
+      link_(link),
+      tasks_(link.tasks()),
+      order_(std::move(order)),
+      tell_(std::move(tell)),
+      handed_(parts, link, [this](const std::string& copy) { return chosen_.Has(copy); }),
+      fresh_(parts, link,
+             [this](const std::string& copy) { return chosen_.Has(copy) && !parts_.linked.IsPromoted(copy); }),
+      copied_(parts, link, [this](const std::string& copy) { return !parts_.linked.IsPromoted(copy); }),
+      source_(link.ConnectToSource()),
+      producer_ids_(parts.io, parts.member.config(), [this] { return link_.stopping(); }) {
+  tasks_.CloseOnCancel(source_);
+}
+
+bool CutOver::has_begun() const {
+  return parts_.linked.has_cut_over_begun() || (!chosen_.all && fresh_.Names().empty());
+}
+
+absl::Status CutOver::CheckPartitions() const {
+  if (parts_.linked.topics().empty())
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the link has no topics",
+        order_.without_source ? "; if its log dir was lost, stop the link, then run promote --without-source again"
+                              : ""));
+  SLIP_RETURN_IF_ERROR(handed_.CheckLogDirs());
+  if (order_.without_source) return absl::OkStatus();
+  if (!link_.has_source())
+    return absl::UnavailableError(absl::StrCat("the source does not respond; if it is lost, use --without-source ",
+                                               is_by_topic() ? "instead of --topic " : "",
+                                               "to hand the copies over as they are"));
+  SLIP_RETURN_IF_ERROR(CheckChoice());
+  SLIP_RETURN_IF_ERROR(link_.topics().CheckTopics(chosen_.all ? nullptr : &order_.topics));
+  for (const auto& [name, partition] : link_.partitions())
+    if (fresh_.Has(partition->copy.target.topic) && partition->copy.state() != MirrorState::kRunning)
+      return absl::FailedPreconditionError(
+          absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
+                       partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
+                       "; solve that, or start the link with --exclude to hand this topic over as it is"));
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::Run() {
+  SLIP_CO_RETURN_IF_ERROR(co_await Choose());
+  if (chosen_.empty()) co_return absl::OkStatus();
+  if (!has_begun()) SLIP_CO_RETURN_IF_ERROR(co_await Begin());
+  if (const absl::Status handed_over = co_await HandOver(); !handed_over.ok())
+    co_return Annotate(handed_over, "the cut-over is not complete, run promote again");
+  tell_("the target's own brokers lead: clients may write there now");
+  co_await RestoreSettings();
+  co_return co_await End();
+}
+
+asio::awaitable<absl::Status> CutOver::Begin() {
+  SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+  if (order_.without_source) {
+    TellWhatMayBeLost();
+  } else {
+    if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
+    SLIP_CO_RETURN_IF_ERROR(co_await WaitForRecords());
+    if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());
+    co_await link_.promoted_watch().Look();
+    tell_(link_.promoted_watch().written().empty() ? "the target has all records"
+                                                   : "the target has all records of the topics that are promoted now");
+    TellOfOthers();
+  }
+  co_await TellOfLateRecords();
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
+  SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());
+  if (!order_.without_source) SLIP_CO_RETURN_IF_ERROR(co_await CopyGroups(/*dry_run=*/false));
+  link_.PauseCopying(chosen_);
+  absl::Status begun = co_await Prepare();
+  if (begun.ok()) begun = parts_.linked.BeginCutOver(chosen_.all, DescribePromoted());
+  link_.ResumeCopying();
+  co_return Annotate(begun, "the link goes on");
+}
+
+asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransactions() {
+  if (order_.without_source) co_return TransactionsByProducer();
+  std::vector<int64_t> producers;
+  for (const UnendedTransaction& open : fresh_.OpenTransactions()) producers.push_back(open.producer_id);
+  co_return co_await ListTransactionsOf(std::move(producers), source_);
+}
+
+asio::awaitable<absl::StatusOr<bool>> CutOver::HasEverything() {
+  // Before the records are compared: these then include the ends of all transactions that have ended here.
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
+  const absl::StatusOr<bool> all = co_await link_.source_ends().HasEverything(chosen_, /*producers_have_stopped=*/true);
+  if (!all.ok() || !*all) co_return all;
+  for (const UnendedTransaction& open : fresh_.OpenTransactions()) {
+    const auto known = transactions.find(open.producer_id);
+    if (known == transactions.end()) co_return false;  // its records have just come
+    if (IsEnding(known->second))
+      co_return absl::UnavailableError(absl::StrCat("the source has not yet ended transaction ",
+                                                    known->second.transactional_id, " in all partitions"));
+  }
+  co_return true;
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForRecords() {
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  InterruptibleSleep pause(tasks_);
+  bool has_told = false;
+  while (!link_.stopping()) {
+    const absl::StatusOr<bool> all = co_await HasEverything();
+    if (!all.ok() && !IsRetriable(all.status())) co_return all.status();
+    if (is_by_topic() && LastArrival() > silent_since_) co_return StillWritten();
+    if (all.ok() && *all) co_return absl::OkStatus();
+    if (!all.ok() && !std::exchange(has_told, true)) tell_(absl::StrCat("waiting: ", all.status().message()));
+    if (std::chrono::steady_clock::now() >= end)
+      co_return absl::DeadlineExceededError(
+          absl::StrCat("after ", kPatience.count(), " s the target still lacks records: ",
+                       all.ok() ? "stop the producers at the source first" : std::string(all.status().message())));
+    co_await pause.For(kLookAgain);
+  }
+  co_return absl::CancelledError("the link was stopped");
+}
+
+asio::awaitable<absl::Status> CutOver::Prepare() {
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil([this] { return link_.has_stopped_copying(); }, "the link still copies"));
+  if (!order_.without_source) {
+    const absl::Status refreshed = co_await link_.RefreshSource();  // there may be new topics and partitions
+    if (!refreshed.ok()) co_return Annotate(refreshed, "source");
+    SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+    SLIP_CO_ASSIGN_OR_RETURN(const bool all, co_await HasEverything());
+    if (is_by_topic() && LastArrival() > silent_since_) co_return StillWritten();
+    if (!all)
+      co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
+    SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
+    TellOfUnknown(transactions);
+    SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());  // the last records may have brought new ones
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
+  co_return co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); },
+                                "the target's brokers lack records");
+}
+
+// Topics of `promote --topic` had no open transaction. One that they have now is of a producer that has moved.
+asio::awaitable<absl::Status> CutOver::HandOver() {
+  if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await SyncNotes());
+  if (link_.gives_all_copies_away()) SLIP_CO_RETURN_IF_ERROR(co_await AbortTransactions());
+  // Another broker may lead for a moment: only the leader can abort transactions.
+  while (!link_.gives_all_copies_away() && (fresh_.FirstNotLed() || !fresh_.OpenTransactions().empty())) {
+    SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
+    SLIP_CO_RETURN_IF_ERROR(co_await AbortTransactions());
+  }
+  SLIP_CO_RETURN_IF_ERROR(
+      co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); }, "the target's brokers lack records"));
+  tell_("the target's own brokers have them too");
+  link_.GiveCopiesAway(chosen_);
+  co_return co_await WaitForAll([this] { return handed_.FirstNotGivenAway(); },
+                                "the target's own brokers do not lead it");
+}
+
+asio::awaitable<absl::Status> CutOver::End() {
+  const std::vector<std::string> names = handed_.Names();
+  if (chosen_.all && !order_.without_source && !parts_.linked.promoted().empty()) {
+    const std::function<asio::awaitable<absl::Status>()> remove = [this] { return link_.notes().RemoveAll(); };
+    if (const absl::Status removed = co_await Persist(remove); !removed.ok())
+      tell_(absl::StrCat("group ", kPromotedGroup,
+                         " still notes the promoted topics, so no link continues them: ", removed.message()));
+  } else if (!parts_.linked.promoted().empty()) {
+    SLIP_CO_RETURN_IF_ERROR(parts_.linked.Remove(names));
+    if (const absl::Status stored = co_await SyncNotes(); !stored.ok())
+      tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));
+  }
+  if (chosen_.all) co_return parts_.linked.EndCutOver();
+  tell_(absl::StrCat("promoted ", NameSomeTopics(names), "; the link goes on for ", NameSomeTopics(copied_.Names()),
+                     copied_.Names().empty() ? "topics that promote must still complete" : ""));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::WaitUntil(std::function<bool()> is_done, std::string what) {
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  InterruptibleSleep pause(tasks_);
+  while (!is_done()) {
+    if (link_.stopping()) co_return absl::CancelledError("the link was stopped");
+    if (std::chrono::steady_clock::now() >= end)
+      co_return absl::DeadlineExceededError(absl::StrCat(what, " after ", kPatience.count(), " s"));
+    co_await pause.For(kLookAgain);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForAll(std::function<std::optional<TopicPartition>()> first_without,
+                                                  std::string what) {
+  std::optional<TopicPartition> lacking;
+  const std::function<bool()> is_done = [&] { return !(lacking = first_without()); };
+  const absl::Status waited = co_await WaitUntil(is_done, std::move(what));
+  co_return lacking ? Annotate(waited, lacking->ToString()) : waited;
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForLead() {
+  SLIP_CO_RETURN_IF_ERROR(handed_.CheckLogDirs());
+  co_return co_await WaitForAll([this] { return fresh_.FirstNotLed(); },
+                                "this broker does not lead it (it must be the first replica of each copy)");
+}
+
+asio::awaitable<absl::Status> CutOver::AbortTransactions() {
+  const std::vector<UnendedTransaction> open = fresh_.OpenTransactions();
+  for (const UnendedTransaction& transaction : open) {
+    HostedPartition* const hosted = link_.Led(transaction.partition);
+    if (hosted == nullptr) continue;  // another broker leads it already
+    const PartitionUse use(hosted->users);
+    co_await hosted->append_turn.Take();
+    const TurnRelease release(hosted->append_turn);
+    if (hosted->leaving) continue;
+    const WritableTxnMarker marker{.producer_id = transaction.producer_id,
+                                   .producer_epoch = transaction.producer_epoch,
+                                   .transaction_result = false,
+                                   .topics = {},
+                                   .coordinator_epoch = transaction.coordinator_epoch};
+    const absl::StatusOr<Offset> appended = co_await AppendTxnMarker(*hosted, marker, parts_.queue);
+    if (!appended.ok()) co_return appended.status();
+  }
+  if (!open.empty()) tell_(absl::StrCat("aborted ", open.size(), " open transactions"));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> CutOver::RestoreSettings() {
+  if (link_.has_source() && !order_.without_source) {
+    const absl::Status read = co_await link_.settings().ReadSource();
+    if (!read.ok()) tell_(absl::StrCat("using the settings that the link has read before: ", read.message()));
+  }
+  std::vector<std::string> copies = handed_.Names();
+  std::erase_if(copies, [this](const std::string& name) { return parts_.member.image().FindTopic(name) == nullptr; });
+  const ClusterMetadata others{.brokers = parts_.member.OtherBrokers()};
+  Admin target(parts_.io, parts_.member.config().replicas.client, others, "target");
+  SettingsByTopic known = link_.has_source() ? link_.settings().known() : SettingsByTopic();
+  co_await GiveSourceSettings(target, std::move(copies), std::move(known), tell_);
+  target.Close();
+}
+
+}  // namespace slipstream

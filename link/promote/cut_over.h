@@ -1,0 +1,123 @@
+// Hands copies over for good: the target's own brokers lead them from then on, and clients may write to them. The link
+// ends with its last copy.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "link/link.h"
+#include "link/promote/link_copies.h"
+#include "link/promote/producer_ids.h"
+#include "link/promote/source_transactions.h"
+
+namespace slipstream {
+
+struct CutOverOrder {
+  TopicPatterns topics;         // of `promote --topic`; none: all
+  bool without_source = false;  // the source is lost, so all copies are handed over as they are
+};
+
+// Used on the thread of the catalog, one at a time, for one call of Plan or Run.
+class CutOver {
+ public:
+  using Tell = std::function<void(const std::string& line)>;
+
+  // `parts` and `link` outlive this. `tell` gets a line for each step.
+  CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell tell);
+
+  // Checks what can be checked, tells what Run would do, and changes nothing but the target's next producer id.
+  asio::awaitable<absl::Status> Plan();
+  // The producers at the source must have stopped. After an error the link goes on, or the message says that another
+  // call does the rest, also after a restart.
+  asio::awaitable<absl::Status> Run();
+  bool ends_link() const { return chosen_.all; }  // once Run has succeeded
+
+ private:
+  using TimePoint = std::chrono::steady_clock::time_point;
+  static constexpr std::chrono::seconds kPatience{60};  // for each step
+  static constexpr std::chrono::milliseconds kLookAgain{10};
+
+  // --- the steps (cut_over.cc)
+  bool has_begun() const;  // an earlier call has done all that can be taken back
+  absl::Status CheckPartitions() const;
+  // Lists the open transactions as the source's coordinators know them.
+  asio::awaitable<absl::StatusOr<TransactionsByProducer>> ListTransactions();
+  // Returns true if the target has all records of the source, and the ends of all transactions that are decided there.
+  // An open one whose end is still to come: kUnavailable.
+  asio::awaitable<absl::StatusOr<bool>> HasEverything();
+  asio::awaitable<absl::Status> WaitForRecords();
+  // Does all that can be taken back, and then notes in the link's files that the cut-over has begun.
+  asio::awaitable<absl::Status> Begin();
+  asio::awaitable<absl::Status> Prepare();  // the part of it in which nothing is copied
+  asio::awaitable<absl::Status> HandOver();
+  asio::awaitable<absl::Status> AbortTransactions();
+  asio::awaitable<void> RestoreSettings();
+  asio::awaitable<absl::Status> End();
+  // Waits until `is_done`. kDeadlineExceeded, with `what`: not in time.
+  asio::awaitable<absl::Status> WaitUntil(std::function<bool()> is_done, std::string what);
+  // Waits until `first_without` returns no partition any more. An error names the partition.
+  asio::awaitable<absl::Status> WaitForAll(std::function<std::optional<TopicPartition>()> first_without,
+                                           std::string what);
+  // Waits until this broker leads all of `fresh_`, but those that it has given away.
+  asio::awaitable<absl::Status> WaitForLead();
+
+  // --- producers (cut_over_producers.cc)
+  // Returns the highest producer id of all copies that the target could give to a new producer; -1: there is none.
+  int64_t HighestProducerId() const;
+  ProducerIdPlan PlanProducerIds() const;
+  // Lets the target's brokers give out no producer id that the copied logs know: a new producer's first records would
+  // be taken for repetitions, and dropped.
+  asio::awaitable<absl::Status> UseUpProducerIds();
+  TimePoint LastArrival() const;  // when the source last got a record in a chosen topic
+  // Waits until no record has come for some seconds, and fails if they keep coming.
+  asio::awaitable<absl::Status> WaitForSilence();
+  // Returns an error that names the producers whose records have come since this began.
+  absl::Status StillWritten() const;
+  asio::awaitable<absl::Status> CheckNoTransactionIsOpen();
+  void TellOfRefusals(const TransactionsByProducer& transactions) const;  // what would stop `promote --topic` now
+
+  // --- `promote --topic` (cut_over_topics.cc)
+  bool is_by_topic() const { return order_.topics.size() > 0; }
+  asio::awaitable<absl::Status> Choose();
+  absl::Status CheckChoice() const;  // that the patterns still choose the same
+  // Copies the offsets of groups for the last time, and warns of those that will miss some. `dry_run`: only warns.
+  asio::awaitable<absl::Status> CopyGroups(bool dry_run);
+  // Returns once the committed offsets of groups are copied that were there at the call. An error says which are not,
+  // but for the groups `ignored`.
+  asio::awaitable<absl::Status> WaitForGroups(std::set<std::string> ignored);
+  PromotedTopics DescribePromoted() const;
+  // Calls `attempt` until its result is no error that may pass.
+  asio::awaitable<absl::Status> Persist(std::function<asio::awaitable<absl::Status>()> attempt);
+  asio::awaitable<absl::Status> SyncNotes();
+
+  // --- lines for the user (cut_over_plan.cc)
+  void TellOfOthers() const;  // topics that are not handed over
+  // For a cut-over without the source: tells how far the copies were behind when the source last responded.
+  void TellWhatMayBeLost() const;
+  void TellOfUnknown(const TransactionsByProducer& transactions) const;
+  asio::awaitable<void> TellOfLateRecords();  // in topics that were promoted before
+
+  const LinkParts& parts_;
+  Link& link_;
+  TaskGroup tasks_;  // cancelled with the link's
+  const CutOverOrder order_;
+  const Tell tell_;
+  ChosenCopies chosen_;
+  const LinkCopies handed_;  // the chosen copies
+  const LinkCopies fresh_;   // those of them that no `promote --topic` has begun to hand over
+  const LinkCopies copied_;  // all such copies, chosen or not
+  Admin source_;
+  TargetProducerIds producer_ids_;
+  int64_t used_up_to_ = -1;                       // the last producer id that the target will not give out
+  std::map<TopicPartition, Offset> ends_before_;  // of the chosen partitions at the source, by the target's names
+  TimePoint silent_since_;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,120 @@
+// What a CutOver tells the user before it changes anything.
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+
+#include "link/promote/cut_over.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kRecently{10};  // two rounds of SourceEnds::AskLeaders
+
+std::string DescribeAge(std::chrono::seconds age) {
+  if (age < std::chrono::minutes(2)) return absl::StrCat(age.count(), " s");
+  if (age < std::chrono::hours(2)) return absl::StrCat(age / std::chrono::minutes(1), " minutes");
+  return absl::StrCat(age / std::chrono::hours(1), " hours");
+}
+
+}  // namespace
+
+asio::awaitable<absl::Status> CutOver::Plan() {
+  SLIP_CO_RETURN_IF_ERROR(co_await Choose());
+  if (chosen_.empty()) co_return absl::OkStatus();
+  if (has_begun()) {
+    tell_(absl::StrCat("the cut-over of ", NameSomeTopics(handed_.Names()), " has begun, and would be completed"));
+    co_return absl::OkStatus();
+  }
+  SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+  if (!order_.without_source) {
+    const absl::StatusOr<bool> all =
+        co_await link_.source_ends().HasEverything(chosen_, /*producers_have_stopped=*/false);
+    if (!all.ok()) co_return all.status();
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
+  const ProducerIdPlan ids = PlanProducerIds();
+  if (ids.skip_to) SLIP_CO_RETURN_IF_ERROR(CheckNoneIsCutOff(parts_.member.image(), parts_.self));
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
+  int64_t lag = 0;
+  for (const auto& [name, partition] : link_.partitions())
+    if (fresh_.Has(partition->copy.target.topic)) lag += partition->copy.lag();
+  tell_(absl::StrCat(handed_.Names().size(), " topics with ", handed_.CountLed(),
+                     " partitions would be led by the target's own brokers",
+                     is_by_topic() ? absl::StrCat(": ", absl::StrJoin(handed_.Names(), ", ")) : ""));
+  TellOfOthers();
+  if (order_.without_source)
+    TellWhatMayBeLost();
+  else
+    tell_(absl::StrCat(lag, " records are still to be copied; the source's producers must have stopped by then"));
+  if (is_by_topic()) {
+    TellOfRefusals(transactions);
+    SLIP_CO_RETURN_IF_ERROR(co_await CopyGroups(/*dry_run=*/true));
+  } else {
+    const auto to_abort = std::ranges::count_if(fresh_.OpenTransactions(), [&](const UnendedTransaction& open) {
+      const auto known = transactions.find(open.producer_id);
+      return known == transactions.end() || !IsEnding(known->second);
+    });
+    tell_(absl::StrCat(to_abort, " open transactions would be aborted"));
+    TellOfUnknown(transactions);
+  }
+  co_await TellOfLateRecords();
+  if (ids.skip_to) tell_(absl::StrCat("new producers at the target would get ids above ", *ids.skip_to));
+  if (ids.is_distance_used_up) tell_(kDistanceIsUsedUp);
+  if (chosen_.all)
+    tell_(absl::StrCat("broker ", parts_.self.value, " would leave the cluster"));
+  else
+    tell_(absl::StrCat("the link would go on for ", parts_.linked.topics().size() - handed_.Names().size(), " topics"));
+  co_return absl::OkStatus();
+}
+
+void CutOver::TellOfOthers() const {
+  if (!chosen_.all) return;
+  std::set<std::string> topics;
+  for (const auto& [name, partition] : link_.partitions())
+    if (!link_.IsLinked(*partition) && partition->copy.name_refusal.ok()) topics.insert(partition->copy.target.topic);
+  for (const std::string& topic : topics)
+    tell_(absl::StrCat(topic, " stays as it is: the link has given it back to the target's brokers already"));
+}
+
+void CutOver::TellWhatMayBeLost() const {
+  const size_t copies = fresh_.CountLed();
+  size_t heard = 0, responding = 0;
+  int64_t lag = 0;
+  const auto now = std::chrono::system_clock::now();
+  auto last = now;  // for the partition that was silent for the longest time
+  for (const auto& [name, partition] : link_.partitions()) {
+    if (!link_.IsLinked(*partition) || !partition->heard_end) continue;
+    ++heard;
+    lag += partition->lag_when_heard();
+    last = std::min(last, *partition->heard_at);
+    const bool responds = partition->source_responds();
+    responding += responds && now - *partition->heard_at < kRecently ? 1 : 0;
+  }
+  if (heard > 0)
+    tell_(absl::StrCat("the source last responded ",
+                       DescribeAge(std::chrono::duration_cast<std::chrono::seconds>(now - last)), " ago: ", lag,
+                       " records were still to be copied then. Whatever it got later is lost too"));
+  if (heard < copies)
+    tell_(absl::StrCat("the source has not responded for ", copies - heard, " of ", copies,
+                       " partitions since the link was started: nobody knows how many records they lack"));
+  if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
+}
+
+void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {
+  const auto unknown =
+      std::ranges::count_if(transactions, [](const auto& entry) { return entry.second.state.empty(); });
+  if (unknown > 0)
+    tell_(absl::StrCat("the source does not tell whether ", unknown,
+                       " of the open transactions are committed, so they are aborted too; the link's user may need ",
+                       "DESCRIBE for their transactional ids there"));
+}
+
+asio::awaitable<void> CutOver::TellOfLateRecords() {
+  if (!order_.without_source) co_await link_.promoted_watch().Look();
+  for (const auto& [name, written] : link_.promoted_watch().written())
+    tell_(absl::StrCat(name.ToString(), ": ", written.Describe()));
+}
+
+}  // namespace slipstream

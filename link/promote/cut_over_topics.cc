@@ -1,0 +1,148 @@
+// What a CutOver does for `promote --topic`: it chooses the topics, looks at their groups, and notes them.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "link/promote/cut_over.h"
+#include "log/status.h"
+#include "mirror/groups/group_choice.h"
+#include "mirror/groups/group_members.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kPersistPause{200};
+
+// Leaves out groups whose offsets the source does not tell.
+asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& sync,
+                                               std::vector<GroupAtSource>& groups) {
+  const Admin::GroupFilter is_of_consumers = [](const ListedGroup& group) { return MayBeCopied(group); };
+  const GroupsWithOffsets found = co_await source.ReadGroups(is_of_consumers, std::set<std::string>());
+  SLIP_CO_RETURN_IF_ERROR(found.incomplete);
+  std::set<std::string> ids;
+  for (const FetchedOffsetsOfGroup& group : found.groups) ids.insert(group.group_id);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto with_members, co_await FindGroupsWithMembers(source, std::move(ids)));
+  groups.clear();
+  for (const FetchedOffsetsOfGroup& fetched : found.groups) {
+    if (fetched.error_code != KafkaError::kNone) continue;
+    GroupAtSource& group = groups.emplace_back();
+    group.id = fetched.group_id;
+    group.has_members = with_members.contains(group.id);
+    group.is_copied = sync.IsWanted({.group_id = group.id}).value_or(true);
+    for (const FetchedOffsetsOfTopic& topic : fetched.topics)
+      for (const FetchedOffset& offset : topic.partitions)
+        if (offset.committed_offset >= Offset{0}) group.topics.insert(topic.name);
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+asio::awaitable<absl::Status> CutOver::Choose() {
+  chosen_.all = !is_by_topic();
+  if (chosen_.all) co_return absl::OkStatus();
+  // First: a cut-over that has begun cannot go on without its note.
+  if (const absl::Status synced = co_await SyncNotes(); !synced.ok())
+    co_return Annotate(synced, "promote --topic cannot note its topics in the target");
+  SLIP_CO_ASSIGN_OR_RETURN(ChoiceToPromote choice,
+                           ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.promoted()));
+  chosen_ = std::move(choice.copies);
+  if (!choice.promoted_before.empty())
+    tell_(absl::StrCat("promoted already: ", NameSomeTopics(choice.promoted_before)));
+  if (parts_.linked.has_cut_over_begun() && !chosen_.all)
+    co_return absl::FailedPreconditionError("a cut-over of all topics has begun: run promote without --topic");
+  co_return absl::OkStatus();
+}
+
+absl::Status CutOver::CheckChoice() const {
+  if (!is_by_topic()) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const ChoiceToPromote now,
+                        ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.promoted()));
+  if (now.copies == chosen_) return absl::OkStatus();
+  return absl::FailedPreconditionError("the link's topics have just changed: try again");
+}
+
+asio::awaitable<absl::Status> CutOver::CopyGroups(bool dry_run) {
+  std::set<std::string> chosen, staying, unrelated;
+  for (const auto& [copy, link] : parts_.linked.topics())
+    if (copied_.Has(copy)) (fresh_.Has(copy) ? chosen : staying).insert(link.source_topic);
+  std::vector<GroupAtSource> groups;
+  if (is_by_topic()) {
+    const std::function<asio::awaitable<absl::Status>()> read = [&] {
+      return ReadSourceGroups(source_, link_.groups(), groups);
+    };
+    if (const absl::Status result = co_await Persist(read); !result.ok())
+      tell_(absl::StrCat("the source does not tell which groups read these topics: ", result.message()));
+  }
+  for (const GroupAtSource& group : groups)
+    if (group.TopicsAmong(chosen).empty()) unrelated.insert(group.id);
+  if (!dry_run) SLIP_CO_RETURN_IF_ERROR(co_await WaitForGroups(std::move(unrelated)));
+  for (GroupAtSource& group : groups) {
+    const auto copy = link_.groups().groups().find(group.id);
+    group.runs_at_target = copy != link_.groups().groups().end() && copy->second.state == GroupState::kActiveAtTarget;
+  }
+  for (const std::string& line : WarnOfGroups(groups, chosen, staying)) tell_(line);
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForGroups(std::set<std::string> ignored) {
+  if (!link_.copies_groups()) co_return absl::OkStatus();
+  GroupSync& sync = link_.groups();
+  const uint64_t wanted = sync.passes_begun() + 1;
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  InterruptibleSleep pause(tasks_);
+  sync.BeginPassSoon();
+  while (!link_.stopping() && sync.passes_done() < wanted && std::chrono::steady_clock::now() < end)
+    co_await pause.For(kLookAgain);
+  if (sync.passes_done() < wanted)
+    co_return absl::DeadlineExceededError(absl::StrCat("after ", kPatience.count(),
+                                                       " s the offsets of consumer groups are not copied: stderr of ",
+                                                       "the link says why; try again then"));
+  for (const auto& [name, group] : sync.groups())
+    if (group.state == GroupState::kFailed && !ignored.contains(name))
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("the offsets of group ", name, " are not all copied: ", group.reason,
+                       "; solve that, or start the link with another --group to leave this one out"));
+  co_return absl::OkStatus();
+}
+
+PromotedTopics CutOver::DescribePromoted() const {
+  PromotedTopics promoted;
+  if (!is_by_topic()) return promoted;
+  int64_t ids_above = used_up_to_;
+  for (const auto& [name, topic] : parts_.linked.promoted()) ids_above = std::max(ids_above, topic.producer_ids_above);
+  for (const std::string& name : fresh_.Names()) {
+    PromotedTopic& topic = promoted[name];
+    topic = {.link = *parts_.linked.Find(name), .broker = parts_.self, .producer_ids_above = ids_above};
+    const ClusterTopic* const there = parts_.member.image().FindTopic(name);
+    if (there == nullptr) continue;  // deleted a moment ago
+    topic.topic_id = there->id;
+    for (const auto& [number, partition] : there->partitions) {
+      const auto copy = link_.partitions().find({topic.link.source_topic, number});
+      const HostedPartition* const hosted = link_.Led(partition.partition);
+      topic.ends.push_back(std::max(hosted == nullptr ? Offset{0} : hosted->log.log_end_offset(),
+                                    copy == link_.partitions().end() ? Offset{0} : copy->second->copy.copied_to));
+    }
+  }
+  return promoted;
+}
+
+asio::awaitable<absl::Status> CutOver::Persist(std::function<asio::awaitable<absl::Status>()> attempt) {
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  InterruptibleSleep pause(tasks_);
+  while (!link_.stopping()) {
+    const absl::Status result = co_await attempt();
+    if (!IsRetriable(result) || std::chrono::steady_clock::now() >= end) co_return result;
+    co_await pause.For(kPersistPause);
+  }
+  co_return absl::CancelledError("the link was stopped");
+}
+
+asio::awaitable<absl::Status> CutOver::SyncNotes() {
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil([this] { return link_.has_target(); }, "the target does not respond"));
+  const std::function<asio::awaitable<absl::Status>()> sync = [this] { return link_.notes().Sync(); };
+  co_return co_await Persist(sync);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,103 @@
+#include "link/promote/link_copies.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+
+#include "kraft/disks/replica_directories.h"
+
+namespace slipstream {
+
+std::vector<std::string> LinkCopies::Names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, link] : parts_.linked.topics())
+    if (has_(name)) names.push_back(name);
+  return names;
+}
+
+void LinkCopies::ForEachLed(const std::function<void(const HostedPartition&)>& visit) const {
+  for (const auto& [name, link] : parts_.linked.topics())
+    if (const HostedTopic* const topic = has_(name) ? parts_.catalog.Find(name) : nullptr)
+      for (const auto& [number, partition] : topic->partitions)
+        if (!partition->leaving) visit(*partition);
+}
+
+size_t LinkCopies::CountLed() const {
+  size_t count = 0;
+  ForEachLed([&count](const HostedPartition&) { ++count; });
+  return count;
+}
+
+std::vector<UnendedTransaction> LinkCopies::OpenTransactions() const {
+  std::vector<UnendedTransaction> open;
+  ForEachLed([&open](const HostedPartition& partition) {
+    for (const auto& [id, producer] : partition.log.producers().producers())
+      if (producer.transaction_first_offset)
+        open.push_back({partition.log.partition(), id, producer.epoch, std::max(producer.coordinator_epoch, 0)});
+  });
+  return open;
+}
+
+absl::Status LinkCopies::CheckLogDirs() const {
+  std::vector<Uuid> online = parts_.logs.directory_ids();
+  for (const Uuid& offline : parts_.logs.offline_directory_ids()) std::erase(online, offline);
+  const ReplicaDirectories directories(parts_.self, std::move(online));
+  const std::optional<TopicPartition> lost = FirstWithout([&](const ClusterTopic&, const AssignedPartition& partition) {
+    return partition.leader >= BrokerId{0} || !partition.HasReplica(parts_.self) || !directories.IsLost(partition);
+  });
+  if (!lost) return absl::OkStatus();
+  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "nobody can lead ", lost->ToString(), ", because the link's log dir with its records is missing or offline. If ",
+      "its disk is not mounted, stop the link, mount it and start the link again. If the disk is lost, let another ",
+      "replica lead, for this partition and each one that is named next: kafka-leader-election.sh --bootstrap-server ",
+      others.empty() ? "TARGET" : others.begin()->second.ToString(), " --election-type UNCLEAN --topic ", lost->topic,
+      " --partition ", lost->partition));
+}
+
+std::optional<TopicPartition> LinkCopies::FirstWithout(
+    const std::function<bool(const ClusterTopic&, const AssignedPartition&)>& holds) const {
+  for (const auto& [name, link] : parts_.linked.topics()) {
+    const ClusterTopic* const topic = parts_.member.image().FindTopic(name);
+    if (topic == nullptr || !has_(name)) continue;  // nullptr: deleted at the target
+    for (const auto& [number, partition] : topic->partitions)
+      if (!holds(*topic, partition)) return partition.partition;
+  }
+  return std::nullopt;
+}
+
+// A partition that is losing a replica was given away.
+bool LinkCopies::IsLeaving(const ClusterTopic& topic, const AssignedPartition& partition) const {
+  return !partition.HasReplica(parts_.self) || topic.removing.contains(partition.partition.partition);
+}
+
+std::optional<TopicPartition> LinkCopies::FirstNotLed() const {
+  return FirstWithout([this](const ClusterTopic& topic, const AssignedPartition& partition) {
+    return IsLeaving(topic, partition) || link_.Led(partition.partition) != nullptr;
+  });
+}
+
+// The controller believes whatever ISR a leader names. So this asks what the followers themselves have fetched.
+std::optional<TopicPartition> LinkCopies::FirstWithFollowersBehind() const {
+  std::optional<TopicPartition> first;
+  ForEachLed([&](const HostedPartition& partition) {
+    const InSyncReplicas& replicas = partition.replicas;
+    const bool all_in_sync = std::ranges::all_of(replicas.set().replicas, [&](BrokerId replica) {
+      return replicas.IsInSync(replica) || !parts_.member.image().IsAlive(replica);
+    });
+    const bool have_everything = all_in_sync && !replicas.is_changing() && replicas.set().isr.size() > 1 &&
+                                 replicas.LowestLogEnd() == partition.log.log_end_offset();
+    if (!have_everything && !first) first = partition.log.partition();
+  });
+  return first;
+}
+
+// After a kill of the link another broker leads although the partition was not reassigned yet.
+std::optional<TopicPartition> LinkCopies::FirstNotGivenAway() const {
+  return FirstWithout([this](const ClusterTopic& topic, const AssignedPartition& partition) {
+    return partition.leader != parts_.self && partition.leader >= BrokerId{0} && IsLeaving(topic, partition);
+  });
+}
+
+}  // namespace slipstream

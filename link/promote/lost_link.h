@@ -1,0 +1,89 @@
+// The way out when the log dir of a link is lost, perhaps with its machine. The target's own brokers have the records,
+// but only the link was in sync, so the controller lets nobody lead: the topics can be neither read nor written. An
+// unclean election makes the replica with the most records the leader.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "kraft/cluster_image.h"
+#include "kraft/controller_connection.h"
+#include "kraft/member_config.h"
+#include "kraft/metadata_log.h"
+#include "link/promote/producer_ids.h"
+#include "session/admin/admin.h"
+
+namespace slipstream {
+
+// Used on one thread, for one call of Run.
+class LostLink {
+ public:
+  using Tell = std::function<void(const std::string& line)>;
+
+  // `config`: of the link's broker, which does not run; outlives this. `tell` gets a line for each step.
+  LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell tell);
+
+  // Tells what it is about to do, and does it unless `dry_run`. After an error another call elects the leaders that are
+  // still missing. kNotFound: this broker has left no partition without one.
+  asio::awaitable<absl::Status> Run(bool dry_run);
+  // For a link that is about to start with an empty log dir, instead of Run. Returns kFailedPrecondition if its broker
+  // is the only in-sync replica of a partition that others have too: it could be elected, and they would delete what it
+  // lacks.
+  asio::awaitable<absl::Status> CheckNothingIsLost();
+
+ private:
+  // A partition that has lost its leader.
+  struct Orphan {
+    TopicPartition partition;
+    std::vector<BrokerId> replicas;  // at the other brokers; the first one shall lead
+    Offset end;                      // of the first one's log; -1: none of them responds
+  };
+  // What a replica knows of a producer.
+  struct KnownProducer {
+    const Orphan* in;
+    int64_t id;
+    int16_t epoch;
+    int32_t coordinator_epoch;
+    bool is_in_transaction;
+  };
+
+  // Applies the next committed metadata; the first call reads all. `patience`: 0 waits for a controller without end.
+  asio::awaitable<absl::Status> ReadMetadata(std::chrono::seconds patience);
+  // Waits until the controller knows that the link's broker is gone.
+  asio::awaitable<absl::Status> WaitUntilFenced();
+  // Returns true if only the link's broker was in sync, and others are replicas too.
+  bool DependsOnLink(const AssignedPartition& partition) const;
+  void FindOrphans();
+  // Completes the cut-overs of `promote --topic` that the link had begun. Returns whether there were any.
+  asio::awaitable<absl::StatusOr<bool>> CompletePromoted(bool dry_run);
+  asio::awaitable<absl::Status> ChooseLeaders();
+  asio::awaitable<absl::Status> FindProducers();
+  void TellPlan() const;
+  asio::awaitable<absl::Status> SkipProducerIds();
+  asio::awaitable<absl::Status> Elect();
+  asio::awaitable<absl::Status> Reassign();
+  bool HaveLeaders() const;
+  asio::awaitable<absl::Status> AbortTransactions();
+  asio::awaitable<absl::Status> Abort(const KnownProducer& producer);
+  asio::awaitable<void> RestoreSettings();
+  asio::awaitable<void> Unregister();
+
+  asio::io_context& io_;
+  const KraftMemberConfig& config_;
+  const Tell tell_;
+  ControllerConnection metadata_connection_;
+  MetadataLog metadata_;
+  ClusterImage image_;
+  ClusterMetadata live_;  // the other brokers
+  ControllerConnection controller_;
+  Admin target_;
+  std::vector<Orphan> orphans_;
+  std::vector<KnownProducer> producers_;
+};
+
+}  // namespace slipstream

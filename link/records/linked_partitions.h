@@ -1,0 +1,49 @@
+// The partitions that a link copies or has copied, and what happens when one needs help.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "link/copy_leadership.h"
+#include "link/linked_partition.h"
+#include "link/topics/link_target.h"
+#include "mirror/mirror_totals.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog. Partitions have the source's names.
+class LinkedPartitions {
+ public:
+  using Map = std::map<TopicPartition, std::unique_ptr<LinkedPartition>>;
+
+  // All outlive this. `failback`: see LinkConfig. `on_given_back` is called when a topic has turned out to be no copy.
+  LinkedPartitions(const CopyLeadership& leadership, LinkTarget& target, bool failback,
+                   const std::function<void(const FollowNotice&)>& notice, std::function<void()> on_given_back);
+
+  const Map& all() const { return partitions_; }
+  // Returns the partition, which is added if it is new. An empty `target_topic`: its topic gets no name there.
+  LinkedPartition& FindOrAdd(const TopicPartition& source, const std::string& target_topic);
+  std::vector<TopicPartition> Of(const ChosenCopies& copies) const;  // leaves out topics that were given back
+  bool HasChanged(const std::string& topic) const;                   // true: this run has written to its copy
+  MirrorTotals Totals() const;
+
+  // Copies the partition no more, and tells the user. In a failback, a diverged topic that this run has not written to
+  // goes back to its brokers.
+  void Stop(LinkedPartition& partition, MirrorState state, absl::Status why);
+  std::string HowToCopyAgain(const std::string& target_topic) const;
+  void ForgetPromoted(const LinkedTopics& linked);  // except partitions that a task still uses
+
+ private:
+  const CopyLeadership& leadership_;
+  LinkTarget& target_;
+  const bool failback_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  const std::function<void()> on_given_back_;
+  Map partitions_;
+  MirrorTotals promoted_totals_;  // what this run has copied of partitions that it has forgotten
+};
+
+}  // namespace slipstream

@@ -1,0 +1,109 @@
+#include "link/records/position_finder.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "log/status.h"
+
+namespace slipstream {
+
+void PositionFinder::BeginWhereLeading() {
+  const auto now = std::chrono::steady_clock::now();
+  for (const auto& [name, partition] : partitions_.all()) {
+    // This broker may lead a topic that it has given back until another one does.
+    if (!leadership_.IsCopying(partition->copy.target.topic)) continue;
+    HostedPartition* const hosted = leadership_.Led(partition->copy.target);
+    // The topic was deleted at the target, and created again.
+    const bool is_new_log = hosted != nullptr && hosted->log.topic_id() != partition->copy.target_topic_id;
+    if (is_new_log && partition->copy.state() != MirrorState::kFindingPosition)
+      partition->SearchAgain(absl::OkStatus());
+    const bool may_search = partition->copy.state() == MirrorState::kFindingPosition && !partition->is_searching &&
+                            !partition->is_appending && now >= partition->search_at;
+    if (may_search && hosted != nullptr && leadership_.IsAloneInIsr(partition->copy.target)) {
+      partition->is_searching = true;
+      tasks_.Spawn(FindPosition(*partition));
+    } else if (partition->copy.state() == MirrorState::kRunning && hosted == nullptr) {
+      partition->SearchAgain(absl::UnavailableError("this broker does not lead the partition now"));
+    } else if (records_.HasDeletedRecords(*partition)) {
+      records_.StartAppending(*partition);
+    }
+  }
+}
+
+asio::awaitable<void> PositionFinder::FindPosition(LinkedPartition& partition) {
+  const absl::Status compared = co_await CompareLogs(partition);
+  partition.is_searching = false;
+  if (tasks_.cancelled() || leadership_.IsHeld(partition.copy.target.topic) || partition.copy.needs_help()) co_return;
+  if (compared.ok()) {
+    partition.copy.BecomeRunning();
+    records_.Fetch(partition);
+  } else if (absl::IsOutOfRange(compared)) {
+    partitions_.Stop(partition, MirrorState::kGap, compared);
+  } else if (absl::IsFailedPrecondition(compared)) {
+    partitions_.Stop(partition, MirrorState::kDiverged, compared);
+  } else if (IsRetriable(compared) || absl::IsAborted(compared)) {
+    partition.copy.BecomeFindingPosition(compared);
+    partition.search_at = std::chrono::steady_clock::now() + kSearchPositionAgain;
+  } else {
+    partitions_.Stop(partition, MirrorState::kFailed, compared);
+  }
+}
+
+asio::awaitable<absl::Status> PositionFinder::CompareLogs(LinkedPartition& partition) {
+  // Before the partition is used: a change of its leader waits for the end of each use.
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_partitions_.StartOf(partition.copy.source));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end,
+                           co_await source_partitions_.EndOf(partition.copy.source, partition.copy.copied_to));
+  HostedPartition* const hosted = leadership_.Led(partition.copy.target);
+  if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
+  const PartitionUse use(hosted->users);
+  co_return co_await SetPosition(partition, *hosted, start, end);
+}
+
+asio::awaitable<absl::Status> PositionFinder::SetPosition(LinkedPartition& partition, HostedPartition& hosted,
+                                                          Offset start, Offset end) {
+  const absl::StatusOr<std::optional<LastBatch>> last = ReadLastBatch(hosted.log);
+  if (!last.ok()) co_return last.status();
+  const auto source_topic = source_.topics.find(partition.copy.source.topic);
+  if (source_topic != source_.topics.end()) partition.copy.source_topic_id = source_topic->second.topic_id;
+  partition.copy.target_topic_id = hosted.log.topic_id();
+  partition.last_batch = std::nullopt;
+  partition.source_start = start;
+  partition.NoteSourceEnd(end);
+  const Offset copied_to = hosted.log.log_end_offset();
+  if (end < copied_to)
+    co_return absl::FailedPreconditionError(absl::StrCat("the target has records up to offset ", copied_to.value,
+                                                         ", but the source ends at ", end.value,
+                                                         ": it lost records, or somebody else wrote to the target; ",
+                                                         partitions_.HowToCopyAgain(partition.copy.target.topic)));
+  partition.copy.copied_to = std::max(copied_to, start);
+  partition.copy.cursor.Seek(partition.copy.source_topic_id, partition.copy.copied_to, LeaderEpoch{-1});
+  partition.is_empty = !*last || start > copied_to;
+  if (!*last) tombstones_.OnNewCopy(partition.copy.source);
+  const bool can_compare = *last && start < (*last)->next_offset;
+  // This run has compared what it has changed.
+  if (*last && !can_compare && config_.failback && !partition.has_changed)
+    co_return absl::FailedPreconditionError(absl::StrCat(
+        "the source has deleted its records below offset ", start.value, ", so the target's records, up to offset ",
+        copied_to.value, ", cannot be compared with them; ", partitions_.HowToCopyAgain(partition.copy.target.topic)));
+  if (start > copied_to) {
+    const bool is_new = copied_to == Offset{0};
+    if (!is_new && !config_.PassesGaps(partition.copy.source.topic))
+      co_return absl::OutOfRangeError(absl::StrCat("offsets ", copied_to.value, " to ", start.value - 1,
+                                                   " were deleted at the source before they were copied"));
+    // An empty log waits for the first batch, which may begin below the source's log start.
+    if (*last || start == end) co_return co_await records_.writer().BeginAt(hosted, start);
+    co_return absl::OkStatus();
+  }
+  if (can_compare) {
+    partition.last_batch = *last;
+    SLIP_CO_ASSIGN_OR_RETURN(partition.last_record, ReadLastRecordOf(hosted.log, **last));
+    // A response begins with the whole batch.
+    partition.copy.cursor.Seek(partition.copy.source_topic_id, std::max((*last)->base_offset, start), LeaderEpoch{-1});
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,47 @@
+// Finds where each partition of a link continues, by comparing its log with the source's.
+#pragma once
+
+#include "fetcher/client/partition_reader.h"
+#include "link/link_config.h"
+#include "link/records/record_path.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog.
+class PositionFinder {
+ public:
+  // All outlive this. `reader` asks `source`.
+  PositionFinder(TaskGroup& tasks, const LinkConfig& config, const ClusterMetadata& source, PartitionReader& reader,
+                 const CopyLeadership& leadership, LinkedPartitions& partitions, RecordPath& records,
+                 TombstoneWatch& tombstones)
+      : tasks_(tasks),
+        config_(config),
+        source_(source),
+        source_partitions_(reader),
+        leadership_(leadership),
+        partitions_(partitions),
+        records_(records),
+        tombstones_(tombstones) {}
+
+  // Begins to copy the partitions that this broker leads alone by now. A follower in the ISR could be elected without
+  // the last records, and this broker would truncate them.
+  void BeginWhereLeading();
+
+ private:
+  asio::awaitable<void> FindPosition(LinkedPartition& partition);
+  asio::awaitable<absl::Status> CompareLogs(LinkedPartition& partition);
+  // Sets where the next fetch begins. `start`, `end`: of the source's log.
+  asio::awaitable<absl::Status> SetPosition(LinkedPartition& partition, HostedPartition& hosted, Offset start,
+                                            Offset end);
+
+  TaskGroup& tasks_;
+  const LinkConfig& config_;
+  const ClusterMetadata& source_;
+  PartitionReader& source_partitions_;
+  const CopyLeadership& leadership_;
+  LinkedPartitions& partitions_;
+  RecordPath& records_;
+  TombstoneWatch& tombstones_;
+};
+
+}  // namespace slipstream

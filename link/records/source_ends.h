@@ -1,0 +1,40 @@
+// Asks the source's leaders for the ends of a link's partitions, beside the fetches.
+#pragma once
+
+#include <chrono>
+#include <set>
+
+#include "fetcher/client/partition_reader.h"
+#include "link/records/linked_partitions.h"
+#include "log/task_group.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog.
+class SourceEnds {
+ public:
+  // All outlive this. `reader` asks `source`.
+  SourceEnds(TaskGroup& tasks, const ClusterMetadata& source, PartitionReader& reader,
+             const LinkedPartitions& partitions)
+      : tasks_(tasks), source_(source), source_partitions_(reader), partitions_(partitions) {}
+
+  // Asks the leaders whether they still respond, unless it was done in the last 5 seconds.
+  void AskLeaders();
+  asio::awaitable<absl::Status> AskForEnds(const ChosenCopies& copies);
+  // Returns true if these copies have all records that the source has now, and the last ones of each partition that
+  // they had before were compared. `producers_have_stopped`: what the source's leaders have and their in-sync replicas
+  // lack counts too. Nobody can copy that yet: kUnavailable.
+  asio::awaitable<absl::StatusOr<bool>> HasEverything(const ChosenCopies& copies, bool producers_have_stopped);
+
+ private:
+  asio::awaitable<void> AskLeader(BrokerId broker, TopicPartition about);
+
+  TaskGroup& tasks_;
+  const ClusterMetadata& source_;
+  PartitionReader& source_partitions_;
+  const LinkedPartitions& partitions_;
+  std::chrono::steady_clock::time_point ask_leaders_at_;  // not before
+  std::set<BrokerId> silent_leaders_;                     // were asked and have not responded yet
+};
+
+}  // namespace slipstream

@@ -1,0 +1,118 @@
+#include "link/topics/source_settings.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "link/topics/stored_settings.h"
+#include "log/async_event.h"
+#include "log/deletion_settings.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr int kTriesToGiveSettings = 20;  // the target's leaders and coordinators have just changed
+constexpr std::chrono::milliseconds kPauseBeforeGivingAgain{500};
+
+std::string KeepsSettingsOfCopy(const std::string& topic, absl::string_view why) {
+  return absl::StrCat("topic ", topic,
+                      " still has the settings of a copy, and deletes no records by age or size: ", why,
+                      ". Set its cleanup.policy first, then retention.ms, retention.bytes and min.insync.replicas");
+}
+
+// Sets `lines` to what the user must know. An error that IsRetriable is worth another try.
+asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector<std::string>& copies,
+                                                SettingsByTopic& known, std::vector<std::string>& lines) {
+  absl::StatusOr<SettingsByTopic> stored = SettingsByTopic();
+  if (!std::ranges::all_of(copies, [&](const std::string& copy) { return known.contains(copy); }))
+    stored = co_await ReadStoredSettings(target);
+  if (stored.ok()) known.merge(*stored);
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic present, co_await ReadSettingsOf(target, copies));
+  Admin::SettingChanges changes;
+  for (const auto& [copy, settings] : present)
+    if (known.contains(copy)) changes[copy] = SettingsAfterCutOver(known.at(copy), settings);
+  SLIP_CO_ASSIGN_OR_RETURN(RefusedSettings refused, co_await ChangeEachSetting(target, std::move(changes), present));
+  absl::Status result = stored.status();
+  for (const std::string& copy : copies) {
+    if (!known.contains(copy))
+      lines.push_back(
+          KeepsSettingsOfCopy(copy, stored.ok() ? "no link has stored the source's" : stored.status().message()));
+    else if (!present.contains(copy))
+      lines.push_back(KeepsSettingsOfCopy(copy, "the target does not describe it"));
+    for (const RefusedSetting& setting : refused[copy]) {
+      lines.push_back(setting.Describe(copy));
+      if (setting.is_retriable) result = absl::UnavailableError(setting.why);
+    }
+  }
+  co_return result;
+}
+
+}  // namespace
+
+std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSettings& source,
+                                                             const DescribedSettings& copy) {
+  std::vector<IncrementalAlterableConfig> changes;
+  for (const auto& [name, at_source] : source) {
+    if (absl::EndsWith(name, ".throttled.replicas")) continue;  // they name brokers of one cluster
+    const auto found = copy.find(name);
+    const DescribedSetting at_target = found == copy.end() ? DescribedSetting() : found->second;
+    const bool deletes_more =
+        DecidesAboutDeletion(name) && (!at_target.inherited || DeletesMore(name, at_target.inherited, at_source.value));
+    if (at_source.is_own || (deletes_more && found != copy.end())) {
+      if (!at_target.is_own || at_target.value != at_source.value)
+        changes.push_back({name, ConfigOperation::kSet, at_source.value});
+    } else if (at_target.is_own) {
+      changes.push_back({name, ConfigOperation::kDelete, std::nullopt});
+    }
+  }
+  return changes;
+}
+
+bool IsForCleaner(absl::string_view setting) {
+  return setting == "delete.retention.ms" || setting == "max.compaction.lag.ms" ||
+         setting == "min.cleanable.dirty.ratio" || setting == "min.compaction.lag.ms" || setting == "segment.ms";
+}
+
+bool IsCompacted(const DescribedSettings& topic) {
+  const auto policy = topic.find(kCleanupPolicy);
+  return policy != topic.end() && IsCompacting(policy->second.value.value_or(""));
+}
+
+std::vector<IncrementalAlterableConfig> SettingsForCompaction(const DescribedSettings& source,
+                                                              const DescribedSettings& copy) {
+  std::vector<IncrementalAlterableConfig> changes;
+  if (!IsCompacted(source)) {
+    if (IsCompacted(copy)) changes.push_back({kCleanupPolicy, ConfigOperation::kSet, "delete"});
+    return changes;
+  }
+  if (!IsCompacted(copy)) changes.push_back({kCleanupPolicy, ConfigOperation::kSet, "compact"});
+  for (const auto& [name, at_source] : source) {
+    const auto at_target = copy.find(name);
+    if (IsForCleaner(name) && at_source.value && at_target != copy.end() && at_target->second.value != at_source.value)
+      changes.push_back({name, ConfigOperation::kSet, at_source.value});
+  }
+  return changes;
+}
+
+asio::awaitable<void> GiveSourceSettings(Admin& target, std::vector<std::string> copies, SettingsByTopic known,
+                                         std::function<void(const std::string&)> tell) {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  InterruptibleSleep pause(executor);
+  std::vector<std::string> lines;
+  absl::Status given = co_await TryToGiveSettings(target, copies, known, lines);
+  for (int tries = 1; IsRetriable(given) && tries < kTriesToGiveSettings; ++tries) {
+    co_await pause.For(kPauseBeforeGivingAgain);
+    lines.clear();
+    given = co_await TryToGiveSettings(target, copies, known, lines);
+  }
+  if (lines.empty() && !given.ok())
+    for (const std::string& copy : copies) lines.push_back(KeepsSettingsOfCopy(copy, given.message()));
+  if (lines.empty()) tell("the topics have the source's settings");
+  for (const std::string& line : lines) tell(line);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,176 @@
+#include "link/topics/stored_settings.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "fetcher/client/same_topic.h"
+#include "link/topics/source_settings.h"
+#include "link/topics/state_groups.h"
+#include "log/deletion_settings.h"
+#include "log/status.h"
+#include "session/backoff.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kOwnSetting[] = "own ", kInheritedSetting[] = "inherited ";
+constexpr std::chrono::milliseconds kLookForNewCopies{200}, kStoreAgainMax{5'000};
+constexpr int kQuietStoreFailures = 10;  // a cluster without groups first creates the topic for their offsets
+
+}  // namespace
+
+std::string PrintStoredSettings(const DescribedSettings& source) {
+  std::string text;
+  for (const auto& [name, setting] : source) {
+    const bool is_needed =
+        setting.is_own || DecidesAboutDeletion(name) || IsForCleaner(name) || name == "min.insync.replicas";
+    if (is_needed && setting.value && !absl::EndsWith(name, ".throttled.replicas"))
+      absl::StrAppend(&text, setting.is_own ? kOwnSetting : kInheritedSetting, name, "=",
+                      absl::StrReplaceAll(*setting.value, {{"\n", " "}}), "\n");
+  }
+  return text;
+}
+
+DescribedSettings ParseStoredSettings(absl::string_view text) {
+  DescribedSettings settings;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    const bool is_own = absl::ConsumePrefix(&line, kOwnSetting);
+    if (!is_own && !absl::ConsumePrefix(&line, kInheritedSetting)) continue;
+    const std::pair<std::string, std::string> setting = absl::StrSplit(line, absl::MaxSplits('=', 1));
+    settings[setting.first] = {.value = setting.second, .is_own = is_own, .inherited = {}};
+  }
+  return settings;
+}
+
+asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& target) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target.ReadOffsets(kSettingsGroup));
+  SettingsByTopic stored;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& offset : topic.partitions)
+      if (DescribedSettings settings = ParseStoredSettings(offset.metadata.value_or("")); !settings.empty())
+        stored[topic.name] = std::move(settings);
+  co_return stored;
+}
+
+SettingsKeeper::SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
+                               const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
+                               const std::function<void(const FollowNotice&)>& notice)
+    : tasks_(tasks),
+      config_(config),
+      linked_(linked),
+      may_change_(std::move(may_change)),
+      source_(tasks.io(), config.source.client, source, "source"),
+      target_(tasks.io(), config.target.client, target, "target"),
+      pause_(tasks_),
+      failure_(notice, "the source's topic settings are not stored for a failover"),
+      compaction_failure_(notice, "not all copies are compacted as their sources are") {
+  tasks_.CloseOnCancel(source_);
+  tasks_.CloseOnCancel(target_);
+}
+
+asio::awaitable<void> SettingsKeeper::Run() {
+  size_t copies = 0, changeable = 0;
+  int failures = 0;
+  for (std::chrono::steady_clock::time_point due; !tasks_.cancelled();) {
+    const size_t copies_before = std::exchange(copies, linked_.topics().size());
+    const size_t changeable_before = std::exchange(changeable, CountChangeable());
+    if (copies <= copies_before && changeable <= changeable_before && std::chrono::steady_clock::now() < due) {
+      co_await pause_.For(kLookForNewCopies);
+      continue;
+    }
+    const absl::Status read = co_await ReadSource();
+    const absl::Status compacted = co_await CompactCopies();
+    const absl::Status stored = co_await Store();
+    if (tasks_.cancelled()) co_return;
+    failures = IsRetriable(read) || IsRetriable(compacted) || IsRetriable(stored) ? failures + 1 : 0;
+    if (failures == 0 || failures > kQuietStoreFailures) {
+      // The link reports a source that does not respond.
+      failure_.Note(stored.ok() && !IsRetriable(read) ? read : stored);
+      compaction_failure_.Note(compacted);
+    }
+    due = std::chrono::steady_clock::now() + (failures > 0
+                                                  ? BackoffAfter(failures, kLookForNewCopies, kStoreAgainMax, kNoJitter)
+                                                  : config_.settings_interval);
+  }
+}
+
+asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
+  std::map<std::string, std::string> copies;  // by the source's names
+  std::vector<std::string> names;
+  for (const auto& [copy, link] : linked_.topics()) {
+    const auto topic = source_.metadata().topics.find(link.source_topic);
+    // A topic that was created again has other records than the copy, so its retention must not apply to that.
+    if (topic == source_.metadata().topics.end() || AreDifferentTopics(topic->second.topic_id, link.source_topic_id))
+      continue;
+    if (copies.try_emplace(link.source_topic, copy).second) names.push_back(link.source_topic);
+    if (config_.names.Of(link.source_topic) == copy) copies[link.source_topic] = copy;  // not one of an earlier rule
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await source_.DescribeSettings(std::move(names)));
+  absl::Status refused;
+  for (const DescribeConfigsResult& result : results) {
+    if (result.error_code == KafkaError::kNone) {
+      known_[copies[result.resource_name]] = ReadSettings(result);
+      continue;
+    }
+    const std::string why = absl::StrCat("the source does not describe topic ", result.resource_name, ": ",
+                                         KafkaErrorName(result.error_code));
+    refused.Update(IsRetriable(result.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
+  }
+  co_return refused;
+}
+
+asio::awaitable<absl::Status> SettingsKeeper::Store() {
+  if (known_.empty() || tasks_.cancelled()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic stored, co_await ReadStoredSettings(target_));
+  std::vector<OffsetCommitTopic> changed;
+  for (const auto& [copy, settings] : known_) {
+    const std::string text = PrintStoredSettings(settings);
+    if (linked_.Find(copy) == nullptr || text == PrintStoredSettings(stored[copy])) continue;
+    changed.push_back({copy, {{.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = text}}});
+  }
+  co_return co_await StoreInGroup(target_, kSettingsGroup, std::move(changed));
+}
+
+size_t SettingsKeeper::CountChangeable() const {
+  return static_cast<size_t>(
+      std::ranges::count_if(linked_.topics(), [this](const auto& topic) { return may_change_(topic.first); }));
+}
+
+asio::awaitable<absl::Status> SettingsKeeper::CompactCopies() {
+  std::vector<std::string> copies;
+  for (const auto& [copy, settings] : known_)
+    if (may_change_(copy)) copies.push_back(copy);
+  if (copies.empty() || tasks_.cancelled()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const SettingsByTopic present, co_await ReadSettingsOf(target_, copies));
+  absl::Status result;
+  Admin::SettingChanges changes;
+  for (const std::string& copy : copies) {
+    if (!present.contains(copy)) {
+      if (IsCompacted(known_.at(copy))) result = absl::UnavailableError(absl::StrCat("the target lacks topic ", copy));
+    } else if (auto wanted = SettingsForCompaction(known_.at(copy), present.at(copy));
+               !wanted.empty() && may_change_(copy)) {
+      changes[copy] = std::move(wanted);
+    }
+  }
+  if (changes.empty()) co_return result;
+  is_changing_copies_ = true;
+  const auto responses = co_await target_.ChangeSettings(std::move(changes));
+  is_changing_copies_ = false;
+  SLIP_CO_RETURN_IF_ERROR(responses.status());
+  for (const AlterConfigsResourceResponse& response : *responses) {
+    if (response.error_code == KafkaError::kNone) continue;
+    const std::string why = absl::StrCat("the target refuses the settings of topic ", response.resource_name, ": ",
+                                         WordsOfRefusal(response.error_code, response.error_message));
+    result.Update(IsRetriable(response.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
+  }
+  co_return result;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,58 @@
+// Keeps the settings of the source's topics in the target, for a failover that has neither the source nor the link's
+// disk. They are the metadata of a group's offset in partition 0 of each copy. Also lets the target compact the copies
+// of compacted topics, which would grow without limit otherwise.
+#pragma once
+
+#include <string>
+
+#include "link/linked_topics.h"
+#include "log/task_group.h"
+#include "mirror/failure_notice.h"
+#include "mirror/mirror_config.h"
+#include "mirror/topics/setting_changes.h"
+
+namespace slipstream {
+
+// Returns a line for each setting that a cut-over needs: "own cleanup.policy=compact", "inherited retention.ms=60000".
+std::string PrintStoredSettings(const DescribedSettings& source);
+DescribedSettings ParseStoredSettings(absl::string_view text);  // leaves out what it does not understand
+
+// Returns them by the names of the copies.
+asio::awaitable<absl::StatusOr<SettingsByTopic>> ReadStoredSettings(Admin& target);
+
+// Used on one thread.
+class SettingsKeeper {
+ public:
+  using MayChange = std::function<bool(const std::string& copy)>;
+
+  // All outlive this. `may_change` says whether a copy may get other settings now.
+  SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
+                 const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
+                 const std::function<void(const FollowNotice&)>& notice);
+
+  // Stores the settings of new copies at once, and compares all at each MirrorConfig::settings_interval, until `tasks`
+  // are cancelled.
+  asio::awaitable<void> Run();
+
+  asio::awaitable<absl::Status> ReadSource();
+  const SettingsByTopic& known() const { return known_; }  // as the source last had them, by the names of the copies
+  bool is_changing_copies() const { return is_changing_copies_; }
+
+ private:
+  asio::awaitable<absl::Status> Store();
+  // Each copy gets all its changes or none: it must not be compacted with a shorter delay than its source.
+  asio::awaitable<absl::Status> CompactCopies();
+  size_t CountChangeable() const;
+
+  TaskGroup tasks_;
+  const MirrorConfig& config_;
+  const LinkedTopics& linked_;
+  const MayChange may_change_;
+  Admin source_, target_;
+  SettingsByTopic known_;
+  InterruptibleSleep pause_;
+  FailureNotice failure_, compaction_failure_;
+  bool is_changing_copies_ = false;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,145 @@
+#include "link/topics/topic_roster.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+
+#include "log/status.h"
+
+namespace slipstream {
+
+absl::Status TopicRoster::CheckRules() const {
+  const absl::StatusOr<MirroredTopics> topics = SelectTopics(source_.metadata(), config_);
+  return topics.ok() ? naming_.CheckRules(*topics, {}) : absl::OkStatus();
+}
+
+absl::StatusOr<MirroredTopics> TopicRoster::NameTopics() {
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(source_.metadata(), config_));
+  TopicOwners owners;
+  for (const auto& [copy, link] : linked_.topics())
+    if (image_.FindTopic(copy) != nullptr) owners.emplace(copy, link.source_topic);
+  for (const auto& [copy, promoted] : linked_.promoted()) owners.emplace(copy, promoted.link.source_topic);
+  MirroredTopics topics = naming_.Decide(selected, owners);
+  for (const auto& [name, partition] : partitions_.all())
+    if (!partition->copy.name_refusal.ok() && partition->copy.is_copied_here() && !selected.contains(name.topic))
+      partition->copy.BecomeLeftOut(absl::NotFoundError(absl::StrCat("the source has no topic ", name.topic, " now")));
+  for (const auto& [topic, why] : naming_.refused()) {
+    for (const auto& [number, leader] : source_.metadata().topics.at(topic).partitions) {
+      LinkedPartition* const partition = &partitions_.FindOrAdd({topic, number}, "");
+      partition->copy.name_refusal = why;
+      partition->copy.BecomeTroubled(MirrorState::kFailed, why);
+    }
+  }
+  return topics;
+}
+
+MirroredTopics TopicRoster::WithoutHeld(MirroredTopics topics) const {
+  std::erase_if(topics, [this](const auto& topic) {
+    const std::string& copy = topic.second;
+    const bool may_be_promoted =
+        !target_.notes().knows_notes() && !leadership_.IsLinked(copy) && image_.FindTopic(copy) != nullptr;
+    return leadership_.IsHeld(copy) || may_be_promoted;
+  });
+  return topics;
+}
+
+void TopicRoster::AddPartitions(const MirroredTopics& topics) {
+  for (const auto& [from, to] : topics) {
+    const auto topic = source_.metadata().topics.find(from);
+    if (topic == source_.metadata().topics.end()) continue;
+    for (const auto& [number, leader] : topic->second.partitions) {
+      const LinkedTopic* const linked = linked_.Find(to);
+      const absl::Status no_copy = target_.placement().WhyNoCopy(to);
+      if (linked == nullptr && no_copy.ok()) break;  // refused, or given back by LinkedPartitions::Stop
+      LinkedPartition* const partition = &partitions_.FindOrAdd({from, number}, to);
+      if (linked == nullptr) {
+        partition->copy.BecomeTroubled(MirrorState::kDiverged, no_copy);  // reported already
+        continue;
+      }
+      const bool is_another = AreDifferentTopics(topic->second.topic_id, linked->source_topic_id) ||
+                              linked->source_cluster != source_.metadata().cluster_id || linked->source_topic != from;
+      if (is_another && !partition->copy.needs_help())
+        partitions_.Stop(
+            *partition, MirrorState::kDiverged,
+            absl::FailedPreconditionError(absl::StrCat(
+                "topic ", from, " of the source is not the one that ", to, " is a copy of: it was deleted ",
+                "and created again, or the source is another cluster; ", partitions_.HowToCopyAgain(to))));
+      const bool has_first_id = partition->copy.state() == MirrorState::kRunning &&
+                                partition->copy.source_topic_id.IsZero() && !topic->second.topic_id.IsZero();
+      const bool is_to_retry =
+          partition->copy.state() == MirrorState::kFailed && !is_another &&
+          std::chrono::system_clock::now() - partition->copy.since() > config_.failed_partition_backoff;
+      if (has_first_id || is_to_retry) partition->SearchAgain(partition->copy.reason());
+    }
+    StoreFirstId(to, topic->second);
+  }
+}
+
+absl::Status TopicRoster::CheckTopics(const TopicPatterns* only) const {
+  const auto counts = [&](const std::string& source_topic, const std::string& copy) {
+    return !linked_.IsPromoted(copy) && (only == nullptr || only->Matches(source_topic).value_or(true));
+  };
+  const std::map<std::string, TopicMetadata>& at_source = source_.metadata().topics;
+  for (const auto& [topic, why] : naming_.refused())
+    if (counts(topic, "")) return why;
+  for (const auto& [name, link] : linked_.topics()) {
+    if (!counts(link.source_topic, name) || !IsWanted(link.source_topic, config_).value_or(true)) continue;
+    if (const std::string now = config_.names.Of(link.source_topic); now != name && image_.FindTopic(name) != nullptr)
+      return absl::FailedPreconditionError(absl::StrCat(
+          name, " lacks the newer records of topic ", link.source_topic, ", which the link now copies to ", now,
+          "; if that name is meant, delete ", name, " at the target, else start the link with the earlier names"));
+    const auto found = at_source.find(link.source_topic);
+    const bool is_whole = found != at_source.end() && std::ranges::all_of(found->second.partitions, [&](const auto& p) {
+                            return partitions_.all().contains({link.source_topic, p.first});
+                          });
+    if (!is_whole)
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the link has not found all of ", name, " at the source; if the link has just started, or the topic is new ",
+          "or has grown, try again; if the source has deleted the topic, or hides it from this client, allow the ",
+          "client to describe it or start the link with --exclude to hand this topic over as it is"));
+  }
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics wanted, SelectTopics(source_.metadata(), config_));
+  for (const auto& [from, to] : wanted)
+    if (counts(from, to) && !leadership_.IsLinked(to) &&
+        !partitions_.all().contains({from, 0}))  // else it was given back
+      return absl::FailedPreconditionError(
+          absl::StrCat("topic ", from, " of the source is not copied; if it is new, try again; if the target has ",
+                       "another topic ", to, ", start the link with --exclude to leave this one out"));
+  return absl::OkStatus();
+}
+
+void TopicRoster::StoreFirstId(const std::string& copy, const TopicMetadata& source) {
+  const LinkedTopic* const linked = linked_.Find(copy);
+  if (linked == nullptr || !linked->source_topic_id.IsZero() || source.topic_id.IsZero()) return;
+  for (const auto& [number, leader] : source.partitions) {
+    const auto found = partitions_.all().find({linked->source_topic, number});
+    if (found == partitions_.all().end() || found->second->copy.state() != MirrorState::kRunning ||
+        found->second->last_batch)
+      return;
+  }
+  // After an error the next refresh tries again.
+  linked_.Add({{copy, {linked->source_cluster, linked->source_topic, source.topic_id}}}).IgnoreError();
+}
+
+void TopicRoster::StopMissing() {
+  std::set<std::string> missing;
+  for (const auto& [name, partition] : partitions_.all()) {
+    if (!partition->copy.name_refusal.ok()) continue;
+    if (partition->copy.needs_help() || source_.metadata().topics.contains(name.topic)) continue;
+    missing.insert(name.topic);
+    if (const TopicFate fate = source_.missing().FateOf(name.topic); fate == TopicFate::kForbidden) {
+      partitions_.Stop(*partition, MirrorState::kFailed, source_.missing().Forbidden(name.topic));
+    } else if (fate == TopicFate::kDeleted) {
+      const absl::Status why = absl::NotFoundError(absl::StrCat("topic ", name.topic, " was deleted at the source"));
+      partition->SearchAgain(why);
+      if (name.partition == 0 && partition->copy.IsNewsToUser(why))
+        notice_({.text = absl::StrCat(why.message(), "; the target keeps its copy")});
+    }
+  }
+  source_.missing().Watch(missing);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,59 @@
+// Decides which of the source's topics a link copies, and gives them their partitions.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "link/records/linked_partitions.h"
+#include "link/topics/link_source.h"
+#include "link/topics/link_target.h"
+#include "mirror/topics/copy_naming.h"
+
+namespace slipstream {
+
+// Used on the thread of the catalog, once source and target have responded.
+class TopicRoster {
+ public:
+  // All outlive this.
+  TopicRoster(const MirrorConfig& config, LinkSource& source, LinkTarget& target, const ClusterImage& image,
+              LinkedTopics& linked, const CopyLeadership& leadership, LinkedPartitions& partitions,
+              const std::function<void(const FollowNotice&)>& notice)
+      : config_(config),
+        source_(source),
+        target_(target),
+        image_(image),
+        linked_(linked),
+        leadership_(leadership),
+        partitions_(partitions),
+        notice_(notice),
+        naming_(config, notice) {}
+
+  // Returns an error if the rules of --rename give the source's topics names that cannot be used. For the first run.
+  absl::Status CheckRules() const;
+  // Returns the topics to copy. Those that get no name have partitions that show their trouble.
+  absl::StatusOr<MirroredTopics> NameTopics();
+  // Leaves out the topics that a cut-over has stopped, and those that may be promoted ones.
+  MirroredTopics WithoutHeld(MirroredTopics topics) const;
+  void AddPartitions(const MirroredTopics& topics);
+  // Stops the partitions whose topics the source has deleted, or hides.
+  void StopMissing();
+  // Returns an error with advice if a topic is not copied, or not all of it, and was not left out on purpose or
+  // promoted. `only`: looks at the source's topics that match; nullptr: at all.
+  absl::Status CheckTopics(const TopicPatterns* only) const;
+
+ private:
+  // Stores the id that an upgrade has given a topic of the source, once all its partitions are compared.
+  void StoreFirstId(const std::string& copy, const TopicMetadata& source);
+
+  const MirrorConfig& config_;
+  LinkSource& source_;
+  LinkTarget& target_;
+  const ClusterImage& image_;
+  LinkedTopics& linked_;
+  const CopyLeadership& leadership_;
+  LinkedPartitions& partitions_;
+  const std::function<void(const FollowNotice&)>& notice_;
+  CopyNaming naming_;
+};
+
+}  // namespace slipstream
