@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
@@ -30,6 +29,7 @@ std::optional<StandardAuthorizer> MakeAuthorizer(const KraftMemberConfig& config
 KraftMember::KraftMember(asio::io_context& io, KraftMemberConfig config, LogManager& logs, TopicCatalog& catalog,
                          std::function<void(const std::string&)> notice)
     : io_(io),
+      tasks_(io),
       config_(std::move(config)),
       logs_(logs),
       catalog_(catalog),
@@ -49,12 +49,12 @@ KraftMember::KraftMember(asio::io_context& io, KraftMemberConfig config, LogMana
       changed_(io.get_executor()) {
   catalog_.ReleaseAll();                                // the metadata log says what this broker leads
   logs_.SetBrokerEpoch(logs_.previous_broker_epoch());  // valid until the first change, which needs a registration
+  tasks_.OnCancel([this] { CloseParts(); });
 }
 
 KraftMember::~KraftMember() = default;
 
-void KraftMember::Close() {
-  closed_ = true;
+void KraftMember::CloseParts() {
   lease_.reset();
   metadata_.Close();
   isr_connection_.Close();
@@ -68,14 +68,14 @@ void KraftMember::Close() {
 }
 
 void KraftMember::Fail(const absl::Status& why) {
-  if (!failure_.ok() || closed_) return;
+  if (!failure_.ok() || tasks_.cancelled()) return;
   failure_ = why;
   metadata_.Close();
   transfers_.Close();
   directories_.Close();
   disks_.Close();
   stops_replicas_ = true;
-  asio::co_spawn(io_, StopReplicas(), RethrowException{});
+  tasks_.Spawn(StopReplicas());
 }
 
 asio::awaitable<void> KraftMember::StopReplicas() {
@@ -122,29 +122,28 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   });
   StartLease();
   // Another broker may have this id. Its partitions are not ours, and the log dirs must not keep the id.
-  while (!closed_ && failure().ok() && epoch_ < 0) co_await changed_.Wait();
-  if (closed_) co_return absl::CancelledError("closed");
+  while (!tasks_.cancelled() && failure().ok() && epoch_ < 0) co_await changed_.Wait();
+  if (tasks_.cancelled()) co_return absl::CancelledError("closed");
   SLIP_CO_RETURN_IF_ERROR(failure());
   SLIP_CO_RETURN_IF_ERROR(logs_.WriteIdentity());
-  asio::co_spawn(io_, replicas_->ShrinkIsrs(), RethrowException{});
-  asio::co_spawn(io_, FollowMetadata(), RethrowException{});
-  asio::co_spawn(io_, directories_.Run([this] { UpdateWish(); }), RethrowException{});
-  asio::co_spawn(io_, WatchDisks(), RethrowException{});
-  if (config_.mode != MemberMode::kPassive && config_.transfers_leaders)
-    asio::co_spawn(io_, transfers_.Run(), RethrowException{});
-  while (!closed_ && failure().ok()) {
+  tasks_.Spawn(replicas_->ShrinkIsrs());
+  tasks_.Spawn(FollowMetadata());
+  tasks_.Spawn(directories_.Run([this] { UpdateWish(); }));
+  tasks_.Spawn(WatchDisks());
+  if (config_.mode != MemberMode::kPassive && config_.transfers_leaders) tasks_.Spawn(transfers_.Run());
+  while (!tasks_.cancelled() && failure().ok()) {
     const bool is_active = config_.mode == MemberMode::kPassive || !lease_->state().is_fenced;
     if (SeesOwnRegistration() && is_active) co_return absl::OkStatus();
     co_await changed_.Wait();
   }
-  co_return closed_ ? absl::CancelledError("closed") : failure();
+  co_return tasks_.cancelled() ? absl::CancelledError("closed") : failure();
 }
 
 // Waits for a controller to learn the cluster's id.
 asio::awaitable<absl::Status> KraftMember::FindCluster() {
   InterruptibleSleep pause(io_.get_executor());
   bool told = false;
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     absl::Status found = (co_await metadata_connection_.Open()).status();
     const bool checks_rights = config_.authorizer || config_.mode == MemberMode::kPassive;
     if (found.ok() && !checks_rights) found = co_await CheckNoAuthorizer(metadata_connection_);
@@ -208,13 +207,13 @@ void KraftMember::UpdateWish() {
 }
 
 asio::awaitable<void> KraftMember::FollowMetadata() {
-  while (!closed_ && failure_.ok()) {
+  while (!tasks_.cancelled() && failure_.ok()) {
     absl::StatusOr<CommittedMetadata> next = co_await metadata_.Next();
     if (!next.ok()) Fail(next.status());
-    if (closed_ || !failure_.ok()) break;
+    if (tasks_.cancelled() || !failure_.ok()) break;
     const Offset last = next->last_offset;
     const bool has_changed = co_await Apply(*std::move(next));
-    if (closed_ || !failure_.ok()) break;
+    if (tasks_.cancelled() || !failure_.ok()) break;
     has_seen_registration_ = has_seen_registration_ || SeesOwnRegistration();
     if (has_seen_registration_)  // before that the metadata may be long out of date
       if (const std::optional<std::string> news = not_enforced_.News(config_, image_.rules())) notice_(*news);
@@ -312,6 +311,7 @@ asio::awaitable<void> KraftMember::Leave(bool for_good) {
   }
   while (stops_replicas_) co_await changed_.Wait();
   Close();
+  co_await tasks_.WaitForAll();  // one may be in the middle of a delta, and hold the turn of the replicas
 }
 
 asio::awaitable<void> KraftMember::Unregister() {

@@ -28,6 +28,7 @@
 #include "kraft/transaction_link.h"
 #include "kraft/transfer_requester.h"
 #include "log/log_manager.h"
+#include "log/task_group.h"
 
 namespace slipstream {
 
@@ -42,9 +43,9 @@ class KraftMember final : public Cluster {
   // Returns once this broker is registered, follows its partitions and, unless it is passive, takes part in the ISR.
   asio::awaitable<absl::Status> Join();
   // Hands over the partitions that this broker leads, then stops following the others. `for_good`: the cluster forgets
-  // this broker.
+  // this broker. Returns once all tasks have ended: only then may this be destroyed.
   asio::awaitable<void> Leave(bool for_good = false);
-  void Close();  // ends Join and everything else at once
+  void Close() { tasks_.Cancel(); }  // ends Join and everything else at once
 
   void ChangeRequests(RequestTable& requests) override { requests_.AddTo(requests); }
   absl::Status MayRespond() const override;
@@ -82,6 +83,7 @@ class KraftMember final : public Cluster {
  private:
   asio::awaitable<absl::Status> FindCluster();
   void StartLease();
+  void CloseParts();
   asio::awaitable<void> FollowMetadata();
   // Returns true if brokers or partitions have changed.
   asio::awaitable<bool> Apply(CommittedMetadata metadata);
@@ -97,6 +99,7 @@ class KraftMember final : public Cluster {
   asio::awaitable<void> Unregister();
 
   asio::io_context& io_;
+  TaskGroup tasks_;
   const KraftMemberConfig config_;
   LogManager& logs_;
   TopicCatalog& catalog_;
@@ -121,7 +124,7 @@ class KraftMember final : public Cluster {
   AsyncEvent changed_;  // notified when metadata was applied, or the lease has changed
   absl::Status failure_;
   bool has_seen_registration_ = false;  // SeesOwnRegistration() was true once: clients are served from then on
-  bool stops_replicas_ = false, leaving_ = false, closed_ = false;
+  bool stops_replicas_ = false, leaving_ = false;
 };
 
 }  // namespace slipstream

@@ -7,53 +7,14 @@
 
 #include <atomic>
 
-#include "broker/requests/exchange.h"
 #include "session/server.h"
-#include "session/wire/messages/broker_heartbeat.h"
-#include "session/wire/messages/describe_cluster.h"
+#include "tests/kraft/granting_controller.h"
 #include "tests/support/run.h"
 
 namespace slipstream {
 namespace {
 
 using ::testing::ElementsAre;
-
-// The only controller of its cluster. Grants everything.
-class GrantingController final : public RequestHandler {
- public:
-  asio::awaitable<absl::Status> Handle(RequestHeader header, std::span<std::byte> body, WaitingClient&,
-                                       ServerResponse& answer) override {
-    if (header.api_key == ApiKey::kApiVersions)
-      co_return ExchangeApiVersions(header, body, answer.frame, [](const auto&, auto& response) {
-        response.api_keys = {Served<ApiVersionsRequest>(), Served<DescribeClusterRequest>(),
-                             Served<BrokerRegistrationRequest>(), Served<BrokerHeartbeatRequest>()};
-      });
-    if (header.api_key == ApiKey::kDescribeCluster)
-      co_return Exchange<DescribeClusterRequest>(header, body, {}, answer.frame, [this](const auto&, auto& response) {
-        response.cluster_id = "cluster";
-        response.controller_id = BrokerId{1};
-        response.brokers = {{.broker_id = BrokerId{1}, .host = address.host, .port = address.port}};
-      });
-    if (header.api_key == ApiKey::kBrokerRegistration)
-      co_return Exchange<BrokerRegistrationRequest>(header, body, {}, answer.frame,
-                                                    [this](const auto& request, auto& response) {
-                                                      registrations.push_back(request);
-                                                      response.broker_epoch = 7;
-                                                    });
-    co_return Exchange<BrokerHeartbeatRequest>(header, body, {}, answer.frame,
-                                               [this](const auto& request, auto& response) {
-                                                 ++heartbeats;
-                                                 offline_log_dirs = request.offline_log_dirs;
-                                                 response.error_code = heartbeat_error;
-                                               });
-  }
-
-  Endpoint address;
-  KafkaError heartbeat_error = KafkaError::kNone;
-  std::vector<BrokerRegistrationRequest> registrations;
-  int heartbeats = 0;
-  std::vector<Uuid> offline_log_dirs;  // as the last heartbeat named them
-};
 
 class BrokerLeaseTest : public testing::Test {
  protected:

@@ -174,11 +174,14 @@ absl::Status RunLink(const MirrorFlags& flags) {
     checked = RunMain(io, lost.CheckNothingIsLost());
     if (!checked.ok()) return CannotStart(checked);
   }
-  LinkTask task(std::move(config), settings->member.broker, flags.format == "json");
+  auto task = std::make_unique<LinkTask>(std::move(config), settings->member.broker, flags.format == "json");
   settings->member.transfers_leaders = false;  // the link gives away whatever it does not copy
   settings->member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
-  settings->member.replicas.leads_alone = [&task](const std::string& topic) { return task.LeadsAlone(topic); };
-  return BrokerRun(*std::move(settings), flags.http, "link", &task).Run();
+  settings->member.replicas.leads_alone = [&task](const std::string& topic) { return task->LeadsAlone(topic); };
+  BrokerRun run(*std::move(settings), flags.http, "link", task.get());
+  const absl::Status result = run.Run();
+  task.reset();  // its timers and sockets belong to the io_context of `run`
+  return result;
 }
 
 absl::Status RunPromote(const PromoteFlags& flags) {
