@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "log/block_signals.h"
+#include "log/check.h"
 
 namespace slipstream {
 
@@ -19,6 +20,7 @@ class CallbackThread {
   CallbackThread() : thread_([this] { Run(); }), id_(thread_.get_id()) {}
   // Makes the calls that still wait. REQUIRES: !IsCurrent().
   ~CallbackThread() {
+    SLIP_CHECK(!IsCurrent());
     {
       const std::lock_guard guard(mutex_);
       ending_ = true;
@@ -34,6 +36,7 @@ class CallbackThread {
   }
   // Waits until all calls that were posted have returned. REQUIRES: !IsCurrent().
   void Finish() {
+    SLIP_CHECK(!IsCurrent());
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return calls_.empty() && !calling_; });
   }

@@ -17,6 +17,7 @@
 
 #include "log/asio.h"
 #include "log/block_signals.h"
+#include "log/check.h"
 
 namespace slipstream {
 
@@ -56,6 +57,7 @@ class ControlThread {
   // coroutine ends the thread, and is thrown here too. REQUIRES: the caller is another thread.
   template <typename T>
   std::optional<T> Await(std::function<asio::awaitable<T>()> work) {
+    SLIP_CHECK(!IsCurrent());
     auto answer = std::make_shared<PromisedValue<T>>();
     std::future<std::optional<T>> result = answer->promise.get_future();
     Post([this, work = std::move(work), answer = std::move(answer)]() mutable {
@@ -77,6 +79,10 @@ class ControlThread {
   void Stop() { io_->stop(); }
 
  private:
+  bool IsCurrent() {
+    const std::lock_guard guard(io_mutex_);
+    return io_ != nullptr && io_->get_executor().running_in_this_thread();
+  }
   void Run(const Steps& steps) {
     BlockSignals();
     absl::Status result;

@@ -11,6 +11,7 @@
 #include <limits>
 #include <utility>
 
+#include "log/check.h"
 #include "log/directory_health.h"
 #include "log/status.h"
 
@@ -96,6 +97,7 @@ absl::StatusOr<bool> LinkedTopics::AnyIn(FileIo& io, const std::vector<std::file
 }
 
 absl::Status LinkedTopics::Open(FileIo& io, const std::vector<std::filesystem::path>& log_dirs) {
+  SLIP_CHECK(!log_dirs.empty());
   io_ = &io;
   std::vector<Version> versions;
   for (const std::filesystem::path& log_dir : log_dirs) {

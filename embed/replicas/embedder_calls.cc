@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "embed/callback_thread.h"
+#include "log/check.h"
 #include "log/io/file_io.h"
 
 namespace slipstream {
@@ -42,6 +43,7 @@ class CallsInEventLoop final : public EmbedderCalls {
   void PostNews(std::function<void()> call) override { Post(news_, std::move(call)); }
   void PostResult(std::function<void()> call) override { Post(results_, std::move(call)); }
   void Finish() override {
+    SLIP_CHECK(!IsCalling());
     const std::lock_guard running(run_mutex_);
     while (RunWaiting(/*with_news=*/false) > 0) {
     }

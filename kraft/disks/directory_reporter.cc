@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "log/check.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -50,6 +51,7 @@ void DirectoryReporter::Close() {
 }
 
 void DirectoryReporter::Look(const ClusterImage& image, const ClusterChanges& changes) {
+  SLIP_CHECK(image.brokers().contains(config_.broker));
   const RegisteredBroker& self = image.brokers().at(config_.broker);
   const auto look = [&](const AssignedPartition& partition) {
     if (partition.HasReplica(config_.broker))

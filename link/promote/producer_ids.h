@@ -13,6 +13,7 @@
 #include "kraft/cluster_image.h"
 #include "kraft/controller_connection.h"
 #include "kraft/member_config.h"
+#include "log/check.h"
 
 namespace slipstream {
 
@@ -63,7 +64,10 @@ class TargetProducerIds {
   // the broker's registration.
   asio::awaitable<absl::Status> FindNext(int64_t broker_epoch);
   // Returns whether a new producer could get this id while a log still knows it. REQUIRES: FindNext has succeeded.
-  bool IsWithinReach(int64_t id) const { return id < first_ + kProducerIdsOutOfReach; }
+  bool IsWithinReach(int64_t id) const {
+    SLIP_CHECK_GE(first_, 0);
+    return id < first_ + kProducerIdsOutOfReach;
+  }
   // Lets the controller give out only ids above `highest`, which is at most kProducerIdDistance beyond reach.
   asio::awaitable<absl::Status> SkipAtController(int64_t broker_epoch, int64_t highest);
   // The same for a broker, which still has a block of lower ids.
