@@ -7,8 +7,8 @@
 #include <numeric>
 #include <utility>
 
-#include "backup/backup_file.h"
-#include "backup/lost_entries.h"
+#include "backup/format/backup_file.h"
+#include "backup/format/lost_entries.h"
 #include "log/check.h"
 #include "log/in_parallel.h"
 #include "log/status.h"

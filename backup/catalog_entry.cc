@@ -3,8 +3,8 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
-#include "backup/json_forms.h"
-#include "backup/range_text.h"
+#include "backup/format/json_forms.h"
+#include "backup/format/range_text.h"
 #include "log/compression.h"
 #include "log/fast_compression.h"
 #include "log/status.h"

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "backup/backup_file.h"
-#include "backup/json_forms.h"
+#include "backup/format/backup_file.h"
+#include "backup/format/json_forms.h"
 #include "backup/object_needs.h"
 #include "backup/prune_plan.h"
 #include "backup/restore_plan.h"

@@ -9,7 +9,7 @@
 #include <array>
 #include <vector>
 
-#include "backup/json_forms.h"
+#include "backup/format/json_forms.h"
 #include "broker/topic_settings_table.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"

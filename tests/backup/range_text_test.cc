@@ -1,4 +1,4 @@
-#include "backup/range_text.h"
+#include "backup/format/range_text.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "backup/lost_entries.h"
+#include "backup/format/lost_entries.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "backup/backup_file.h"
+#include "backup/format/backup_file.h"
 
 #include <absl/algorithm/container.h>
 #include <absl/strings/escaping.h>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "backup/catalog_entry.h"
-#include "backup/json_forms.h"
+#include "backup/format/json_forms.h"
 #include "backup/object_names.h"
 #include "log/status.h"
 
