@@ -13,6 +13,7 @@ from program_runs import ROOT, wait_until
 
 class ArchiveTestCase(ProgramTestCase):
     archive = None
+    linked_topics = "orders"
 
     @classmethod
     def set_up_class(cls):
@@ -48,17 +49,22 @@ class ArchiveTestCase(ProgramTestCase):
         logs = [self.work / "link" / f"orders-{partition}" for partition in (0, 1)]
         before = [read_log(log) for log in logs]
         config = write_config(self.work, "link", f"127.0.0.1:{target.port}", 2)
-        link = self.start("mirror", "--mode", "link", "--source", f"127.0.0.1:{port}", "--target-config", config, "--topic", "orders")
+        link = self.start("mirror", "--mode", "link", "--source", f"127.0.0.1:{port}", "--target-config", config,
+                          "--topic", self.linked_topics)
         link.wait_for_output(r"joined cluster \S+ as broker 2")
         source.produce("orders", 20)
         wait_until(lambda: sum(target.driver.end_offsets("orders")) == 220, lambda: f"the new records are copied by {link}")
         for log, content in zip(logs, before):
             self.assertTrue(content)
             self.assertTrue(read_log(log).startswith(content), f"{log} does not continue where it ended")
+        self.check_running_link(link, config, source, target.driver)
         self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
         self.assertEqual(link.wait(), EXIT_DONE, str(link))
         target.driver.wait_for_leaders("orders", [1, 1])
         self.assertEqual(target.driver.consume("orders"), source.consume("orders"))
+
+    def check_running_link(self, link, config, source, target):
+        """For what only later archives have. `source` and `target` are drivers."""
 
 
 class SecondArchiveTest(ArchiveTestCase):
@@ -121,3 +127,20 @@ class ThirdArchiveTest(ArchiveTestCase):
             self.assert_link_resumes(kafka)
         with self.subTest("backup"):
             self.assert_backup_resumes(kafka)
+
+
+class FourthArchiveTest(ThirdArchiveTest):
+    archive = "log_dirs_4.tar.xz"
+    linked_topics = "orders|moved"
+
+    def check_running_link(self, link, config, source, target):
+        """The promoted topic stays with the target, and the link knows where it ended."""
+        self.assertIn("promoted already: moved", self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, "--topic", "moved").stdout)
+        promoted = target.read("moved")
+        self.assertEqual(promoted, source.read("moved"))
+        source.produce("moved", 5, first=10)
+        link.wait_for_output(r"moved-0: .* since the topic was promoted, .* from offset 10 on")
+        target.produce("moved", 2, first=100)
+        self.assertEqual(target.describe("moved")[0]["replicas"], [1])
+        self.assertEqual(target.end_offsets("moved"), [12])
+        self.assertEqual(target.read("moved")[:10], promoted)

@@ -1,2 +1,2 @@
 # What earlier releases offered and stored still works.
-slipstream_python_test(released 30)
+slipstream_python_test(released 45)

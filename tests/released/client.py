@@ -38,6 +38,7 @@ EARLIEST, LATEST = -2, -1
 TIMEOUT_MS = 30_000
 
 Item = TypeVar("Item")
+Record = tuple[str | None, str | None]  # key and value
 
 
 class KafkaError(AssertionError):
@@ -74,6 +75,10 @@ class Reader(io.BytesIO):
     def string(self) -> str:
         return self.read(max(self.number("h"), 0)).decode()
 
+    def key_or_value(self) -> str | None:
+        length = self.varint()
+        return None if length < 0 else self.read(length).decode(errors="replace")
+
     def array(self, read_item: Callable[[], Item]) -> list[Item]:
         return [read_item() for _ in range(self.number("i"))]
 
@@ -105,18 +110,21 @@ def record_batch(keys_and_values: Sequence[tuple[str, str | None]]) -> bytes:
     return int64(0) + data(int32(-1) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
 
 
-def values_in(log: bytes) -> dict[int, str]:
-    """Returns the values of uncompressed record batches, by offset."""
-    values = {}
+def records_in(log: bytes) -> dict[int, Record]:
+    """Returns the records of uncompressed record batches, by offset."""
+    found = {}
     for at, base_offset, size in batches(log):
         records = Reader(log[at + BATCH_HEADER - 4:at + size])
         for _ in range(records.number("i")):
             record = Reader(records.read(records.varint()))
             _attributes, _time, offset = record.read(1), record.varint(), base_offset + record.varint()
-            record.read(max(record.varint(), 0))  # the key
-            assert offset not in values, f"offset {offset} is there twice"
-            values[offset] = record.read(record.varint()).decode()
-    return values
+            assert offset not in found, f"offset {offset} is there twice"
+            found[offset] = record.key_or_value(), record.key_or_value()
+    return found
+
+
+def values_in(log: bytes) -> dict[int, str]:
+    return {offset: value or "" for offset, (_, value) in records_in(log).items()}
 
 
 class Client:
@@ -173,7 +181,10 @@ class Client:
 
     def read(self, topic: str, partition: int) -> dict[int, str]:
         """Returns the values from the log start offset to the high watermark, by offset."""
-        values: dict[int, str] = {}
+        return {offset: value or "" for offset, (_, value) in self.read_records(topic, partition).items()}
+
+    def read_records(self, topic: str, partition: int) -> dict[int, Record]:
+        records: dict[int, Record] = {}
         position, end = self.offset(topic, partition, EARLIEST), self.offset(topic, partition)
         while position < end:
             wanted = only_partition(topic, partition, int64(position) + int32(1 << 20))
@@ -182,11 +193,11 @@ class Client:
             response.check_only_partition()
             response.numbers("qq")  # high watermark, last stable offset
             response.array(lambda: response.numbers("qq"))  # aborted transactions
-            fetched = {offset: value for offset, value in values_in(response.read(response.number("i"))).items() if offset >= position}
+            fetched = {offset: record for offset, record in records_in(response.read(response.number("i"))).items() if offset >= position}
             assert fetched, f"{topic}-{partition} has no records from {position} on, but ends at {end}"
-            values |= fetched
+            records |= fetched
             position = max(fetched) + 1
-        return values
+        return records
 
     def delete_records(self, topic: str, partition: int, before: int) -> None:
         self._call(DELETE_RECORDS, 1, only_partition(topic, partition, int64(before)) + int32(TIMEOUT_MS))

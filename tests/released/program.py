@@ -7,6 +7,23 @@ from pathlib import Path
 from client import Client
 from program_runs import EXIT_DONE, ProgramTestCase, program
 
+CENTURY_MS = 100 * 365 * 86_400_000  # nothing may expire while the tests are in use
+# See write_keys in write_log_dirs.py. The target never compacts, and a repair takes several batches.
+KEPT_KEYS, DELETED_KEYS = [f"kept {number}" for number in range(5)], [f"deleted {number:02}" for number in range(30)]
+KEYS_FLAGS = ("--topic-config", f"min.compaction.lag.ms={CENTURY_MS}", "--topic-config", "max.message.bytes=1000")
+
+
+def object_with(backup, text):
+    (path,) = (path for path in (backup / "data").rglob("*") if path.is_file() and text.encode() in path.read_bytes())
+    return path
+
+
+def change_byte(path):
+    """Damages the records of an object. A second call undoes it."""
+    content = bytearray(path.read_bytes())
+    content[content.index(b" of orders-0") - 1] ^= 1
+    path.write_bytes(content)
+
 
 def run(*words, **options):
     return subprocess.run([program(), *map(str, words)], capture_output=True, text=True, timeout=120, check=False, **options)

@@ -24,11 +24,14 @@ ADDED_POINT = {"records": {"orders": [range(10, 25), range(20)], "truncated": [r
 
 class BackupTest(ProgramTest):
     archive = "log_dirs_3.tar.xz"
+    all_points_file = "restore-points"
+    stored_defaults = {}
 
     def setUp(self):
         super().setUp()
         self.backup = self.dir / "backup"
         self.times = (self.dir / "restore-points").read_text().split()
+        self.all_times = (self.dir / self.all_points_file).read_text().split()
 
     def listed_times(self, marked=False):
         listed = self.lines(self.check(EXIT_DONE, "backup", "list", self.backup, "--format", "json"), "moment")
@@ -42,7 +45,7 @@ class BackupTest(ProgramTest):
         self.check(EXIT_DONE, "restore", self.backup, "--at", time, "--log-dir", self.dir / name)
         settings = json.loads((self.dir / name / "slipstream-source.json").read_text())["topics"]["orders"]["settings"]
         own = {"retention.ms": "3153600000000", "max.message.bytes": expected["max.message.bytes"]}
-        self.assertEqual(settings, expected.get("defaults", {}) | own)
+        self.assertEqual(settings, expected.get("defaults", self.stored_defaults) | own)
         leader, client = self.serve(name)
         self.assertEqual(
             {topic: [client.read(topic, index) for index in range(len(partitions))] for topic, partitions in client.topics().items()},
@@ -51,7 +54,7 @@ class BackupTest(ProgramTest):
         self.stop(leader)
 
     def test_every_restore_point_restores(self):
-        self.assertEqual(self.listed_times(), self.times)
+        self.assertEqual(self.listed_times(), self.all_times)
         for time, expected in zip(self.times, RESTORE_POINTS, strict=True):
             with self.subTest(time=time):
                 self.assert_restores(time, expected)
@@ -66,7 +69,7 @@ class BackupTest(ProgramTest):
         self.assertIn(": identical", self.check(EXIT_DONE, "verify", self.backup, f"kafka://{address}/.*", "--records").stdout)
 
     def test_a_restore_point_that_was_only_marked_restores(self):
-        (marked,) = self.listed_times(marked=True)
+        marked = self.listed_times(marked=True)[0]
         self.check(EXIT_DONE, "restore", self.backup, "--at", marked, "--log-dir", self.dir / "marked")
         self.assertIn(b" of pruned-0", read_log(self.dir / "marked" / "pruned-0"))
 
@@ -81,7 +84,7 @@ class BackupTest(ProgramTest):
         self.assertEqual(end["records"], 5, "it copies only the new records")
         self.assertLess(stored.items(), self.data_objects().items())
         times = [*self.times, end["newest_moment"]]
-        self.assertEqual(self.listed_times(), times)
+        self.assertEqual(self.listed_times(), [*self.all_times, times[-1]])
         for time, expected in zip(times, [*RESTORE_POINTS, ADDED_POINT], strict=True):
             self.assert_restores(time, expected)
 
@@ -103,3 +106,9 @@ class BackupTest(ProgramTest):
         _, client = self.serve("restored")
         self.assertEqual(client.offset("ledger", 0), 15)
         self.assertEqual(client.committed("readers"), {("ledger", 0): (6, "")})
+
+
+class FourthBackupTest(BackupTest):
+    archive = "log_dirs_4.tar.xz"
+    all_points_file = "all-restore-points"
+    stored_defaults = ADDED_POINT["defaults"]

@@ -131,3 +131,11 @@ class ClusterTest(ProgramTest):
         for partition, followers in (("shared-0", (2, 3)), ("shared-1", (2, 3)), ("shared-2", (2, 3)), ("reassigned-0", (3,))):
             for broker in followers:
                 self.assertEqual(read_log(self.dir / f"broker{broker}" / partition), read_log(self.dir / "broker1" / partition))
+
+
+class FourthSingleTest(SingleTest):
+    archive = "log_dirs_4.tar.xz"
+
+
+class FourthClusterTest(ClusterTest):
+    archive = "log_dirs_4.tar.xz"

@@ -50,3 +50,7 @@ class MirrorTest(ProgramTest):
         self.source.set("orders", "retention.ms", 3000000000000)
         self.check(EXIT_DONE, *self.mirror)
         self.assertEqual(self.target.settings("orders")["retention.ms"], "3000000000000")
+
+
+class FourthMirrorTest(MirrorTest):
+    archive = "log_dirs_4.tar.xz"

@@ -8,24 +8,30 @@ test_stored_*.py and tests/kafka/test_released_log_dirs.py.
 
     log_dirs.tar.xz      the first release: lead and follow (not written by this script)
     log_dirs_2.tar.xz    79ebcfd0: groups and settings as text, a cluster, a link (written by this script as it was then)
-    log_dirs_3.tar.xz    a7fe40ca
+    log_dirs_3.tar.xz    a7fe40ca (written by this script as it was then)
+    log_dirs_4.tar.xz    3eb8ffd6: also unfinished restores, key marks and repairs, a promoted topic
 """
 
 import os
+import shutil
+import signal
 import sys
 import tarfile
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "kafka"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "situations"))
 
 from client import BROKER, Client
 from harness import write_config
 from kafka_cluster import Driver, KafkaCluster
-from log_files import copied_end_offset
-from program_runs import EXIT_DONE, ProgramTestCase, Slipstream, wait_until
+from log_files import copied_end_offset, read_log
+from messages import PRODUCE, Message
+from program import CENTURY_MS, DELETED_KEYS, KEPT_KEYS, KEYS_FLAGS, change_byte, object_with
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase, Slipstream, wait_until
+from proxy import Call, Proxy
 
-CENTURY_MS = 100 * 365 * 86_400_000  # nothing may expire while the tests are in use
 # A backup stores the name of its machine.
 ON_NEUTRAL_HOST = ("unshare", "--user", "--map-root-user", "--uts", "sh", "-c", 'hostname released && exec "$@"', "sh")
 
@@ -59,6 +65,12 @@ class Writer(ProgramTestCase):
         run = self.check(EXIT_DONE, "backup", "--bootstrap-server", address, "--to", self.stored / name, "--until", "caught-up",
                          "--format", "json", *words, prefix=ON_NEUTRAL_HOST)
         return self.lines(run, "end")[0]["newest_moment"]
+
+    def keep_for_a_century(self, client: Client) -> None:
+        """The program asks the broker to keep its groups for ten years. The same offsets and texts, committed again, stay for a century."""
+        for group in client.groups():
+            for (topic, partition), (offset, text) in client.committed(group).items():
+                client.commit(group, topic, partition, offset, text, retention_ms=CENTURY_MS)
 
     def write_single(self) -> None:
         """Writes `single` with lead, and its copy `followed` with follow."""
@@ -152,6 +164,9 @@ class Writer(ProgramTestCase):
         client.delete_records("orders", 0, 10)
         times.append(self.back_up(client.address, "backup"))
         (self.stored / "restore-points").write_text("".join(f"{time}\n" for time in times))
+        # A backup adds further restore points while it waits whether a topic is really deleted.
+        listed = self.lines(self.check(EXIT_DONE, "backup", "list", self.stored / "backup", "--format", "json"), "moment")
+        (self.stored / "all-restore-points").write_text("".join(f"{line['moment']}\n" for line in listed if not line["marked"]))
         self.stop_all()
 
     def write_mirror(self) -> None:
@@ -174,25 +189,117 @@ class Writer(ProgramTestCase):
         # The target keeps no record of partition 1, so that only the stored position tells where its copy ends.
         target.delete_records("orders", 1, 20)
 
-        # The mirror asks the broker to keep its positions for ten years. The same text, committed again, stays for a century.
         (group,) = (name for name in target.groups() if name.startswith("slipstream-mirror-positions."))
-        for (topic, partition), (offset, position) in target.committed(group).items():
+        for _, position in target.committed(group).values():
             assert position.split()[3:5] == ["30", "20"], f"the mirror stored a position before it was killed; run this again: {position}"
-            target.commit(group, topic, partition, offset, position, retention_ms=CENTURY_MS)
+        self.keep_for_a_century(target)
+        self.stop_all()
+
+    def write_unfinished_restores(self) -> None:
+        """Writes the backup `thirds`, and restores of it that broke off: the log dirs `unfinished` and `unfinished-with-hole`, and the
+        cluster `unfinished-cluster`. Each third of `orders` is an object. A newer restore point has ten more records."""
+        _, source = self.lead("thirds-source")
+        source.create("orders")
+        source.create("wide")
+        source.put("wide", 0, [("key", "x" * 200_000)])
+        for first in (0, 10, 20):
+            source.produce("orders", 0, range(first, first + 10))
+            source.commit("readers", "orders", 0, first + 5)
+            self.back_up(source.address, "thirds", "--topic", "orders" if first < 20 else "orders|wide")
+        restore = ("restore", self.stored / "thirds")
+        second, third = (object_with(self.stored / "thirds", f"record {first} of") for first in (10, 20))
+        change_byte(third)
+        self.check(EXIT_DIVERGENCE, *restore, "--topic", "orders", "--log-dir", self.stored / "unfinished")
+        change_byte(third)
+        change_byte(second)
+
+        def passes_the_damage() -> bool:
+            """The restore ends when `wide` exceeds the limit, which may happen first."""
+            log_dir = self.stored / "unfinished-with-hole"
+            shutil.rmtree(log_dir, ignore_errors=True)
+            self.check(EXIT_RUNTIME, *restore, "--log-dir", log_dir, "--accept-gaps", prefix=["prlimit", "--fsize=100000"])
+            return b"record 29 of" in read_log(log_dir / "orders-0")
+
+        wait_until(passes_the_damage, "a restore with a hole")
+        _, target = self.lead("unfinished-cluster")
+        self.check(EXIT_DIVERGENCE, *restore, "--topic", "orders", "--target", target.address)
+        self.keep_for_a_century(target)
+        change_byte(second)
+        source.produce("orders", 0, range(30, 40))
+        self.back_up(source.address, "thirds")
+        self.stop_all()
+        shutil.rmtree(self.stored / "thirds-source")
+
+    def write_keys(self) -> None:
+        """Writes `keys-source` with four compacted topics, their mirrored copies in `keys-target`, and `keys-followed` with follow.
+
+        marked        the copies have missed the tombstones of DELETED_KEYS, and have the mark
+        repaired      the same, and then a repair has removed these keys
+        interrupted   the same, but the repair was killed after its first batch
+        whole         offsets after the end of the copies are compacted away, but all tombstones are there
+        """
+        proxy = Proxy()
+        self.addCleanup(proxy.close)
+        _, source = self.lead("keys-source", "--property", "log.cleaner.backoff.ms=100")
+        _, target = self.lead("keys-target", "--advertise", proxy.address)
+        proxy.connect_to(int(target.address.split(":")[1]))
+        missing = ("marked", "repaired", "interrupted")
+        mirror = ("mirror", "--source", source.address, "--target", proxy.address, *KEYS_FLAGS, "--until", "caught-up")
+        follow = ("follow", "--bootstrap-server", source.address, "--log-dir", self.stored / "keys-followed", "--until", "caught-up")
+
+        def compact(topic: str, records: list[tuple[str, str | None]]) -> None:
+            """Writes the records, and waits until the first one is gone."""
+            offset = source.put(topic, 0, records)
+
+            def is_gone() -> bool:
+                source.put(topic, 0, [("filler", "")])
+                return offset not in source.read(topic, 0)
+
+            wait_until(is_gone, f"the cleaner has removed offset {offset} of {topic}")
+            source.set(topic, "min.compaction.lag.ms", CENTURY_MS)
+
+        for topic in (*missing, "whole"):
+            source.create(topic)
+            for key, value in (("cleanup.policy", "compact"), ("segment.ms", 100), ("min.cleanable.dirty.ratio", 0.01),
+                               ("delete.retention.ms", 1 if topic in missing else CENTURY_MS)):
+                source.set(topic, key, value)
+            for name in KEPT_KEYS + DELETED_KEYS:
+                source.put(topic, 0, [(name, "old")])
+        self.check(EXIT_DONE, *mirror, "--topic", ".*")
+        self.check(EXIT_DONE, *follow, "--topic", "marked|whole")
+        for topic in missing:
+            compact(topic, [(name, None) for name in DELETED_KEYS])
+        compact("whole", [(KEPT_KEYS[0], "replaced"), (KEPT_KEYS[0], "new")])
+        self.check(EXIT_DONE, *follow, "--topic", "marked")
+        self.check(EXIT_DONE, *mirror, "--topic", "|".join(missing), "--repair-keys", "repaired")
+        end = target.offset("interrupted", 0)
+
+        def kill_after_a_batch(call: Call) -> Message:
+            response = call.forward()
+            if target.offset("interrupted", 0) > end:
+                self.runs[-1].kill()
+            return response
+
+        proxy.rules = {PRODUCE: kill_after_a_batch}
+        self.check(-signal.SIGKILL, *mirror, "--topic", "interrupted", "--repair-keys", "interrupted")
+        self.keep_for_a_century(target)
         self.stop_all()
 
     def write_link(self, target: KafkaCluster) -> None:
-        """Writes `link`, and its source `source`."""
+        """Writes `link`, and its source `source`. The link copies `orders`, and has promoted `moved`."""
         _, source = self.lead("source")
         driver = self.driver(source)
         driver.create_topic("orders", [[1]] * 2, retention_ms=-1)
         driver.produce("orders", 200, size=20)
+        driver.create_topic("moved", [[1]], retention_ms=-1)
+        driver.produce("moved", 10, size=20)
         config = write_config(self.stored, "link", f"127.0.0.1:{target.port}", 2)
-        self.start("mirror", "--mode", "link", "--source", source.address, "--target-config", config, "--topic", "orders")
+        self.start("mirror", "--mode", "link", "--source", source.address, "--target-config", config, "--topic", "orders|moved")
         for partition in (0, 1):
             for log_dir in (self.stored / "link", target.data_dir(1)):
                 copy, end = log_dir / f"orders-{partition}", source.offset("orders", partition)
                 wait_until(lambda: copied_end_offset(copy) == end, f"{copy} is complete")
+        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config, "--topic", "moved")
         self.stop_all()
         config.unlink()
 
@@ -232,6 +339,8 @@ class Writer(ProgramTestCase):
         self.write_cluster()
         self.write_backup()
         self.write_mirror()
+        self.write_unfinished_restores()
+        self.write_keys()
         self.write_with_kafka()
         self.pack()
 
