@@ -8,7 +8,6 @@
 #include "backup/write/lost_ranges.h"
 #include "backup/write/moment_taker.h"
 #include "backup/write/take_over.h"
-#include "fetcher/client/topic_filter.h"
 #include "log/on_pool.h"
 
 namespace slipstream {
@@ -33,12 +32,12 @@ struct Backup::Parts {
   Parts(Backup& backup, Catalog opened)
       : catalog(std::move(opened)),
         uploader(backup.io_, backup.pool_.get(), catalog,
-                 {.cluster_id = backup.cluster_.metadata().cluster_id,
+                 {.cluster_id = backup.source_.metadata().cluster_id,
                   .writer = DescribeThisWriter(catalog.head(), backup.config_)},
                  /*outlasts_store=*/!backup.until_caught_up_, [&backup] { backup.watch_sleep_.Interrupt(); }),
         spool(uploader, backup.config_.spool_bytes, catalog.head().header.last_branch),
         copier(spool, backup.reporter_, backup.store_),
-        source(backup.io_, backup.config_, backup.cluster_, catalog.head(),
+        source(backup.source_tasks_, backup.config_, backup.source_, catalog.head(),
                {spool, copier, backup.reporter_, backup.store_, backup.pool_.get()}),
         moments(backup.io_, backup.config_, source, spool, copier, catalog) {}
 
@@ -59,7 +58,8 @@ Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, st
       notice_(std::move(notice)),
       on_prune_(std::move(on_prune)),
       reporter_(io, [this](const FollowNotice& event) { Notice(event); }),
-      cluster_(io, config_.bootstrap, config_.client),
+      source_tasks_(io),
+      source_(source_tasks_, SubscriptionOf(config_), notice_),
       pool_(kStoreThreads),
       watch_sleep_(io.get_executor()),
       prune_sleep_(io.get_executor()),
@@ -84,21 +84,21 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
     parts_ = nullptr;
     co_return stopped_at_ ? absl::OkStatus() : result;
   }
-  TaskGroup source_tasks(io_), store_tasks(io_);
+  TaskGroup store_tasks(io_);
   store_tasks.Spawn(parts_->uploader.Run());
   if (until_caught_up && !partitions().empty()) co_await Heal(config_.rechecks);
   store_tasks.Spawn(PruneRegularly());
-  source_tasks.Spawn(parts_->source.Run());
-  source_tasks.Spawn(NameShareGroups());
-  source_tasks.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
+  source_tasks_.Spawn(parts_->source.Run());
+  source_tasks_.Spawn(NameShareGroups());
+  source_tasks_.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
   result = co_await Watch();
 
   closed_ = true;
   if (!parts_->uploader.failure().ok()) abort_ = true;
   parts_->moments.Close();
-  parts_->source.Close();
+  source_tasks_.Cancel();
   prune_sleep_.Interrupt();
-  co_await source_tasks.WaitForAll();
+  co_await source_tasks_.WaitForAll();
   reporter_.Flush();
   parts_->spool.Seal();
   parts_->uploader.Finish();
@@ -118,7 +118,7 @@ void Backup::Stop() {
   stopped_at_ = Steady::now();
   if (parts_ == nullptr) {
     abort_ = true;
-    cluster_.Close();
+    source_tasks_.Cancel();
     return;
   }
   abort_timer_.expires_after(kTimeToStop);
@@ -133,14 +133,15 @@ asio::awaitable<absl::Status> Backup::Begin() {
              .severity = NoticeSeverity::kWarning,
              .text = absl::StrCat(why.message(), "; trying again")});
   };
-  SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Bootstrap(trouble));
-  SLIP_CO_RETURN_IF_ERROR(CheckPatterns());
+  SLIP_CO_RETURN_IF_ERROR(co_await source_.Find(trouble));
+  const absl::Status checked = co_await source_.CheckSelection(until_caught_up_);
+  SLIP_CO_RETURN_IF_ERROR(absl::IsNotFound(checked) ? Annotate(checked, "nothing to back up") : checked);
   std::optional<Catalog> catalog;
   const std::function<absl::Status()> take_over = [&]() -> absl::Status {
     const auto on_wait = [this](const std::string& text) {
       asio::post(io_, [this, text] { notice_({.text = text}); });
     };
-    SLIP_ASSIGN_OR_RETURN(catalog, TakeOverBackup(store_, config_, cluster_.metadata().cluster_id, abort_, on_wait));
+    SLIP_ASSIGN_OR_RETURN(catalog, TakeOverBackup(store_, config_, source_.metadata().cluster_id, abort_, on_wait));
     return absl::OkStatus();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await OnPool(pool_.get(), take_over));
@@ -148,17 +149,6 @@ asio::awaitable<absl::Status> Backup::Begin() {
   parts_ = std::make_unique<Parts>(*this, *std::move(catalog));
   if (!parts_->catalog.damage().ok()) ReportLostEntry(parts_->catalog.damage());
   co_return co_await parts_->uploader.Begin();
-}
-
-absl::Status Backup::CheckPatterns() {
-  const TopicFilter filter{config_.topics, config_.exclude};
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> selected, filter.Select(cluster_.metadata()));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, filter.ExplainMisses(cluster_.metadata()));
-  if (selected.empty() && until_caught_up_)
-    return absl::NotFoundError(
-        absl::StrCat("nothing to back up: ", misses.empty() ? "all matching topics are excluded" : misses.front()));
-  for (const std::string& miss : misses) notice_({.severity = NoticeSeverity::kWarning, .text = miss});
-  return absl::OkStatus();
 }
 
 asio::awaitable<void> Backup::NameShareGroups() {

@@ -53,7 +53,6 @@ class Backup {
   struct Parts;
 
   asio::awaitable<absl::Status> Begin();
-  absl::Status CheckPatterns();
   asio::awaitable<void> NameShareGroups();
   asio::awaitable<absl::Status> Watch();
   void ReportTroubles();
@@ -72,7 +71,8 @@ class Backup {
   const NoticeReporter::Sink notice_;
   const PruneSink on_prune_;
   NoticeReporter reporter_;
-  ClusterClient cluster_;
+  TaskGroup source_tasks_;
+  Subscription source_;
   WorkerPool pool_;  // for the calls of the store
   std::unique_ptr<Parts> parts_;
   InterruptibleSleep watch_sleep_, prune_sleep_;

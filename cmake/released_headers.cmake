@@ -6,6 +6,9 @@ set(released_headers
   fetcher/fetch_lane.h fetcher/lane/fetch_lane.h
   fetcher/fetcher_id.h fetcher/threads/fetcher_id.h
   fetcher/fetcher_thread.h fetcher/threads/fetcher_thread.h
+  fetcher/follow/refresh_schedule.h fetcher/source/refresh_schedule.h
+  fetcher/follow/repeated_finding.h fetcher/source/repeated_finding.h
+  fetcher/follow/topic_selection.h fetcher/source/topic_selection.h
   fetcher/followed_partition.h fetcher/lane/followed_partition.h
   fetcher/lane_choice.h fetcher/lane/lane_choice.h
   fetcher/lane_group.h fetcher/lane/lane_group.h
@@ -62,7 +65,7 @@ set(released_headers
   fetcher/offset_reset.h fetcher/lane/offset_reset.h
   fetcher/one_minute_rate.h fetcher/threads/one_minute_rate.h
   fetcher/partition_fetch_state.h fetcher/lane/partition_fetch_state.h
-  fetcher/refresh_schedule.h fetcher/follow/refresh_schedule.h
+  fetcher/refresh_schedule.h fetcher/source/refresh_schedule.h
   fetcher/truncation.h fetcher/lane/truncation.h
 )
 while(released_headers)

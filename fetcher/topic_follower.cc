@@ -1,16 +1,16 @@
 #include "fetcher/topic_follower.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
-#include "fetcher/client/missing_topics.h"
 #include "fetcher/lane/fetch_lane.h"
+#include "fetcher/source/subscription.h"
 #include "log/status.h"
 #include "session/remote_leader_endpoint.h"
 
@@ -22,17 +22,33 @@ FetcherConfig WatchingSource(FetcherConfig config) {
   return config;
 }
 
+SubscriptionConfig SubscriptionOf(const FollowConfig& config, TopicPatterns topics, TopicPatterns exclude) {
+  return {.bootstrap = config.bootstrap,
+          .client = config.client,
+          .selection = {std::move(topics), std::move(exclude), config.partitions, config.exclude_internal_topics},
+          .doubts_new_ids = false,  // OldCopies waits as long, and with one broker too: it may delete the copy
+          .clock = config.fetcher.clock};
+}
+
 }  // namespace
 
-// Passes events from the fetcher threads to the control thread.
-class TopicFollower::Events final : public FetchEvents {
+// Takes what the source and the fetcher threads report, and passes it to the control thread.
+class TopicFollower::Events final : public FetchEvents, public Subscription::Events {
  public:
   explicit Events(TopicFollower& follower) : follower_(follower) {}
+
+  FetchCounters counters;
+
+  asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override {
+    co_await follower_.OnRefresh(update);
+    co_return absl::OkStatus();
+  }
+  asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override { return follower_.Tend(); }
 
   void OnLeaderInDoubt(BrokerId leader, const std::string&) override {
     Post([this, leader] {
       follower_.read_replicas_.OnInDoubt(leader);
-      follower_.RefreshSoon();
+      follower_.source_->RefreshSoon();
     });
   }
   void OnLeaderLost(BrokerId leader, const absl::Status& why) override {
@@ -61,7 +77,7 @@ class TopicFollower::Events final : public FetchEvents {
   void OnGap(const TopicPartition& partition, Gap gap, std::optional<Offset> restarted_at) override {
     Post([this, partition, gap, restarted_at] {
       if (!restarted_at) {
-        if (follower_.troubles_.OnGap(partition, gap)) follower_.RefreshSoon();
+        if (follower_.troubles_.OnGap(partition, gap)) follower_.source_->RefreshSoon();
         return;
       }
       follower_.keys_.OnNewCopy(partition);
@@ -92,7 +108,7 @@ class TopicFollower::Events final : public FetchEvents {
   }
   void OnOtherRecords(const TopicPartition& partition, const absl::Status& why) override {
     Post([this, partition, why] {
-      if (follower_.troubles_.OnOtherRecords(partition, why)) follower_.RefreshSoon();
+      if (follower_.troubles_.OnOtherRecords(partition, why)) follower_.source_->RefreshSoon();
     });
   }
   void OnCompared(const TopicPartition& partition, bool is_proved) override {
@@ -123,20 +139,17 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
       logs_(logs),
       config_(std::move(config)),
       reporter_(io, [sink = std::move(notice)](const FollowNotice& event) { sink(event.kind, event); }),
-      login_watch_(io, config_.client.security, [this](const FollowNotice& event) { reporter_.Report(event); }),
-      cluster_(io, config_.bootstrap, config_.client),
+      tasks_(io),
+      source_(std::make_unique<Subscription>(tasks_, SubscriptionOf(config_, std::move(topics), std::move(exclude)),
+                                             [this](const FollowNotice& event) { reporter_.Report(event); })),
       log_dirs_(logs_, reporter_),
       troubles_(copies_, log_dirs_, config_.fetcher, reporter_),
-      topics_(std::move(topics), std::move(exclude), config_.partitions, config_.exclude_internal_topics, reporter_),
       old_copies_(logs_, config_.fetcher, reporter_),
       planner_(copies_, old_copies_),
       log_opener_(logs_, copies_, old_copies_, config_.fetcher.flush_mode,
                   WatchingSource(config_.fetcher).ComparesRecords()),
       progress_(copies_, log_dirs_, leaders_),
-      keys_(io, config_, cluster_.metadata(), logs_, progress_, reporter_),
-      missing_topics_(std::make_unique<MissingTopics>(
-          io, config_.client, cluster_.metadata(), "source", [this] { RefreshSoon(); }, *config_.fetcher.clock)),
-      watches_(io),
+      keys_(io, config_, source_->metadata(), logs_, progress_, reporter_),
       events_(std::make_unique<Events>(*this)),
       fetchers_(
           io, WatchingSource(config_.fetcher),
@@ -147,7 +160,7 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
             remote->NameRackWhile(&names_rack_);
             return remote;
           },
-          *events_, counters_),
+          *events_, events_->counters),
       moves_(
           io, logs_, *this, config_.fetcher, config_.num_replica_alter_log_dirs_threads, config_.move_rate_limit,
           [this](const TopicPartition& partition, const std::string& what) {
@@ -155,9 +168,11 @@ TopicFollower::TopicFollower(asio::io_context& io, LogManager& logs, FollowConfi
           },
           [this](const std::string& what) { reporter_.Report({.kind = NoticeKind::kMove, .text = what}); }),
       move_requests_(logs_, moves_, config_.log_dir_wishes, reporter_),
-      checkpoints_(io, logs_, copies_, *config_.fetcher.clock),
-      refresh_sleep_(io.get_executor(), *config_.fetcher.clock),
-      refresh_pause_(io.get_executor(), *config_.fetcher.clock) {
+      checkpoints_(io, logs_, copies_, *config_.fetcher.clock) {
+  tasks_.OnCancel([this] {
+    moves_.Stop();
+    checkpoints_.Stop();
+  });
   if (config_.scales_fetchers) ScaleFetchers();
 }
 
@@ -165,9 +180,9 @@ TopicFollower::~TopicFollower() = default;
 
 asio::awaitable<absl::Status> TopicFollower::Run(bool until_caught_up) {
   until_caught_up_ = until_caught_up;
-  const absl::Status begun = co_await Begin();
-  if (begun.ok()) co_await Follow();
-  const bool stop_was_called = stopping_;
+  absl::Status begun = co_await Begin();
+  if (begun.ok()) begun = co_await source_->Run(*events_);
+  const bool stop_was_called = is_stopping();
   co_await End();
   if (!failure_.ok()) co_return failure_;
   if (!stop_was_called && !begun.ok()) co_return begun;
@@ -182,80 +197,56 @@ asio::awaitable<absl::Status> TopicFollower::Begin() {
                       .severity = NoticeSeverity::kWarning,
                       .text = absl::StrCat(why.message(), "; trying again")});
   };
-  const absl::Status found = co_await cluster_.Bootstrap(std::move(trouble));
+  const absl::Status found = co_await source_->Find(std::move(trouble));
   SLIP_CO_RETURN_IF_ERROR(found);
-  copied_cluster_ = cluster_.metadata().cluster_id;
+  copied_cluster_ = cluster_id();
   SLIP_CO_RETURN_IF_ERROR(logs_.BelongToCluster(copied_cluster_));
-  if (stopping_) co_return absl::OkStatus();
-  SLIP_CO_RETURN_IF_ERROR(topics_.CheckPatterns(cluster_.metadata(), until_caught_up_));
+  if (is_stopping()) co_return absl::OkStatus();
+  for (const TopicPartition& partition : logs_.partitions()) source_->Remember(partition.topic);
+  SLIP_CO_RETURN_IF_ERROR(co_await source_->CheckSelection(until_caught_up_));
   auto on_written = [this](const absl::Status& written) {
     EndIfError(log_dirs_.Check());
     EndIfError(log_dirs_.OnCheckpointsWritten(written));
   };
   asio::co_spawn(io_, checkpoints_.Run(config_.checkpoint_interval, std::move(on_written)), RethrowException{});
-  watches_.Spawn(keys_.Run());
-  watches_.Spawn(missing_topics_->Run());
-  co_await Reconcile();
-  if (found_topics_ || stopping_) co_return absl::OkStatus();
-  if (until_caught_up_)
-    co_return absl::NotFoundError(absl::StrCat("no topic that matches '", absl::StrJoin(config_.topics, "' or '"),
-                                               config_.exclude.empty() ? "'" : "' and is not excluded",
-                                               " can be read at the moment"));
-  if (!topics_.any_missed())
-    reporter_.Report({.severity = NoticeSeverity::kWarning,
-                      .text = "no topic that matches can be read at the moment, waiting for one"});
+  tasks_.Spawn(keys_.Run());
   co_return absl::OkStatus();
 }
 
-asio::awaitable<void> TopicFollower::Follow() {
-  Clock& clock = *config_.fetcher.clock;
-  while (!stopping_) {
-    co_await AwaitRefresh();
-    if (stopping_) break;
-    if (refreshes_.Begin(clock.Now())) cluster_.TurnToAnother();
-    const absl::Status refreshed = co_await cluster_.Refresh();
-    const Clock::TimePoint ended = clock.Now();
-    if (stopping_) break;
-    if (refreshed.ok()) {
-      co_await Reconcile();
-      ReportReplacedLeaders();
-      // Dead brokers stay in the metadata until their sessions have ended, and fetchers retry them less and less often.
-      if (leaders_.AnyLost()) refreshes_.Want();
-    }
-    fetchers_.Tend();
-    const std::chrono::nanoseconds pause = refreshes_.End(refreshed.ok(), ended);
-    std::optional<FollowNotice> notice = leaders_.OnMetadata(refreshes_.failures(), refreshed);
-    if (notice && notice->severity == NoticeSeverity::kError)  // another cluster holds up every partition
-      for (const auto& [partition, copy] : copies_) notice->partitions.push_back(partition);
-    reporter_.ReportIfAny(notice);
-    co_await Pause(pause);
-    refreshes_.EndPause();
+asio::awaitable<void> TopicFollower::OnRefresh(const SourceUpdate& update) {
+  if (update.status.ok()) {
+    if (std::ranges::count(update.events, TopicEvent::Kind::kForbidden, &TopicEvent::kind) > 0) AddForbidden();
+    co_await Reconcile();
+    ReportReplacedLeaders();
+    // Dead brokers stay in the metadata until their sessions have ended, and fetchers retry them less and less often.
+    if (leaders_.AnyLost()) source_->RefreshSoon();
   }
+  fetchers_.Tend();
+  std::optional<FollowNotice> notice = leaders_.OnMetadata(update.failures, update.status);
+  if (notice && notice->severity == NoticeSeverity::kError)  // another cluster holds up every partition
+    for (const auto& [partition, copy] : copies_) notice->partitions.push_back(partition);
+  reporter_.ReportIfAny(notice);
 }
 
 asio::awaitable<void> TopicFollower::End() {
-  stopping_ = true;
-  cluster_.Close();
+  Stop();
   moves_.Close();  // block until the last write is done
   fetchers_.Close();
-  checkpoints_.Stop();
   co_await checkpoints_.WaitForEnd();
   co_await asio::post(io_, asio::use_awaitable);  // after the last events of the fetcher threads
   log_opener_.StoreDueTopicIds();
-  missing_topics_->Close();
   co_await keys_.Finish();
-  co_await watches_.WaitForAll();
+  co_await tasks_.WaitForAll();
   reporter_.Flush();
 }
 
-void TopicFollower::Stop() {
-  stopping_ = true;
-  refresh_sleep_.Interrupt();
-  refresh_pause_.Interrupt();
-  moves_.Stop();
-  checkpoints_.Stop();
-  cluster_.Close();
+void TopicFollower::Stop() { tasks_.Cancel(); }
+
+bool TopicFollower::CaughtUp() const {
+  return found_topics_ && !replacing_ && source_->is_settled() && progress_.AllCaughtUp(until_caught_up_);
 }
+
+const std::string& TopicFollower::cluster_id() const { return source_->metadata().cluster_id; }
 
 void TopicFollower::EndIfError(const absl::Status& why) {
   if (why.ok()) return;
@@ -263,44 +254,23 @@ void TopicFollower::EndIfError(const absl::Status& why) {
   Stop();
 }
 
-asio::awaitable<void> TopicFollower::AwaitRefresh() {
-  Clock& clock = *config_.fetcher.clock;
-  const Clock::TimePoint due = clock.Now() + config_.client.metadata_max_age;
-  for (;;) {
-    co_await TendMoves();
-    co_await TendFetchers();
-    if ((move_requests_.wishes_changed() || wanted_fetchers_) && !stopping_) continue;
-    std::chrono::nanoseconds left = due - clock.Now();
-    if (stopping_ || refreshes_.wanted() || left.count() <= 0) co_return;
-    if (second_fetchers_) left = std::min<std::chrono::nanoseconds>(left, second_fetchers_->pause());
-    co_await refresh_sleep_.For(UntilMovesAreDue(left));
-  }
+asio::awaitable<std::chrono::nanoseconds> TopicFollower::Tend() {
+  co_await TendMoves();
+  co_await TendFetchers();
+  constexpr std::chrono::nanoseconds kBetweenTurnsOfMoves = std::chrono::milliseconds(50);
+  std::chrono::nanoseconds again = moves_.size() > 0 ? kBetweenTurnsOfMoves : std::chrono::nanoseconds::max();
+  if (second_fetchers_) again = std::min<std::chrono::nanoseconds>(again, second_fetchers_->pause());
+  co_return again;
 }
 
 asio::awaitable<void> TopicFollower::TendFetchers() {
-  while (wanted_fetchers_ && !stopping_) {
+  while (wanted_fetchers_ && !is_stopping()) {
     second_fetchers_.reset();
     const FetcherCount wanted = *std::exchange(wanted_fetchers_, std::nullopt);
     co_await fetchers_.Resize(wanted.threads);
     if (wanted.scales) second_fetchers_.emplace(fetchers_, *config_.fetcher.clock);
   }
-  if (second_fetchers_ && !stopping_) co_await second_fetchers_->Tend();
-}
-
-asio::awaitable<void> TopicFollower::Pause(std::chrono::nanoseconds pause) {
-  Clock& clock = *config_.fetcher.clock;
-  const Clock::TimePoint end = clock.Now() + pause;
-  for (;;) {
-    const std::chrono::nanoseconds left = end - clock.Now();
-    if (stopping_ || left.count() <= 0) co_return;
-    if (!co_await refresh_pause_.For(UntilMovesAreDue(left))) co_return;
-    if (moves_.size() > 0) co_await TendMoves();
-  }
-}
-
-void TopicFollower::RefreshSoon() {
-  refreshes_.Want();
-  refresh_sleep_.Interrupt();
+  if (second_fetchers_ && !is_stopping()) co_await second_fetchers_->Tend();
 }
 
 // The thread that uses a partition's current log is its fetcher thread or, without one, this thread.
@@ -312,18 +282,18 @@ void TopicFollower::LookAt(const TopicPartition& partition, Look look) {
 
 void TopicFollower::Resize(int32_t num_replica_fetchers) {
   wanted_fetchers_ = FetcherCount{.threads = num_replica_fetchers};
-  refresh_sleep_.Interrupt();
+  source_->Wake();
 }
 
 void TopicFollower::ScaleFetchers() {
   if (second_fetchers_ && !wanted_fetchers_) return;
   wanted_fetchers_ = FetcherCount{.threads = 1, .scales = true};
-  refresh_sleep_.Interrupt();
+  source_->Wake();
 }
 
 void TopicFollower::SetLogDirWishes(LogDirWishes wishes) {
   move_requests_.SetWishes(std::move(wishes));
-  refresh_sleep_.Interrupt();
+  source_->Wake();
 }
 
 void TopicFollower::OnLeaderLost(BrokerId leader, const absl::Status& why) {
@@ -335,9 +305,7 @@ void TopicFollower::OnLeaderLost(BrokerId leader, const absl::Status& why) {
   if (!notice) return;
   notice->partitions = std::move(partitions);
   reporter_.Report(*notice);
-  refreshes_.WantAfterNews();
-  refresh_sleep_.Interrupt();
-  refresh_pause_.Interrupt();
+  source_->RefreshNow();
 }
 
 void TopicFollower::ReportReplacedLeaders() {
@@ -357,7 +325,7 @@ void TopicFollower::OnReadReplicaNamed(const TopicPartition& partition, BrokerId
   if (read_replicas_.OnNamed(partition, replica, config_.fetcher.clock->Now()))
     reporter_.Report(partition, {NoticeKind::kPartition, NoticeSeverity::kInfo,
                                  absl::StrCat("fetched from replica ", replica.value, ", which its leader named")});
-  RefreshSoon();
+  source_->RefreshSoon();
 }
 
 void TopicFollower::OnLogNotOpened(const TopicPartition& partition, const absl::Status& why) {
@@ -377,16 +345,17 @@ void TopicFollower::OnCompared(const TopicPartition& partition, bool is_proved) 
          "cannot check that the topic is still the same, because the last copied record is gone", "copying continues"});
   if (!awaits_id) return;
   copy.new_topic_id = NewTopicId::kDue;
-  RefreshSoon();
+  source_->RefreshSoon();
 }
 
 FollowSnapshot TopicFollower::Snapshot() const {
+  const FetchCounters& counters = events_->counters;
   FollowSnapshot snapshot = progress_.Count(until_caught_up_);
   snapshot.moving = moves_.size();
-  snapshot.bytes = counters_.bytes.load(std::memory_order_relaxed);
-  snapshot.records = counters_.records.load(std::memory_order_relaxed);
-  snapshot.truncations = counters_.truncations.load(std::memory_order_relaxed);
-  snapshot.truncated_offsets = counters_.truncated_offsets.load(std::memory_order_relaxed);
+  snapshot.bytes = counters.bytes.load(std::memory_order_relaxed);
+  snapshot.records = counters.records.load(std::memory_order_relaxed);
+  snapshot.truncations = counters.truncations.load(std::memory_order_relaxed);
+  snapshot.truncated_offsets = counters.truncated_offsets.load(std::memory_order_relaxed);
   return snapshot;
 }
 

@@ -19,9 +19,7 @@
 #include "fetcher/follow/copy_progress.h"
 #include "fetcher/follow/key_watch.h"
 #include "fetcher/follow/log_opener.h"
-#include "fetcher/follow/login_watch.h"
 #include "fetcher/follow/move_requests.h"
-#include "fetcher/follow/refresh_schedule.h"
 #include "fetcher/follow/second_fetchers.h"
 #include "fetcher/follow/troubled_copies.h"
 #include "fetcher/follow_config.h"
@@ -30,7 +28,8 @@
 
 namespace slipstream {
 
-class MissingTopics;
+class Subscription;
+struct SourceUpdate;
 
 class TopicFollower final : public LogOwner {
  public:
@@ -70,10 +69,10 @@ class TopicFollower final : public LogOwner {
   bool started() const { return found_topics_; }
   // Returns true if every partition has what its leader had at the first response. Ignores partitions of offline log
   // dirs. With `until_caught_up` it also ignores those with a lasting error (PartitionTrouble::lasting).
-  bool CaughtUp() const { return found_topics_ && !replacing_ && progress_.AllCaughtUp(until_caught_up_); }
+  bool CaughtUp() const;
   // Returns true while partitions are moved between log dirs or wait for that. Moves that fail do not count.
   bool moving() const { return move_requests_.pending() || moves_.AnyWithoutTrouble(); }
-  const std::string& cluster_id() const { return cluster_.metadata().cluster_id; }
+  const std::string& cluster_id() const;
 
  private:
   class Events;
@@ -88,20 +87,19 @@ class TopicFollower final : public LogOwner {
 
   // --- a run
   asio::awaitable<absl::Status> Begin();
-  asio::awaitable<void> Follow();  // one refresh after the other
   asio::awaitable<void> End();
-  void EndIfError(const absl::Status& why);                     // the run returns the first error
-  asio::awaitable<void> AwaitRefresh();                         // returns when a refresh is due
-  asio::awaitable<void> Pause(std::chrono::nanoseconds pause);  // ends early if there is news; tends moves meanwhile
-  void RefreshSoon();
-  asio::awaitable<void> TendFetchers();  // resizes them if that is wanted; starts and ends second threads
+  bool is_stopping() const { return tasks_.cancelled(); }
+  void EndIfError(const absl::Status& why);  // the run returns the first error
+  asio::awaitable<void> OnRefresh(const SourceUpdate& update);
+  asio::awaitable<std::chrono::nanoseconds> Tend();  // moves and fetchers; returns when that is due again
+  asio::awaitable<void> TendFetchers();              // resizes them if that is wanted; starts and ends second threads
 
   // --- makes the fetchers match the metadata
   asio::awaitable<void> Reconcile();
   asio::awaitable<void> ReplaceOldCopies();
   asio::awaitable<void> Assign(std::span<const Assignment> assignments);  // REQUIRES: no fetcher has them
-  asio::awaitable<void> RemoveDeleted(const ClusterMetadata& metadata);
-  std::chrono::nanoseconds UntilMovesAreDue(std::chrono::nanoseconds at_most) const;  // until the next TendMoves
+  asio::awaitable<void> RemoveDeleted();
+  void AddForbidden();  // lets the copies of earlier runs fail whose topics the source hides
   asio::awaitable<void> TendMoves();
   asio::awaitable<void> FinishMove(TopicPartition partition);
 
@@ -117,14 +115,13 @@ class TopicFollower final : public LogOwner {
   LogManager& logs_;
   const FollowConfig config_;
   NoticeReporter reporter_;
-  LoginWatch login_watch_;
-  ClusterClient cluster_;
+  TaskGroup tasks_;
+  std::unique_ptr<Subscription> source_;
   std::string copied_cluster_;  // its id; set before fetcher threads start, which read it
 
   PartitionCopies copies_;
   LogDirWatch log_dirs_;
   TroubledCopies troubles_;
-  TopicSelection topics_;
   OldCopies old_copies_;
   AssignmentPlanner planner_;
   LogOpener log_opener_;
@@ -133,24 +130,18 @@ class TopicFollower final : public LogOwner {
   std::atomic<bool> names_rack_ = true;  // in fetches; fetcher threads read it
   CopyProgress progress_;
   KeyWatch keys_;
-  std::unique_ptr<MissingTopics> missing_topics_;
-  TaskGroup watches_;  // these two
 
   std::unique_ptr<Events> events_;
-  FetchCounters counters_;
   FetcherManager fetchers_;
   LogDirMoves moves_;
   MoveRequests move_requests_;
   CheckpointLoop checkpoints_;
 
-  RefreshSchedule refreshes_;
-  InterruptibleSleep refresh_sleep_, refresh_pause_;
   std::optional<FetcherCount> wanted_fetchers_;    // nullopt: no change
   std::optional<SecondFetchers> second_fetchers_;  // nullopt: the user has chosen the number of threads
   bool until_caught_up_ = false;
   bool found_topics_ = false;
   bool replacing_ = false;  // copies are being replaced: until the new ones begin, these partitions are not followed
-  bool stopping_ = false;
   bool result_was_reported_ = false;
   absl::Status failure_;  // the first error that ends the run
 };

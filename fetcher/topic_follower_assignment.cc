@@ -3,25 +3,23 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
-#include "fetcher/client/missing_topics.h"
+#include "fetcher/source/subscription.h"
 #include "fetcher/topic_follower.h"
 
 namespace slipstream {
 
 asio::awaitable<void> TopicFollower::Reconcile() {
-  const ClusterMetadata metadata = cluster_.metadata();  // a copy: it may change while partitions are handed over
-  topics_.CheckMissedPatterns(metadata);
-  if (!old_copies_.FindIn(metadata, topics_)) refreshes_.Want();
+  const ClusterMetadata& metadata = source_->metadata();
+  if (!old_copies_.FindIn(metadata, source_->selection())) source_->RefreshSoon();
   co_await ReplaceOldCopies();
 
   const Clock::TimePoint now = config_.fetcher.clock->Now();
   names_rack_ = read_replicas_.Wanted(now);
-  const AssignmentPlan plan = planner_.Plan(metadata, topics_, read_replicas_, now);
+  const AssignmentPlan plan = planner_.Plan(metadata, source_->selection(), read_replicas_, now);
   found_topics_ |= plan.found_any;
-  if (!plan.settled) refreshes_.Want();
+  if (!plan.settled) source_->RefreshSoon();
   for (const TopicPartition& partition : plan.without_leader)
     reporter_.Report(
         partition, {NoticeKind::kPartition, NoticeSeverity::kWarning, "has no leader at the moment, waiting for one"});
@@ -38,15 +36,15 @@ asio::awaitable<void> TopicFollower::Reconcile() {
   if (!plan.assignments.empty()) EndIfError(logs_.WriteIdentity());
   // The logs of one part are created together, and are fetched while those of the next are created.
   constexpr size_t kAssignmentsAtOnce = 1000;
-  for (std::span rest(plan.assignments); !rest.empty() && !stopping_;) {
+  for (std::span rest(plan.assignments); !rest.empty() && !is_stopping();) {
     const std::span part = rest.first(std::min(kAssignmentsAtOnce, rest.size()));
     rest = rest.subspan(part.size());
     log_opener_.CreateMissing(part, move_requests_.wishes());
     co_await Assign(part);
     co_await asio::post(io_, asio::use_awaitable);  // lets a signal to stop in
   }
-  if (stopping_) co_return;
-  co_await RemoveDeleted(metadata);
+  if (is_stopping()) co_return;
+  co_await RemoveDeleted();
   move_requests_.CheckLater(std::move(partitions));
 }
 
@@ -63,7 +61,7 @@ asio::awaitable<void> TopicFollower::ReplaceOldCopies() {
   for (const auto& [partition, why] : old) co_await moves_.Cancel(partition);
   replacing_ = true;
   for (const auto& [partition, why] : old) {
-    if (stopping_) break;
+    if (is_stopping()) break;
     const absl::Status removed = old_copies_.Remove(partition, why);
     if (removed.ok()) {
       copies_.erase(partition);
@@ -88,21 +86,18 @@ asio::awaitable<void> TopicFollower::Assign(std::span<const Assignment> assignme
 }
 
 // Stops fetching partitions that the cluster no longer has. Their copies stay.
-asio::awaitable<void> TopicFollower::RemoveDeleted(const ClusterMetadata& metadata) {
+asio::awaitable<void> TopicFollower::RemoveDeleted() {
+  const ClusterMetadata& metadata = source_->metadata();
   MissingPartitions missing = planner_.FindMissing(metadata, config_.fetcher.clock->Now());
-  if (!missing.settled) refreshes_.Want();
-  std::set<std::string> topics;
-  for (const auto& [partition, copy] : copies_) {
-    const auto topic = metadata.topics.find(partition.topic);
-    if (topic == metadata.topics.end() || topic->second.partitions.empty()) topics.insert(partition.topic);
-  }
-  missing_topics_->Watch(topics);
+  if (!missing.settled) source_->RefreshSoon();
   const Clock::TimePoint look_again = config_.fetcher.clock->Now() + config_.client.metadata_max_age;
   std::erase_if(missing.deleted, [&](const TopicPartition& partition) {
-    if (!topics.contains(partition.topic)) return false;  // it was created again with fewer partitions
-    const TopicFate fate = missing_topics_->FateOf(partition.topic);
+    const auto topic = metadata.topics.find(partition.topic);
+    // It was created again with fewer partitions.
+    if (topic != metadata.topics.end() && !topic->second.partitions.empty()) return false;
+    const TopicFate fate = source_->FateOf(partition.topic);
     if (fate != TopicFate::kForbidden) return fate == TopicFate::kUnsure;
-    // Its fetcher reports the missing permission.
+    // Its fetcher or AddForbidden reports the missing permission.
     PartitionCopy& copy = copies_.at(partition);
     copy.missing = {};
     copy.hidden_until = look_again;
@@ -116,9 +111,17 @@ asio::awaitable<void> TopicFollower::RemoveDeleted(const ClusterMetadata& metada
   if (!missing.deleted.empty()) co_await fetchers_.Remove(std::move(missing.deleted));
 }
 
-std::chrono::nanoseconds TopicFollower::UntilMovesAreDue(std::chrono::nanoseconds at_most) const {
-  constexpr std::chrono::nanoseconds kBetweenTurns = std::chrono::milliseconds(50);
-  return moves_.size() > 0 ? std::min(at_most, kBetweenTurns) : at_most;
+void TopicFollower::AddForbidden() {
+  for (const TopicPartition& partition : logs_.partitions()) {
+    const std::string& topic = partition.topic;
+    if (source_->FateOf(topic) != TopicFate::kForbidden) continue;
+    if (!source_->selection().SelectsPartition(topic, partition.partition)) continue;
+    PartitionCopy& copy = copies_[partition];
+    if (copy.assigned) continue;
+    if (const PartitionLog* const log = logs_.Find(partition)) copy.progress->Publish(*log, config_.fetcher.flush_mode);
+    troubles_.OnForbidden(partition, source_->Forbidden(topic));
+    found_topics_ = true;
+  }
 }
 
 // Moves go on between two refreshes of the metadata, so that nothing else hands a partition from one thread to another.
@@ -131,7 +134,7 @@ asio::awaitable<void> TopicFollower::TendMoves() {
   constexpr size_t kFinishedBeforeRefresh = 16;
   size_t finished = 0;
   for (const TopicPartition& partition : moves_.Ready()) {
-    if (stopping_ || (refreshes_.wanted() && finished >= kFinishedBeforeRefresh)) break;
+    if (is_stopping() || (source_->wants_refresh() && finished >= kFinishedBeforeRefresh)) break;
     co_await FinishMove(partition);
     ++finished;
   }
@@ -148,7 +151,7 @@ asio::awaitable<void> TopicFollower::FinishMove(TopicPartition partition) {
   co_await moves_.Finish(partition);
   if (!assigned) co_return;
   if (logs_.Find(partition) == nullptr) {
-    refreshes_.Want();  // Reconcile then makes the future log the current one
+    source_->RefreshSoon();  // Reconcile then makes the future log the current one
     co_return;
   }
   const PartitionCopy& copy = found->second;

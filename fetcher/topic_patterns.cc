@@ -5,10 +5,12 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "log/nearest.h"
 #include "log/status.h"
+#include "log/topic_partition.h"
 
 namespace slipstream {
 namespace {
@@ -61,14 +63,32 @@ std::string WhatWasMeant(const std::string& text, const std::vector<std::string>
 
 std::string Describe(const std::vector<std::string>& topics) {
   if (topics.empty()) return "the cluster shows this client none";
-  const size_t named = std::min(topics.size(), kTopicsNamedMax);
-  std::string text =
-      absl::StrCat("there are ", absl::StrJoin(topics.begin(), topics.begin() + static_cast<ptrdiff_t>(named), ", "));
-  if (named < topics.size()) absl::StrAppend(&text, " and ", topics.size() - named, " more");
-  return text;
+  return absl::StrCat("there are ", ListSomeNames(topics));
+}
+
+// Returns the exclusions that leave out all the names that `pattern` matches; none if one name stays.
+absl::StatusOr<std::set<std::string>> FindExclusions(const NamePattern& pattern, const std::vector<std::string>& names,
+                                                     const std::vector<NamePattern>& exclusions) {
+  std::set<std::string> found;
+  for (const std::string& name : names) {
+    SLIP_ASSIGN_OR_RETURN(const bool matches, pattern.Matches(name));
+    if (!matches) continue;
+    const auto excludes = [&](const NamePattern& exclusion) { return exclusion.Matches(name).value_or(false); };
+    const auto exclusion = std::ranges::find_if(exclusions, excludes);
+    if (exclusion == exclusions.end()) return std::set<std::string>();
+    found.insert(exclusion->text());
+  }
+  return found;
 }
 
 }  // namespace
+
+std::string ListSomeNames(const std::vector<std::string>& names) {
+  const size_t named = std::min(names.size(), kTopicsNamedMax);
+  std::string text = absl::StrJoin(names.begin(), names.begin() + static_cast<ptrdiff_t>(named), ", ");
+  if (named < names.size()) absl::StrAppend(&text, " and ", names.size() - named, " more");
+  return text;
+}
 
 absl::StatusOr<TopicPatterns> TopicPatterns::Parse(const std::vector<std::string>& texts) {
   TopicPatterns patterns;
@@ -118,6 +138,38 @@ absl::StatusOr<std::vector<std::string>> TopicPatterns::ExplainMisses(const Topi
                                   meant.empty() ? "" : absl::StrCat("; did you mean '", meant, "'?")));
   }
   return misses;
+}
+
+absl::StatusOr<std::vector<std::string>> TopicPatterns::ExplainMisses(const TopicNames& topics,
+                                                                      const TopicPatterns& exclude) const {
+  SLIP_ASSIGN_OR_RETURN(std::vector<std::string> misses, ExplainMisses(topics));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> excluded, ExplainExclusions(topics.offered, exclude, "topic"));
+  misses.insert(misses.end(), excluded.begin(), excluded.end());
+  return misses;
+}
+
+absl::StatusOr<std::vector<std::string>> TopicPatterns::ExplainExclusions(const std::vector<std::string>& names,
+                                                                          const TopicPatterns& exclude,
+                                                                          absl::string_view noun) const {
+  std::vector<std::string> sentences;
+  if (exclude.size() == 0) return sentences;
+  for (const NamePattern& pattern : patterns_) {
+    const bool is_literal = ValidateTopicName(pattern.text()).ok();
+    const std::vector<std::string> itself{pattern.text()};
+    SLIP_ASSIGN_OR_RETURN(const std::set<std::string> exclusions,
+                          FindExclusions(pattern, is_literal ? itself : names, exclude.patterns_));
+    if (!exclusions.empty())
+      sentences.push_back(absl::StrCat("every ", noun, " that matches '", pattern.text(), "' is excluded by '",
+                                       absl::StrJoin(exclusions, "' or '"), "'"));
+  }
+  return sentences;
+}
+
+std::vector<std::string> TopicPatterns::LiteralNames() const {
+  std::vector<std::string> names;
+  for (const NamePattern& pattern : patterns_)
+    if (ValidateTopicName(pattern.text()).ok()) names.push_back(pattern.text());
+  return names;
 }
 
 }  // namespace slipstream

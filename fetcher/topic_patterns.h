@@ -17,6 +17,9 @@ struct TopicNames {
   std::vector<std::string> internal;  // such as __consumer_offsets, if those are left out
 };
 
+// Returns the first ten names, as in "a, b and 7 more".
+std::string ListSomeNames(const std::vector<std::string>& names);
+
 // Plain data, for any thread.
 class TopicPatterns {
  public:
@@ -31,6 +34,16 @@ class TopicPatterns {
   // Returns a sentence for each pattern that matches no topic, with the name that the user probably meant. One of the
   // sentences also lists the cluster's topics.
   absl::StatusOr<std::vector<std::string>> ExplainMisses(const TopicNames& topics) const;
+  // The same, and a sentence for each pattern whose topics are all among `exclude`.
+  absl::StatusOr<std::vector<std::string>> ExplainMisses(const TopicNames& topics, const TopicPatterns& exclude) const;
+  // Returns a sentence for each pattern that matches names, but only such that `exclude` matches too. A literal name
+  // counts even if `names` lacks it. `noun`: "topic" or "group".
+  absl::StatusOr<std::vector<std::string>> ExplainExclusions(const std::vector<std::string>& names,
+                                                             const TopicPatterns& exclude,
+                                                             absl::string_view noun) const;
+  // Returns the patterns that are a topic's name as they stand, such as "db.orders".
+  std::vector<std::string> LiteralNames() const;
+  bool MatchesAll() const { return size() == 1 && patterns_.front().text() == ".*"; }
   size_t size() const { return patterns_.size(); }
 
  private:

@@ -7,21 +7,16 @@
 
 #include "log/status.h"
 #include "log/trouble.h"
+#include "mirror/records/source_consumer.h"
 #include "mirror/topics/kept_names.h"
 
 namespace slipstream {
 namespace {
 
-// Between two looks at the clusters, even if something asks for one at once.
-constexpr std::chrono::milliseconds kRefreshPause{100};
-// After a refresh that failed, or found that the target is still creating topics.
-constexpr std::chrono::milliseconds kRefreshAgain{500};
+constexpr std::chrono::milliseconds kAskForIdAgain{100};
 constexpr std::chrono::milliseconds kLookForEnd{20};
 constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
 constexpr std::chrono::milliseconds kStartAgain{5'000};
-// If the clusters are looked at so often in a row, something is missing for long, such as a partition's leader.
-constexpr int kQuickRefreshes = 20;
-constexpr std::chrono::milliseconds kSlowRefreshPause{1'000};
 
 }  // namespace
 
@@ -29,14 +24,14 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
     : tasks_(io),
       config_(std::move(config)),
       notice_(std::move(notice)),
-      clusters_(io, config_, notice_, [this] { WantRefresh(); }),
+      clusters_(tasks_, config_, notice_),
       origins_(io, config_, clusters_.source(), clusters_.target(), notice_),
       naming_(config_, notice_),
       control_(io, config_, clusters_, origins_, notice_),
       preparer_(io, config_, clusters_, origins_, partitions_, control_, notice_),
-      roster_(io, config_, clusters_, partitions_, control_, preparer_, notice_),
+      roster_(tasks_, config_, clusters_, partitions_, control_, preparer_, notice_),
       mirror_maker_topics_(
-          io, config_, clusters_.target(), [this] { WantRefresh(); }, notice_),
+          io, config_, clusters_.target(), [this] { clusters_.WantRefresh(); }, notice_),
       groups_(io, config_, clusters_.source(), clusters_.target(),
               {.find =
                    [this](const TopicPartition& name) {
@@ -47,9 +42,11 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
               mirror_maker_topics_, notice_),
       purges_(io, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
       repair_(io, config_, clusters_, partitions_, control_, notice_),
-      wake_(io.get_executor()),
       pause_(io.get_executor()),
-      end_pause_(io.get_executor()) {}
+      end_pause_(io.get_executor()) {
+  const auto close_on_cancel = [this](auto&... parts) { (tasks_.CloseOnCancel(parts), ...); };
+  close_on_cancel(groups_, purges_, repair_, mirror_maker_topics_, origins_, preparer_, control_);
+}
 
 Mirror::~Mirror() = default;
 
@@ -63,25 +60,33 @@ asio::awaitable<absl::Status> Mirror::FindClusters() {
 asio::awaitable<absl::Status> Mirror::Begin() {
   SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
   if (config_.names.has_rules()) {
-    SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics topics, co_await LookAtTopics());
+    SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
+    const MirroredTopics topics = co_await WithoutReturning(selected);
     SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(topics, origins_.NotedOwners()));
   }
   for (;;) {
     const absl::Status given = co_await control_.notes().GetProducerId(BrokerId());
     if (!absl::IsAborted(given) || is_ending()) co_return given;
-    co_await pause_.For(kRefreshPause);
+    co_await pause_.For(kAskForIdAgain);
   }
 }
 
-asio::awaitable<absl::StatusOr<MirroredTopics>> Mirror::LookAtTopics() {
-  SLIP_CO_ASSIGN_OR_RETURN(MirroredTopics topics, SelectTopics(clusters_.source(), config_));
+asio::awaitable<MirroredTopics> Mirror::WithoutReturning(MirroredTopics topics) {
   co_await origins_.Look();
   co_await origins_.LookAtTarget();
   std::erase_if(topics, [this](const auto& topic) { return origins_.IsLeftOut(topic.first); });
   co_return topics;
 }
 
+void Mirror::RememberCopies(const TopicOwners& noted) {
+  Subscription& source = clusters_.subscription();
+  for (const auto& [copy, topic] : noted)
+    if (!source.topics().contains(topic) && source.selection().Selects(topic, {}) && config_.names.Of(topic) == copy)
+      source.Remember(topic);
+}
+
 asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
+  until_caught_up_ = until_caught_up;
   absl::Status result = co_await Begin();
   while (config_.waits_for_clusters && !is_ending() && IsRetriable(result)) {
     clusters_.Report(result);
@@ -94,12 +99,13 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     control_.Start(tasks_);
     if (config_.groups.size() > 0) tasks_.Spawn(groups_.Run());
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
-    roster_.Start(tasks_);
+    roster_.Start();
     if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());
     if (config_.repaired_keys.size() > 0)
       tasks_.Spawn(repair_.Run(std::bind_front(&TopicPreparer::IsDoneWith, &preparer_)));
-    if (!config_.start_at.empty()) co_await LookForEarlierRuns();
-    result = co_await RefreshUntilEnd(until_caught_up);
+    co_await LookForEarlierRuns();
+    result = co_await clusters_.subscription().Run(*this, /*needs_topics=*/until_caught_up);
+    result.Update(cannot_catch_up_);
     ReportOtherOffsets();
     if (config_.purged.size() > 0 && result.ok() && !is_ending() && !clusters_.is_replaced()) {
       co_await control_.notes().StoreLast();
@@ -119,36 +125,27 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   co_return result;
 }
 
-asio::awaitable<absl::Status> Mirror::RefreshUntilEnd(bool until_caught_up) {
-  auto refresh_at = std::chrono::steady_clock::now();
-  int quick_refreshes = 0;  // in a row
-  while (!is_ending() && !(until_caught_up && Done())) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(refresh_at - std::chrono::steady_clock::now());
-    if (!std::exchange(refresh_wanted_, false) && left.count() > 0) {
-      co_await wake_.For(until_caught_up ? std::min(kLookForEnd, left) : left);
-      continue;
-    }
-    const bool had_topics = why_no_topics_.empty();
-    const absl::Status refreshed = co_await Refresh();
-    if (phase_ != Phase::kClosed) clusters_.Report(refreshed);
-    const bool is_unfinished = !refreshed.ok() || roster_.awaits_creation();
-    refresh_at = std::chrono::steady_clock::now() +
-                 (is_unfinished ? std::min(config_.refresh_interval, kRefreshAgain) : config_.refresh_interval);
-    if (until_caught_up && !why_no_topics_.empty()) co_return absl::NotFoundError(why_no_topics_);
-    if (const Membership* const group = roster_.membership(); until_caught_up && group != nullptr)
-      SLIP_CO_RETURN_IF_ERROR(group->CheckAgreement());
-    if (had_topics && !why_no_topics_.empty())
-      notice_({.severity = NoticeSeverity::kWarning,
-               .text = absl::StrCat(why_no_topics_, "; waiting for a topic that matches")});
-    quick_refreshes = refresh_wanted_ ? quick_refreshes + 1 : 0;
-    const std::chrono::milliseconds pause = quick_refreshes > kQuickRefreshes ? kSlowRefreshPause : kRefreshPause;
-    if (!is_ending()) co_await pause_.For(pause);
-  }
-  co_return absl::OkStatus();
+asio::awaitable<absl::Status> Mirror::OnRefresh(const SourceUpdate& update) {
+  const absl::Status refreshed = co_await Refresh(update);
+  if (phase_ != Phase::kClosed) clusters_.Report(refreshed);
+  if (const Membership* const group = roster_.membership(); until_caught_up_ && group != nullptr)
+    cannot_catch_up_.Update(group->CheckAgreement());
+  if (refreshed.ok() && roster_.awaits_creation()) co_return absl::UnavailableError("topics are being created");
+  co_return refreshed;
 }
 
-asio::awaitable<absl::Status> Mirror::Refresh() {
-  const absl::Status refreshed = co_await clusters_.Refresh();
+asio::awaitable<std::chrono::nanoseconds> Mirror::BetweenRefreshes() {
+  if (!until_caught_up_) co_return std::chrono::nanoseconds::max();
+  if (!cannot_catch_up_.ok() || Done()) clusters_.subscription().Stop();
+  co_return kLookForEnd;
+}
+
+bool Mirror::IsRead(const TopicPartition& name) const {
+  return partitions_.contains(name) && partitions_.at(name)->is_copied_here();
+}
+
+asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
+  const absl::Status refreshed = co_await clusters_.Refresh(update);
   if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
   if (clusters_.is_replaced()) {
     const absl::Status replaced =
@@ -162,24 +159,19 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   roster_.DetachDeletedCopies();
   control_.UseLeaders();
   SLIP_CO_RETURN_IF_ERROR(refreshed);
-  const auto is_read = [this](const TopicPartition& name) {
-    return partitions_.contains(name) && partitions_.at(name)->is_copied_here();
-  };
-  if (const auto notice = leaderless_.Look(clusters_.source(), std::chrono::steady_clock::now(), is_read))
-    notice_(*notice);
-  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
-  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics wanted, co_await LookAtTopics());
-  const MirroredTopics topics = copied_ = naming_.Decide(wanted, origins_.NotedOwners());
+  const MirroredTopics selected = ListedTopics(clusters_.subscription(), config_);
+  const MirroredTopics wanted = co_await WithoutReturning(selected);
+  const TopicOwners noted = origins_.NotedOwners();
+  RememberCopies(noted);
+  const MirroredTopics topics = copied_ = naming_.Decide(wanted, noted);
   MirroredTopics without_circles = topics;
   std::erase_if(without_circles, [this](const auto& topic) { return origins_.CircleOf(topic.first) != Circle::kNone; });
   const bool may_write = roster_.membership() == nullptr || roster_.membership()->agrees_on_names();
   if (may_write) SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_circles));
   if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
   roster_.Update(topics, naming_.refused());
-  SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
   ReportIdlePatterns(selected);
-  if (wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty())
-    why_no_topics_ = "source: every topic that matches came from the target, and is not copied back";
+  ReportOnlyReturning(wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty());
   if (!may_write) co_return absl::OkStatus();
   const absl::Status prepared = co_await preparer_.Prepare(topics, roster_.membership());
   control_.UseLeaders();
@@ -187,13 +179,13 @@ asio::awaitable<absl::Status> Mirror::Refresh() {
   co_return prepared;
 }
 
-absl::Status Mirror::CheckPatterns(const MirroredTopics& topics) {
-  why_no_topics_.clear();
-  const bool is_first_time = !std::exchange(patterns_are_checked_, true);
-  if (!topics.empty()) return is_first_time ? ReportMisses(clusters_.source(), config_, notice_) : absl::OkStatus();
-  if (Totals().partitions > 0) return absl::OkStatus();  // their topics are missing, but not known to be deleted
-  SLIP_ASSIGN_OR_RETURN(why_no_topics_, ExplainNoTopics(clusters_.source(), config_));
-  return absl::OkStatus();
+void Mirror::ReportOnlyReturning(bool is_so) {
+  constexpr char kWhy[] = "source: every topic that matches came from the target, and is not copied back";
+  if (std::exchange(has_only_returning_, is_so) || !is_so) return;
+  if (until_caught_up_)
+    cannot_catch_up_.Update(absl::NotFoundError(kWhy));
+  else
+    notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(kWhy, "; waiting for a topic that matches")});
 }
 
 absl::Status Mirror::CheckTopicsOfFlag(const char* flag, const TopicPatterns& patterns,
@@ -219,6 +211,8 @@ void Mirror::ReportIdlePatterns(const MirroredTopics& topics) {
 
 asio::awaitable<void> Mirror::LookForEarlierRuns() {
   co_await origins_.LookAtTarget();
+  RememberCopies(origins_.NotedOwners());
+  if (config_.start_at.empty()) co_return;
   for (const auto& [name, topic] : clusters_.target().topics)
     if (origins_.IsNotedCopy(name)) control_.decider().EndFirstStart();
 }
@@ -233,15 +227,10 @@ void Mirror::ReportOtherOffsets() {
                             "translate` converts those that a program keeps outside Kafka")});
 }
 
-void Mirror::WantRefresh() {
-  refresh_wanted_ = true;
-  wake_.Interrupt();
-}
-
 void Mirror::Stop() {
   if (is_ending()) return;
   roster_.BeginNothingMore();
-  wake_.Interrupt();
+  clusters_.subscription().Stop();
   pause_.Interrupt();
   if (std::exchange(phase_, Phase::kEnding) == Phase::kStarting) return Close();
   tasks_.Spawn(CloseLater());
@@ -264,24 +253,15 @@ asio::awaitable<void> Mirror::CloseLater() {
 
 void Mirror::Close() {
   phase_ = Phase::kClosed;
-  clusters_.Close();
-  groups_.Close();
-  purges_.Close();
-  repair_.Close();
-  mirror_maker_topics_.Close();
-  origins_.Close();
-  roster_.Close();
-  preparer_.Close();
-  control_.Close();
+  tasks_.Cancel();
 }
 
 asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan(StaleKeySink stale_keys) {
   SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
-  SLIP_CO_RETURN_IF_ERROR(CheckPatterns(selected));
-  if (selected.empty()) notice_({.severity = NoticeSeverity::kWarning, .text = why_no_topics_});
+  SLIP_CO_RETURN_IF_ERROR(co_await clusters_.subscription().CheckSelection(/*needs_topics=*/false));
   origins_.ChangeNothing();
-  SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics wanted, co_await LookAtTopics());
+  const MirroredTopics wanted = co_await WithoutReturning(selected);
   SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(wanted, origins_.NotedOwners()));
   const MirroredTopics topics = naming_.Decide(wanted, origins_.NotedOwners());
   std::vector<PlannedTopic> plan;
@@ -322,14 +302,14 @@ void Mirror::Apply(const MirrorConfig& config) {
   }
   config_.setting_rules = config.setting_rules;
   preparer_.CompareSettingsSoon();
-  config_.refresh_interval = config.refresh_interval;
+  clusters_.subscription().SetRefreshInterval(config_.refresh_interval = config.refresh_interval);
   config_.group_interval = config.group_interval;
   control_.pump().SetRate(config.bytes_per_second);
   if (std::exchange(config_.selection, config.selection) != config.selection) {
-    patterns_are_checked_ = false;
+    clusters_.subscription().Select(config.topics, config.exclude);
     roster_.OnSelectionChanged();
   }
-  WantRefresh();
+  clusters_.WantRefresh();
 }
 
 // Groups are done when a pass over them has begun after the last record arrived.
@@ -346,6 +326,7 @@ bool Mirror::Done() {
 
 bool Mirror::RecordsAreDone() {
   if (!has_share() || !preparer_.are_prepared() || partitions_.empty()) return false;
+  if (!clusters_.subscription().is_settled()) return false;
   const auto is_done = [this](const auto& entry) {
     const MirroredPartition& partition = *entry.second;
     return (partition.caught_up() && !repair_.IsDue(partition)) || partition.needs_help() ||

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "fetcher/client/leaderless_watch.h"
 #include "mirror/groups/group_sync.h"
 #include "mirror/keys/key_repair.h"
 #include "mirror/partition_roster.h"
@@ -24,12 +23,12 @@ struct PlannedTopic {
 };
 
 // Used on one thread, which does all the work but compressing: one core copies faster than a network delivers.
-class Mirror {
+class Mirror final : private Subscription::Events {
  public:
   using NoticeSink = MirrorNotices;
 
   Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice);
-  ~Mirror();
+  ~Mirror() override;
 
   // Copies until Stop, and then notes how far it has come. With `until_caught_up` it also ends when the target has
   // everything that the source had when the copy of each partition began; it does not wait for partitions that need
@@ -77,18 +76,21 @@ class Mirror {
   // Finds both clusters, and decides the names of the copies.
   asio::awaitable<absl::Status> FindClusters();
   asio::awaitable<absl::Status> Begin();
-  // Reads the notes of both clusters. Returns the selected topics, except those that are left out as the target's own.
-  asio::awaitable<absl::StatusOr<MirroredTopics>> LookAtTopics();
-  asio::awaitable<absl::Status> RefreshUntilEnd(bool until_caught_up);
-  asio::awaitable<absl::Status> Refresh();
-  // Reports the patterns that match no topic, and sets why_no_topics_.
-  absl::Status CheckPatterns(const MirroredTopics& topics);
+  // Reads the notes of both clusters. Returns these topics, except those that are left out as the target's own.
+  asio::awaitable<MirroredTopics> WithoutReturning(MirroredTopics topics);
+  void RememberCopies(const TopicOwners& noted);  // of earlier runs
+  asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
+  asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override;
+  bool IsRead(const TopicPartition& name) const override;
+  asio::awaitable<absl::Status> Refresh(const SourceUpdate& update);
+  // Says that all selected topics came from the target, if `is_so`.
+  void ReportOnlyReturning(bool is_so);
   // Returns an error if a pattern of --repair-keys matches none of the topics.
   absl::Status CheckTopicsOfFlag(const char* flag, const TopicPatterns& patterns, const MirroredTopics& topics) const;
   void ReportIdlePatterns(const MirroredTopics& topics);
-  void WantRefresh();  // soon, not at the next interval
   void ReportOtherOffsets();
-  // Ends the first start if the target names an earlier mirror, even one whose notes are deleted.
+  // Remembers their topics. Ends the first start if the target names an earlier mirror, even one whose notes are
+  // deleted.
   asio::awaitable<void> LookForEarlierRuns();
   bool RecordsAreDone();
   bool Done();
@@ -111,16 +113,14 @@ class Mirror {
   PurgeFollower purges_;
   KeyRepair repair_;
   TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response
-  LeaderlessWatch leaderless_;
-  InterruptibleSleep wake_, pause_, end_pause_;
+  InterruptibleSleep pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
   MirroredTopics copied_;                              // as of the last refresh
   std::optional<uint64_t> last_group_pass_;            // the run ends when this pass is done
-  std::string why_no_topics_;                          // "": topics are selected
+  absl::Status cannot_catch_up_;                       // ends a run with `until_caught_up`
   std::set<std::string> with_other_offsets_;           // topics that were reported
   std::map<std::string, absl::Status> idle_patterns_;  // by flag, as reported
-  bool patterns_are_checked_ = false;
-  bool refresh_wanted_ = false;
+  bool until_caught_up_ = false, has_only_returning_ = false;
 };
 
 }  // namespace slipstream

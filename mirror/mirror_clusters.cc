@@ -5,49 +5,51 @@
 #include <utility>
 
 #include "log/status.h"
-#include "log/task_group.h"
+#include "mirror/records/source_consumer.h"
 
 namespace slipstream {
 
-MirrorClusters::MirrorClusters(asio::io_context& io, const MirrorConfig& config, const MirrorNotices& notice,
-                               std::function<void()> want_refresh)
-    : io_(io),
+MirrorClusters::MirrorClusters(TaskGroup& owner, const MirrorConfig& config, const MirrorNotices& notice)
+    : tasks_(owner),
       notice_(notice),
-      want_refresh_(std::move(want_refresh)),
-      source_login_(io, config.source.client.security, notice),
-      target_login_(io, config.target.client.security, notice),
-      source_(io, config.source.bootstrap, config.source.client),
-      target_(io, config.target.bootstrap, config.target.client),
-      source_admin_(io, config.source.client, source_, "source"),
-      target_admin_(io, config.target.client, target_, "target") {}
+      source_(std::make_unique<Subscription>(tasks_, SubscriptionOf(config), notice)),
+      target_login_(owner.io(), config.target.client.security, notice),
+      target_(owner.io(), config.target.bootstrap, config.target.client),
+      source_admin_(owner.io(), config.source.client, source_->client(), "source"),
+      target_admin_(owner.io(), config.target.client, target_, "target") {
+  tasks_.CloseOnCancel(target_);
+  tasks_.CloseOnCancel(source_admin_);
+  tasks_.CloseOnCancel(target_admin_);
+}
 
-asio::awaitable<void> MirrorClusters::Bootstrap(ClusterClient& cluster, absl::Status& found) {
-  const bool is_source = &cluster == &source_;
-  // One trouble at a time is enough to read, and the source's error is the one that Find returns.
-  const ClusterClient::TroubleSink report = [this, is_source](const absl::Status& why) {
-    if (is_source || !source_.metadata().brokers.empty()) ReportRetry(why);
-  };
-  found = co_await cluster.Bootstrap(report);
-  if (is_source && !found.ok() && !IsRetriable(found)) target_.Close();  // the run ends
+asio::awaitable<void> MirrorClusters::FindSource(absl::Status& found) {
+  const ClusterClient::TroubleSink report = [this](const absl::Status& why) { ReportRetry(why); };
+  found = co_await source_->Find(report);
+  if (!found.ok() && !IsRetriable(found)) target_.Close();  // the run ends
 }
 
 asio::awaitable<absl::Status> MirrorClusters::Find() {
-  absl::Status source_found, target_found;
-  TaskGroup both(io_);
-  both.Spawn(Bootstrap(source_, source_found));
-  both.Spawn(Bootstrap(target_, target_found));
-  co_await both.WaitForAll();
+  absl::Status source_found;
+  TaskGroup beside(tasks_);
+  beside.Spawn(FindSource(source_found));
+  // One trouble at a time is enough to read, and the source's error is the one that is returned.
+  const ClusterClient::TroubleSink report = [this](const absl::Status& why) {
+    if (!source().brokers.empty()) ReportRetry(why);
+  };
+  const absl::Status target_found = co_await target_.Bootstrap(report);
+  co_await beside.WaitForAll();
   SLIP_CO_RETURN_IF_ERROR(Annotate(source_found, "source"));
   SLIP_CO_RETURN_IF_ERROR(Annotate(target_found, "target"));
-  const std::string& id = source_.metadata().cluster_id;
+  const std::string& id = source().cluster_id;
   if (!id.empty() && id == target_.metadata().cluster_id)
     co_return absl::InvalidArgumentError(
         absl::StrCat("source and target are the same cluster, ", id, ": records would be copied in a circle"));
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> MirrorClusters::Refresh() {
-  absl::Status refreshed = Annotate(co_await source_.Refresh(), "source");
+asio::awaitable<absl::Status> MirrorClusters::Refresh(const SourceUpdate& source) {
+  if (source.turned_away) target_.TurnToAnother();  // the doubt may be about either cluster
+  absl::Status refreshed = Annotate(source.status, "source");
   refreshed.Update(co_await RefreshTarget());
   if (!absl::IsFailedPrecondition(refreshed))
     replaced_since_ = std::nullopt;
@@ -81,13 +83,6 @@ void MirrorClusters::Report(const absl::Status& refreshed) {
   if (trouble_.message() == before.message()) return;
   if (!refreshed.ok()) return ReportRetry(refreshed);
   notice_({.kind = NoticeKind::kLeader, .text = "source and target respond again", .ends_trouble = true});
-}
-
-void MirrorClusters::Close() {
-  source_.Close();
-  target_.Close();
-  source_admin_.Close();
-  target_admin_.Close();
 }
 
 }  // namespace slipstream

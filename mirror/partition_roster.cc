@@ -30,35 +30,28 @@ absl::StatusOr<MirrorConfig> ParseSelection(const std::string& text) {
 
 }  // namespace
 
-PartitionRoster::PartitionRoster(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+PartitionRoster::PartitionRoster(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters,
                                  MirroredPartitions& partitions, CopyControl& control, TopicPreparer& preparer,
                                  const MirrorNotices& notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       clusters_(clusters),
       partitions_(partitions),
       control_(control),
       preparer_(preparer),
       notice_(notice),
-      missing_at_source_(io, config.source.client, clusters.source(), "source",
-                         [&clusters] { clusters.WantRefresh(); }),
-      missing_at_target_(io, config.target.client, clusters.target(), "target",
+      missing_at_target_(tasks_, config.target.client, clusters.target(), "target",
                          [&clusters] { clusters.WantRefresh(); }) {
   if (config.group_id.empty() && !config.may_share) return;
   Membership::Events& events = *this;
-  membership_.emplace(io, config.target.client, clusters.target(), notice, events, config.names);
+  membership_.emplace(owner.io(), config.target.client, clusters.target(), notice, events, config.names);
+  tasks_.CloseOnCancel(*membership_);
   control.ShareWith([this] { return membership_->is_heard(); });
 }
 
-void PartitionRoster::Start(TaskGroup& tasks) {
-  tasks.Spawn(missing_at_source_.Run());
-  tasks.Spawn(missing_at_target_.Run());
-  if (membership_) tasks.Spawn(membership_->Run(GroupId(), config_.group_id.empty()));
-}
-
-void PartitionRoster::Close() {
-  missing_at_source_.Close();
-  missing_at_target_.Close();
-  if (membership_) membership_->Close();
+void PartitionRoster::Start() {
+  tasks_.Spawn(missing_at_target_.Run());
+  if (membership_) tasks_.Spawn(membership_->Run(GroupId(), config_.group_id.empty()));
 }
 
 void PartitionRoster::Update(const MirroredTopics& topics, const std::map<std::string, absl::Status>& refused) {
@@ -75,6 +68,7 @@ void PartitionRoster::Update(const MirroredTopics& topics, const std::map<std::s
     selected.emplace(topic, "");
     for (const auto& [index, leader] : clusters_.source().topics.at(topic).partitions) AddRefused({topic, index}, why);
   }
+  AddForbidden();
   missing_at_target_.Watch(missing);
   if (membership_ && partitions_.size() == before)
     membership_->LookAtOthers();
@@ -94,18 +88,20 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
   MirroredPartition& partition = *entry;
   if (partition.state() == MirrorState::kElsewhere) {
     partition.source_topic_id = topic_id;
+    guessed_.erase(source);
     return;
   }
   if (control_.StopCircle(partition)) return;
   const bool is_copied_again = control_.TakeWasInCircle(partition) || partition.state() == MirrorState::kLeftOut;
   const bool has_first_id = partition.source_topic_id.IsZero() && !topic_id.IsZero() && !partition.needs_help();
+  const bool was_guessed = guessed_.erase(source) > 0;
   if (AreDifferentTopics(partition.source_topic_id, topic_id) && !partition.needs_help()) {
     partition.source_topic_id = topic_id;
     control_.LookForPosition(partition, {.question = OpenQuestion::kNewTopic});
   } else if (const std::optional<Uuid> there = clusters_.TopicIdAtTarget(target); !there) {
     partition.source_topic_id = topic_id;  // there is no copy of an older one
     MarkMissingAtTarget(partition);
-  } else if (partition.target_topic_id != there || has_first_id) {
+  } else if (partition.target_topic_id != there || has_first_id || was_guessed) {
     partition.source_topic_id = topic_id;
     control_.LookForPosition(partition, {});
   } else if (is_copied_again) {
@@ -126,6 +122,33 @@ void PartitionRoster::AddRefused(const TopicPartition& source, const absl::Statu
   if (entry->state() != MirrorState::kElsewhere) entry->BecomeTroubled(MirrorState::kFailed, why);
 }
 
+void PartitionRoster::AddForbidden() {
+  // The copy may have more partitions than the topic that is listed again.
+  std::erase_if(guessed_, [this](const TopicPartition& name) {
+    const auto entry = partitions_.find(name);
+    if (entry == partitions_.end()) return true;
+    if (!clusters_.source().topics.contains(name.topic)) return false;
+    if (clusters_.source().LeaderOf(name)) return true;
+    control_.Detach(*entry->second);
+    if (!control_.Forget(*entry->second)) return false;
+    partitions_.erase(entry);
+    return true;
+  });
+  for (const auto& [topic, watched] : clusters_.subscription().topics()) {
+    if (watched.state != TopicState::kForbidden || watched.partitions > 0) continue;
+    const auto copy = clusters_.target().topics.find(config_.names.Of(topic));
+    if (copy == clusters_.target().topics.end()) continue;
+    for (const auto& [index, leader] : copy->second.partitions) {
+      const TopicPartition source{topic, index};
+      std::unique_ptr<MirroredPartition>& entry = partitions_[source];
+      if (entry != nullptr) continue;
+      entry = std::make_unique<MirroredPartition>(source, TopicPartition{copy->first, index});
+      if (membership_) entry->BecomeElsewhere();
+      guessed_.insert(source);
+    }
+  }
+}
+
 void PartitionRoster::MarkMissingAtTarget(MirroredPartition& partition) {
   if (partition.state() == MirrorState::kPaused) return;
   control_.Detach(partition);
@@ -144,15 +167,15 @@ void PartitionRoster::MarkMissingAtTarget(MirroredPartition& partition) {
 }
 
 void PartitionRoster::LeaveOutOthers(const MirroredTopics& topics) {
-  std::set<std::string> left_out, missing;
+  const Subscription& source = clusters_.subscription();
+  std::set<std::string> left_out;
   for (const auto& [name, partition] : partitions_) {
     if (topics.contains(name.topic) || !partition->is_copied_here()) continue;
     const bool is_missing = !clusters_.source().LeaderOf(name) && IsWanted(name.topic, config_).value_or(true);
-    const TopicFate fate = missing_at_source_.FateOf(name.topic);
+    const TopicFate fate = source.FateOf(name.topic);
     if (is_missing && fate != TopicFate::kDeleted) {
-      missing.insert(name.topic);
       if (fate == TopicFate::kForbidden && !partition->needs_help())
-        control_.StopPartition(*partition, MirrorState::kFailed, missing_at_source_.Forbidden(name.topic));
+        control_.StopPartition(*partition, MirrorState::kFailed, source.Forbidden(name.topic));
       continue;
     }
     control_.Detach(*partition);
@@ -162,7 +185,6 @@ void PartitionRoster::LeaveOutOthers(const MirroredTopics& topics) {
     if (left_out.insert(name.topic).second)
       notice_({.text = absl::StrCat(partition->reason().message(), "; the target keeps its copy")});
   }
-  missing_at_source_.Watch(missing);
 }
 
 void PartitionRoster::OnSelectionChanged() {
@@ -223,11 +245,13 @@ std::string PartitionRoster::GroupId() const {
 std::vector<TopicPartition> PartitionRoster::PartitionsOf(const std::string& selection) const {
   std::vector<TopicPartition> all;
   absl::StatusOr<MirroredTopics> topics = absl::NotFoundError("an earlier release does not say what it selects");
+  const MirrorConfig* other = nullptr;
   if (!selection.empty()) {
     auto known = others_selections_.find(selection);
     if (known == others_selections_.end())
       known = others_selections_.emplace(selection, ParseSelection(selection)).first;
-    topics = known->second.ok() ? SelectTopics(clusters_.source(), *known->second) : known->second.status();
+    if (known->second.ok()) other = &*known->second;
+    if (other != nullptr) topics = SelectTopics(clusters_.source(), *other);
   }
   if (!topics.ok()) {
     for (const auto& [name, partition] : partitions_) all.push_back(name);
@@ -235,6 +259,11 @@ std::vector<TopicPartition> PartitionRoster::PartitionsOf(const std::string& sel
   }
   for (const auto& [topic, copy] : *topics)
     for (const auto& [index, leader] : clusters_.source().topics.at(topic).partitions) all.emplace_back(topic, index);
+  // Topics that the source does not list now keep a mirror, which shows why and resumes when they are back.
+  for (const auto& [name, partition] : partitions_)
+    if (clusters_.subscription().FateOf(name.topic) != TopicFate::kDeleted && !topics->contains(name.topic) &&
+        IsWanted(name.topic, *other).value_or(false))
+      all.push_back(name);
   return all;
 }
 

@@ -3,10 +3,11 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "fetcher/client/missing_topics.h"
+#include "fetcher/source/missing_topics.h"
 #include "mirror/mirror_totals.h"
 #include "mirror/topics/topic_preparer.h"
 
@@ -16,7 +17,7 @@ namespace slipstream {
 class PartitionRoster : private Membership::Events {
  public:
   // All outlive this. Only the roster adds to `partitions`, and removes from them.
-  PartitionRoster(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+  PartitionRoster(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters,
                   MirroredPartitions& partitions, CopyControl& control, TopicPreparer& preparer,
                   const MirrorNotices& notice);
 
@@ -31,13 +32,14 @@ class PartitionRoster : private Membership::Events {
   const Membership* membership() const { return membership_ ? &*membership_ : nullptr; }
   MirrorTotals Totals() const;
 
-  void Start(TaskGroup& tasks);  // they run until Close
+  void Start();  // its tasks run until the owner is cancelled
   void BeginNothingMore() { is_ending_ = true; }
-  void Close();
 
  private:
   void AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id);
   void AddRefused(const TopicPartition& source, const absl::Status& why);
+  // Adds the partitions of topics that only earlier runs have seen, because the source hides them now.
+  void AddForbidden();
   void MarkMissingAtTarget(MirroredPartition& partition);
   void LeaveOutOthers(const MirroredTopics& topics);
   void ForgetDeleted();
@@ -48,13 +50,15 @@ class PartitionRoster : private Membership::Events {
   void OnAssigned(std::vector<TopicPartition> partitions) override;
   asio::awaitable<void> EndCopying() override { return control_.EndCopying(); }
 
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;
   MirroredPartitions& partitions_;
   CopyControl& control_;
   TopicPreparer& preparer_;
   const MirrorNotices& notice_;
-  MissingTopics missing_at_source_, missing_at_target_;
+  MissingTopics missing_at_target_;
+  std::set<TopicPartition> guessed_;      // by AddForbidden, from the partitions of the copy
   std::optional<Membership> membership_;  // nullopt: this mirror copies all
   // Of mirrors that share the partitions, by their texts. Parsed once, because they are used at each refresh.
   mutable std::map<std::string, absl::StatusOr<MirrorConfig>> others_selections_;

@@ -152,7 +152,7 @@ asio::awaitable<absl::Status> ClusterClient::Refresh() {
   if (!connection.ok()) co_return connection.status();
   MetadataRequest request;
   if (topics_) request = AskFor(*topics_);
-  request.allow_auto_topic_creation = topics_.has_value();
+  request.allow_auto_topic_creation = creates_topics_;
   MetadataResponse response;
   const std::shared_ptr<Connection> broker = *connection;
   absl::Status called = co_await broker->Call(request, response);
@@ -199,7 +199,12 @@ absl::Status ClusterClient::Take(const MetadataResponse& response, const Endpoin
 // Keeps the present connection until another broker responds, because the other one may be dead.
 asio::awaitable<void> ClusterClient::OpenAnother() {
   turned_from_ = connection_;
-  for (const Endpoint& endpoint : Candidates()) {
+  // In turns, because several brokers may be stale. A bootstrap server that the metadata lacks may be fenced, so it
+  // comes last.
+  if (const auto present = std::ranges::find(learned_, turned_from_->endpoint()); present != learned_.end())
+    std::rotate(learned_.begin(), present, learned_.end());
+  const std::vector<Endpoint> candidates = Candidates();
+  for (const Endpoint& endpoint : candidates) {
     if (endpoint == turned_from_->endpoint()) continue;
     connection_ = Connection::Create(io_.get_executor(), endpoint, config_);
     connection_->NotAfter(std::chrono::steady_clock::now() + kTurnTimeout);

@@ -31,16 +31,21 @@ class ClusterClient {
 
   ClusterClient(asio::io_context& io, std::vector<Endpoint> bootstrap, ClientConfig config);
 
-  // From now on metadata has only these topics. Asking for one creates it, if the brokers are configured so
-  // (auto.create.topics.enable): for clients that write.
-  void LimitTo(std::vector<std::string> topics) { topics_ = std::move(topics); }
+  // From now on metadata has only these topics. With `creates`, asking for one creates it if the brokers are configured
+  // so (auto.create.topics.enable): for clients that write.
+  void LimitTo(std::vector<std::string> topics, bool creates = true) {
+    topics_ = std::move(topics);
+    creates_topics_ = creates;
+  }
+  // Takes a topic out of metadata() until the next Refresh.
+  void Hide(const std::string& topic) { metadata_.topics.erase(topic); }
   // Fetches the metadata of all topics from one broker. On error, the one of the last broker tried, the metadata stays
   // as it was. kFailedPrecondition: the broker belongs to another cluster than the first metadata.
   asio::awaitable<absl::Status> Refresh();
   // Returns the metadata of these topics, with an error for each that does not exist or that this client may not see:
   // metadata of all topics leaves out both. Creates no topic, and leaves metadata() as it is.
   asio::awaitable<absl::StatusOr<ClusterMetadata>> LookUp(const std::set<std::string>& topics);
-  // Makes the next Refresh use another broker than the last one, if another one responds.
+  // Makes the next Refresh use the next broker of the metadata that responds, if there is one.
   void TurnToAnother() { turn_ = true; }
   // Calls Refresh until it succeeds, with backoff, for at most bootstrap_timeout: silent addresses share that time.
   // Gives up earlier when every address has failed with kDataLoss (not a Kafka broker), kUnimplemented or
@@ -87,6 +92,7 @@ class ClusterClient {
   std::vector<Endpoint> hopeless_;                             // not Kafka brokers: another try cannot help
   std::chrono::steady_clock::time_point give_up_at_ = kNever;  // set while bootstrapping
   bool turn_ = false;                                          // see TurnToAnother
+  bool creates_topics_ = false;
   bool closed_ = false;
 };
 

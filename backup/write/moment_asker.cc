@@ -49,7 +49,9 @@ asio::awaitable<absl::StatusOr<AskedMoment>> MomentAsker::Ask(bool accepts_part)
   // ListOffsets names topics, not their ids. And a transaction may have written to a topic that is new.
   refreshed = co_await source_.AwaitRefresh(/*with_settings=*/false);
   if (!refreshed.ok()) co_return refreshed;
-  const auto is_gone = [](const AskedPartition& each) { return each.partition->step == CopyStep::kGone; };
+  const auto is_gone = [](const AskedPartition& each) {
+    return each.partition->step == CopyStep::kGone || each.partition->unlisted_since;
+  };
   if (source_.changes() != changes && (!accepts_part || std::ranges::any_of(asked.partitions, is_gone)))
     co_return absl::AbortedError("topics are being created or deleted");
   last_time_ = asked.moment.summary.time;

@@ -11,8 +11,8 @@
 
 #include "backup/catalog_entry.h"
 #include "fetcher/client/cursor.h"
-#include "fetcher/client/missing_topics.h"
 #include "fetcher/client/same_topic.h"
+#include "fetcher/source/missing_topics.h"
 
 namespace slipstream {
 

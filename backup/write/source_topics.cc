@@ -7,13 +7,10 @@
 #include <utility>
 
 #include "backup/topic_history.h"
-#include "fetcher/client/topic_filter.h"
-#include "session/backoff.h"
 
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kRefreshBackoff{50}, kRefreshBackoffMax{2000};
 constexpr std::chrono::hours kMonth{31 * 24};
 
 void ApplySettings(const DescribedTopic& topic, SourcePartition& partition) {
@@ -31,22 +28,34 @@ void ApplySettings(const DescribedTopic& topic, SourcePartition& partition) {
 
 }  // namespace
 
-SourceTopics::SourceTopics(asio::io_context& io, const BackupConfig& config, ClusterClient& cluster,
-                           const CatalogHead& head, RecordIntake::Sinks sinks)
-    : io_(io),
-      config_(config),
-      cluster_(cluster),
+SubscriptionConfig SubscriptionOf(const BackupConfig& config) {
+  const auto is_unfit = [](const std::string& name, const TopicMetadata&) {
+    return IsInternalTopic(name) || !ValidateTopicName(name).ok();
+  };
+  return {.bootstrap = config.bootstrap,
+          .client = config.client,
+          .selection = {.topics = config.topics,
+                        .exclude = config.exclude,
+                        .is_unfit = is_unfit,
+                        .also = {kOffsetsTopic, kTransactionsTopic}}};
+}
+
+SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscription& source, const CatalogHead& head,
+                           RecordIntake::Sinks sinks)
+    : tasks_(owner),
+      source_(source),
       spool_(sinks.spool),
       reporter_(sinks.reporter),
-      describer_(io, config.client, cluster.metadata()),
-      intake_(io, config, cluster.metadata(), sinks, [this] { RefreshSoon(); }),
-      offsets_(io, config.client, cluster.metadata(), "source"),
-      missing_(io, config.client, cluster.metadata(), "source", [this] { RefreshSoon(); }),
-      sleep_(io.get_executor()),
-      refreshed_(io.get_executor()) {
+      describer_(owner.io(), config.client, source.metadata()),
+      intake_(owner.io(), config, source.metadata(), sinks, [this] { source_.RefreshSoon(); }),
+      offsets_(owner.io(), config.client, source.metadata(), "source") {
+  tasks_.CloseOnCancel(describer_);
+  tasks_.CloseOnCancel(intake_);
+  tasks_.CloseOnCancel(offsets_);
   for (const auto& [name, tail] : head.tails) {
     const auto partition = partitions_[name] = std::make_shared<SourcePartition>(name);
     partition->tail = tail;
+    source_.Remember(name.topic, tail.topic_id);
     DescribedTopic& topic = topics_[name.topic];
     topic.id = tail.topic_id;
     topic.partitions = name.partition + 1;
@@ -62,51 +71,19 @@ SourceTopics::SourceTopics(asio::io_context& io, const BackupConfig& config, Clu
 }
 
 asio::awaitable<void> SourceTopics::Run() {
-  TaskGroup tasks(io_);
-  tasks.Spawn(missing_.Run());
-  int failures = 0;  // refreshes in a row that were followed by trouble
-  while (!closed_) {
-    ++refreshes_begun_;
-    has_trouble_ = false;
-    last_refresh_ = co_await Refresh(std::exchange(wants_settings_, false));
-    refreshes_ended_ = refreshes_begun_;
-    refreshed_.NotifyAll();
-    has_trouble_ |= !last_refresh_.ok();
-    const auto began = std::chrono::steady_clock::now();
-    while (!closed_ && refresh_awaited_ <= refreshes_ended_) {
-      const auto pause = has_trouble_ ? BackoffAfter(failures + 1, kRefreshBackoff, kRefreshBackoffMax, kNoJitter)
-                                      : config_.client.metadata_max_age;
-      const auto left = began + pause - std::chrono::steady_clock::now();
-      if (left.count() <= 0) break;
-      co_await sleep_.For(left);
-    }
-    failures = has_trouble_ ? failures + 1 : 0;
-  }
+  source_.RefreshSoon();  // the metadata is as old as the wait for another writer was long
+  const absl::Status ended = co_await source_.Run(*this);
+  SLIP_CHECK(ended.ok());  // the selection is checked already
   co_await intake_.WaitForEnd();
-  co_await tasks.WaitForAll();
 }
 
 asio::awaitable<absl::Status> SourceTopics::AwaitRefresh(bool with_settings) {
-  const uint64_t awaited = refresh_awaited_ = refreshes_begun_ + 1;
   wants_settings_ |= with_settings;
-  sleep_.Interrupt();
-  while (!closed_ && refreshes_ended_ < awaited) co_await refreshed_.Wait();
-  co_return closed_ ? absl::CancelledError("closed") : last_refresh_;
+  return source_.AwaitRefresh();
 }
 
-void SourceTopics::Close() {
-  closed_ = true;
-  cluster_.Close();
-  describer_.Close();
-  intake_.Close();
-  offsets_.Close();
-  missing_.Close();
-  sleep_.Interrupt();
-  refreshed_.NotifyAll();
-}
-
-asio::awaitable<absl::Status> SourceTopics::Refresh(bool with_settings) {
-  absl::Status refreshed = co_await cluster_.Refresh();
+asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update) {
+  const absl::Status& refreshed = update.status;
   if (absl::IsFailedPrecondition(refreshed)) {  // another cluster responds
     for (const auto& [name, partition] : partitions_) {
       if (partition->cursor.is_fetched() || partition->trouble == refreshed) continue;
@@ -114,46 +91,40 @@ asio::awaitable<absl::Status> SourceTopics::Refresh(bool with_settings) {
       partition->trouble_is_reported = false;
     }
   }
-  if (!refreshed.ok() || closed_) co_return refreshed;
-  RemoveVanished();
+  if (!refreshed.ok()) co_return absl::OkStatus();
+  for (const TopicEvent& event : update.events) Take(event);
   LeaveOutUnreadable();
-  refreshed = AddNew();
-  if (refreshed.ok()) refreshed = co_await Describe(with_settings);
-  if (closed_) co_return refreshed;
+  const bool with_settings = std::exchange(wants_settings_, false);
+  const absl::Status described = co_await Describe(with_settings);
+  wants_settings_ |= with_settings && !described.ok();
+  if (tasks_.cancelled()) co_return described;
   for (const auto& [name, partition] : partitions_) Assign(*partition);
-  co_return refreshed;
+  co_return described;
 }
 
-absl::StatusOr<bool> SourceTopics::IsWanted(const std::string& topic) const {
-  if (topic == kOffsetsTopic || topic == kTransactionsTopic) return !unreadable_.contains(topic);
-  if (IsInternalTopic(topic) || !ValidateTopicName(topic).ok()) return false;
-  return TopicFilter{config_.topics, config_.exclude}.Matches(topic);
-}
-
-void SourceTopics::RemoveVanished() {
-  std::map<std::string, const char*> removed;  // and why
-  std::set<std::string> missing;
-  for (const auto& [name, topic] : topics_) {
-    const auto found = cluster_.metadata().topics.find(name);
-    const TopicFate fate = missing_.FateOf(name);
-    if (!IsWanted(name).value_or(true)) {
-      removed[name] = "is not among the topics to back up any more";
-    } else if (found != cluster_.metadata().topics.end()) {
-      const Uuid& id = found->second.topic_id;
-      if (AreDifferentTopics(id, topic.id)) removed[name] = kWasRecreated;
-      if (topic.id.IsZero() && !id.IsZero()) TakeTopicId(name, id);
-    } else if (fate == TopicFate::kDeleted || (fate == TopicFate::kForbidden && IsInternalTopic(name))) {
-      removed[name] = kWasDeleted;
-    } else {
-      missing.insert(name);
+void SourceTopics::Take(const TopicEvent& event) {
+  const std::string& name = event.topic;
+  if (unreadable_.contains(name)) return;
+  if (topics_.contains(name)) {
+    switch (event.kind) {
+      case TopicEvent::Kind::kAdded:
+      case TopicEvent::Kind::kGotId: TakeTopicId(name, source_.metadata().topics.at(name).topic_id); break;
+      case TopicEvent::Kind::kGrown: break;
+      case TopicEvent::Kind::kRecreated: Remove(name, kWasRecreated); break;
+      case TopicEvent::Kind::kMayBeNew: ++changes_; break;
+      case TopicEvent::Kind::kForbidden:
+        if (IsInternalTopic(name)) Remove(name, kWasDeleted);
+        break;
+      case TopicEvent::Kind::kDeleted: Remove(name, kWasDeleted); break;
+      case TopicEvent::Kind::kDeselected: Remove(name, "is not among the topics to back up any more"); break;
     }
   }
-  missing_.Watch(missing);
-  for (const auto& [name, why] : removed) Remove(name, why);
+  if (event.is_listed()) AddPartitions(name);
 }
 
 // An upgrade has given the topic an id. Its partitions compare their last batches before they continue.
 void SourceTopics::TakeTopicId(const std::string& topic, const Uuid& id) {
+  if (!topics_.at(topic).id.IsZero() || id.IsZero()) return;
   topics_.at(topic).id = id;
   for (int32_t i = 0; i < topics_.at(topic).partitions; ++i) {
     SourcePartition& partition = *partitions_.at({topic, i});
@@ -193,25 +164,17 @@ void SourceTopics::LeaveOutUnreadable() {
   }
 }
 
-absl::Status SourceTopics::AddNew() {
-  for (const auto& [name, metadata] : cluster_.metadata().topics) {
-    if (metadata.partitions.empty()) continue;
-    if (!topics_.contains(name)) {
-      SLIP_ASSIGN_OR_RETURN(const bool is_wanted, IsWanted(name));
-      if (!is_wanted) continue;
-      topics_[name].id = metadata.topic_id;
-    }
-    DescribedTopic& topic = topics_[name];
-    for (; topic.partitions <= metadata.partitions.rbegin()->first; ++topic.partitions) {
-      const TopicPartition added{name, topic.partitions};
-      const auto partition = partitions_[added] = std::make_shared<SourcePartition>(added);
-      partition->tail = {.topic_id = topic.id, .lineage = {.branch = spool_.NewBranch()}};
-      ApplySettings(topic, *partition);
-      spool_.NoteChange(*partition);
-      ++changes_;
-    }
+void SourceTopics::AddPartitions(const std::string& name) {
+  const TopicMetadata& listed = source_.metadata().topics.at(name);
+  DescribedTopic& topic = topics_.try_emplace(name, DescribedTopic{.id = listed.topic_id}).first->second;
+  for (; topic.partitions <= listed.partitions.rbegin()->first; ++topic.partitions) {
+    const TopicPartition added{name, topic.partitions};
+    const auto partition = partitions_[added] = std::make_shared<SourcePartition>(added);
+    partition->tail = {.topic_id = topic.id, .lineage = {.branch = spool_.NewBranch()}};
+    ApplySettings(topic, *partition);
+    spool_.NoteChange(*partition);
+    ++changes_;
   }
-  return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> SourceTopics::Describe(bool all) {
@@ -239,19 +202,19 @@ asio::awaitable<absl::Status> SourceTopics::Describe(bool all) {
 
 void SourceTopics::Assign(SourcePartition& partition) {
   const std::string& topic = partition.name.topic;
-  if (cluster_.metadata().topics.contains(topic) || IsInternalTopic(topic) ||
-      missing_.FateOf(topic) != TopicFate::kUnsure)
+  if (source_.metadata().topics.contains(topic) || IsInternalTopic(topic) ||
+      source_.FateOf(topic) != TopicFate::kUnsure)
     partition.unlisted_since = std::nullopt;
   else if (!partition.unlisted_since)
     partition.unlisted_since = std::chrono::steady_clock::now();
-  const std::optional<PartitionLeader> leader = cluster_.metadata().LeaderOf(partition.name);
-  if (!leader || !cluster_.metadata().brokers.contains(leader->leader)) {
+  const std::optional<PartitionLeader> leader = source_.metadata().LeaderOf(partition.name);
+  if (!leader || !source_.metadata().brokers.contains(leader->leader)) {
     if (partition.cursor.is_fetched()) return;  // its leader still responds, so the metadata is behind
-    has_trouble_ = true;
+    source_.RefreshSoon();
     if (absl::IsPermissionDenied(partition.trouble)) return;  // the first reason stays
     partition.NoteTrouble(
-        missing_.FateOf(topic) == TopicFate::kForbidden
-            ? missing_.Forbidden(topic)
+        source_.FateOf(topic) == TopicFate::kForbidden
+            ? source_.Forbidden(topic)
             : absl::UnavailableError(leader ? "it has no leader" : "the source does not list it now"));
     return;
   }
@@ -263,10 +226,6 @@ void SourceTopics::Assign(SourcePartition& partition) {
   partition.leader = leader->leader;
   partition.leader_epoch = leader->leader_epoch;
   intake_.Assign(partition);
-}
-
-void SourceTopics::RefreshSoon() {
-  if (!std::exchange(has_trouble_, true)) sleep_.Interrupt();
 }
 
 }  // namespace slipstream

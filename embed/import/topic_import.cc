@@ -3,17 +3,13 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "fetcher/client/topic_filter.h"
 #include "log/status.h"
-#include "session/backoff.h"
 
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kImportBackoff{50}, kImportBackoffMax{2000};
 constexpr std::chrono::seconds kQuietTrouble{1};  // an election takes less, and is not worth a line
 PartitionState StateOfImport(const ImportedPartition& partition, bool waits_for_embedder) {
   if (partition.step == ImportedPartition::Step::kStopped) return PartitionState::kStoppedByGap;
@@ -21,6 +17,18 @@ PartitionState StateOfImport(const ImportedPartition& partition, bool waits_for_
   if (partition.is_throttled || (waits_for_embedder && partition.trouble.ok())) return PartitionState::kThrottled;
   const bool has_responded = partition.trouble.ok() && partition.high_watermark >= Offset{0};
   return has_responded ? PartitionState::kFetching : PartitionState::kAwaitingLeader;
+}
+
+SubscriptionConfig SubscriptionOf(const ImportConfig& config) {
+  const FollowConfig& follow = config.follow;
+  const auto has_illegal_name = [](const std::string& name, const TopicMetadata&) {
+    return !ValidateTopicName(name).ok();
+  };
+  return {
+      .bootstrap = follow.bootstrap,
+      .client = follow.client,
+      .selection = {config.topics, config.exclude, follow.partitions, follow.exclude_internal_topics, has_illegal_name},
+      .cluster_id = config.cluster_id};
 }
 
 }  // namespace
@@ -51,18 +59,18 @@ class TopicImport::MarksInPositions final : public KeyMarkStore {
 
 TopicImport::TopicImport(asio::io_context& io, ImportConfig config, ImportPositions positions,
                          std::function<void(BatchDelivery)> deliver, const NoticeReporter::Sink& notice)
-    : io_(io),
+    : tasks_(io),
       config_(std::move(config)),
       waiting_(std::move(positions)),
       reporter_(io, notice),
-      login_(io, config_.follow.client.security, notice),
-      cluster_(io, config_.follow.bootstrap, config_.follow.client),
-      missing_(io, config_.follow.client, cluster_.metadata(), "source", [this] { RefreshSoon(); }),
-      tombstones_(io, cluster_.metadata(), TombstoneOptions(notice)),
-      intake_(io, config_, cluster_.metadata(),
-              {std::move(deliver), [this] { RefreshSoon(); }, reporter_, tombstones_}),
-      refresh_pause_(io.get_executor()),
-      report_pause_(io.get_executor()) {}
+      source_(tasks_, SubscriptionOf(config_), notice),
+      tombstones_(io, source_.metadata(), TombstoneOptions(notice)),
+      intake_(io, config_, source_.metadata(),
+              {std::move(deliver), [this] { source_.RefreshSoon(); }, reporter_, tombstones_}),
+      report_pause_(tasks_) {
+  tasks_.CloseOnCancel(intake_);
+  for (const auto& [name, position] : waiting_) source_.Remember(name.topic, position.topic_id);
+}
 
 TombstoneWatch::Options TopicImport::TombstoneOptions(const NoticeReporter::Sink& notice) {
   const auto list_copies = [this] {
@@ -77,38 +85,16 @@ TombstoneWatch::Options TopicImport::TombstoneOptions(const NoticeReporter::Sink
 }
 
 asio::awaitable<absl::Status> TopicImport::Run() {
-  TaskGroup tasks(io_);
-  tasks.Spawn(missing_.Run());
-  tasks.Spawn(tombstones_.Run());
-  tasks.Spawn(ReportTroubles());
-  int failures = 0;  // refreshes in a row that were followed by trouble
-  while (!stopped_) {
-    has_trouble_ = false;
-    const absl::Status refreshed = co_await Refresh();
-    if (refreshed.ok()) reported_failure_ = std::nullopt;
-    // The first one is quiet: a broker may just have closed an idle connection.
-    if (!refreshed.ok() && failures > 0 && !stopped_ &&
-        std::exchange(reported_failure_, refreshed.code()) != refreshed.code())
-      reporter_.Report({.kind = NoticeKind::kLeader,
-                        .severity = IsRetriable(refreshed) ? NoticeSeverity::kWarning : NoticeSeverity::kError,
-                        .text = absl::StrCat(refreshed.message(), "; trying again")});
-    has_trouble_ = has_trouble_ || !refreshed.ok();
-    const auto began = std::chrono::steady_clock::now();
-    while (!stopped_) {
-      const auto pause = has_trouble_ ? BackoffAfter(failures + 1, kImportBackoff, kImportBackoffMax, kNoJitter)
-                                      : config_.follow.client.metadata_max_age;
-      const auto left = began + pause - std::chrono::steady_clock::now();
-      if (left.count() <= 0) break;
-      co_await refresh_pause_.For(left);
-    }
-    const bool was_calm = std::chrono::steady_clock::now() - began > 2 * kImportBackoffMax;
-    failures = has_trouble_ && !was_calm ? failures + 1 : 0;
-  }
+  tasks_.Spawn(tombstones_.Run());
+  tasks_.Spawn(ReportTroubles());
+  absl::Status result = co_await source_.Run(*this);
+  Stop();
   co_await intake_.WaitForEnd();
   co_await tombstones_.Finish();
-  co_await tasks.WaitForAll();
+  co_await tasks_.WaitForAll();
   reporter_.Flush();
-  co_return FirstGap();
+  result.Update(FirstGap());
+  co_return result;
 }
 
 absl::Status TopicImport::FirstGap() const {
@@ -117,110 +103,88 @@ absl::Status TopicImport::FirstGap() const {
   return absl::OkStatus();
 }
 
-void TopicImport::Stop() {
-  if (std::exchange(stopped_, true)) return;
-  cluster_.Close();
-  missing_.Close();
-  intake_.Close();
-  refresh_pause_.Interrupt();
-  report_pause_.Interrupt();
-}
-
-void TopicImport::RefreshSoon() {
-  if (!std::exchange(has_trouble_, true)) refresh_pause_.Interrupt();
-}
-
-asio::awaitable<absl::Status> TopicImport::Refresh() {
-  SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Refresh());
-  if (stopped_) co_return absl::OkStatus();
-  const ClusterMetadata& source = cluster_.metadata();
-  if (source.cluster_id != config_.cluster_id)
-    co_return OtherClusterError(config_.follow.bootstrap.front(), source.cluster_id, config_.cluster_id);
-  RemoveDeleted();
-  absl::Status status = AddNew();
-  if (!std::exchange(has_explained_, true)) status.Update(ExplainMisses());
-  for (auto& [name, partition] : partitions_) Assign(partition);
-  const auto is_read = [this](const TopicPartition& name) { return partitions_.contains(name); };
-  reporter_.ReportIfAny(leaderless_.Look(source, std::chrono::steady_clock::now(), is_read));
-  co_return status;
-}
-
-// Also notices topics that have another id than before.
-void TopicImport::RemoveDeleted() {
-  std::set<std::string> missing, deleted;
-  for (auto next = partitions_.begin(); next != partitions_.end();) {
-    const auto entry = next++;
-    auto& [name, partition] = *entry;
-    if (partition.step == Step::kStopped) continue;
-    const auto topic = cluster_.metadata().topics.find(name.topic);
-    if (topic == cluster_.metadata().topics.end()) {
-      const bool is_deleted = missing_.FateOf(name.topic) == TopicFate::kDeleted;
-      (is_deleted ? deleted : missing).insert(name.topic);
-      if (!is_deleted) continue;
-    } else {
-      const Uuid& id = topic->second.topic_id;
-      if (id.IsZero() || id == partition.source_topic_id) continue;
-      intake_.Begin(partition, id);
-      // A topic that was created again may have fewer partitions.
-      if (partition.step != Step::kNew || topic->second.partitions.contains(name.partition)) continue;
-    }
-    partition.cursor.Withdraw();
-    if (partition.step != Step::kNew) waiting_[name] = partition.position;
-    partitions_.erase(entry);
+asio::awaitable<absl::Status> TopicImport::OnRefresh(const SourceUpdate& update) {
+  const absl::Status& failure = update.status;
+  // The first failure is quiet: a broker may just have closed an idle connection.
+  if (update.failures > 1 && std::exchange(reported_failure_, failure.code()) != failure.code())
+    reporter_.Report({.kind = NoticeKind::kLeader,
+                      .severity = IsRetriable(failure) ? NoticeSeverity::kWarning : NoticeSeverity::kError,
+                      .text = absl::StrCat(failure.message(), "; trying again"),
+                      .trouble = TroubleOf(failure)});
+  if (!failure.ok()) co_return absl::OkStatus();
+  reported_failure_ = std::nullopt;
+  for (const TopicEvent& event : update.events) {
+    if (event.is_listed()) TakeListed(event.topic);
+    if (event.kind == TopicEvent::Kind::kForbidden) AddForbidden(event.topic);
+    if (event.kind == TopicEvent::Kind::kDeleted) RemoveDeleted(event.topic);
   }
-  missing_.Watch(missing);
-  for (const std::string& topic : deleted)
+  for (auto& [name, partition] : partitions_) Assign(partition);
+  co_return absl::OkStatus();
+}
+
+void TopicImport::TakeListed(const std::string& topic) {
+  const TopicMetadata& listed = source_.metadata().topics.at(topic);
+  const Uuid& id = listed.topic_id;
+  for (auto entry = partitions_.lower_bound({topic, 0}); entry != partitions_.end() && entry->first.topic == topic;) {
+    ImportedPartition& partition = entry->second;
+    const bool has_other_id = partition.step != Step::kStopped && !id.IsZero() && id != partition.source_topic_id;
+    if (has_other_id) intake_.Begin(partition, id);
+    // A topic that was created again may have fewer partitions.
+    const bool is_gone =
+        has_other_id && partition.step == Step::kNew && !listed.partitions.contains(entry->first.partition);
+    entry = is_gone ? Remove(entry) : std::next(entry);
+  }
+  for (const auto& [index, leader] : listed.partitions) Add({topic, index}, id);
+}
+
+void TopicImport::AddForbidden(const std::string& topic) {
+  for (auto next = waiting_.lower_bound({topic, 0}); next != waiting_.end() && next->first.topic == topic;) {
+    const ImportPositions::value_type stored = *next++;  // Add takes it away
+    Add(stored.first, stored.second.topic_id);
+  }
+}
+
+void TopicImport::RemoveDeleted(const std::string& topic) {
+  const size_t before = partitions_.size();
+  for (auto entry = partitions_.lower_bound({topic, 0}); entry != partitions_.end() && entry->first.topic == topic;)
+    entry = entry->second.step == Step::kStopped ? std::next(entry) : Remove(entry);
+  if (partitions_.size() < before)
     reporter_.Report({.kind = NoticeKind::kPartition,
                       .severity = NoticeSeverity::kWarning,
                       .text = absl::StrCat("topic ", topic, " was deleted at the source")});
 }
 
-absl::Status TopicImport::AddNew() {
-  const FollowConfig& follow = config_.follow;
-  const TopicFilter filter{config_.topics, config_.exclude};
-  for (const auto& [topic, metadata] : cluster_.metadata().topics) {
-    if ((follow.exclude_internal_topics && IsInternal(topic, metadata)) || !ValidateTopicName(topic).ok()) continue;
-    SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(topic));
-    if (!matches) continue;
-    const auto named = follow.partitions.find(topic);
-    for (const auto& [index, leader] : metadata.partitions) {
-      if (index < 0 || (named != follow.partitions.end() && !named->second.contains(index))) continue;
-      const TopicPartition name{topic, index};
-      const auto [entry, is_new] = partitions_.try_emplace(name, name);
-      if (!is_new) continue;
-      if (const auto stored = waiting_.extract(name)) {
-        entry->second.position = stored.mapped();
-        entry->second.step = Step::kDelivering;
-      }
-      intake_.Begin(entry->second, metadata.topic_id);
-    }
+void TopicImport::Add(const TopicPartition& name, const Uuid& topic_id) {
+  if (name.partition < 0 || !source_.selection().SelectsPartition(name.topic, name.partition)) return;
+  const auto [entry, is_new] = partitions_.try_emplace(name, name);
+  if (!is_new) return;
+  if (const auto stored = waiting_.extract(name)) {
+    entry->second.position = stored.mapped();
+    entry->second.step = Step::kDelivering;
   }
-  return absl::OkStatus();
+  intake_.Begin(entry->second, topic_id);
 }
 
-absl::Status TopicImport::ExplainMisses() {
-  TopicNames names;
-  for (const auto& [topic, metadata] : cluster_.metadata().topics)
-    (config_.follow.exclude_internal_topics && IsInternal(topic, metadata) ? names.internal : names.offered)
-        .push_back(topic);
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, config_.topics.ExplainMisses(names));
-  for (const std::string& miss : misses) reporter_.Report({.severity = NoticeSeverity::kWarning, .text = miss});
-  return absl::OkStatus();
+TopicImport::Partitions::iterator TopicImport::Remove(Partitions::iterator entry) {
+  auto& [name, partition] = *entry;
+  partition.cursor.Withdraw();
+  if (partition.step != Step::kNew) waiting_[name] = partition.position;
+  return partitions_.erase(entry);
 }
 
 void TopicImport::Assign(ImportedPartition& partition) {
   // A leader that still responds shows that the metadata is behind.
   if (partition.step == Step::kStopped || intake_.Assign(partition) || partition.cursor.is_fetched()) return;
-  has_trouble_ = true;
+  source_.RefreshSoon();
   const std::string& topic = partition.name().topic;
-  if (missing_.FateOf(topic) == TopicFate::kForbidden) return partition.NoteTrouble(missing_.Forbidden(topic));
-  if (!cluster_.metadata().LeaderOf(partition.name()))
+  if (source_.FateOf(topic) == TopicFate::kForbidden) return partition.NoteTrouble(source_.Forbidden(topic));
+  if (!source_.metadata().LeaderOf(partition.name()))
     return partition.NoteTrouble(absl::UnavailableError("the source does not list it now"));
   partition.NoteTrouble(WithTrouble(absl::UnavailableError("it has no leader"), TroubleKind::kNoLeader));
 }
 
 asio::awaitable<void> TopicImport::ReportTroubles() {
-  while (!stopped_) {
+  while (!tasks_.cancelled()) {
     for (auto& [name, partition] : partitions_) ReportTrouble(partition);
     co_await report_pause_.For(kQuietTrouble);
   }
@@ -242,7 +206,7 @@ void TopicImport::ReportTrouble(ImportedPartition& partition) {
 }
 
 bool TopicImport::CaughtUp() const {
-  return !partitions_.empty() && std::ranges::all_of(partitions_, [](const auto& entry) {
+  return !partitions_.empty() && source_.is_settled() && std::ranges::all_of(partitions_, [](const auto& entry) {
     const ImportedPartition& partition = entry.second;
     return partition.step == Step::kDelivering && partition.trouble.ok() && partition.first_end >= Offset{0} &&
            partition.position.offset >= partition.first_end;
@@ -256,7 +220,7 @@ std::vector<PartitionSnapshot> TopicImport::PartitionSnapshots() const {
     snapshot.partition = name;
     snapshot.state = StateOfImport(partition, intake_.waits_for_embedder());
     snapshot.cause = TroubleOf(partition.trouble);
-    if (const auto leader = cluster_.metadata().LeaderOf(name); leader && leader->leader >= BrokerId{0})
+    if (const auto leader = source_.metadata().LeaderOf(name); leader && leader->leader >= BrokerId{0})
       snapshot.leader = leader->leader;
     snapshot.log_end_offset = partition.position.offset;
     snapshot.log_start_offset = std::clamp(partition.log_start, Offset{0}, partition.position.offset);

@@ -7,23 +7,20 @@
 #include <vector>
 
 #include "embed/import/batch_intake.h"
-#include "fetcher/client/leaderless_watch.h"
-#include "fetcher/client/missing_topics.h"
-#include "fetcher/follow/login_watch.h"
 #include "fetcher/partition_snapshot.h"
-#include "session/cluster_client.h"
+#include "fetcher/source/subscription.h"
 
 namespace slipstream {
 
 // Used on the thread of `io`, where `deliver` and `notice` are called too.
-class TopicImport {
+class TopicImport final : private Subscription::Events {
  public:
   TopicImport(asio::io_context& io, ImportConfig config, ImportPositions positions,
               std::function<void(BatchDelivery)> deliver, const NoticeReporter::Sink& notice);
 
   // Runs until Stop. kOutOfRange: gap.policy has stopped a partition.
   asio::awaitable<absl::Status> Run();
-  void Stop();
+  void Stop() { tasks_.Cancel(); }
 
   // Returns true if there are partitions, and each was delivered up to where it ended in its first response.
   bool CaughtUp() const;
@@ -33,31 +30,30 @@ class TopicImport {
  private:
   class MarksInPositions;
   using Step = ImportedPartition::Step;
+  using Partitions = std::map<TopicPartition, ImportedPartition>;
 
   TombstoneWatch::Options TombstoneOptions(const NoticeReporter::Sink& notice);
-  asio::awaitable<absl::Status> Refresh();
-  void RefreshSoon();
-  void RemoveDeleted();
-  absl::Status AddNew();
-  absl::Status ExplainMisses();
+  asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
+  bool IsRead(const TopicPartition& partition) const override { return partitions_.contains(partition); }
+  void TakeListed(const std::string& topic);
+  void AddForbidden(const std::string& topic);  // as far as there are positions
+  void RemoveDeleted(const std::string& topic);
+  void Add(const TopicPartition& name, const Uuid& topic_id);  // unless it is there
+  Partitions::iterator Remove(Partitions::iterator entry);     // keeps its position; returns the next one
   void Assign(ImportedPartition& partition);
   asio::awaitable<void> ReportTroubles();  // each second, until Stop
   void ReportTrouble(ImportedPartition& partition);
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const ImportConfig config_;
   ImportPositions waiting_;  // of partitions that the source has not listed yet, or has deleted
-  std::map<TopicPartition, ImportedPartition> partitions_;
+  Partitions partitions_;
   NoticeReporter reporter_;
-  LoginWatch login_;
-  ClusterClient cluster_;
-  MissingTopics missing_;
-  LeaderlessWatch leaderless_;
+  Subscription source_;
   TombstoneWatch tombstones_;
   BatchIntake intake_;
-  InterruptibleSleep refresh_pause_, report_pause_;
+  InterruptibleSleep report_pause_;
   std::optional<absl::StatusCode> reported_failure_;  // of the refreshes since the last good one
-  bool has_trouble_ = false, has_explained_ = false, stopped_ = false;
 };
 
 }  // namespace slipstream

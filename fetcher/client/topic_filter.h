@@ -37,9 +37,9 @@ struct TopicFilter {
     return selected;
   }
 
-  // Returns a sentence for each of `topics` that matches no topic, with what was probably meant.
+  // Returns a sentence for each of `topics` that selects no topic, with what was probably meant.
   absl::StatusOr<std::vector<std::string>> ExplainMisses(const ClusterMetadata& cluster) const {
-    return topics.ExplainMisses({.offered = Offered(cluster)});
+    return topics.ExplainMisses({.offered = Offered(cluster)}, exclude);
   }
 
   static std::vector<std::string> Offered(const ClusterMetadata& cluster) {

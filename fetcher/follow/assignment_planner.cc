@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "fetcher/follow/leader_news.h"
-#include "fetcher/follow/refresh_schedule.h"
+#include "fetcher/source/refresh_schedule.h"
 
 namespace slipstream {
 namespace {

@@ -6,7 +6,7 @@
 #include "fetcher/follow/old_copies.h"
 #include "fetcher/follow/partition_copy.h"
 #include "fetcher/follow/read_replicas.h"
-#include "fetcher/follow/topic_selection.h"
+#include "fetcher/source/topic_selection.h"
 #include "log/clock.h"
 #include "session/cluster_metadata.h"
 

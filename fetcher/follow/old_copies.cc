@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
-#include "fetcher/follow/refresh_schedule.h"
+#include "fetcher/source/refresh_schedule.h"
 #include "log/status.h"
 
 namespace slipstream {

@@ -11,8 +11,8 @@
 #include "fetcher/fetcher_config.h"
 #include "fetcher/follow/notice_reporter.h"
 #include "fetcher/follow/partition_copy.h"
-#include "fetcher/follow/repeated_finding.h"
-#include "fetcher/follow/topic_selection.h"
+#include "fetcher/source/repeated_finding.h"
+#include "fetcher/source/topic_selection.h"
 #include "log/log_manager.h"
 
 namespace slipstream {

@@ -7,8 +7,8 @@
 #include <memory>
 
 #include "fetcher/follow/partition_trouble.h"
-#include "fetcher/follow/repeated_finding.h"
 #include "fetcher/partition_progress.h"
+#include "fetcher/source/repeated_finding.h"
 #include "log/topic_partition.h"
 #include "log/uuid.h"
 #include "session/cluster_metadata.h"

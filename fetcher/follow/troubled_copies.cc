@@ -77,6 +77,14 @@ void TroubledCopies::OnFailed(const TopicPartition& partition, const absl::Statu
        RemedyFor(why, for_good), TroubleOf(why)});
 }
 
+void TroubledCopies::OnForbidden(const TopicPartition& partition, const absl::Status& why) {
+  PartitionProgress& progress = *copies_.at(partition).progress;
+  progress.health.store(PartitionHealth::kFailed);
+  progress.failure_reported.store(true);
+  Add(partition, why, /*lasting=*/true,
+      {NoticeKind::kPartition, NoticeSeverity::kError, std::string(why.message()), "will be retried", TroubleOf(why)});
+}
+
 void TroubledCopies::OnRecovered(const TopicPartition& partition) {
   const auto found = copies_.find(partition);
   if (found != copies_.end() && found->second.trouble.End())

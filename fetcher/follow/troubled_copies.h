@@ -25,6 +25,8 @@ class TroubledCopies {
   void OnLogNotOpened(const TopicPartition& partition, const absl::Status& why);
   // A fetcher thread reported an error. `for_good`: no retry can succeed. REQUIRES: LogDirWatch::Check was called.
   void OnFailed(const TopicPartition& partition, const absl::Status& why, bool for_good);
+  // The source hides the topic of a copy that no fetcher has. REQUIRES: there is a copy.
+  void OnForbidden(const TopicPartition& partition, const absl::Status& why);
   void OnRecovered(const TopicPartition& partition);
   // Records are missing at the source. Returns true if the copy is to be replaced by the next refresh.
   bool OnGap(const TopicPartition& partition, const Gap& gap);

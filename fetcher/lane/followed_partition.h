@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "fetcher/follow/repeated_finding.h"
 #include "fetcher/lane/lane_choice.h"
 #include "fetcher/lane/partition_fetch_state.h"
+#include "fetcher/source/repeated_finding.h"
 #include "fetcher/threads/initial_fetch_state.h"
 #include "log/leader_epoch_cache.h"
 

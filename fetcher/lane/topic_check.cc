@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
-#include "fetcher/follow/refresh_schedule.h"
 #include "fetcher/lane/copied_records.h"
 #include "fetcher/lane/fetch_error.h"
 #include "fetcher/lane/truncation.h"
+#include "fetcher/source/refresh_schedule.h"
 #include "log/status.h"
 
 namespace slipstream {

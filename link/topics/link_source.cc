@@ -19,10 +19,9 @@ LinkSource::LinkSource(TaskGroup& tasks, const MirrorConfig& config,
       config_(config),
       notice_(notice),
       client_(tasks.io(), config.source.bootstrap, config.source.client),
-      missing_(tasks.io(), config.source.client, client_.metadata(), "source", std::move(on_news)),
+      missing_(tasks, config.source.client, client_.metadata(), "source", std::move(on_news)),
       failure_(notice, "the source does not respond, nothing new is copied") {
   tasks_.CloseOnCancel(client_);
-  tasks_.CloseOnCancel(missing_);
 }
 
 asio::awaitable<absl::Status> LinkSource::Find(bool persists) {

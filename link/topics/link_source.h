@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "fetcher/client/leaderless_watch.h"
-#include "fetcher/client/missing_topics.h"
+#include "fetcher/source/leaderless_watch.h"
+#include "fetcher/source/missing_topics.h"
 #include "log/task_group.h"
 #include "mirror/failure_notice.h"
 #include "mirror/mirror_config.h"

@@ -78,6 +78,17 @@ void GroupSync::ReportNoGroups(bool are_none) {
     notice_({.severity = NoticeSeverity::kWarning, .text = "the source has no consumer group of these names"});
 }
 
+void GroupSync::ReportExclusions(const std::vector<std::string>& listed) {
+  if (std::exchange(listed_groups_, listed.size()) == listed.size()) return;
+  if (config_.groups.MatchesAll()) return;  // the default of a file: nobody has asked for an excluded group
+  const absl::StatusOr<std::vector<std::string>> sentences =
+      config_.groups.ExplainExclusions(listed, config_.groups_exclude, "group");
+  if (!sentences.ok()) return;  // the pass reports a pattern that takes too long
+  for (const std::string& sentence : *sentences)
+    if (exclusions_.insert(sentence).second)
+      notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat("source: ", sentence)});
+}
+
 void GroupSync::ReportShareGroup(const std::string& group) {
   if (!IsWanted({.group_id = group}).value_or(false) || !share_groups_.insert(group).second) return;
   notice_({.severity = NoticeSeverity::kWarning,
@@ -113,12 +124,17 @@ asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
       if (IsRetriable(ids.status())) has_asked_target_ = false;  // the next pass asks again
     }
   }
-  const Admin::GroupFilter is_wanted_at_source = [this](const ListedGroup& group) {
+  std::vector<std::string> listed;
+  const Admin::GroupFilter is_wanted_at_source = [this, &listed](const ListedGroup& group) {
+    if (MayBeCopied(group)) listed.push_back(group.group_id);
     if (IsShareGroup(group)) ReportShareGroup(group.group_id);
     return IsWanted(group);
   };
   GroupsWithOffsets found = co_await source_.ReadGroups(is_wanted_at_source, expected_);
-  if (found.incomplete.ok()) expected_.clear();
+  if (found.incomplete.ok()) {
+    expected_.clear();
+    ReportExclusions(listed);
+  }
   for (const FetchedOffsetsOfGroup& group : found.groups) expected_.insert(group.group_id);
   co_return found;
 }

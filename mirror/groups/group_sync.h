@@ -105,6 +105,8 @@ class GroupSync {
   void NoteCarried(const std::string& group, const std::vector<Commit>& commits);
   asio::awaitable<void> MarkLostAtTarget();
   void ReportShareGroup(const std::string& group);
+  // Warns once of each pattern whose groups are all excluded.
+  void ReportExclusions(const std::vector<std::string>& listed);
   void ReportNoGroups(bool are_none);
   void SetState(const std::string& group, GroupState state, std::string reason = "");
 
@@ -119,8 +121,10 @@ class GroupSync {
   FailureNotice failure_;
   uint64_t passes_begun_ = 0, passes_done_ = 0;
   bool has_found_all_ = false;
-  std::set<std::string> expected_;      // at the source: it had them before, or the target has them
-  std::set<std::string> share_groups_;  // that were reported
+  std::set<std::string> expected_;       // at the source: it had them before, or the target has them
+  std::set<std::string> share_groups_;   // that were reported
+  std::set<std::string> exclusions_;     // as reported
+  std::optional<size_t> listed_groups_;  // when they were last looked for
   bool has_asked_target_ = false;
   bool lacks_groups_ = false;  // the last pass has found none
   bool begin_soon_ = false;

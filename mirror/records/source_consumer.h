@@ -2,9 +2,27 @@
 #pragma once
 
 #include "fetcher/client/consumer.h"
+#include "fetcher/client/topic_filter.h"
+#include "fetcher/source/subscription.h"
 #include "mirror/mirror_config.h"
 
 namespace slipstream {
+
+inline SubscriptionConfig SubscriptionOf(const MirrorConfig& config) {
+  return {
+      .bootstrap = config.source.bootstrap,
+      .client = config.source.client,
+      .selection = {.topics = config.topics, .exclude = config.exclude, .is_unfit = IsInternal, .prefix = "source: "},
+      .refresh_interval = config.refresh_interval};
+}
+
+// Returns the selected topics that the source lists now, with their names at the target.
+inline MirroredTopics ListedTopics(const Subscription& source, const MirrorConfig& config) {
+  MirroredTopics listed;
+  for (const auto& [name, topic] : source.topics())
+    if (topic.state == TopicState::kListed) listed.emplace_hint(listed.end(), name, config.names.Of(name));
+  return listed;
+}
 
 inline ConsumerConfig SourceConsumerOf(const MirrorConfig& config, ReadMode mode) {
   return {.client = config.source.client,

@@ -4,6 +4,9 @@
 #include <fetcher/fetch_lane.h>
 #include <fetcher/fetcher_id.h>
 #include <fetcher/fetcher_thread.h>
+#include <fetcher/follow/refresh_schedule.h>
+#include <fetcher/follow/repeated_finding.h>
+#include <fetcher/follow/topic_selection.h>
 #include <fetcher/followed_partition.h>
 #include <fetcher/lane_choice.h>
 #include <fetcher/lane_group.h>

@@ -70,5 +70,17 @@ TEST(TopicPatterns, ErrorsNameThePattern) {
   EXPECT_THAT(std::string(TopicPatterns::Parse({"a,,b"}).status().message()), HasSubstr("'a,,b' has an empty part"));
 }
 
+TEST(TopicPatterns, APatternWhoseMatchesAreAllExcludedNamesTheExclusion) {
+  const TopicPatterns exclude = *TopicPatterns::Parse({"connect-.*, .*\\.replica"});
+  const auto explain = [&](const char* patterns) {
+    return *TopicPatterns::Parse({patterns})
+                ->ExplainExclusions({"app", "connect-sink", "db.replica"}, exclude, "group");
+  };
+  EXPECT_THAT(explain(".*, app, other.*"), ElementsAre());
+  EXPECT_THAT(explain("app, con.*"), ElementsAre("every group that matches 'con.*' is excluded by 'connect-.*'"));
+  EXPECT_THAT(explain("[cd].*"), ElementsAre(HasSubstr("is excluded by '.*\\.replica' or 'connect-.*'")));
+  EXPECT_THAT(explain("connect-later"), ElementsAre(HasSubstr("'connect-later' is excluded by 'connect-.*'")));
+}
+
 }  // namespace
 }  // namespace slipstream

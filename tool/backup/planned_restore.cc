@@ -59,7 +59,12 @@ absl::StatusOr<RestorePlan> PlanChosen(const OpenedBackup& backup, const Restore
     if (misses.empty() &&
         std::ranges::none_of(plan.source.topics, [&](const auto& topic) { return number < topic.second.partitions; }))
       misses.push_back(absl::StrCat("the chosen topics have no partition ", number));
-  if (misses.empty()) return plan;
+  if (misses.empty()) {
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
+                          topics.ExplainExclusions({all.begin(), all.end()}, exclude, "topic"));
+    for (const std::string& sentence : excluded) PrintTrouble(sentence);
+    return plan;
+  }
   return WithExitCode(
       absl::NotFoundError(absl::StrCat("at ", FormatMomentTime(plan.summary.time), ", ", absl::StrJoin(misses, "; "))),
       ExitCode::kCannotStart);

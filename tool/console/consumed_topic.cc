@@ -2,12 +2,9 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <algorithm>
 #include <utility>
 
-#include "fetcher/client/same_topic.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
 
@@ -15,7 +12,7 @@ namespace slipstream {
 namespace {
 
 constexpr BrokerId kAnyBroker{-1};
-constexpr std::chrono::milliseconds kLookAgain{100};  // after an error
+constexpr std::chrono::milliseconds kLookAtTransactions{5'000};
 constexpr std::chrono::seconds kNewTopicPatience{2};  // until all brokers know a topic that was just created
 constexpr std::chrono::seconds kQuietFailure{1};      // an election takes less, and is not worth a line
 
@@ -31,6 +28,15 @@ ConsumerConfig ConsumerOf(const ConsumeReaderConfig& config) {
           .fetch_wait_max = config.fetch_wait_max};
 }
 
+SubscriptionConfig SubscriptionOf(const ConsumeReaderConfig& config) {
+  return {.bootstrap = config.bootstrap,
+          .client = config.client,
+          .selection = {.also = {config.topic}},
+          .refresh_interval = std::min(config.client.metadata_max_age, kLookAtTransactions),
+          .cluster = "cluster",
+          .lists_all_topics = false};
+}
+
 }  // namespace
 
 absl::Status StopAtGap(const std::string& lacking) {
@@ -38,93 +44,75 @@ absl::Status StopAtGap(const std::string& lacking) {
 }
 
 ConsumedTopic::ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink)
-    : io_(io),
+    : tasks_(io),
       config_(std::move(config)),
-      topics_{config_.topic},
       sink_(std::move(sink)),
-      cluster_(io, config_.bootstrap, config_.client),
-      consumer_(io, ConsumerOf(config_), metadata_, *this),
-      offsets_(io, config_.client, metadata_, "cluster"),
-      missing_(io, config_.client, metadata_, "cluster", [this] { OnMetadataNeeded(); }),
-      pause_(io.get_executor()) {
-  cluster_.LimitTo({});  // only brokers: asking for the topic would create it
+      source_(tasks_, SubscriptionOf(config_), [this](const FollowNotice& notice) { sink_.trouble(notice.text); }),
+      consumer_(io, ConsumerOf(config_), source_.metadata(), *this),
+      offsets_(io, config_.client, source_.metadata(), "cluster") {
+  tasks_.CloseOnCancel(consumer_);
+  tasks_.CloseOnCancel(offsets_);
 }
 
 void ConsumedTopic::Close() { End(absl::OkStatus()); }
 
 void ConsumedTopic::End(absl::Status result) {
-  if (std::exchange(closed_, true)) return;
+  if (tasks_.cancelled()) return;
   result_ = std::move(result);
-  consumer_.Close();
-  offsets_.Close();
-  missing_.Close();
-  cluster_.Close();
-  pause_.Interrupt();
+  tasks_.Cancel();
 }
 
 asio::awaitable<absl::Status> ConsumedTopic::Run() {
-  const auto tell = [this](const absl::Status& why) { sink_.trouble(absl::StrCat(why.message(), "; trying again")); };
-  absl::Status found = co_await cluster_.Bootstrap(tell);
-  if (found.ok()) found = co_await FindTopic();
-  if (!found.ok() && !closed_) co_return CannotStart(found);
-  TaskGroup tasks(io_);
-  tasks.Spawn(missing_.Run());
-  while (!closed_) {
-    if (config_.start >= Timestamp{0}) co_await LookUpOffsets(config_.start);
-    co_await LookUpOffsets(kEarliestTimestamp);
-    co_await LookUpOffsets(kLatestTimestamp);
-    for (auto& [number, partition] : partitions_) {
-      if (partition.seek_to || !consumer_.Assign(partition.cursor)) needs_metadata_ = true;
-      const TopicPartition& name = partition.cursor.partition();
-      if (partition.transaction.TakeIfLong())
-        sink_.trouble(absl::StrCat(name.ToString(), ": ", partition.transaction.Describe(name)));
-    }
-    constexpr std::chrono::milliseconds kLookAtTransactions{5'000};
-    const auto pause = std::min(config_.client.metadata_max_age, kLookAtTransactions);
-    if (!needs_metadata_ && !partitions_.empty() && !closed_) co_await pause_.For(pause);
-    if (!needs_metadata_) outages_.clear();
-    needs_metadata_ = true;  // so that nothing interrupts the next pause
-    if (!closed_) co_await pause_.For(kLookAgain);
-    needs_metadata_ = false;
-    if (!closed_) OnFailure(kAnyBroker, co_await Refresh());
-  }
+  const ClusterClient::TroubleSink tell = [this](const absl::Status& why) {
+    sink_.trouble(absl::StrCat(why.message(), "; trying again"));
+  };
+  const absl::Status found = co_await source_.Find(tell);
+  if (!found.ok()) End(CannotStart(found));
+  give_up_at_ = std::chrono::steady_clock::now() + kNewTopicPatience;
+  End(co_await source_.Run(*this));
+  // A short --timeout-ms must not hide a misspelt topic.
+  if (result_.ok() && !not_found_.ok()) sink_.trouble(std::string(not_found_.message()));
   co_await consumer_.WaitForEnd();
-  co_await tasks.WaitForAll();
   co_return result_;
 }
 
-asio::awaitable<absl::Status> ConsumedTopic::FindTopic() {
-  const auto give_up_at = std::chrono::steady_clock::now() + kNewTopicPatience;
-  for (;;) {
-    const absl::Status found = co_await Refresh();
-    if (found.ok() || closed_ || absl::IsPermissionDenied(found) || std::chrono::steady_clock::now() > give_up_at)
-      co_return found;
-    co_await pause_.For(kLookAgain);
-    if (closed_) sink_.trouble(std::string(found.message()));  // a short --timeout-ms must not hide a misspelt topic
+asio::awaitable<absl::Status> ConsumedTopic::OnRefresh(const SourceUpdate& update) {
+  if (update.is_regular) outages_.clear();
+  const absl::Status taken = update.status.ok() ? TakeTopic(update.events) : update.status;
+  if (give_up_at_) not_found_ = taken;
+  if (!not_found_.ok()) {
+    if (absl::IsPermissionDenied(taken) || std::chrono::steady_clock::now() > *give_up_at_) End(CannotStart(taken));
+    OnMetadataNeeded();
+    co_return absl::OkStatus();
   }
+  give_up_at_ = std::nullopt;
+  OnFailure(kAnyBroker, taken);
+  if (tasks_.cancelled()) co_return absl::OkStatus();
+  if (config_.start >= Timestamp{0}) co_await LookUpOffsets(config_.start);
+  co_await LookUpOffsets(kEarliestTimestamp);
+  co_await LookUpOffsets(kLatestTimestamp);
+  if (partitions_.empty()) OnMetadataNeeded();
+  for (auto& [number, partition] : partitions_) {
+    if (partition.seek_to || !consumer_.Assign(partition.cursor)) OnMetadataNeeded();
+    const TopicPartition& name = partition.cursor.partition();
+    if (partition.transaction.TakeIfLong())
+      sink_.trouble(absl::StrCat(name.ToString(), ": ", partition.transaction.Describe(name)));
+  }
+  co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> ConsumedTopic::Refresh() {
-  SLIP_CO_ASSIGN_OR_RETURN(metadata_, co_await cluster_.LookUp(topics_));
-  const auto is_read = [this](const TopicPartition& name) { return partitions_.contains(name.partition); };
-  if (const auto notice = leaderless_.Look(metadata_, std::chrono::steady_clock::now(), is_read))
-    sink_.trouble(notice->text);
-  co_return TakeTopic();
-}
-
-absl::Status ConsumedTopic::TakeTopic() {
-  const auto found = metadata_.topics.find(config_.topic);
+absl::Status ConsumedTopic::TakeTopic(const std::vector<TopicEvent>& events) {
+  const auto found = source_.metadata().topics.find(config_.topic);
   const bool is_missing =
-      found == metadata_.topics.end() || found->second.error == KafkaError::kUnknownTopicOrPartition;
-  missing_.Watch(is_missing ? topics_ : std::set<std::string>());
-  if (is_missing && (partitions_.empty() || missing_.FateOf(config_.topic) == TopicFate::kDeleted))
+      found == source_.metadata().topics.end() || found->second.error == KafkaError::kUnknownTopicOrPartition;
+  if (is_missing && source_.FateOf(config_.topic) == TopicFate::kDeleted)
     return absl::NotFoundError(absl::StrCat("there is no topic ", config_.topic));
   if (is_missing)
     return absl::UnavailableError(absl::StrCat("the cluster does not know topic ", config_.topic, " now"));
   const TopicMetadata& topic = found->second;
   if (topic.error == KafkaError::kTopicAuthorizationFailed)
     return absl::PermissionDeniedError(absl::StrCat("this client may not see topic ", config_.topic));
-  if (AreDifferentTopics(topic_id_, topic.topic_id)) {
+  if (std::ranges::count(events, TopicEvent::Kind::kRecreated, &TopicEvent::kind) > 0) {
     was_recreated_ = true;
     sink_.trouble(
         absl::StrCat("topic ", config_.topic, " was deleted and created again; reading it from its beginning"));
@@ -205,17 +193,13 @@ void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
   }
 }
 
-void ConsumedTopic::OnMetadataNeeded() {
-  if (!std::exchange(needs_metadata_, true)) pause_.Interrupt();
-}
-
 BrokerId ConsumedTopic::LeaderOf(const TopicPartition& partition) const {
-  const std::optional<PartitionLeader> found = metadata_.LeaderOf(partition);
+  const std::optional<PartitionLeader> found = source_.metadata().LeaderOf(partition);
   return found ? found->leader : kAnyBroker;
 }
 
 void ConsumedTopic::OnFailure(BrokerId leader, const absl::Status& why) {
-  if (why.ok() || closed_) return;
+  if (why.ok() || tasks_.cancelled()) return;
   if (!IsRetriable(why) && !absl::IsDataLoss(why)) return End(why);
   OnMetadataNeeded();
   const auto now = std::chrono::steady_clock::now();

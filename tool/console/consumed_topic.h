@@ -8,18 +8,14 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "fetcher/client/consumer.h"
-#include "fetcher/client/leaderless_watch.h"
-#include "fetcher/client/missing_topics.h"
 #include "fetcher/client/open_transaction.h"
 #include "fetcher/client/partition_reader.h"
-#include "log/async_event.h"
+#include "fetcher/source/subscription.h"
 #include "log/record.h"
-#include "session/cluster_client.h"
 
 namespace slipstream {
 
@@ -60,7 +56,7 @@ class ConsumedRecords {
   virtual void Close() = 0;
 };
 
-class ConsumedTopic final : public ConsumedRecords, private Consumer::Events {
+class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, private Subscription::Events {
  public:
   ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, Sink sink);
 
@@ -79,14 +75,14 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events {
     OpenTransaction transaction;
   };
 
-  asio::awaitable<absl::Status> FindTopic();
-  asio::awaitable<absl::Status> Refresh();
-  absl::Status TakeTopic();
+  asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
+  bool IsRead(const TopicPartition& name) const override { return partitions_.contains(name.partition); }
+  absl::Status TakeTopic(const std::vector<TopicEvent>& events);
   asio::awaitable<void> LookUpOffsets(Timestamp which);
   void Seek(Partition& partition, Offset offset);
   void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
   void OnEvent(Cursor& cursor, const ReadEvent& event) override;
-  void OnMetadataNeeded() override;
+  void OnMetadataNeeded() override { source_.RefreshSoon(); }
   void OnHeldBack(const std::string& line) override { sink_.trouble(line); }
   void OnResponseEnd(size_t /*bytes*/) override { sink_.on_response_end(); }
   BrokerId LeaderOf(const TopicPartition& partition) const;
@@ -94,21 +90,18 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events {
   void OnFailure(BrokerId leader, const absl::Status& why);
   void End(absl::Status result);
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const ConsumeReaderConfig config_;
-  const std::set<std::string> topics_;  // the one to read
   const Sink sink_;
-  ClusterClient cluster_;
-  ClusterMetadata metadata_;
+  Subscription source_;
   Uuid topic_id_;
   std::map<int32_t, Partition> partitions_;
   Consumer consumer_;
   PartitionReader offsets_;
-  MissingTopics missing_;
-  LeaderlessWatch leaderless_;
-  InterruptibleSleep pause_;
   std::map<BrokerId, Outage> outages_;  // by leader, so that one broker's records do not hide another's failure
-  bool was_recreated_ = false, needs_metadata_ = false, closed_ = false;
+  std::optional<std::chrono::steady_clock::time_point> give_up_at_;  // nullopt: the topic was found
+  absl::Status not_found_;                                           // why it was not, so far
+  bool was_recreated_ = false;
   absl::Status result_;
 };
 

@@ -1,4 +1,4 @@
-#include "fetcher/follow/refresh_schedule.h"
+#include "fetcher/source/refresh_schedule.h"
 
 #include <gtest/gtest.h>
 
@@ -103,6 +103,19 @@ TEST_F(RefreshScheduleTest, Inv24_AnotherBrokerIsAskedWhenADoubtLasts) {
   Refresh(/*succeeds=*/true, /*doubt=*/false);
   now_ += kBrokerPatience;
   EXPECT_FALSE(schedule_.Begin(now_)) << "no doubt is left";
+}
+
+// A reader asks for metadata only after its own backoff, which is longer than the pause between two refreshes.
+TEST_F(RefreshScheduleTest, AnotherBrokerIsAskedWhenDoubtsKeepComingBack) {
+  for (const auto& [gap, turns] : {std::pair(seconds(1), 2), std::pair(2 * kBrokerPatience, 0)}) {
+    schedule_ = {};
+    other_brokers_ = 0;
+    for (int i = 0; i < 12; ++i, now_ += gap) {
+      schedule_.Want();
+      Refresh(/*succeeds=*/true, /*doubt=*/false);
+    }
+    EXPECT_EQ(other_brokers_, turns);
+  }
 }
 
 TEST_F(RefreshScheduleTest, AnotherBrokerIsAskedUntilOneSendsMetadata) {

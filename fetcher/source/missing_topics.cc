@@ -1,4 +1,4 @@
-#include "fetcher/client/missing_topics.h"
+#include "fetcher/source/missing_topics.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -21,15 +21,18 @@ void TopicAbsence::Add(KafkaError response, Clock::TimePoint now) {
   fate_ = now - *unknown_since_ >= kUnknownUntilDeleted ? TopicFate::kDeleted : TopicFate::kUnsure;
 }
 
-MissingTopics::MissingTopics(asio::io_context& io, const ClientConfig& client, const ClusterMetadata& metadata,
+MissingTopics::MissingTopics(TaskGroup& owner, const ClientConfig& client, const ClusterMetadata& metadata,
                              std::string cluster, std::function<void()> on_news, Clock& clock)
     : cluster_(std::move(cluster)),
       on_news_(std::move(on_news)),
       clock_(clock),
-      admin_(io, client, metadata, cluster_),
-      questions_(io),
-      work_(io.get_executor()),
-      pause_(io.get_executor(), clock) {}
+      admin_(owner.io(), client, metadata, cluster_),
+      questions_(owner),
+      work_(owner.io().get_executor()),
+      pause_(questions_, clock) {
+  questions_.CloseOnCancel(admin_);
+  questions_.OnCancel([this] { work_.NotifyAll(); });
+}
 
 void MissingTopics::Watch(const std::set<std::string>& topics) {
   std::erase_if(topics_, [&](const auto& entry) { return !topics.contains(entry.first); });
@@ -45,12 +48,12 @@ TopicFate MissingTopics::FateOf(const std::string& topic) const {
 absl::Status MissingTopics::Forbidden(const std::string& topic) const {
   return WithTrouble(absl::PermissionDeniedError(absl::StrCat(
                          "the ", cluster_, " responds TOPIC_AUTHORIZATION_FAILED; allow this client to DESCRIBE topic ",
-                         topic, " there")),
+                         topic, " there, or exclude the topic")),
                      TroubleKind::kPermission);
 }
 
 asio::awaitable<void> MissingTopics::Run() {
-  while (!closed_) {
+  while (!questions_.cancelled()) {
     if (topics_.empty()) {
       co_await work_.Wait();
       continue;
@@ -67,10 +70,13 @@ asio::awaitable<void> MissingTopics::Ask(BrokerId broker) {
   for (const auto& [name, absence] : topics_) names.insert(name);
   const absl::StatusOr<ClusterMetadata> found = co_await admin_.LookUpTopics(broker, std::move(names));
   asked_.erase(broker);
-  // A broker that knows no brokers has not heard from its controller yet.
-  if (!found.ok() || found->brokers.empty() || closed_) co_return;
+  if (found.ok() && !questions_.cancelled()) Take(*found);
+}
+
+void MissingTopics::Take(const ClusterMetadata& found) {
+  if (found.brokers.empty()) return;  // that broker has not heard from its controller yet
   bool has_news = false;
-  for (const auto& [name, topic] : found->topics) {
+  for (const auto& [name, topic] : found.topics) {
     const auto watched = topics_.find(name);
     if (watched == topics_.end()) continue;
     const TopicFate before = watched->second.fate();
@@ -78,13 +84,6 @@ asio::awaitable<void> MissingTopics::Ask(BrokerId broker) {
     has_news = has_news || watched->second.fate() != before || topic.error == KafkaError::kNone;
   }
   if (has_news) on_news_();
-}
-
-void MissingTopics::Close() {
-  closed_ = true;
-  admin_.Close();
-  work_.NotifyAll();
-  pause_.Interrupt();
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-#include "fetcher/client/leaderless_watch.h"
+#include "fetcher/source/leaderless_watch.h"
 
 #include <absl/strings/str_cat.h>
 

@@ -87,19 +87,25 @@ class RefreshSchedule {
   // Begins a refresh. Returns true if it should ask another broker than the last one: once per kBrokerPatience, while
   // refreshes do not end the doubt.
   bool Begin(TimePoint now) {
+    // A reader that fails asks again only after its own backoff, so a doubt may outlast a pause without a Want.
+    if (calm_since_ && now - *calm_since_ >= kBrokerPatience) broker_asked_since_.reset();
+    const bool is_in_doubt = wanted();
+    if (is_in_doubt) calm_since_.reset();
     Become(RefreshState::kRefreshing);
     began_ = now;
-    return AsksAnotherBroker();
+    has_turned_ = is_in_doubt && broker_asked_since_ && now - *broker_asked_since_ >= kBrokerPatience;
+    return has_turned_;
   }
   // Ends a refresh and returns the pause after it. If it failed, another one is wanted, and the doubt is
   // measured from the start of the next refresh that succeeds.
   std::chrono::nanoseconds End(bool succeeded, TimePoint now) {
     failures_ = succeeded ? 0 : failures_ + 1;
     if (!succeeded) WantAfterNews();
+    if (wanted()) calm_since_.reset();
     Become(state_ == RefreshState::kRefreshing ? RefreshState::kPausing : RefreshState::kPausingInDoubt);
     if (!succeeded) return BackoffAfter(failures_, kRetryBackoff, kRetryBackoffMax, kNoJitter);
     if (!doubted_since_) doubted_since_ = began_;
-    if (!broker_asked_since_ || AsksAnotherBroker()) broker_asked_since_ = now;
+    if (!calm_since_ && (!broker_asked_since_ || has_turned_)) broker_asked_since_ = now;
     return RefreshPause(now - *doubted_since_, now - began_);
   }
   // Ends the pause. If no refresh is wanted, the doubt has ended: forgets how long it lasted.
@@ -107,7 +113,7 @@ class RefreshSchedule {
     Become(state_ == RefreshState::kPausing ? RefreshState::kSettled : RefreshState::kDue);
     if (wanted()) return;
     doubted_since_.reset();
-    broker_asked_since_.reset();
+    if (!calm_since_) calm_since_ = began_;
   }
   int failures() const { return failures_; }  // in a row
 
@@ -116,12 +122,13 @@ class RefreshSchedule {
     SLIP_CHECK(MayBecome(state_, next));
     state_ = next;
   }
-  bool AsksAnotherBroker() const { return broker_asked_since_ && began_ - *broker_asked_since_ >= kBrokerPatience; }
 
   RefreshState state_ = RefreshState::kSettled;
-  TimePoint began_;                              // the last refresh
-  std::optional<TimePoint> doubted_since_;       // when the first refresh of this doubt began
-  std::optional<TimePoint> broker_asked_since_;  // when the current broker first sent metadata in this doubt
+  TimePoint began_;                                    // the last refresh
+  std::optional<TimePoint> doubted_since_;             // when the first refresh of this doubt began
+  std::optional<TimePoint> broker_asked_since_;        // when the current broker first sent metadata in this doubt
+  std::optional<TimePoint> calm_since_ = TimePoint();  // when the last wanted refresh began, if none is wanted since
+  bool has_turned_ = false;                            // the last refresh asked another broker
   int failures_ = 0;
 };
 

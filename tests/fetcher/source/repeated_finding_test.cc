@@ -1,4 +1,4 @@
-#include "fetcher/follow/repeated_finding.h"
+#include "fetcher/source/repeated_finding.h"
 
 #include <gtest/gtest.h>
 

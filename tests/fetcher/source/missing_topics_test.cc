@@ -1,4 +1,4 @@
-#include "fetcher/client/missing_topics.h"
+#include "fetcher/source/missing_topics.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -38,7 +38,7 @@ class TopicAbsence {
 class MissingTopics {
  public:
   // `metadata` and `clock` outlive this. `on_news` is called when a fate changes, or a broker knows a missing topic.
-  MissingTopics(asio::io_context& io, const ClientConfig& client, const ClusterMetadata& metadata, std::string cluster,
+  MissingTopics(TaskGroup& owner, const ClientConfig& client, const ClusterMetadata& metadata, std::string cluster,
                 std::function<void()> on_news, Clock& clock = SystemClock());
 
   // Sets the topics that are missing now. Call it after each refresh of the metadata.
@@ -47,9 +47,10 @@ class MissingTopics {
   // Returns kPermissionDenied with the remedy, for a topic that is kForbidden.
   absl::Status Forbidden(const std::string& topic) const;
 
-  // Asks every broker by name, each second while a topic is missing, until Close.
+  // Asks every broker by name, each second while a topic is missing, until the owner is cancelled.
   asio::awaitable<void> Run();
-  void Close();
+  // Takes one broker's response to such a question.
+  void Take(const ClusterMetadata& found);
 
  private:
   asio::awaitable<void> Ask(BrokerId broker);
@@ -63,7 +64,6 @@ class MissingTopics {
   TaskGroup questions_;
   AsyncEvent work_;
   InterruptibleSleep pause_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream
