@@ -12,6 +12,7 @@ namespace slipstream {
 namespace {
 
 constexpr int16_t kFetchVersionWithDivergence = 12;
+constexpr int16_t kListOffsetsVersionWithTiers = 8;
 constexpr int16_t kFetchVersionWithTopicIds = 13;
 
 // Places a response so that its first records are congruent to their place in the file. In a large response these are
@@ -98,6 +99,10 @@ asio::awaitable<absl::Status> RemoteLeaderEndpoint::Fetch(FetchExchange& exchang
   exchange.request.replica_state.replica_id = replica_id_;
   if (replica_epoch_ != nullptr) exchange.request.replica_state.replica_epoch = *replica_epoch_;
   exchange.request.rack_id = rack_named_ == nullptr || *rack_named_ ? config_.client_rack : "";
+  if (exchange.request.max_wait_ms <= 0) {  // some brokers would read nothing in no time
+    exchange.request.max_wait_ms = 1;
+    exchange.request.min_bytes = 0;
+  }
   ReceivedFrame frame;
   RecordsLanding landing(exchange, landing_scratch_);
   version_max = std::min(version_max, fetch_version_max_);
@@ -150,6 +155,15 @@ asio::awaitable<absl::StatusOr<std::vector<std::optional<OffsetAnswer>>>> Remote
     std::vector<OffsetQuery> queries, Timestamp timestamp) {
   absl::StatusOr<std::shared_ptr<Connection>> connection = co_await Connected(asking_);
   if (!connection.ok()) co_return connection.status();
+  // An older broker would take this special timestamp for a time.
+  if (timestamp == kEarliestLocalTimestamp &&
+      !(*connection)
+           ->VersionFor(ApiKey::kListOffsets, kListOffsetsVersionWithTiers, ListOffsetsRequest::kVersionMax)
+           .ok()) {
+    OffsetAnswer refusal;
+    refusal.error = KafkaError::kUnsupportedVersion;
+    co_return std::vector<std::optional<OffsetAnswer>>(queries.size(), refusal);
+  }
   std::map<std::string, ListOffsetsTopic> topics;
   for (const OffsetQuery& query : queries) {
     ListOffsetsTopic& topic = topics[query.partition.topic];

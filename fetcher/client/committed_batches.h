@@ -28,7 +28,7 @@ class CommittedBatches {
       : reader_(reader), partition_(std::move(partition)), start_(start), at_(start), bytes_(first_bytes) {}
 
   // Returns the next batch, which is valid until the next call; the first one may begin below `start`. nullptr: the log
-  // ends here, or an open transaction hides the rest. Errors are those of PartitionReader, or kDataLoss and
+  // has no more batches, or an open transaction hides the rest. Errors are those of PartitionReader, or kDataLoss and
   // kUnimplemented for batches that cannot be read.
   asio::awaitable<absl::StatusOr<const CommittedBatch*>> Next();
   // Calls `visit` for each record of the present batch from `start` on, if consumers see them. Errors as before.

@@ -215,8 +215,8 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   session_.Build(request, has_topic_ids_);
   request.max_wait_ms = wants_ends ? 0 : static_cast<int32_t>(consumer_.config_.fetch_wait_max.count());
   request.min_bytes = consumer_.config_.fetch_bytes_min;
-  request.max_bytes =
-      static_cast<int32_t>(std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, response_bytes));
+  request.max_bytes = static_cast<int32_t>(
+      std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, limit_.Apply(response_bytes)));
   if (far_size_) far_size_->OnWaiting(requested_at_);
   SLIP_CO_RETURN_IF_ERROR(co_await connection_.Fetch(exchange_, session_.built_with_topic_ids()));
   const FetchResponse& response = exchange_.response;
@@ -236,6 +236,7 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   CountResponse(memory.record_bytes);
   std::vector<OffsetQuery> out_of_range = TakeResponse(memory);
   memory.frame.reset();
+  if (out_of_range.empty()) NoteWithheld(memory.record_bytes);
   if (out_of_range.empty() || closed_) co_return absl::OkStatus();
   co_return co_await ReportOutOfRange(std::move(out_of_range));
 }
@@ -290,6 +291,7 @@ void FetchChannel::CountResponse(size_t record_bytes) {
 
 std::vector<OffsetQuery> FetchChannel::TakeResponse(const ResponseMemory& memory) {
   std::vector<OffsetQuery> out_of_range;
+  serves_behind_ = false;
   for (const FetchableTopicResponse& topic : exchange_.response.responses) {
     for (const PartitionData& data : topic.partitions) {
       const FetchSession::Asked* const asked = session_.Resolve(topic, data.partition_index);
@@ -322,11 +324,12 @@ void FetchChannel::TakePartition(Cursor& cursor, const PartitionData& data, cons
   } else {
     if (data.records.bytes.size() >= kBatchOverheadBytes)
       cursor.batch_bytes_ = ReadBigEndian<int32_t>(data.records.bytes, BatchField::kLength);
+    const bool has_records = !data.records.bytes.empty();
+    serves_behind_ = serves_behind_ || (has_records && cursor.is_behind_);
     events_.OnRecords(cursor, data, memory);
     if (cursor.channel_ != this) return;
-    const bool ends_early =
-        consumer_.config_.mode == ReadMode::kCommittedRecords && data.last_stable_offset >= Offset{0};
-    SetBehind(cursor, cursor.offset() < (ends_early ? data.last_stable_offset : data.high_watermark));
+    SetBehind(cursor, cursor.offset() < ReadableEnd(data, consumer_.config_.mode == ReadMode::kCommittedRecords));
+    serves_behind_ = serves_behind_ || (has_records && cursor.is_behind_);
     Request(cursor);
   }
 }
@@ -387,6 +390,17 @@ void FetchChannel::NoteHeldBack(absl::string_view how) {
   const TimePoint now = std::chrono::steady_clock::now();
   if (held_back_.Add(now, std::chrono::milliseconds(exchange_.response.throttle_time_ms)))
     events_.OnHeldBack(HeldBack::Line(endpoint().ToString(), how));
+}
+
+void FetchChannel::NoteWithheld(size_t record_bytes) {
+  // Errors and quotas explain themselves, and cursors that have just moved were not asked for.
+  if (wants_pause_ || has_unchecked_ || exchange_.response.throttle_time_ms > 0) return;
+  if (consumer_.config_.connect) return;  // no broker: a restore point also responds while it still downloads
+  const bool is_withheld = limit_.OnResponse(exchange_.request.max_bytes, static_cast<int64_t>(record_bytes),
+                                             behind_ > 0 && !serves_behind_);
+  if (!is_withheld || !held_back_.Add(std::chrono::steady_clock::now(), {})) return;
+  const Cursor& cursor = *Cursors(/*only_behind=*/true).front();
+  events_.OnHeldBack(WithheldLine(endpoint().ToString(), cursor.partition(), cursor.offset()));
 }
 
 void FetchChannel::Close() {

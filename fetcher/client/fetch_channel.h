@@ -10,6 +10,7 @@
 #include "fetcher/client/consumer.h"
 #include "fetcher/lane/held_back.h"
 #include "fetcher/lane/response_size.h"
+#include "fetcher/lane/withheld_records.h"
 #include "log/async_event.h"
 #include "session/fetch_session.h"
 
@@ -71,6 +72,7 @@ class FetchChannel {
   void ReportError(Cursor& cursor, KafkaError error);
   void ReportFailure(const absl::Status& why);
   void NoteHeldBack(absl::string_view how);
+  void NoteWithheld(size_t record_bytes);
 
   Consumer& consumer_;
   Consumer::Events& events_;
@@ -78,6 +80,7 @@ class FetchChannel {
   ReadConnection connection_;
   const Role role_;
   std::optional<ResponseSize> far_size_;  // nullopt: the link is short, and responses have one size
+  ResponseLimit limit_;
   AsyncEvent work_;
   InterruptibleSleep pause_;
   FetchSession session_;
@@ -88,6 +91,7 @@ class FetchChannel {
   int requests_since_doubt_ = 0;
   HeldBack held_back_;
   bool has_unchecked_ = false;  // cursors; the next response then has to name all, without waiting for records
+  bool serves_behind_ = false;  // the last response has records of a cursor that is behind, or was
   bool wants_pause_ = false;
   bool is_open_ = false, has_topic_ids_ = false;
   bool closed_ = false;

@@ -2,17 +2,34 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/steady_timer.hpp>
+
 #include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
+#include "log/record_batch.h"
 #include "log/status.h"
 #include "log/task_group.h"
 #include "session/admin/broker_connections.h"
+#include "session/backoff.h"
 
 namespace slipstream {
 
 namespace {
+
+// Kafka measures its quota for remote reads over 11 seconds.
+constexpr std::chrono::seconds kWithheldPatience{20};
+constexpr std::chrono::milliseconds kWithheldPause{20}, kWithheldPauseMax{500};
+
+// Returns true if a whole batch ends after `offset`, or if the records cannot be read: the caller reports that.
+bool ReachesOffset(ByteSpan records, Offset offset) {
+  BatchWalker walker(records);
+  while (walker.Next())
+    if (walker.batch().next_offset() > offset) return true;
+  return !walker.status().ok();
+}
 
 PartitionReader::Offsets OffsetsIn(const std::map<TopicPartition, absl::StatusOr<OffsetAnswer>>& answers) {
   PartitionReader::Offsets offsets;
@@ -206,24 +223,48 @@ asio::awaitable<absl::StatusOr<Offset>> PartitionReader::ReplicatedEndOf(TopicPa
 asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(TopicPartition partition, Offset offset,
                                                                             FetchExchange& exchange,
                                                                             int32_t bytes_max) {
-  const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
-  if (!leader.ok()) co_return leader.status();
   const auto topic = metadata_.topics.find(partition.topic);
   const Uuid topic_id = topic == metadata_.topics.end() ? Uuid{} : topic->second.topic_id;
-  exchange.request = {};
-  exchange.request.max_wait_ms = 0;
-  exchange.request.min_bytes = 0;
-  exchange.request.max_bytes = bytes_max;
-  exchange.request.topics = {
-      {.topic = partition.topic,
-       .topic_id = topic_id,
-       .partitions = {{.partition = partition.partition, .fetch_offset = offset, .partition_max_bytes = bytes_max}}}};
+  const auto began = std::chrono::steady_clock::now();
+  ResponseLimit limit = response_limit_;  // a copy, since other partitions may be served meanwhile
+  for (int tries = 1;; ++tries) {
+    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<ReadConnection> leader, LeaderOf(partition));
+    const int32_t bytes = limit.Apply(tries == 1 ? bytes_max : std::max(bytes_max, ResponseLimit::kBytesMin));
+    exchange.request = FetchOfOne(partition, topic_id, offset, bytes);
+    SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await Fetch(*leader, partition, exchange));
+    const Offset end = ReadableEnd(*data, mode_ == ReadMode::kCommittedRecords);
+    if (offset >= end || ReachesOffset(data->records.bytes, offset)) {
+      if (tries > 1) response_limit_ = limit;
+      response_limit_.OnResponse(bytes, std::ssize(data->records.bytes), /*serves_none_behind=*/false);
+      co_return data;
+    }
+    if (!limit.OnResponse(bytes, 0, /*serves_none_behind=*/true)) continue;
+    if (data->records.bytes.empty()) {
+      const bool has_none = co_await ProveNoBatches(leader->broker(), partition, topic_id, offset, end, mode_);
+      if (has_none) co_return data;
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (report_held_back_ && held_back_.Add(now, {}))
+      report_held_back_(WithheldLine(leader->broker().endpoint().ToString(), partition, offset));
+    if (now - began > kWithheldPatience)
+      co_return absl::UnavailableError(absl::StrCat(partition.ToString(), ": the ", cluster_,
+                                                    "'s leader sends no records from offset ", offset.value,
+                                                    " on; its tiered storage may be slow or throttled"));
+    asio::steady_timer pause(io_, BackoffAfter(tries - 1, kWithheldPause, kWithheldPauseMax, kNoJitter));
+    (void)co_await pause.async_wait(kAwait);
+  }
+}
+
+asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Fetch(ReadConnection& leader,
+                                                                             const TopicPartition& partition,
+                                                                             FetchExchange& exchange) {
+  const bool by_id = !exchange.request.topics.front().topic_id.IsZero();
   // While a quota is used up, responses are empty, and the broker reads the next request only after a pause.
   do {
-    SLIP_CO_RETURN_IF_ERROR(co_await (*leader)->Fetch(exchange, !topic_id.IsZero()));
+    SLIP_CO_RETURN_IF_ERROR(co_await leader.Fetch(exchange, by_id));
     const std::chrono::milliseconds pause(exchange.response.throttle_time_ms);
     if (pause.count() > 0 && report_held_back_ && held_back_.Add(std::chrono::steady_clock::now(), pause))
-      report_held_back_(HeldBack::Line((*leader)->broker().endpoint().ToString(), "a quota"));
+      report_held_back_(HeldBack::Line(leader.broker().endpoint().ToString(), "a quota"));
   } while (exchange.response.responses.empty() && exchange.response.throttle_time_ms > 0);
   if (exchange.response.error_code != KafkaError::kNone) co_return Refused(partition, exchange.response.error_code);
   for (const FetchableTopicResponse& answered : exchange.response.responses) {

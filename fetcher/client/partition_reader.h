@@ -6,11 +6,14 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "fetcher/client/read_connection.h"
 #include "fetcher/lane/held_back.h"
+#include "fetcher/lane/withheld_records.h"
 #include "log/topic_partition.h"
 #include "session/cluster_metadata.h"
 
@@ -28,7 +31,7 @@ class PartitionReader {
       : io_(io), config_(std::move(config)), metadata_(metadata), cluster_(std::move(cluster)), mode_(mode) {}
 
   const std::string& cluster() const { return cluster_; }
-  // Sets who gets a line for the user when a quota has held Read back for long.
+  // Sets who gets a line for the user when a broker has held Read back for long.
   void OnHeldBack(std::function<void(const std::string&)> report) { report_held_back_ = std::move(report); }
 
   // Returns the offset of the first record with this timestamp or a later one; nullopt: there is none.
@@ -60,8 +63,13 @@ class PartitionReader {
   asio::awaitable<Answers> ListOffsets(std::vector<OffsetQuery> partitions, Timestamp timestamp);
 
   // Returns the records from an offset on, about `bytes_max`, as the leader sends them. The result lies in `exchange`.
+  // It has no records only if the log has none from there up to its ReadableEnd. kUnavailable: the leader has withheld
+  // them for 20 seconds.
   asio::awaitable<absl::StatusOr<const PartitionData*>> Read(TopicPartition partition, Offset offset,
                                                              FetchExchange& exchange, int32_t bytes_max = kReadBytes);
+
+  // Of the responses to Read. A caller that fetches from the same cluster by itself shares it.
+  ResponseLimit& response_limit() { return response_limit_; }
 
   void Close();
 
@@ -69,6 +77,9 @@ class PartitionReader {
   absl::Status Refused(const TopicPartition& partition, KafkaError error) const;
   asio::awaitable<absl::StatusOr<OffsetAnswer>> Ask(TopicPartition partition, Timestamp timestamp);
   asio::awaitable<Answers> AskAll(std::vector<TopicPartition> partitions, Timestamp timestamp);
+  // Sends one fetch, or more while a quota is used up.
+  asio::awaitable<absl::StatusOr<const PartitionData*>> Fetch(ReadConnection& leader, const TopicPartition& partition,
+                                                              FetchExchange& exchange);
   // Shared, because a broker may move while calls run.
   absl::StatusOr<std::shared_ptr<ReadConnection>> LeaderOf(const TopicPartition& partition);
 
@@ -78,6 +89,7 @@ class PartitionReader {
   const std::string cluster_;
   const ReadMode mode_;
   std::map<BrokerId, std::shared_ptr<ReadConnection>> leaders_;
+  ResponseLimit response_limit_;
   HeldBack held_back_;
   std::function<void(const std::string&)> report_held_back_;
   bool closed_ = false;

@@ -2,10 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <optional>
 #include <vector>
 
 #include "fetcher/client/old_formats.h"
 #include "fetcher/lane/fetch_error.h"
+#include "fetcher/lane/withheld_records.h"
 #include "log/old_message.h"
 #include "session/admin/broker_connections.h"
 #include "session/remote_leader_endpoint.h"
@@ -35,6 +37,34 @@ void ConvertOldFormats(FetchExchange& exchange) {
   if (converted != nullptr) converted->frame = std::exchange(exchange.frame, converted);
 }
 
+// Returns nullopt if the leader cannot tell; -1: there is no such offset.
+asio::awaitable<std::optional<Offset>> LookUpForProof(LeaderEndpoint& leader, const TopicPartition& partition,
+                                                      Timestamp timestamp) {
+  const LeaderEpoch any_epoch{-1};
+  const auto found = co_await leader.ListOffset(partition, any_epoch, timestamp);
+  const std::optional<OffsetAnswer> answer = found.value_or(std::nullopt);
+  if (!answer || answer->error != KafkaError::kNone) co_return std::nullopt;
+  co_return answer->offset;
+}
+
+// Returns whether the leader sends a batch for this offset; nullopt: it refuses, or its log ends there by now.
+asio::awaitable<std::optional<bool>> SendsBatchAt(LeaderEndpoint& leader, const TopicPartition& partition,
+                                                  Uuid topic_id, Offset offset, ReadMode mode) {
+  const bool committed_only = mode == ReadMode::kCommittedRecords;
+  FetchExchange exchange;
+  exchange.request = FetchOfOne(partition, topic_id, offset, ResponseLimit::kBytesMin);
+  exchange.request.isolation_level = committed_only ? int8_t{1} : int8_t{0};
+  const int16_t version = topic_id.IsZero() ? FetchRequest::kVersionWithNames : FetchRequest::kVersionMax;
+  const absl::Status fetched = co_await leader.Fetch(exchange, version);
+  if (!fetched.ok() || exchange.response.throttle_time_ms > 0) co_return std::nullopt;
+  for (const FetchableTopicResponse& topic : exchange.response.responses)
+    for (const PartitionData& data : topic.partitions)
+      if (data.error_code == KafkaError::kNone && data.preferred_read_replica < BrokerId{0} &&
+          offset < ReadableEnd(data, committed_only))
+        co_return !data.records.bytes.empty();
+  co_return std::nullopt;
+}
+
 }  // namespace
 
 std::unique_ptr<LeaderEndpoint> ConnectForReading(asio::io_context& io, ClientConfig client,
@@ -54,10 +84,44 @@ absl::Status StatusOfRefusal(KafkaError error, const std::string& topic, const s
     return WithKafkaError(absl::PermissionDeniedError(
                               absl::StrCat(text, "; allow this client to READ topic ", topic, " at the ", cluster)),
                           error);
-  // Hosted clusters throttle with POLICY_VIOLATION. An offset is out of range if records were just deleted.
+  // Hosted clusters throttle with POLICY_VIOLATION. An offset is out of range if records were just deleted. Kafka
+  // responds UNKNOWN_SERVER_ERROR while its remote store fails.
   const bool may_pass = IsRetriable(error) || RuleForFetchError(error).leader_in_doubt ||
-                        error == KafkaError::kPolicyViolation || error == KafkaError::kOffsetOutOfRange;
+                        error == KafkaError::kPolicyViolation || error == KafkaError::kOffsetOutOfRange ||
+                        error == KafkaError::kUnknownServerError;
   return WithKafkaError(may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text), error);
+}
+
+FetchRequest FetchOfOne(const TopicPartition& partition, const Uuid& topic_id, Offset offset, int32_t bytes_max) {
+  FetchRequest request;
+  request.max_wait_ms = kReadWaitMs;
+  request.max_bytes = bytes_max;
+  request.topics = {
+      {.topic = partition.topic,
+       .topic_id = topic_id,
+       .partitions = {{.partition = partition.partition, .fetch_offset = offset, .partition_max_bytes = bytes_max}}}};
+  return request;
+}
+
+// Only remote records are withheld, and they are the oldest ones. So the offsets must be on the broker's own disk. If
+// it cannot say that (before Kafka 3.5), it must send its oldest record, or have none below `end`.
+asio::awaitable<bool> ProveNoBatches(LeaderEndpoint& leader, TopicPartition partition, Uuid topic_id, Offset from,
+                                     Offset end, ReadMode mode) {
+  const std::optional<Offset> local_start = co_await LookUpForProof(leader, partition, kEarliestLocalTimestamp);
+  if (local_start > from) co_return false;
+  if (local_start < Offset{0}) {  // or nullopt
+    const Timestamp any_time{0};
+    const std::optional<Offset> oldest = co_await LookUpForProof(leader, partition, any_time);
+    if (!oldest || (*oldest >= from && *oldest < end)) co_return false;
+    if (*oldest >= Offset{0} && *oldest < from) {
+      const std::optional<bool> sends_oldest = co_await SendsBatchAt(leader, partition, topic_id, *oldest, mode);
+      if (!sends_oldest.value_or(false)) co_return false;
+    }
+  }
+  const std::optional<bool> sends_last = co_await SendsBatchAt(leader, partition, topic_id, end + -1, mode);
+  if (sends_last.value_or(true)) co_return false;
+  const std::optional<bool> sends_first = co_await SendsBatchAt(leader, partition, topic_id, from, mode);
+  co_return !sends_first.value_or(true);
 }
 
 asio::awaitable<absl::Status> ReadConnection::Fetch(FetchExchange& exchange, bool by_id) {

@@ -18,6 +18,9 @@ enum class ReadMode : uint8_t {
   kCommittedRecords,  // converted too; responses end before open transactions, and name the aborted ones
 };
 
+// For fetches with min_bytes 0, which wait for no new records. Some brokers limit the time for reading by it.
+inline constexpr int32_t kReadWaitMs = 500;
+
 // Connects as a consumer, and only to this broker of this cluster. `frames`: how many responses are in use at once.
 // client.rack is sent while `names_rack` is true; nullptr: never. REQUIRES: the metadata has the broker.
 std::unique_ptr<LeaderEndpoint> ConnectForReading(asio::io_context& io, ClientConfig client,
@@ -27,6 +30,14 @@ std::unique_ptr<LeaderEndpoint> ConnectForReading(asio::io_context& io, ClientCo
 // Returns what a leader's error code for a partition means: kUnavailable if it may pass by itself, kPermissionDenied,
 // else kFailedPrecondition. `cluster`: such as "source".
 absl::Status StatusOfRefusal(KafkaError error, const std::string& topic, const std::string& cluster);
+
+// For a response without records below its ReadableEnd, `end`. Returns true only if the log has no batch from `from` up
+// to `end`, as after compaction. False: the broker may withhold them. `topic_id`: zero if fetches name the topic.
+asio::awaitable<bool> ProveNoBatches(LeaderEndpoint& leader, TopicPartition partition, Uuid topic_id, Offset from,
+                                     Offset end, ReadMode mode);
+
+// Returns a request for one partition that waits for no new records.
+FetchRequest FetchOfOne(const TopicPartition& partition, const Uuid& topic_id, Offset offset, int32_t bytes_max);
 
 // Used on one thread.
 class ReadConnection {

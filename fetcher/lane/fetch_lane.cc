@@ -235,7 +235,7 @@ asio::awaitable<void> FetchLane::Send(Fetch& fetch) {
   FetchRequest& request = fetch.exchange.request;
   request.max_wait_ms = session.WantsNone() || transfers_.Acknowledges() ? 0 : static_cast<int32_t>(wait_max_.count());
   request.min_bytes = config_.replica_fetch_min_bytes;
-  request.max_bytes = partitions_.response_size().bytes();
+  request.max_bytes = partitions_.ResponseBytes();
   if (reports_.responses() == 0 && LinkWidth::IsLong(leader_.round_trip()))
     request.max_bytes = std::min(request.max_bytes, kFirstFarResponseBytes);
   if (config_.rate_limit != nullptr) {

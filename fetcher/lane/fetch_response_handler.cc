@@ -46,6 +46,7 @@ std::optional<std::span<const FetchedRecords>> FetchResponseHandler::Process(con
   const Clock::TimePoint now = config_.clock->Now();
   // The part of a batch at the end of a response does not count against a rate limit, since it comes again.
   size_t record_bytes = 0, counted_bytes = 0;
+  bool serves_behind = false;
   for (const FetchableTopicResponse& topic : response.responses) {
     for (const PartitionData& data : topic.partitions) {
       record_bytes += data.records.bytes.size();
@@ -58,11 +59,14 @@ std::optional<std::span<const FetchedRecords>> FetchResponseHandler::Process(con
                             asked->data.fetch_offset == partition->fetch.fetch_offset &&
                             asked->data.current_leader_epoch == partition->fetch.current_leader_epoch;
       if (!expected) reports_.counters.stale_answers.fetch_add(1, std::memory_order_relaxed);
+      const bool was_behind = expected && partition->lag != 0;
       const std::optional<size_t> accepted = expected ? ProcessPartition(*partition, asked->data, data) : std::nullopt;
       counted_bytes += accepted.value_or(data.records.bytes.size());
+      if (expected && accepted > 0u && (was_behind || partition->lag > 0)) serves_behind = true;
     }
   }
   partitions_.response_size().OnResponse(static_cast<int64_t>(record_bytes), now);
+  if (response.throttle_time_ms == 0) partitions_.NoteWithheld(static_cast<int64_t>(record_bytes), serves_behind, now);
   if (config_.rate_limit != nullptr) config_.rate_limit->Take(static_cast<int64_t>(counted_bytes), now);
   return accepted_;
 }

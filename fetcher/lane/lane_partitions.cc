@@ -20,6 +20,9 @@ constexpr int64_t kThrottledBytesMin = 64 << 10;
 // This many damaged responses in a row mean that the leader's log is damaged, not the network.
 constexpr int kDamagedResponsesMax = 3;
 
+// Kafka takes twice as long for a response that its remote store cannot fill.
+constexpr std::chrono::milliseconds kWithheldLookEvery{250};
+
 void Check(bool holds, const char* what, const FollowedPartition& partition) {
   if (holds) return;
   CheckFailed(__FILE__, __LINE__, absl::StrCat("check failed: ", what, ": ", partition.ToString()).c_str());
@@ -176,6 +179,23 @@ void LanePartitions::NoteThrottling(const FetchResponse& response) {
   if (response.throttle_time_ms > 0) NoteHeldBack("a quota", response.throttle_time_ms);
   if (response.error_code == KafkaError::kPolicyViolation)
     NoteHeldBack(KafkaErrorName(response.error_code), response.throttle_time_ms);
+}
+
+void LanePartitions::NoteWithheld(int64_t record_bytes, bool serves_behind, TimePoint now) {
+  // A replica reads no remote records, and partitions that are behind leave the idle lane.
+  if (!config_.watches_source || config_.replica_id >= BrokerId{0} || kind_ == LaneKind::kIdle) return;
+  const FollowedPartition* waiting = nullptr;
+  if (!serves_behind) {
+    if (now < withheld_look_at_) return;
+    withheld_look_at_ = now + kWithheldLookEvery;
+    // A response in a session does not name a partition without news.
+    for (const auto& [name, partition] : by_name_)
+      if (partition->lag > 0 && session_.Wants(name) && (waiting == nullptr || name < waiting->name()))
+        waiting = partition.get();
+  }
+  const bool is_withheld = response_limit_.OnResponse(ResponseBytes(), record_bytes, waiting != nullptr);
+  if (is_withheld && waiting != nullptr && held_back_.Add(now, {}))
+    reports_.events.OnNotice(WithheldLine(reports_.leader_address(), waiting->name(), waiting->fetch.fetch_offset));
 }
 
 void LanePartitions::NoteHeldBack(absl::string_view how, int32_t throttle_time_ms) {

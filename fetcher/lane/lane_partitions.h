@@ -17,6 +17,7 @@
 #include "fetcher/lane/partition_queues.h"
 #include "fetcher/lane/response_size.h"
 #include "fetcher/lane/throttled_partitions.h"
+#include "fetcher/lane/withheld_records.h"
 #include "session/fetch_session.h"
 
 namespace slipstream {
@@ -80,6 +81,9 @@ class LanePartitions {
   void ReportIfLasting(FollowedPartition& partition, absl::string_view request, KafkaError error);
   // Reports a source that has throttled this client for a long time.
   void NoteThrottling(const FetchResponse& response);
+  // Adapts the size of responses to a source that withholds records, and reports it if that lasts. `serves_behind`: the
+  // response has records of a partition that is behind, or was.
+  void NoteWithheld(int64_t record_bytes, bool serves_behind, TimePoint now);
   // Call when records were written, or none are left to fetch. If a failure was reported, reports its end.
   void MarkCopied(FollowedPartition& partition);
   // Call when its records in the response are damaged. Fetches them again (FT-32). After several such responses in a
@@ -94,6 +98,7 @@ class LanePartitions {
   ThrottledPartitions& throttled() { return throttled_; }
   const ThrottledPartitions& throttled() const { return throttled_; }
   ResponseSize& response_size() { return response_size_; }
+  int32_t ResponseBytes() const { return response_limit_.Apply(response_size_.bytes()); }  // to ask for
 
  private:
   void ReportFailure(FollowedPartition& partition, const absl::Status& why);
@@ -110,6 +115,8 @@ class LanePartitions {
   std::vector<FollowedPartition*> delayed_;
   ThrottledPartitions throttled_;
   ResponseSize response_size_;
+  ResponseLimit response_limit_;
+  TimePoint withheld_look_at_;  // when NoteWithheld may go through all partitions again
   HeldBack held_back_;
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/read_connection.h"
 #include "fetcher/client/same_topic.h"
 #include "fetcher/lane/copied_records.h"
 #include "fetcher/lane/fetch_error.h"
@@ -130,7 +131,8 @@ asio::awaitable<absl::Status> TopicCheck::Fetch(Step step) {
     for (const PartitionData& data : topic.partitions) received[{topic.topic, data.partition_index}] = &data;
   for (const OffsetQuery& query : queries)
     if (const PartitionData* const data = received[query.partition]) has_batches |= !data->records.bytes.empty();
-  bool is_first = true;  // the leader sends the first batch of a response whole, however large it is
+  std::map<TopicPartition, Offset> empty;  // with the high watermark
+  bool is_first = true;                    // the leader sends the first batch of a response whole, however large it is
   for (const OffsetQuery& query : queries) {
     const PartitionData* const data = received[query.partition];
     const bool had_room =
@@ -139,13 +141,22 @@ asio::awaitable<absl::Status> TopicCheck::Fetch(Step step) {
     if (partition == nullptr) continue;
     if (data == nullptr)
       TryLater(*partition, exchange.response.error_code);
-    else
-      OnFetched(*partition, *data, had_room);
+    else if (OnFetched(*partition, *data, had_room))
+      empty.emplace(query.partition, data->high_watermark);
+  }
+  for (const auto& [name, end] : empty) {
+    if (Find(name) == nullptr) continue;
+    const Uuid by_name;
+    const Offset from = probes_.at(name).end + -1;
+    const bool has_none = co_await ProveNoBatches(leader_, name, by_name, from, end, ReadMode::kExactBatches);
+    FollowedPartition* const partition = Find(name);
+    if (partition != nullptr && has_none) OnUnproved(*partition);
+    if (partition != nullptr && !has_none) TryLater(*partition, KafkaError::kNone);
   }
   co_return absl::OkStatus();
 }
 
-void TopicCheck::OnFetched(FollowedPartition& partition, const PartitionData& data, bool had_room) {
+bool TopicCheck::OnFetched(FollowedPartition& partition, const PartitionData& data, bool had_room) {
   Probe& probe = probes_.at(partition.name());
   BatchWalker walker(data.records.bytes);
   if (data.error_code == KafkaError::kOffsetOutOfRange) {
@@ -157,17 +168,21 @@ void TopicCheck::OnFetched(FollowedPartition& partition, const PartitionData& da
     reports_.events.OnReadReplicaNamed(partition.name(), data.preferred_read_replica);
   } else if (walker.Next()) {
     const absl::StatusOr<Sameness> found = CompareBefore(partition.log(), probe.end, walker.batch());
-    if (!found.ok()) return partitions_.MarkFailed(partition, found.status());
-    switch (*found) {
-      case Sameness::kSame: return Pass(partition, /*is_proved=*/true);
-      case Sameness::kDifferent: return OnMismatch(partition);
-      case Sameness::kUnproved: return OnUnproved(partition);
-    }
+    if (!found.ok())
+      partitions_.MarkFailed(partition, found.status());
+    else if (*found == Sameness::kSame)
+      Pass(partition, /*is_proved=*/true);
+    else if (*found == Sameness::kDifferent)
+      OnMismatch(partition);
+    else
+      OnUnproved(partition);
   } else if (data.high_watermark < probe.end) {
     probe.step = Step::kFetchEnd;
   } else if (had_room) {
+    if (data.records.bytes.empty()) return true;
     OnUnproved(partition);
   }
+  return false;
 }
 
 asio::awaitable<absl::Status> TopicCheck::FindStarts() {

@@ -53,8 +53,9 @@ class TopicCheck {
   void BeginCompare(FollowedPartition& partition, Offset end);
 
   asio::awaitable<absl::Status> Fetch(Step step);
-  // `had_room`: false if the batches of other partitions may have filled the response.
-  void OnFetched(FollowedPartition& partition, const PartitionData& data, bool had_room);
+  // `had_room`: false if the batches of other partitions may have filled the response. Returns true if
+  // the partition has no records in it, although it had room and the leader's log ends later.
+  bool OnFetched(FollowedPartition& partition, const PartitionData& data, bool had_room);
   asio::awaitable<absl::Status> FindStarts();
   asio::awaitable<absl::Status> AskEpochs();
   void OnEpochEnd(FollowedPartition& partition, const EpochEndOffset& leader_end);

@@ -136,11 +136,13 @@ asio::awaitable<absl::Status> ComparedCluster::ReadAlone(Offset from, FetchedStr
         co_return absl::OutOfRangeError(absl::StrCat("offset ", from.value, " was deleted meanwhile"));
     }
     SLIP_CO_ASSIGN_OR_RETURN(fetched.data, data);
+    const bool committed_only = mode_ == ReadMode::kCommittedRecords;
     fetched.next = from;
+    // The reader has proved that these offsets have no batches.
+    if (fetched.data->records.bytes.empty()) fetched.next = std::max(from, ReadableEnd(*fetched.data, committed_only));
     BatchWalker walker(fetched.data->records.bytes);
     while (walker.Next()) fetched.next = std::max(fetched.next, walker.batch().next_offset());
-    if (fetched.next > from || !walker.status().ok() || mode_ == ReadMode::kCommittedRecords)
-      co_return absl::OkStatus();
+    if (fetched.next > from || !walker.status().ok() || committed_only) co_return absl::OkStatus();
     co_return absl::UnavailableError(absl::StrCat("the leader sends no records from offset ", from.value, " on"));
   };
   co_return co_await Retry(partition, read);

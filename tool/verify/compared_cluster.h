@@ -42,8 +42,8 @@ class ComparedCluster {
   asio::awaitable<absl::Status> LookUpStart(Offset& start);
   // Finds an end that was asked for at `not_before` or later, or any that has reached `enough`.
   asio::awaitable<absl::Status> LookUpLaterEnd(TimePoint not_before, Offset enough, Offset& end);
-  // `fetched` may begin below `from`. It has no records only if an open transaction hides them. kOutOfRange: they were
-  // deleted. REQUIRES: `from` was below the high watermark.
+  // `fetched` may begin below `from`. It ends at `from` only if an open transaction hides the records. kOutOfRange:
+  // they were deleted. REQUIRES: `from` was below the high watermark.
   asio::awaitable<absl::Status> Read(Offset from, FetchedStretch& fetched);
   // The same without reading ahead, so also for offsets that were read before.
   asio::awaitable<absl::Status> ReadAlone(Offset from, FetchedStretch& fetched);

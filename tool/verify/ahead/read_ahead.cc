@@ -115,6 +115,7 @@ void ReadAhead::SendFetches() {
   const double far_bytes =
       std::clamp<double>(kFarResponseBatches * plan_.last_sizes().batch_bytes, kFarResponseBytesMin, kFetchedBytesMax);
   limits.response_bytes = is_far || leaders_.empty() ? static_cast<int32_t>(far_bytes) : kFetchedBytesMax;
+  limits.response_bytes = reader_.response_limit().Apply(limits.response_bytes);
   limits.free_bytes = is_far ? kFarBytes : kNearBytes;
   limits.present_stretches = static_cast<size_t>(limits.free_bytes / 2 / MemoryFor(limits.response_bytes));
   for (const Response& response : responses_) limits.free_bytes -= response.bytes;
@@ -130,8 +131,7 @@ void ReadAhead::Send(PlannedFetch fetch) {
   }
   const auto exchange = std::make_shared<FetchExchange>();
   FetchRequest& request = exchange->request;
-  request.max_wait_ms = 0;
-  request.min_bytes = 0;
+  request.max_wait_ms = kReadWaitMs;
   request.max_bytes = fetch.bytes_max;
   bool by_id = true;
   for (const PlannedFetch::Part& part : fetch.parts) {
@@ -171,6 +171,8 @@ asio::awaitable<void> ReadAhead::Receive(asio::awaitable<LeaderConnections::Outc
   const Outcome outcome = co_await std::move(call);
   if (outcome == Outcome::kReceived) {
     const int64_t bytes = AddResponse(fetch, exchange);
+    // A partition without records is suspended, and the reader finds out what that means.
+    reader_.response_limit().OnResponse(fetch.bytes_max, bytes, /*serves_none_behind=*/false);
     std::ranges::find(responses_, exchange, &Response::exchange)->bytes = MemoryFor(bytes);
   }
   for (const PlannedFetch::Part& part : fetch.parts) {
@@ -196,8 +198,7 @@ int64_t ReadAhead::AddResponse(const PlannedFetch& fetch, const std::shared_ptr<
     FetchedStretch fetched{.exchange = exchange, .data = &data, .from = part.from, .next = part.from};
     // A leader always sends the first batch of a response whole. Later partitions may have found no room.
     const bool had_room = bytes == 0;
-    const bool is_hidden = mode_ == ReadMode::kCommittedRecords && data.last_stable_offset >= Offset{0} &&
-                           data.last_stable_offset <= part.from;
+    const bool is_hidden = mode_ == ReadMode::kCommittedRecords && ReadableEnd(data, true) <= part.from;
     bytes += static_cast<int64_t>(data.records.bytes.size());
     if (const std::optional<FetchPlan::Sizes> sizes = WalkBatches(fetched)) {
       plan_.Add(part.partition, std::move(fetched), *sizes);
