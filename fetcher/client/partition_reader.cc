@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "log/async_event.h"
 #include "log/record_batch.h"
 #include "log/status.h"
 #include "log/task_group.h"
@@ -41,6 +43,19 @@ PartitionReader::Offsets OffsetsIn(const std::map<TopicPartition, absl::StatusOr
 
 }  // namespace
 
+// One request to one leader, with the questions of several callers.
+struct PartitionReader::SharedRequest {
+  SharedRequest(asio::io_context& io, std::shared_ptr<ReadConnection> to, Question what)
+      : leader(std::move(to)), question(what), ended(io.get_executor()) {}
+
+  const std::shared_ptr<ReadConnection> leader;
+  const Question question;
+  std::map<TopicPartition, LeaderEpoch> queries;
+  std::map<TopicPartition, std::optional<OffsetAnswer>> answers;
+  std::optional<absl::Status> status;  // nullopt: it has not ended
+  AsyncEvent ended;
+};
+
 absl::Status PartitionReader::Refused(const TopicPartition& partition, KafkaError error) const {
   return Annotate(StatusOfRefusal(error, partition.topic, cluster_), partition.ToString());
 }
@@ -65,37 +80,78 @@ asio::awaitable<PartitionReader::Answers> PartitionReader::AskAll(std::vector<To
   return ListOffsets(std::move(queries), timestamp);
 }
 
+asio::awaitable<PartitionReader::Replies> PartitionReader::AskLeaders(std::vector<OffsetQuery> queries,
+                                                                      Question question) {
+  Replies replies;
+  std::vector<std::pair<TopicPartition, std::shared_ptr<SharedRequest>>> joined;
+  std::vector<std::shared_ptr<SharedRequest>> begun;
+  for (const auto& [partition, epoch] : queries) {
+    const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
+    if (!leader.ok()) {
+      replies.emplace(partition, leader.status());
+      continue;
+    }
+    std::shared_ptr<SharedRequest>& request = unsent_[{leader->get(), question}];
+    // A request names a partition only once.
+    if (request == nullptr || request->queries.try_emplace(partition, epoch).first->second != epoch) {
+      request = begun.emplace_back(std::make_shared<SharedRequest>(io_, *leader, question));
+      request->queries.emplace(partition, epoch);
+    }
+    joined.emplace_back(partition, request);
+  }
+  TaskGroup sending(io_);  // at the same time: one leader may not respond
+  for (const std::shared_ptr<SharedRequest>& request : begun) sending.Spawn(Send(request));
+  co_await sending.WaitForAll();
+  for (const auto& [partition, request] : joined) {
+    while (!request->status) co_await request->ended.Wait();
+    if (request->status->ok())
+      replies.emplace(partition, request->answers[partition]);
+    else
+      replies.emplace(partition, *request->status);
+  }
+  co_return replies;
+}
+
+asio::awaitable<void> PartitionReader::Send(std::shared_ptr<SharedRequest> request) {
+  co_await asio::post(io_, asio::use_awaitable);  // the coroutines that are ready to run add their questions
+  const auto slot = unsent_.find({request->leader.get(), request->question});
+  if (slot != unsent_.end() && slot->second == request) unsent_.erase(slot);
+  LeaderEndpoint& leader = request->leader->broker();
+  if (const Question timestamp = request->question) {
+    std::vector<OffsetQuery> queries;
+    for (const auto& [partition, epoch] : request->queries) queries.push_back({partition, epoch});
+    const auto found = co_await leader.ListOffsets(queries, *timestamp);
+    for (size_t i = 0; found.ok() && i < queries.size(); ++i) request->answers[queries[i].partition] = (*found)[i];
+    request->status = AsOutage(found.status());
+  } else {
+    std::vector<EpochQuery> queries;
+    for (const auto& [partition, epoch] : request->queries) queries.push_back({partition, LeaderEpoch{-1}, epoch});
+    const auto found = co_await leader.OffsetsForLeaderEpoch(std::move(queries));
+    if (found.ok())
+      for (const auto& [partition, error, end] : *found)
+        request->answers[partition] = OffsetAnswer{error, end.end_offset, end.leader_epoch};
+    request->status = absl::IsUnimplemented(found.status()) ? absl::OkStatus() : AsOutage(found.status());
+  }
+  request->ended.NotifyAll();
+}
+
 asio::awaitable<PartitionReader::Answers> PartitionReader::ListOffsets(std::vector<OffsetQuery> partitions,
                                                                        Timestamp timestamp) {
+  const Question question = timestamp;
+  const Replies replies = co_await AskLeaders(std::move(partitions), question);
   Answers answers;
-  std::map<std::shared_ptr<ReadConnection>, std::vector<OffsetQuery>> queries;
-  for (const auto& [partition, epoch] : partitions) {
-    const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
-    if (leader.ok())
-      queries[*leader].push_back({partition, epoch});
+  for (const auto& [partition, reply] : replies) {
+    const std::optional<OffsetAnswer> answer = reply.value_or(std::nullopt);
+    if (!reply.ok())
+      answers.emplace(partition, reply.status());
+    else if (!answer)
+      answers.emplace(partition,
+                      absl::UnavailableError(absl::StrCat(partition.ToString(), ": the leader does not know it")));
+    else if (answer->error != KafkaError::kNone)
+      answers.emplace(partition, Refused(partition, answer->error));
     else
-      answers.emplace(partition, leader.status());
+      answers.emplace(partition, *answer);
   }
-  const auto ask = [&](std::shared_ptr<ReadConnection> leader,
-                       const std::vector<OffsetQuery>& of_leader) -> asio::awaitable<void> {
-    const absl::StatusOr<std::vector<std::optional<OffsetAnswer>>> found =
-        co_await leader->broker().ListOffsets(of_leader, timestamp);
-    for (size_t i = 0; i < of_leader.size(); ++i) {
-      const TopicPartition& partition = of_leader[i].partition;
-      if (!found.ok())
-        answers.emplace(partition, AsOutage(found.status()));
-      else if (const std::optional<OffsetAnswer>& answer = (*found)[i]; !answer)
-        answers.emplace(partition,
-                        absl::UnavailableError(absl::StrCat(partition.ToString(), ": the leader does not know it")));
-      else if (answer->error != KafkaError::kNone)
-        answers.emplace(partition, Refused(partition, answer->error));
-      else
-        answers.emplace(partition, *answer);
-    }
-  };
-  TaskGroup leaders(io_);  // at the same time: one of them may not respond
-  for (const auto& [leader, of_leader] : queries) leaders.Spawn(ask(leader, of_leader));
-  co_await leaders.WaitForAll();
   co_return answers;
 }
 
@@ -129,34 +185,21 @@ asio::awaitable<PartitionReader::Offsets> PartitionReader::ReplicatedEndsOf(std:
   const Answers answers = co_await AskAll(std::move(partitions), kLatestTimestamp);
   Offsets ends = OffsetsIn(answers);
   // The leader's own epoch ends where its log does. An old broker does not say which one that is.
-  std::map<std::shared_ptr<ReadConnection>, std::vector<EpochQuery>> queries;
-  for (const auto& [partition, answer] : answers) {
-    if (!answer.ok() || answer->leader_epoch < LeaderEpoch{0}) continue;
-    const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
-    if (leader.ok())
-      queries[*leader].push_back({partition, LeaderEpoch{-1}, answer->leader_epoch});
-    else
-      ends.at(partition) = leader.status();
-  }
+  std::vector<OffsetQuery> queries;
+  for (const auto& [partition, answer] : answers)
+    if (answer.ok() && answer->leader_epoch >= LeaderEpoch{0}) queries.push_back({partition, answer->leader_epoch});
+  const Replies epochs = co_await AskLeaders(std::move(queries), std::nullopt);
   std::map<TopicPartition, Offset> longer;  // logs with more than all in-sync replicas had
-  const auto ask = [&](std::shared_ptr<ReadConnection> leader,
-                       const std::vector<EpochQuery>& of_leader) -> asio::awaitable<void> {
-    const absl::StatusOr<std::vector<EpochAnswer>> epochs = co_await leader->broker().OffsetsForLeaderEpoch(of_leader);
-    if (!epochs.ok() && !absl::IsUnimplemented(epochs.status()))
-      for (const EpochQuery& query : of_leader) ends.at(query.partition) = AsOutage(epochs.status());
-    if (!epochs.ok()) co_return;
-    for (const EpochAnswer& epoch : *epochs) {
-      const auto end = ends.find(epoch.partition);
-      if (end == ends.end() || !end->second.ok()) continue;
-      if (NeedsMetadataRefresh(epoch.error))
-        end->second = Refused(epoch.partition, epoch.error);
-      else if (epoch.error == KafkaError::kNone && epoch.end.end_offset > *end->second)
-        longer[epoch.partition] = epoch.end.end_offset;
-    }
-  };
-  TaskGroup leaders(io_);
-  for (const auto& [leader, of_leader] : queries) leaders.Spawn(ask(leader, of_leader));
-  co_await leaders.WaitForAll();
+  for (const auto& [partition, reply] : epochs) {
+    absl::StatusOr<Offset>& end = ends.at(partition);
+    const std::optional<OffsetAnswer> epoch = reply.value_or(std::nullopt);
+    if (!reply.ok())
+      end = reply.status();
+    else if (epoch && NeedsMetadataRefresh(epoch->error))
+      end = Refused(partition, epoch->error);
+    else if (epoch && epoch->error == KafkaError::kNone && epoch->offset > *end)
+      longer[partition] = epoch->offset;
+  }
   if (longer.empty()) co_return ends;
   std::vector<TopicPartition> again;
   for (const auto& [partition, end] : longer) again.push_back(partition);
@@ -174,20 +217,16 @@ asio::awaitable<PartitionReader::Offsets> PartitionReader::ReplicatedEndsOf(std:
 
 asio::awaitable<absl::StatusOr<std::optional<EpochEndOffset>>> PartitionReader::EndOfEpoch(TopicPartition partition,
                                                                                            LeaderEpoch epoch) {
-  const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
-  if (!leader.ok()) co_return leader.status();
-  std::vector<EpochQuery> queries;
-  queries.push_back({partition, LeaderEpoch{-1}, epoch});
-  const absl::StatusOr<std::vector<EpochAnswer>> epochs =
-      co_await (*leader)->broker().OffsetsForLeaderEpoch(std::move(queries));
-  if (absl::IsUnimplemented(epochs.status())) co_return std::nullopt;
-  if (!epochs.ok()) co_return AsOutage(epochs.status());
-  if (epochs->empty()) co_return std::nullopt;
-  const EpochAnswer& answer = epochs->front();
-  if (answer.error == KafkaError::kClusterAuthorizationFailed) co_return std::nullopt;  // only brokers may ask old ones
-  if (answer.error != KafkaError::kNone) co_return Refused(partition, answer.error);
-  if (answer.end.end_offset < Offset{0}) co_return std::nullopt;
-  co_return answer.end;
+  std::vector<OffsetQuery> one;
+  one.push_back({partition, epoch});
+  const Replies replies = co_await AskLeaders(std::move(one), std::nullopt);
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<OffsetAnswer> answer, replies.at(partition));
+  if (!answer) co_return std::nullopt;
+  if (answer->error == KafkaError::kClusterAuthorizationFailed)
+    co_return std::nullopt;  // only brokers may ask old ones
+  if (answer->error != KafkaError::kNone) co_return Refused(partition, answer->error);
+  if (answer->offset < Offset{0}) co_return std::nullopt;
+  co_return EpochEndOffset{answer->leader_epoch, answer->offset};
 }
 
 asio::awaitable<absl::StatusOr<Offset>> PartitionReader::StartOf(TopicPartition partition) {

@@ -23,6 +23,8 @@ namespace slipstream {
 inline constexpr int32_t kFirstReadBytes = 256 << 10, kReadBytes = 4 << 20;
 
 // Used on one thread; calls may overlap. Errors name the partition; those that may pass are kUnavailable.
+// Questions of one kind that coroutines ask at the same time become one request to each leader, and all leaders are
+// asked at once. So a caller with many partitions runs its coroutines beside each other.
 class PartitionReader {
  public:
   // `metadata` outlives this, and its owner keeps it fresh. `cluster`: such as "target", for messages.
@@ -74,6 +76,13 @@ class PartitionReader {
   void Close();
 
  private:
+  struct SharedRequest;
+  using Question = std::optional<Timestamp>;  // of ListOffsets; nullopt: where the queries' leader epochs end
+  using Replies =
+      std::map<TopicPartition, absl::StatusOr<std::optional<OffsetAnswer>>>;  // nullopt: the response lacks it
+
+  asio::awaitable<Replies> AskLeaders(std::vector<OffsetQuery> queries, Question question);
+  asio::awaitable<void> Send(std::shared_ptr<SharedRequest> request);
   absl::Status Refused(const TopicPartition& partition, KafkaError error) const;
   asio::awaitable<absl::StatusOr<OffsetAnswer>> Ask(TopicPartition partition, Timestamp timestamp);
   asio::awaitable<Answers> AskAll(std::vector<TopicPartition> partitions, Timestamp timestamp);
@@ -89,6 +98,7 @@ class PartitionReader {
   const std::string cluster_;
   const ReadMode mode_;
   std::map<BrokerId, std::shared_ptr<ReadConnection>> leaders_;
+  std::map<std::pair<const ReadConnection*, Question>, std::shared_ptr<SharedRequest>> unsent_;
   ResponseLimit response_limit_;
   HeldBack held_back_;
   std::function<void(const std::string&)> report_held_back_;
