@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "audit/batch_source.h"
 #include "backup/read/transaction_ledger.h"
 #include "tool/backup/opened_backup.h"
-#include "tool/verify/batch_source.h"
 
 namespace slipstream {
 

@@ -6,7 +6,7 @@
 #include <future>
 #include <thread>
 
-#include "tool/verify/batch_source.h"
+#include "audit/batch_source.h"
 #include "tool/verify/compared_cluster.h"
 
 namespace slipstream {

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "audit/ahead/offset_window.h"
+#include "audit/ahead/read_ahead.h"
 #include "fetcher/client/partition_reader.h"
 #include "session/cluster_client.h"
-#include "tool/verify/ahead/offset_window.h"
-#include "tool/verify/ahead/read_ahead.h"
 
 namespace slipstream {
 

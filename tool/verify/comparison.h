@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "tool/verify/batch_difference.h"
-#include "tool/verify/batch_source.h"
+#include "audit/batch_difference.h"
+#include "audit/batch_source.h"
 #include "tool/verify/verify_report.h"
 
 namespace slipstream {

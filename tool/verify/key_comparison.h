@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "audit/last_values.h"
 #include "mirror/position/position_store.h"
 #include "tool/verify/compared_cluster.h"
-#include "tool/verify/last_values.h"
 #include "tool/verify/verify_report.h"
 
 namespace slipstream {

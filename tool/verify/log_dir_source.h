@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "audit/batch_source.h"
 #include "log/checkpoint_file.h"
 #include "log/io/file_io.h"
 #include "log/uuid.h"
-#include "tool/verify/batch_source.h"
 
 namespace slipstream {
 

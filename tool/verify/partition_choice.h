@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "audit/batch_difference.h"
+#include "audit/batch_source.h"
 #include "fetcher/topic_patterns.h"
 #include "log/topic_partition.h"
 #include "mirror/topic_renaming.h"
-#include "tool/verify/batch_difference.h"
-#include "tool/verify/batch_source.h"
 
 namespace slipstream {
 

@@ -9,6 +9,7 @@
 #include <limits>
 #include <utility>
 
+#include "audit/read_record.h"
 #include "log/status.h"
 #include "log/task_group.h"
 #include "mirror/records/outgoing_records.h"
@@ -17,7 +18,6 @@
 #include "tool/run_main.h"
 #include "tool/verify/key_comparison.h"
 #include "tool/verify/partition_choice.h"
-#include "tool/verify/read_record.h"
 
 namespace slipstream {
 namespace {

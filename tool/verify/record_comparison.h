@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "audit/batch_difference.h"
 #include "fetcher/client/record_fingerprint.h"
 #include "mirror/topic_renaming.h"
 #include "session/endpoint.h"
-#include "tool/verify/batch_difference.h"
 #include "tool/verify/compared_cluster.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/verify_report.h"

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "audit/batch_source.h"
 #include "mirror/topic_renaming.h"
-#include "tool/verify/batch_source.h"
 
 namespace slipstream {
 

@@ -5,6 +5,7 @@
 #include <deque>
 #include <utility>
 
+#include "audit/read_record.h"
 #include "backup/read/committed_reader.h"
 #include "backup/read/coordinator_state.h"
 #include "fetcher/client/committed_batches.h"
@@ -14,7 +15,6 @@
 #include "tool/backup/moment_time.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
-#include "tool/verify/read_record.h"
 
 namespace slipstream {
 namespace {

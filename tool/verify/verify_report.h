@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "audit/batch_difference.h"
 #include "log/record_batch.h"
 #include "log/topic_partition.h"
-#include "tool/verify/batch_difference.h"
 
 namespace slipstream {
 

@@ -1,4 +1,4 @@
-#include "tool/verify/ahead/offset_window.h"
+#include "audit/ahead/offset_window.h"
 
 #include <algorithm>
 #include <utility>

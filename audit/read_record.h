@@ -3,8 +3,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "audit/batch_difference.h"
 #include "fetcher/client/record_fingerprint.h"
-#include "tool/verify/batch_difference.h"
 
 namespace slipstream {
 

@@ -1,4 +1,4 @@
-#include "tool/verify/last_values.h"
+#include "audit/last_values.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>

@@ -1,4 +1,4 @@
-#include "tool/verify/ahead/leader_connections.h"
+#include "audit/ahead/leader_connections.h"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>

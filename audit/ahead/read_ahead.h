@@ -6,10 +6,10 @@
 #include <optional>
 #include <vector>
 
+#include "audit/ahead/fetch_plan.h"
+#include "audit/ahead/leader_connections.h"
 #include "fetcher/client/partition_reader.h"
 #include "log/async_event.h"
-#include "tool/verify/ahead/fetch_plan.h"
-#include "tool/verify/ahead/leader_connections.h"
 
 namespace slipstream {
 

@@ -1,4 +1,4 @@
-#include "tool/verify/ahead/fetch_plan.h"
+#include "audit/ahead/fetch_plan.h"
 
 #include <algorithm>
 #include <utility>

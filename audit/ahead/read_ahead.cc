@@ -1,4 +1,4 @@
-#include "tool/verify/ahead/read_ahead.h"
+#include "audit/ahead/read_ahead.h"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>

@@ -1,4 +1,4 @@
-#include "tool/verify/batch_difference.h"
+#include "audit/batch_difference.h"
 
 #include <absl/strings/str_cat.h>
 #include <fmt/core.h>

@@ -1,4 +1,4 @@
-#include "tool/verify/last_values.h"
+#include "audit/last_values.h"
 
 #include <algorithm>
 #include <array>
