@@ -360,6 +360,9 @@ void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
   if (cursor.is_fetched()) {
     wants_pause_ = true;
     if (error == KafkaError::kPolicyViolation) NoteHeldBack(KafkaErrorName(error));
+    if (error == KafkaError::kUnknownServerError && held_back_.Add(std::chrono::steady_clock::now(), {}))
+      events_.OnHeldBack(absl::StrCat(cursor.partition().ToString(), ": broker ", endpoint().ToString(), " responds ",
+                                      KafkaErrorName(error), ", as when its tiered storage fails; trying again"));
   } else {
     cursor.is_in_doubt_ = true;
     events_.OnMetadataNeeded();

@@ -9,13 +9,15 @@ from concurrent.futures import ThreadPoolExecutor
 import rows_access
 import rows_identity
 import rows_records
+import rows_tiered
 import rows_waiting
 from clusters import Cluster, Workspace
 from commands import Command
 from program_runs import ProgramTestCase
 from table import Cell, Row, Scene
 
-ROWS = [value for module in (rows_identity, rows_records, rows_waiting, rows_access) for value in vars(module).values() if isinstance(value, Row)]
+ROWS = [value for module in (rows_identity, rows_records, rows_waiting, rows_access, rows_tiered)
+        for value in vars(module).values() if isinstance(value, Row)]
 MakeCommand = Callable[[Workspace, str], Command]
 
 

@@ -1,13 +1,14 @@
 """Rules for a Proxy. Each function returns those for one way in which a cluster can behave."""
 
 import itertools
+import time
 from collections.abc import Callable
 
 from messages import EPOCH_END, FETCH, LIST_OFFSETS, METADATA, PRODUCE, SASL_AUTHENTICATE, SASL_HANDSHAKE, Message, partitions_of
 from proxy import Call, Rules
 from records import batch, last_epoch, letters_of, old_message, split
 
-OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC, LEADER_NOT_AVAILABLE, NOT_LEADER = 1, 3, 5, 6
+UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC, LEADER_NOT_AVAILABLE, NOT_LEADER = -1, 1, 3, 5, 6
 TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, POLICY_VIOLATION, SASL_AUTHENTICATION_FAILED = 29, 31, 44, 58
 READS = (FETCH, LIST_OFFSETS, EPOCH_END)
 NO_DATA = {"offset": -1, "epoch": -1, "time": -1, "high_watermark": -1, "last_stable": -1, "log_start": -1, "records": b""}
@@ -93,6 +94,32 @@ def rebuild_batches() -> Rules:
 def enforce_quota() -> Rules:
     """As since Kafka 2.0, the response to a client above its quota is empty."""
     return {FETCH: lambda call: call.forward() | {"throttle_ms": 3000, "topics": []}}
+
+
+def withhold_records(above_bytes: int = 0) -> Rules:
+    """As with tiered storage, a fetch for more than `above_bytes` gets no records, no error and no throttle time."""
+    def rule(call: Call) -> Message:
+        response = call.forward()
+        asked = min(call.request["bytes_max"], sum(partition["bytes_max"] for partition in partitions_of(call.request)))
+        for partition in partitions_of(response):
+            if asked > above_bytes and partition["records"]:
+                partition["records"] = b""
+                time.sleep(0.1)  # Kafka waits too
+        return response
+
+    return {FETCH: rule}
+
+
+def compact_away(offsets: range) -> Rules:
+    def without(partition: Message) -> Message:
+        return {"records": b"".join(one for offset, one in split(partition["records"] or b"") if offset not in offsets)}
+
+    return change_partitions(FETCH, without)
+
+
+def need_time_to_read() -> Rules:
+    """As Tansu does, it leaves all partitions out of its response to a fetch that may not wait."""
+    return {FETCH: lambda call: call.forward() | ({} if call.request["wait_ms"] else {"topics": []})}
 
 
 def list_replica(port: int) -> Rules:

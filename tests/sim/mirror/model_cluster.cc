@@ -132,6 +132,9 @@ void ModelCluster::Fill(const FetchRequest& request, FetchResponse& response) {
         continue;
       }
       log.Read(partition.fetch_offset, bytes_max, committed_only, fetched_.emplace_back(), data);
+      if (tier_ != Tier::kRemoteAndWithheld) continue;
+      data.records.bytes = {};
+      data.aborted_transactions.reset();
     }
   }
 }
@@ -160,7 +163,9 @@ void ModelCluster::Fill(const ListOffsetsRequest& request, ListOffsetsResponse& 
     answer.name = topic.name;
     for (const ListOffsetsPartition& asked : topic.partitions) {
       const ModelLog& log = logs_.at(static_cast<size_t>(asked.partition_index));
-      const Offset offset = asked.timestamp == kEarliestTimestamp ? log.start()
+      const Offset local_start = tier_ == Tier::kLocal ? log.start() : log.end();
+      const Offset offset = asked.timestamp == kEarliestTimestamp        ? log.start()
+                            : asked.timestamp == kEarliestLocalTimestamp ? local_start
                             : asked.timestamp == kLatestTimestamp
                                 ? (request.isolation_level != 0 ? log.last_stable() : log.end())
                                 : log.OffsetAt(asked.timestamp).value_or(Offset{-1});

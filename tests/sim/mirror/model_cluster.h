@@ -52,6 +52,10 @@ class ModelCluster {
   std::map<int32_t, GroupOffset>& offsets(const std::string& group) { return groups_[group]; }
   void DeleteGroup(const std::string& group) { groups_.erase(group); }
 
+  // Where the records are for the next request.
+  enum class Tier { kLocal, kRemote, kRemoteAndWithheld };
+  void set_tier(Tier tier) { tier_ = tier; }
+
   // Returns the whole frame of the response; nullopt: it is a fetch that finds no records, and has waited for less than
   // it may. `request`: without its size.
   std::optional<std::vector<std::byte>> Answer(ByteSpan request, std::chrono::milliseconds waited);
@@ -81,6 +85,7 @@ class ModelCluster {
   const Events events_;
   std::vector<ModelLog> logs_;                                    // by partition
   std::map<std::string, std::map<int32_t, GroupOffset>> groups_;  // with their offsets in the topic
+  Tier tier_ = Tier::kLocal;
   int64_t next_producer_id_ = 1000;
   std::vector<std::vector<std::byte>> fetched_;  // records of the response that is made
 };

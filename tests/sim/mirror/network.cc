@@ -107,7 +107,14 @@ asio::awaitable<void> SimNetwork::Serve(std::shared_ptr<Wire> wire, ModelCluster
     if (!client.is_killed()) client.on_request();
     is_request_late_ = wire->is_closed;
     std::optional<std::vector<std::byte>> response;
-    for (std::chrono::milliseconds waited{0}; !(response = cluster.Answer(request, waited)); waited += kLookAgain) {
+    using Tier = ModelCluster::Tier;
+    Tier tier = Tier::kLocal;
+    if (has_faults_ && options_.withheld.part > 0)
+      tier = random_.Chance(options_.withheld) ? Tier::kRemoteAndWithheld : Tier::kRemote;
+    for (std::chrono::milliseconds waited{0};; waited += kLookAgain) {
+      cluster.set_tier(tier);
+      response = cluster.Answer(request, waited);
+      if (response) break;
       if (wire->is_closed) co_return;
       co_await Sleep(kLookAgain);
     }

@@ -71,6 +71,7 @@ MirrorOptions MirrorOptions::Draw(uint64_t seed) {
     o.delete_positions_every = Ms(random.Between(2000, 20'000));
     o.repeated_rows = 0;  // without a position only the user knows which of them were copied
   }
+  if (seed % 3 == 1 && o.source_age == Age::kNew) o.withheld = {static_cast<uint32_t>(random.Between(1, 3)), 4};
   return o;
 }
 
@@ -90,7 +91,8 @@ std::string MirrorOptions::ToString() const {
       " within ", slow_max.count(), " ms, killed within ", requests_until_kill_max, " requests, away within ",
       away_max.count(), " ms, paused every ", pause_every.count(), " ms for up to ", pause_max.count(),
       " ms, faults last ", faults_last.count(), " ms, tombstones ", Text(tombstones), ", repairs ", Text(repairs),
-      " of up to ", repair_keys_max, " keys at once, positions deleted every ", delete_positions_every.count(), " ms");
+      " of up to ", repair_keys_max, " keys at once, positions deleted every ", delete_positions_every.count(),
+      " ms, withheld ", Text(withheld));
 }
 
 }  // namespace slipstream::mirror_sim

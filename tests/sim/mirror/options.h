@@ -40,6 +40,7 @@ struct MirrorOptions {
   Ms compact_every{0}, retain_every{0}, retain_target_every{0};
   Ratio keeps_nothing{0, 1};  // of the times that records are removed
   Ms elect_every{0}, forget_every{0};
+  Ratio withheld{0, 1};  // of the fetches: they get no records and no error, as from tiered storage with a quota
 
   // Network, per request.
   Ms delay_max{5};
