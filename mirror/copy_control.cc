@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "log/check.h"
 #include "mirror/position/key_mark_group.h"
 #include "mirror/position/repair_header.h"
 
@@ -219,6 +220,7 @@ bool CopyControl::IsHeld(const MirroredPartition& partition) const {
 }
 
 absl::StatusOr<ProducerStamp> CopyControl::ReserveEpoch(MirroredPartition& partition) {
+  SLIP_CHECK(Of(partition).hold != Holding::kNone);
   // A mirror that misses the note jumps to the next epoch. It must not count a late tombstone as one of its records.
   constexpr int kEpochsAhead = 10;
   ProducerStamp producer = notes_.Find(partition)->producer;
@@ -245,6 +247,7 @@ void CopyControl::Release(MirroredPartition& partition, std::optional<Offset> ta
 }
 
 bool CopyControl::Forget(MirroredPartition& partition) {
+  SLIP_CHECK(partition.sender == nullptr);
   if (!searches_.Forget(partition)) return false;
   notes_.Forget(partition);
   pump_.Forget(partition);

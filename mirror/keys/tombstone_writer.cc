@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "log/check.h"
 #include "log/clock.h"
 #include "log/record_batch_writer.h"
 #include "log/status.h"
@@ -38,6 +39,7 @@ size_t TombstoneWriter::BytesOf(const std::string& key) const { return key.size(
 void TombstoneWriter::Add(ByteSpan key) { waiting_bytes_ += BytesOf(waiting_.emplace_back(AsText(key))); }
 
 asio::awaitable<absl::Status> TombstoneWriter::Flush(const std::function<absl::Status()>& check) {
+  SLIP_CHECK(has_begun() || !has_keys());
   while (!waiting_.empty() && failure_.ok()) {
     SLIP_CO_RETURN_IF_ERROR(check());
     if (std::exchange(was_too_large_, false)) {

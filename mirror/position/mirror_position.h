@@ -32,6 +32,12 @@ struct LostPosition {
   bool is_fenced = false;                       // another mirror has copied since, and has written a newer note
 };
 
+// Invariants, whatever the clusters have sent:
+// 1. A position that breaks the pairs is a jump.
+// 2. Doubled records, records that may be doubled, and has_own_behind break the pairs.
+// 3. After a gap the last epoch is unknown. If the gap's start is known, the position is a jump.
+// 4. An empty target has no last epoch, and no pairs to break.
+// 5. With kAhead the position is a jump, and ahead_from lies below target_end.
 struct MirrorPosition {
   Offset source_next;      // the first record to copy
   LeaderEpoch last_epoch;  // of the batch before it; -1: unknown
@@ -49,8 +55,10 @@ struct MirrorPosition {
   int64_t doubled = 0;  // records that the target has twice, because its leader had forgotten who writes them
   Offset ahead_from;    // with kAhead: where the target's own records begin
   OpenQuestion question = OpenQuestion::kNone;
-  bool has_own_behind =
-      false;  // with kOthersWrote: the mirror has written behind them, so the last records prove nothing
+  // With kOthersWrote: the mirror has written after them, so the last records prove nothing.
+  bool has_own_behind = false;
+
+  void CheckInvariants() const;
 };
 
 }  // namespace slipstream

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "log/check.h"
 #include "mirror/advice.h"
 
 namespace slipstream {
@@ -49,6 +50,7 @@ std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& 
 
 std::string DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
                              const ClusterMetadata& target_cluster) {
+  SLIP_CHECK(position.question != OpenQuestion::kNone);
   if (position.question == OpenQuestion::kAhead) return DescribeAhead(position, target);
   const std::string what = Describe(position, source, target);
   if (position.question == OpenQuestion::kNewTopic || position.question == OpenQuestion::kOtherRecords)

@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
+#include "log/check.h"
 #include "log/status.h"
-#include "mirror/position/copy_end.h"
 #include "mirror/position/noted_position.h"
 #include "mirror/position/open_question.h"
+#include "mirror/position/position_finder.h"
 #include "mirror/position/repair_header.h"
+#include "mirror/position/same_offsets.h"
 
 namespace slipstream {
 
@@ -74,91 +76,151 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
     std::optional<MirrorPosition>& position = positions.emplace_back();
     if (!start.ok() || !end.ok() || !target_end.ok() || search.of->question != OpenQuestion::kNone) continue;
     if (search.of->must_compare && *target_end > Offset{0}) continue;
-    if (const PositionNote* const note = notes_.Find(partition))
+    if (const PositionNote* const note = notes_.Find(partition)) {
       position = PositionFromEnds(*note, {*start, *end, *target_end});
-    else if (*target_end == Offset{0} && StartOfNewCopy(partition) == nullptr && !CannotTellWhereToBegin(partition))
-      position = {.source_next = *start, .last_epoch = {}, .target_end = {0}, .producer = {}, .is_empty = true};
+    } else if (*target_end == Offset{0}) {
+      const StartAnswers answers = AnswersFor(partition);
+      if (answers.ForNewCopy() == nullptr && !answers.CannotTellWhereToBegin())
+        position = {.source_next = *start, .last_epoch = {}, .target_end = {0}, .producer = {}, .is_empty = true};
+    }
   }
   co_return positions;
 }
 
 asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(PositionSearch search) {
-  SearchedPartition& searched = *search.of;
-  MirroredPartition& partition = searched.partition;
-  std::optional<PositionNote> note;
-  if (const PositionNote* const known = notes_.Find(partition)) note = *known;
-  const Offset noted = note ? note->next.source : Offset{};
-  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<MirrorPosition> way_back, co_await failback_.LookUp(partition, noted));
-  const std::string copy_id =
-      RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, partition.source_topic_id);
-  SLIP_CO_ASSIGN_OR_RETURN(const CopyEnd end, co_await FindCopyEnd(readers_.source, partition.source, readers_.target,
-                                                                   partition.target, way_back, note, copy_id));
-  MirrorPosition position = end.position;
-  if (searched.must_compare && end.follows_note && searched.question == OpenQuestion::kNone)
-    SLIP_CO_RETURN_IF_ERROR(co_await CompareLastRecords(partition, *note, position));
-  if (!search.is_newest()) co_return absl::UnavailableError("another search has begun");
-  if (!end.follows_note) notes_.Discard(partition);
-  if (searched.deleted_copy_of >= 0 && position.producer.producer_id == searched.deleted_copy_of) {
-    // The topic was created again while a batch was on its way, which went to its beginning.
-    SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await readers_.source.StartOf(partition.source));
-    position = {.source_next = start,
-                .last_epoch = {},
-                .target_end = position.target_end,
-                .producer = position.producer,
-                .is_jump = true};
+  MirroredPartition& partition = search.of->partition;
+  PositionEvidence evidence;
+  evidence.source = partition.source;
+  if (const PositionNote* const note = notes_.Find(partition)) evidence.note = *note;
+  PositionChoice choice;
+  for (;;) {
+    SLIP_CO_ASSIGN_OR_RETURN(choice, ChoosePosition(evidence));
+    if (choice.needs == PositionFinding::kNone) break;
+    SLIP_CHECK(evidence.lacks(choice.needs));
+    SLIP_CO_RETURN_IF_ERROR(co_await Gather(search, choice, evidence));
+    evidence.gathered = choice.needs;
+    if (evidence.gathered < PositionFinding::kLastRecords)  // a reason may come up until the end of the copy is known
+      evidence.must_compare = search.of->must_compare && search.of->question == OpenQuestion::kNone;
   }
-  // The lost records may have been fetched, but not written.
-  const bool is_before_loss =
-      position.question == OpenQuestion::kNone && !position.is_jump && position.source_next < searched.lost_from;
-  if (searched.question != OpenQuestion::kNone && !is_before_loss) {
-    const bool is_known = end.follows_note || position.question == OpenQuestion::kNone;
-    position.question = searched.question;
-    if (searched.lost_from >= Offset{0})
-      position.source_next = is_known ? std::min(position.source_next, searched.lost_from) : searched.lost_from;
-  }
-  const bool is_certain = position.question == OpenQuestion::kNone && !position.has_gap &&
-                          !(position.is_empty && position.target_end > Offset{0});
-  if (!is_certain && !notes_.are_read() && !end.follows_note)
-    co_return absl::UnavailableError("the target's notes cannot be read, and the records do not tell the position");
-  SLIP_CO_RETURN_IF_ERROR(co_await UseAnswer(partition, position));
+  const MirrorPosition& position = choice.position;
+  if (choice.answer)
+    notice_({.kind = NoticeKind::kPartition,
+             .text = absl::StrCat(partition.source.ToString(), " is copied from offset ", position.source_next.value,
+                                  " on, as --start-at says"),
+             .partitions = {partition.source}});
   if (position.producer.producer_id < 0 && position.target_end > Offset{0})  // its records have expired
     SLIP_CO_RETURN_IF_ERROR(co_await notes_.RenewProducerIdFor(partition));
   co_return position;
 }
 
-asio::awaitable<absl::Status> PositionDecider::CompareLastRecords(const MirroredPartition& partition, PositionNote note,
-                                                                  MirrorPosition& position) {
-  const bool has_lost = position.question == OpenQuestion::kSourceLostRecords;
-  if (position.question != OpenQuestion::kNone && !has_lost) co_return absl::OkStatus();
-  Sameness sameness = has_lost ? Sameness::kDifferent : Sameness::kUnproved;
-  if (!has_lost && !position.is_jump && position.producer.base_sequence > 0) {
-    SLIP_CO_ASSIGN_OR_RETURN(const auto source,
-                             co_await ReadLastCommitted(readers_.source, partition.source, position.source_next));
-    const auto copy = co_await ReadLastCommitted(readers_.target, partition.target, position.target_end);
-    if (!copy.ok() && !absl::IsPermissionDenied(copy.status())) co_return copy.status();
-    // A compacted target refuses records without a key, so they were left out.
-    const bool may_be_left_out = source && source->print.key == 0 && copy.ok() && *copy && (*copy)->print.key != 0;
-    if (copy.ok() && !may_be_left_out) sameness = CompareContents(*copy, source);
-  }
-  if (sameness == Sameness::kSame) co_return absl::OkStatus();
-  SLIP_CO_ASSIGN_OR_RETURN(const LeaderEpoch epoch, co_await readers_.source.LeaderEpochOf(partition.source));
-  const LeaderEpoch last_epoch = std::max(note.last_epoch, position.last_epoch);
-  if (sameness == Sameness::kUnproved && (epoch < LeaderEpoch{0} || epoch >= last_epoch)) {
-    if (position.target_end > Offset{0} && !std::exchange(has_reported_unproved_, true))
-      notice_({.text = absl::StrCat(partition.source.ToString(),
-                                    ": the last copied record cannot be compared with the source's, ",
-                                    "so nothing proves that the topic is still the same; copying resumes")});
-    co_return absl::OkStatus();
-  }
-  position.question = OpenQuestion::kOtherRecords;
-  if (last_epoch < LeaderEpoch{0} || epoch <= last_epoch) co_return absl::OkStatus();
-  // There was an election, which may explain the difference.
-  SLIP_CO_ASSIGN_OR_RETURN(const auto epoch_end, co_await readers_.source.EndOfEpoch(partition.source, last_epoch));
-  if (epoch_end && (has_lost || HasLostRecords(*epoch_end, last_epoch, position.source_next))) {
-    position.question = OpenQuestion::kSourceLostRecords;
-    position.source_next = std::min(position.source_next, epoch_end->end_offset);
+asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, const PositionChoice& choice,
+                                                      PositionEvidence& evidence) {
+  const MirroredPartition& partition = search.of->partition;
+  const TopicPartition from = partition.source, to = partition.target;
+  PartitionReader &source = readers_.source, &target = readers_.target;
+  const std::optional<PositionNote>& note = evidence.note;
+  switch (choice.needs) {
+    case PositionFinding::kNone: break;
+    case PositionFinding::kWayBack: {
+      const Offset noted = note ? note->next.source : Offset{};
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.way_back, co_await failback_.LookUp(partition, noted));
+      break;
+    }
+    case PositionFinding::kNoted: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, co_await FindNotedPosition(source, from, target, to, *note));
+      break;
+    }
+    case PositionFinding::kSameOffsets: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.same_offsets, co_await FindExactCopy(source, from, target, to));
+      break;
+    }
+    case PositionFinding::kRepaired: {
+      const std::string copy_id =
+          RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, partition.source_topic_id);
+      const ProducerStamp noted = note ? note->producer : ProducerStamp{};
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.repaired,
+                               co_await FindRepairedPosition(source, from, target, to, copy_id, noted));
+      break;
+    }
+    case PositionFinding::kCompared: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.compared, co_await CompareLogs(source, from, target, to));
+      break;
+    }
+    case PositionFinding::kLastRecords: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.last_records, co_await CompareLastRecords(partition, choice.position));
+      break;
+    }
+    case PositionFinding::kSourceEpoch: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.source_epoch, co_await source.LeaderEpochOf(from));
+      break;
+    }
+    case PositionFinding::kEpochEnd: {
+      const LeaderEpoch epoch = LastCopiedEpoch(*note, choice.position);
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.epoch_end, co_await source.EndOfEpoch(from, epoch));
+      break;
+    }
+    case PositionFinding::kKnown: co_return GatherKnown(search, choice, evidence);
+    case PositionFinding::kSourceStart: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.source_start, co_await source.StartOf(from));
+      break;
+    }
+    case PositionFinding::kAskedOffsets: {
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.asked, co_await PrepareAnswer(partition, choice));
+      break;
+    }
   }
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<Sameness>> PositionDecider::CompareLastRecords(const MirroredPartition& partition,
+                                                                              const MirrorPosition& position) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto source,
+                           co_await ReadLastCommitted(readers_.source, partition.source, position.source_next));
+  const auto copy = co_await ReadLastCommitted(readers_.target, partition.target, position.target_end);
+  if (absl::IsPermissionDenied(copy.status())) co_return Sameness::kUnproved;
+  if (!copy.ok()) co_return copy.status();
+  // A compacted target refuses records without a key, so they were left out.
+  if (source && source->print.key == 0 && *copy && (*copy)->print.key != 0) co_return Sameness::kUnproved;
+  co_return CompareContents(*copy, source);
+}
+
+absl::Status PositionDecider::GatherKnown(PositionSearch search, const PositionChoice& choice,
+                                          PositionEvidence& evidence) {
+  const SearchedPartition& searched = *search.of;
+  if (choice.is_unproved && !std::exchange(has_reported_unproved_, true))
+    notice_({.text = absl::StrCat(evidence.source.ToString(),
+                                  ": the last copied record cannot be compared with the source's, ",
+                                  "so nothing proves that the topic is still the same; copying resumes")});
+  if (!search.is_newest()) return absl::UnavailableError("another search has begun");
+  if (!choice.follows_note) notes_.Discard(searched.partition);
+  evidence.question = searched.question;
+  evidence.lost_from = searched.lost_from;
+  evidence.deleted_copy_of = searched.deleted_copy_of;
+  evidence.are_notes_read = notes_.are_read();
+  evidence.answers = AnswersFor(searched.partition);
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<AskedOffsets>> PositionDecider::PrepareAnswer(const MirroredPartition& partition,
+                                                                             const PositionChoice& choice) {
+  if (choice.position.question == OpenQuestion::kAhead)
+    SLIP_CO_RETURN_IF_ERROR(co_await failback_.KeepUncopied(partition, choice.position));
+  AskedOffsets asked;
+  SLIP_CO_ASSIGN_OR_RETURN(asked.start, co_await readers_.source.StartOf(partition.source));
+  SLIP_CO_ASSIGN_OR_RETURN(asked.end, co_await readers_.source.EndOf(partition.source));
+  if (choice.answer->place != StartPlace::kTime) co_return asked;
+  const Timestamp time{std::max<int64_t>(0, choice.answer->value)};
+  SLIP_CO_ASSIGN_OR_RETURN(asked.at_time, co_await readers_.source.OffsetAt(partition.source, time));
+  co_return asked;
+}
+
+StartAnswers PositionDecider::AnswersFor(const MirroredPartition& partition) const {
+  StartAnswers answers{.is_first_start = is_first_start_,
+                       .has_copied = partition.copied_to >= Offset{0},
+                       .are_notes_refused = notes_.store().is_refused()};
+  if (const StartAt* const start = FindStart(config_.start_at, partition.source)) answers.start = *start;
+  if (const StartAt* const end = FindCommonEnd(config_.start_at, partition.source)) answers.common_end = *end;
+  return answers;
 }
 
 std::string PositionDecider::DescribeQuestionOf(const MirroredPartition& partition,
@@ -169,80 +231,6 @@ std::string PositionDecider::DescribeQuestionOf(const MirroredPartition& partiti
         "; if this is a failback, first allow the mirror's user to DESCRIBE groups that begin "
         "with slipstream-mirror- in the source, and start again";
   return text;
-}
-
-const StartAt* PositionDecider::StartOfNewCopy(const MirroredPartition& partition) const {
-  const StartAt* const start = FindStart(config_.start_at, partition.source);
-  return start == nullptr || (start->name.empty() && !is_first_start_) ? nullptr : start;
-}
-
-// Without notes each start looks like the first one, and records that came meanwhile would be left out.
-bool PositionDecider::CannotTellWhereToBegin(const MirroredPartition& partition) const {
-  const StartAt* const start = FindStart(config_.start_at, partition.source);
-  return start != nullptr && start->name.empty() && notes_.store().is_refused();
-}
-
-const StartAt* PositionDecider::AnswerTo(const MirroredPartition& partition, const MirrorPosition& position) const {
-  const StartAt* const start = FindStart(config_.start_at, partition.source);
-  // What was said before the question came up would double records, or leave some out.
-  const bool is_answer = start != nullptr && !start->name.empty() && partition.copied_to < Offset{0};
-  if (position.question == OpenQuestion::kNoPlace || position.question == OpenQuestion::kNewTopic ||
-      position.question == OpenQuestion::kOtherRecords)
-    return is_answer ? start : nullptr;
-  if (is_answer && start->place == StartPlace::kOffset && start->value >= position.source_next.value) return start;
-  return FindCommonEnd(config_.start_at, partition.source);
-}
-
-asio::awaitable<absl::Status> PositionDecider::UseAnswer(const MirroredPartition& partition, MirrorPosition& position) {
-  if (position.is_empty && CannotTellWhereToBegin(partition))
-    co_return absl::FailedPreconditionError(
-        "--start-at needs notes in the target, which refuses them; name the topic, as in --start-at 'TOPIC=end', or "
-        "allow the mirror's user to READ groups there");
-  const StartAt* const start = position.question != OpenQuestion::kNone ? AnswerTo(partition, position)
-                               : position.is_empty                      ? StartOfNewCopy(partition)
-                                                                        : nullptr;
-  if (start == nullptr) co_return absl::OkStatus();
-  const StartAt answer = *start;
-  if (position.question == OpenQuestion::kAhead)
-    SLIP_CO_RETURN_IF_ERROR(co_await failback_.KeepUncopied(partition, position));
-  co_return co_await StartWhereAsked(partition, answer, position);
-}
-
-asio::awaitable<absl::Status> PositionDecider::StartWhereAsked(const MirroredPartition& partition, StartAt start,
-                                                               MirrorPosition& position) {
-  const TopicPartition name = partition.source;
-  const absl::StatusOr<Offset> first = co_await readers_.source.StartOf(name);
-  if (!first.ok()) co_return first.status();
-  const absl::StatusOr<Offset> end = co_await readers_.source.EndOf(name);
-  if (!end.ok()) co_return end.status();
-  Offset next = start.place == StartPlace::kBeginning ? *first
-                : start.place == StartPlace::kOffset  ? Offset{start.value}
-                : start.place == StartPlace::kCommonEnd
-                    ? std::clamp(position.source_next, *first, std::max(*first, *end))
-                    : *end;
-  if (start.place == StartPlace::kTime) {
-    const absl::StatusOr<std::optional<Offset>> at =
-        co_await readers_.source.OffsetAt(name, Timestamp{std::max<int64_t>(0, start.value)});
-    if (!at.ok()) co_return at.status();
-    next = at->value_or(*end);
-  }
-  if (next < *first || next > *end)
-    co_return absl::InvalidArgumentError(absl::StrCat("--start-at: ", name.ToString(), " has offsets ", first->value,
-                                                      " to ", end->value, " at the source, not ", next.value));
-  notice_({.kind = NoticeKind::kPartition,
-           .text = absl::StrCat(name.ToString(), " is copied from offset ", next.value, " on, as --start-at says"),
-           .partitions = {name}});
-  if (start.place != StartPlace::kCommonEnd) {
-    position.has_gap = false;
-  } else if (next > position.source_next) {
-    position.has_gap = true;
-    position.gap_start = position.source_next;
-  }
-  position.source_next = next;
-  position.last_epoch = LeaderEpoch{-1};
-  position.question = OpenQuestion::kNone;
-  position.is_jump = true;
-  co_return absl::OkStatus();
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-// Decides where the copy of a partition continues, and asks the user where a guess could lose or duplicate records.
+// Finds where the copy of a partition continues: asks both clusters for the evidence that ChoosePosition needs.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "mirror/position/failback.h"
+#include "mirror/position/position_choice.h"
 #include "mirror/position/position_notes.h"
 #include "mirror/topics/copy_evidence.h"
 
@@ -50,18 +51,16 @@ class PositionDecider {
   void Close();
 
  private:
-  // Sets the position's question if the source's record before it is not the copy's last one.
-  asio::awaitable<absl::Status> CompareLastRecords(const MirroredPartition& partition, PositionNote note,
-                                                   MirrorPosition& position);
-  // Returns where the user wants a new copy to begin; nullptr: where the source begins.
-  const StartAt* StartOfNewCopy(const MirroredPartition& partition) const;
-  bool CannotTellWhereToBegin(const MirroredPartition& partition) const;
-  // Returns what the user has answered to the position's question; nullptr: nothing, or it was meant for another one.
-  const StartAt* AnswerTo(const MirroredPartition& partition, const MirrorPosition& position) const;
-  // Changes the position to what the user has said about a new copy, or has answered to a question.
-  asio::awaitable<absl::Status> UseAnswer(const MirroredPartition& partition, MirrorPosition& position);
-  asio::awaitable<absl::Status> StartWhereAsked(const MirroredPartition& partition, StartAt start,
-                                                MirrorPosition& position);
+  // Adds the finding that `choice` needs to the evidence.
+  asio::awaitable<absl::Status> Gather(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
+  asio::awaitable<absl::StatusOr<Sameness>> CompareLastRecords(const MirroredPartition& partition,
+                                                               const MirrorPosition& position);
+  // Ends the search if a newer one has begun. Otherwise discards a note that does not count any more.
+  absl::Status GatherKnown(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
+  // First keeps the records that only the target has, because the answer lets the mirror write after them.
+  asio::awaitable<absl::StatusOr<AskedOffsets>> PrepareAnswer(const MirroredPartition& partition,
+                                                              const PositionChoice& choice);
+  StartAnswers AnswersFor(const MirroredPartition& partition) const;
 
   asio::io_context& io_;
   const MirrorConfig& config_;

@@ -10,6 +10,7 @@
 
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/record_fingerprint.h"
+#include "log/check.h"
 #include "log/status.h"
 #include "mirror/position/noted_position.h"
 #include "mirror/position/record_stretch.h"
@@ -82,6 +83,7 @@ struct Search {
 asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, TopicPartition partition,
                                                     const std::vector<RecordFingerprint>& records, size_t places_max,
                                                     std::optional<Offset> start = std::nullopt) {
+  SLIP_CHECK(!records.empty());
   Beginning beginning{start.value_or(Offset{0})};
   if (!start) {
     const Timestamp oldest = std::ranges::min(records, {}, &RecordFingerprint::timestamp).timestamp;

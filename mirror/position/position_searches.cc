@@ -151,6 +151,7 @@ void PositionSearches::OnProgress() {
 void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPosition> position) {
   SearchedPartition& searched = *search.of;
   --searched.running_searches;
+  if (position.ok()) position->CheckInvariants();
   if (closed_ || !search.is_newest()) return;
   const bool may_pass = IsRetriable(position.status());
   if (!may_pass) searched.evidence = position.ok() ? EvidenceIn(*position) : CopyEvidence::kUnclear;

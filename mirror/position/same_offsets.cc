@@ -6,6 +6,7 @@
 
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/fetched_batches.h"
+#include "log/check.h"
 #include "log/status.h"
 #include "mirror/position/way_back.h"
 
@@ -24,6 +25,7 @@ enum class Likeness : uint8_t { kSame, kUnclear, kDifferent };
 
 // REQUIRES: the batches share an offset.
 Likeness Compare(const BatchPrint& a, const BatchPrint& b) {
+  SLIP_CHECK(a.base < b.next && b.base < a.next);
   if (a.base != b.base || a.next != b.next) return Likeness::kDifferent;
   if (a.crc == b.crc) return Likeness::kSame;
   // Each cluster has written its own end of a transaction that was open at a cut-over.

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <utility>
 
+#include "log/check.h"
 #include "log/crc32c.h"
 #include "log/varint.h"
 
@@ -117,6 +118,7 @@ void BatchJoiner::Append(Timestamp timestamp, ByteSpan rest) {
 }
 
 OutgoingRecords BatchJoiner::Finish(const std::shared_ptr<void>& frame) {
+  SLIP_CHECK(joined_.has_value());
   Joined joined = *std::move(joined_);
   joined_.reset();
   const std::span<std::byte> batch(joined.begin, joined.size);

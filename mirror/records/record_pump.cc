@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/check.h"
 #include "log/machine_limits.h"
 #include "mirror/records/source_consumer.h"
 #include "session/wire/error_status.h"
@@ -60,6 +61,7 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const C
       pause_(io.get_executor()) {}
 
 void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& position) {
+  SLIP_CHECK(position.question == OpenQuestion::kNone);
   Flow& flow = flows_.try_emplace(partition.source, *this, partition).first->second;
   // Counts the batches that did arrive. After a jump the position does not tell which ones.
   for (const Unconfirmed& batch : std::exchange(flow.in_doubt, {})) {

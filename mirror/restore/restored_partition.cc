@@ -46,6 +46,7 @@ void RestoredPartition::Place(Offset below, const OffsetPair& next) {
 
 Offset RestoredPartition::PlaceOf(Offset committed) const {
   if (committed >= note.next.source) return note.next.target;
+  SLIP_CHECK(note.places.has_value());
   const auto noted = note.places->find(committed);
   return noted != note.places->end() ? noted->second : PlaceWithoutHoles(committed);
 }
