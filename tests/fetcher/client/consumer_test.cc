@@ -93,6 +93,7 @@ TEST_F(ConsumerTest, DropsTheResponseToAnOlderCursor) {
 TEST_F(ConsumerTest, KnowsWhichErrorsPassAndWhichEndFetching) {
   for (const auto& [error, kind, is_fetched] :
        {std::tuple(KafkaError::kPolicyViolation, Kind::kInterrupted, true),
+        std::tuple(KafkaError::kUnknownServerError, Kind::kInterrupted, true),
         std::tuple(KafkaError::kNotLeaderOrFollower, Kind::kInterrupted, false),
         std::tuple(KafkaError::kUnknownLeaderEpoch, Kind::kInterrupted, false),
         std::tuple(KafkaError::kTopicAuthorizationFailed, Kind::kRefused, false)}) {

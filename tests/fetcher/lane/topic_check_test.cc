@@ -120,6 +120,23 @@ TEST_F(TopicCheckTest, ADeletedLastRecordProvesNothing) {
   EXPECT_THAT(events_.failed, IsEmpty());
 }
 
+TEST_F(TopicCheckTest, AWithheldLastRecordIsComparedLater) {
+  source_start_ = Offset{6};  // of the local log
+  Begin();
+  Respond({});
+  Pass(2);
+  ASSERT_EQ(AskedAt(kP0), 5);
+  Respond(Other(3));
+  ExpectGap();
+}
+
+TEST_F(TopicCheckTest, AProvedEmptyTailEndsTheComparison) {
+  Begin();
+  for (int i = 0; i < 3; ++i) Respond({});
+  EXPECT_EQ(AskedAt(kP0), 6);
+  EXPECT_THAT(events_.failed, IsEmpty());
+}
+
 TEST_F(TopicCheckTest, ALowerLeaderEpochIsAGapOnlyIfItLasts) {
   Begin(0);
   for (int i = 0; i < 3; ++i) {
