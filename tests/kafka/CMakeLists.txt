@@ -27,6 +27,7 @@ slipstream_kafka_test(link 4.1.0 330 test_quick.LinkTest test_link)
 slipstream_kafka_test(join 4.1.0 320)
 slipstream_kafka_test(clients 4.1.0 60)
 slipstream_kafka_test(logins 4.1.0 150)
+slipstream_kafka_test(tiered_source 4.1.0 100)
 slipstream_keep_apart(kafka_cluster kafka_cluster_clients kafka_link kafka_join)
 
 # Where the brokers' version may matter most, the tests run with the newest.

@@ -72,7 +72,7 @@ class Driver:
         self._process = subprocess.Popen(
             ["java", "-Xmx512m", "-XX:+UseSerialGC", *java_options, *archive_options(classpath),
              f"-Dlog4j2.configurationFile={ROOT}/scripts/kafka-log4j2.xml", "-Dkafka.log.level=ERROR",
-             "-cp", f"{classpath}:{_driver_classes(classpath, self.sources)}", self.sources[0], bootstrap],
+             "-cp", f"{classpath}:{compiled_classes(classpath, self.sources)}", self.sources[0], bootstrap],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True, bufsize=1)
 
     def call(self, command, **arguments):
@@ -222,7 +222,7 @@ def _dotted(configs):
     return {key.replace("_", "."): str(value) for key, value in configs.items()}
 
 
-def _driver_classes(classpath, names):
+def compiled_classes(classpath, names):
     """Compiled once per version of the source; the directory gets its name when it is complete."""
     sources = [HERE / f"{name}.java" for name in names]
     digest = hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()[:16]

@@ -193,7 +193,9 @@ class Client:
             response.check_only_partition()
             response.numbers("qq")  # high watermark, last stable offset
             response.array(lambda: response.numbers("qq"))  # aborted transactions
-            fetched = {offset: record for offset, record in records_in(response.read(response.number("i"))).items() if offset >= position}
+            log = response.read(response.number("i"))  # may end with a part of a batch
+            whole = log[:max((at + size for at, _, size in batches(log) if at + size <= len(log)), default=0)]
+            fetched = {offset: record for offset, record in records_in(whole).items() if offset >= position}
             assert fetched, f"{topic}-{partition} has no records from {position} on, but ends at {end}"
             records |= fetched
             position = max(fetched) + 1
