@@ -57,6 +57,7 @@ TEST_F(CFollower, CopiesIntoALogDir) {
   MUST(Start({.log_dirs = directory_.path()}));
   MUST(slipstream_follower_wait_until_caught_up(follower_, -1, &error));
   EXPECT_EQ(Progress().log_end, 2);
+  EXPECT_STREQ(Progress().trouble, "");
   slipstream_batches* read = nullptr;
   MUST(slipstream_follower_read(follower_, &kOrders, 0, 1, &read, &error));
   const Owned<slipstream_batches> batches(read);
@@ -126,6 +127,8 @@ TEST_F(CFollower, GapStopsThePartition) {
   EXPECT_EQ(event->notice->severity, SLIPSTREAM_ERROR);
   ASSERT_EQ(event->partition_count, 1U);
   EXPECT_EQ(event->notice->offsets[0].to, 1);
+  EXPECT_STREQ(event->notice->trouble, "gap");
+  EXPECT_STREQ(Progress().trouble, "gap");
   EXPECT_ERROR(slipstream_follower_wait_until_caught_up(follower_, -1, &error), SLIPSTREAM_OUT_OF_RANGE, "orders-0");
   EXPECT_ERROR(slipstream_follower_close(follower_, &error), SLIPSTREAM_OUT_OF_RANGE, "offsets 0 to 0");
 

@@ -100,7 +100,8 @@ void OnePartitionIsFollowedReadAndClosed(Follower::Options options) {
   CHECK(progress[0].state == Follower::Progress::State::kFetching);
   CHECK(progress[0].log_start == 0 && progress[0].log_end > 0 && progress[0].lag == 0);
   const auto& [partition, state, leader, log_start, log_end, high_watermark, lag] = progress[0];
-  CHECK(high_watermark == log_end && leader == 1);
+  CHECK(high_watermark == log_end && leader == 1 && progress[0].trouble.empty());
+  [[maybe_unused]] const auto [kind, severity, text, partitions, of_leader, offsets] = Follower::Event{};
 
   Follower::Records records;
   const int64_t end = progress[0].log_end;

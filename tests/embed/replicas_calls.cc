@@ -89,6 +89,7 @@ void OldSpellingsCompile(Replicas& broker) {
   CHECK(code == Code::kOk && message.empty() && leader == 1 && topic_id[0] == 7);
   CHECK(changed == kFirst && of_leader == 2 && of_partition == 3 && change.isr.size() == 2);
   [[maybe_unused]] const auto [name, id, epoch, start, end, high_watermark, bytes, log_dir] = Replicas::Stored{};
+  [[maybe_unused]] const auto [severity, text, partitions, offsets] = Replicas::Event{};
   [[maybe_unused]] const auto [batches, next_offset] = Replicas::Records{{}, 1};
   [[maybe_unused]] const std::tuple functions{
       &Replicas::Open,     &Replicas::address, &Replicas::SetBrokers, &Replicas::Become,    &Replicas::BecomeAll,
