@@ -53,7 +53,8 @@ std::vector<PartitionSnapshot> CopyProgress::Describe(bool rate_used_up) const {
                 .log_start_offset = Offset{progress.log_start_offset.load()},
                 .log_end_offset = Offset{progress.log_end_offset.load()}};
     snapshot.lag = LagIn(snapshot.state, progress);
-    snapshot.cause = leaders_.has_other_cluster() ? TroubleKind::kOtherCluster : TroubleOf(copy.trouble.why());
+    snapshot.cause = leaders_.TroubleAt(copy.leader.leader);
+    if (!snapshot.cause) snapshot.cause = TroubleOf(copy.trouble.why());
     if (copy.leader.leader >= BrokerId{0}) snapshot.leader = copy.leader.leader;
     if (high_watermark >= 0) snapshot.high_watermark = Offset{high_watermark};
     if (snapshot.state == PartitionState::kFetching && rate_used_up && snapshot.lag.value_or(0) > 0)

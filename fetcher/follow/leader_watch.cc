@@ -18,7 +18,7 @@ FollowNotice MakeNotice(NoticeSeverity severity, std::string text, std::optional
 }  // namespace
 
 std::optional<FollowNotice> LeaderWatch::OnLost(BrokerId leader, size_t partitions, const absl::Status& why) {
-  if (partitions == 0 || !lost_.insert(leader).second) return std::nullopt;
+  if (partitions == 0 || !lost_.emplace(leader, TroubleOf(why)).second) return std::nullopt;
   return MakeNotice(NoticeSeverity::kWarning,
                     absl::StrCat("leader ", leader.value, " is lost (", Partitions(partitions), "): ", why.message(),
                                  "; trying again"),
@@ -34,7 +34,8 @@ std::optional<FollowNotice> LeaderWatch::OnReached(BrokerId leader, const Endpoi
 
 std::vector<FollowNotice> LeaderWatch::OnLeadersChanged(const std::set<BrokerId>& leading) {
   std::vector<FollowNotice> notices;
-  std::erase_if(lost_, [&](BrokerId leader) {
+  std::erase_if(lost_, [&](const auto& lost) {
+    const BrokerId leader = lost.first;
     if (leading.contains(leader)) return false;
     notices.push_back(
         MakeNotice(NoticeSeverity::kInfo,
@@ -42,6 +43,12 @@ std::vector<FollowNotice> LeaderWatch::OnLeadersChanged(const std::set<BrokerId>
     return true;
   });
   return notices;
+}
+
+std::optional<TroubleKind> LeaderWatch::TroubleAt(BrokerId leader) const {
+  if (!other_cluster_.empty()) return TroubleKind::kOtherCluster;
+  const auto lost = lost_.find(leader);
+  return lost == lost_.end() ? std::nullopt : lost->second;
 }
 
 std::optional<FollowNotice> LeaderWatch::OnMetadata(int failures, const absl::Status& why) {

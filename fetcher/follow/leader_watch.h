@@ -3,6 +3,7 @@
 
 #include <absl/status/status.h>
 
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -30,10 +31,11 @@ class LeaderWatch {
   std::optional<FollowNotice> OnMetadata(int failures, const absl::Status& why);
   bool IsLost(BrokerId leader) const { return lost_.contains(leader); }
   bool AnyLost() const { return !lost_.empty(); }
-  bool has_other_cluster() const { return !other_cluster_.empty(); }
+  // Returns why the partitions of this leader stand still; nullopt: they do not, or the cause has no name.
+  std::optional<TroubleKind> TroubleAt(BrokerId leader) const;
 
  private:
-  std::set<BrokerId> lost_;
+  std::map<BrokerId, std::optional<TroubleKind>> lost_;  // as reported
   bool cluster_lost_ = false;
   std::string other_cluster_;  // the last error about it
 };

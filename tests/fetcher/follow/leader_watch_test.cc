@@ -37,6 +37,18 @@ TEST(LeaderWatch, ALostLeaderIsToldOnceAndOnceWhenItIsBack) {
   EXPECT_NE(watch.OnLost(kFirstLeader, 1, kRefused), std::nullopt) << "lost again";
 }
 
+TEST(LeaderWatch, PartitionsHaveTheTroubleOfTheirLostLeader) {
+  LeaderWatch watch;
+  watch.OnLost(kFirstLeader, 8, absl::UnauthenticatedError("wrong password"));
+  watch.OnLost(kSecondLeader, 8, kRefused);
+  EXPECT_EQ(watch.TroubleAt(kFirstLeader), TroubleKind::kAuthentication);
+  EXPECT_EQ(watch.TroubleAt(kSecondLeader), std::nullopt);
+  watch.OnReached(kFirstLeader, kAddress);
+  EXPECT_EQ(watch.TroubleAt(kFirstLeader), std::nullopt);
+  watch.OnMetadata(1, absl::FailedPreconditionError("another cluster"));
+  EXPECT_EQ(watch.TroubleAt(kFirstLeader), TroubleKind::kOtherCluster);
+}
+
 TEST(LeaderWatch, ALeaderThatLeadsNothingOfOursIsNotMissed) {
   LeaderWatch watch;
   EXPECT_EQ(watch.OnLost(kFirstLeader, 0, kRefused), std::nullopt);
