@@ -9,6 +9,7 @@
 #include "fetcher/lane/fetch_error.h"
 #include "fetcher/lane/withheld_records.h"
 #include "log/old_message.h"
+#include "log/trouble.h"
 #include "session/admin/broker_connections.h"
 #include "session/remote_leader_endpoint.h"
 #include "session/wire/error_status.h"
@@ -84,11 +85,11 @@ absl::Status StatusOfRefusal(KafkaError error, const std::string& topic, const s
     return WithKafkaError(absl::PermissionDeniedError(
                               absl::StrCat(text, "; allow this client to READ topic ", topic, " at the ", cluster)),
                           error);
-  // Hosted clusters throttle with POLICY_VIOLATION. An offset is out of range if records were just deleted. Kafka
-  // responds UNKNOWN_SERVER_ERROR while its remote store fails.
+  if (error == KafkaError::kUnknownServerError)  // as while Kafka's remote store fails
+    return WithTrouble(WithKafkaError(absl::UnavailableError(text), error), TroubleKind::kRetrying);
+  // Hosted clusters throttle with POLICY_VIOLATION. An offset is out of range if records were just deleted.
   const bool may_pass = IsRetriable(error) || RuleForFetchError(error).leader_in_doubt ||
-                        error == KafkaError::kPolicyViolation || error == KafkaError::kOffsetOutOfRange ||
-                        error == KafkaError::kUnknownServerError;
+                        error == KafkaError::kPolicyViolation || error == KafkaError::kOffsetOutOfRange;
   return WithKafkaError(may_pass ? absl::UnavailableError(text) : absl::FailedPreconditionError(text), error);
 }
 

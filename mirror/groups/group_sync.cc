@@ -46,7 +46,13 @@ GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const Clu
       source_records_(io, config.source.client, source, "source"),
       target_records_(io, config.target.client, target, "target"),
       pause_(io.get_executor()),
-      failure_(notice, "offsets of consumer groups are not up to date") {}
+      failure_(notice, "offsets of consumer groups are not up to date") {
+  const auto warn = [this](const std::string& line) {
+    notice_({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
+  };
+  source_records_.OnHeldBack(warn);
+  target_records_.OnHeldBack(warn);
+}
 
 asio::awaitable<void> GroupSync::Run() {
   std::chrono::steady_clock::time_point look_at_target_at;

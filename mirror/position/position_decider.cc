@@ -25,7 +25,13 @@ PositionDecider::PositionDecider(asio::io_context& io, const MirrorConfig& confi
       notice_(notice),
       readers_{{io, config.source.client, clusters.source(), "source"},
                {io, config.target.client, clusters.target(), "target"}},
-      failback_(io, config, clusters, readers_, notice) {}
+      failback_(io, config, clusters, readers_, notice) {
+  const auto warn = [this](const std::string& line) {
+    notice_({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
+  };
+  readers_.source.OnHeldBack(warn);
+  readers_.target.OnHeldBack(warn);
+}
 
 void PositionDecider::Close() {
   readers_.source.Close();
