@@ -34,7 +34,8 @@ def password_is_changed(scene):
 
 
 FORBIDDEN = "TOPIC_AUTHORIZATION_FAILED"
-FAILS_AND_RESUMES = all_wait(FORBIDDEN, {"failed": 1, "reason": FORBIDDEN}) | {
+FAILS_AND_RESUMES = all_wait(FORBIDDEN, {"failed": 1, "reason": FORBIDDEN, "trouble": "permission"}) | {
+    "link": all_wait(FORBIDDEN, {"failed": 1, "reason": FORBIDDEN})["link"],
     "verify": Cell("ends", says=FORBIDDEN, exit=1, ends=True),
     "consume": Cell("ends", says=FORBIDDEN, has="abcde", exit=1, ends=True),
 }

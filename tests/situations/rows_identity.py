@@ -163,7 +163,8 @@ def topic_stays_unknown(scene):
 
 
 WAITS_FOR_ITS_CLUSTER = Cell("copies nothing", says="belongs to cluster", status={"caught_up": 0}, has="abcde")
-MIRROR_FAILS = replace(WAITS_FOR_ITS_CLUSTER, says="belongs to cluster.*nothing is mirrored", status={"caught_up": 0, "failed": 1}, exit=1)
+MIRROR_FAILS = replace(WAITS_FOR_ITS_CLUSTER, says="belongs to cluster.*nothing is mirrored", exit=1,
+                       status={"caught_up": 0, "failed": 1, "trouble": "other-cluster"})
 
 
 @slow

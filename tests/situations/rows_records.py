@@ -79,7 +79,8 @@ def marker_is_compacted_unread(scene):
 
 
 REFUSES = Cell("names the offsets and the remedy", says=r"offset.*format.*mirror", status={"failed": 1}, never="corrupt|damaged")
-OLD_FORMAT = all_continue("abcde") | {"follow": REFUSES, "link": REFUSES, "backup": REFUSES}
+NAMES_FORMAT = replace(REFUSES, status={"failed": 1, "trouble": "old-format"})
+OLD_FORMAT = all_continue("abcde") | {"follow": NAMES_FORMAT, "link": REFUSES, "backup": NAMES_FORMAT}
 
 
 @row(5, OLD_FORMAT, verify=replace(REFUSES, says="offset.*format.*--records", status={}, exit=1, ends=True))
@@ -115,7 +116,7 @@ WAITING = "2 offsets wait .* transaction that is still open.* min"
 
 @slow
 @row(14, follow=COPIES_IT, link=COPIES_IT,
-     mirror=Cell("waits before the transaction", says=WAITING, status={"reason": WAITING, "failed": 0}, has="abc"),
+     mirror=Cell("waits before the transaction", says=WAITING, status={"reason": WAITING, "trouble": "open-transaction", "failed": 0}, has="abc"),
      backup=replace(COPIES_IT, does="copies the transaction, which a restore aborts", has="abcde!"),
      verify=IDENTICAL,
      consume=Cell("waits before the transaction", flags=["--isolation-level", "read_committed"], says=WAITING, has="abc"))
