@@ -7,14 +7,14 @@
 
 #include "log/check.h"
 #include "log/status.h"
+#include "mirror/records/source_consumer.h"
 
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::milliseconds kRefreshPause{500};   // at least, between two refreshes
 constexpr std::chrono::milliseconds kGiveAwayPause{200};  // between two tries to hand partitions over
 constexpr std::chrono::seconds kLookAnyway{1};            // at all partitions, if nothing changes in the cluster
-constexpr std::chrono::seconds kFindTargetAgain{1}, kRefreshPatience{60};
+constexpr std::chrono::seconds kFindClusterAgain{1};
 
 }  // namespace
 
@@ -24,25 +24,27 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       notice_(std::move(notice)),
       tasks_(parts.io),
       leadership_(parts.self, parts.member.image(), parts.catalog, parts.linked),
-      source_(tasks_, config_, notice_, [this] { WantRefresh(); }),
-      target_(tasks_, config_, parts.member, source_.metadata(), parts.linked, notice_, [this] { WantRefresh(); }),
+      source_(tasks_, SubscriptionOf(config_), notice_),
+      target_(tasks_, config_, parts.member, source_.metadata(), parts.linked, notice_,
+              [this] { source_.RefreshSoon(); }),
       source_partitions_(parts.io, config_.source.client, source_.metadata(), "source"),
       partitions_(leadership_, target_, config_.failback, notice_,
                   [this] {
                     parts_.member.replicas()->OnLeadsAloneChanged();
-                    WantRefresh();  // which gives the topic away
+                    source_.RefreshSoon();  // which gives the topic away
                   }),
       tombstones_(
           parts.io, source_.metadata(),
           {config_.source.client, config_.accepted_keys, std::make_unique<KeyMarkFile>(parts.logs.online_directories()),
            [this] { return ListCopies(); }, notice_}),
       records_(tasks_, config_, source_.metadata(), leadership_, partitions_, LinkedLogWriter(parts.queue, parts.logs),
-               tombstones_, notice_, [this] { WantRefresh(); }),
+               tombstones_, notice_, [this] { source_.RefreshSoon(); }),
       positions_(tasks_, config_, source_.metadata(), source_partitions_, leadership_, partitions_, records_,
                  tombstones_),
       ends_(tasks_, source_.metadata(), source_partitions_, partitions_),
       topics_(config_, source_, target_, parts.member.image(), parts.linked, leadership_, partitions_, notice_),
       promoted_watch_(tasks_, config_, source_.metadata(), parts.linked, notice_),
+      source_failure_(notice_, "the source does not respond, nothing new is copied"),
       target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
       wake_(tasks_) {
   tasks_.CloseOnCancel(source_partitions_);
@@ -62,10 +64,13 @@ Link& Link::WithSource() {
 
 asio::awaitable<absl::Status> Link::Run() {
   result_ = co_await FindTarget();
-  if (has_target() && !stopping()) tasks_.Spawn(FindSource());
+  if (has_target() && !stopping()) tasks_.Spawn(FollowSource());
   TellOfBegunCutOver();
-  parts_.member.OnClusterChanged([this] { wake_.Interrupt(); });
-  if (has_target()) co_await TendUntilStop();
+  parts_.member.OnClusterChanged([this] {
+    wake_.Interrupt();
+    source_.Wake();
+  });
+  if (has_target()) co_await TendTarget();
   parts_.member.OnClusterChanged([] {});
   Stop();
   co_await tombstones_.Finish();
@@ -79,7 +84,7 @@ asio::awaitable<absl::Status> Link::FindTarget() {
   // After a power cut this broker may be the first one: the only one that has the copies.
   while (!found.ok() && !absl::IsUnauthenticated(found) && !stopping() && !parts_.linked.topics().empty()) {
     target_failure_.Note(found);
-    co_await wake_.For(kFindTargetAgain);
+    co_await wake_.For(kFindClusterAgain);
     if (stopping()) co_return absl::OkStatus();
     found = co_await target_.Find();
   }
@@ -88,17 +93,36 @@ asio::awaitable<absl::Status> Link::FindTarget() {
 }
 
 // The first run ends if there is no source. Later ones lead their copies, which others can read, and go on trying.
-asio::awaitable<void> Link::FindSource() {
+asio::awaitable<absl::Status> Link::FindSource() {
   const bool is_first_run = parts_.linked.topics().empty();
-  const absl::Status found = co_await source_.Find(/*persists=*/!is_first_run);
-  if (stopping()) co_return;
-  result_ = found;
-  if (result_.ok() && source_.metadata().cluster_id == parts_.catalog.cluster_id())
-    result_ = absl::InvalidArgumentError(
+  const ClusterClient::TroubleSink trouble = [this](const absl::Status& why) { source_failure_.Note(why); };
+  InterruptibleSleep pause(tasks_);
+  absl::Status found = co_await source_.Find(trouble);
+  while (!found.ok()) {
+    if (is_first_run || absl::IsUnauthenticated(found) || stopping()) co_return Annotate(found, "source");
+    source_failure_.Note(found);
+    if (co_await pause.For(kFindClusterAgain)) found = co_await source_.Find(nullptr);
+  }
+  if (source_.metadata().cluster_id == parts_.catalog.cluster_id())
+    co_return absl::InvalidArgumentError(
         absl::StrCat("source and target are the same cluster, ", source_.metadata().cluster_id));
-  if (result_.ok() && is_first_run) result_ = topics_.CheckRules();
-  if (!result_.ok()) co_return Stop();
-  StartWithSource();
+  if (is_first_run) SLIP_CO_RETURN_IF_ERROR(topics_.CheckRules());
+  topics_.RememberCopies();
+  // Here, because Subscription::Run would end with this error, and nobody would lead the copies.
+  const absl::Status checked = co_await source_.CheckSelection(/*needs_topics=*/false);
+  source_failure_.Note(checked);
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> Link::FollowSource() {
+  absl::Status result = co_await FindSource();
+  if (stopping()) co_return;
+  if (result.ok()) {
+    StartWithSource();
+    result = co_await source_.Run(*this);
+  }
+  result_ = result;
+  Stop();
 }
 
 void Link::StartWithSource() {
@@ -120,76 +144,69 @@ void Link::StartWithSource() {
   tasks_.Spawn(promoted_watch_.Run());
   tasks_.Spawn(tombstones_.Run());
   Become(Phase::kLinked);
-  WantRefresh();
   if (copies_groups()) tasks_.Spawn(groups_->Run());
 }
 
-asio::awaitable<void> Link::TendUntilStop() {
-  const ChosenCopies& given_away = leadership_.given_away();
-  auto refreshed_at = std::chrono::steady_clock::time_point::min();
+asio::awaitable<void> Link::TendTarget() {
+  auto place_at = std::chrono::steady_clock::time_point::min();
   while (!stopping()) {
     leadership_.ForgetUnlinked();
-    if (leadership_.is_ending() || !given_away.empty()) {
-      absl::Status at_target;
-      if (leadership_.is_ending() && !given_away.all) at_target = co_await target_.placement().ClaimLeadership();
-      if (at_target.ok()) at_target = co_await target_.placement().GiveAway(given_away);
-      target_failure_.Note(at_target);
+    const bool hands_over = leadership_.is_ending() || !leadership_.given_away().empty();
+    if (hands_over) co_await HandOver();
+    if (!has_source() && std::chrono::steady_clock::now() >= place_at) {
+      ForgetPromoted();
+      co_await PlaceTopics(MirroredTopics());
+      place_at = std::chrono::steady_clock::now() + config_.refresh_interval;
     }
-    if (leadership_.is_ending() || stopping()) {
-      co_await wake_.For(kGiveAwayPause);
-      continue;
-    }
-    const auto pause = refresh_wanted_ ? kRefreshPause : config_.refresh_interval;
-    if (std::chrono::steady_clock::now() - pause >= refreshed_at) {
-      refresh_wanted_ = false;
-      is_refreshing_ = true;
-      co_await Refresh();
-      is_refreshing_ = false;
-      ++refreshes_;
-      refreshed_at = std::chrono::steady_clock::now();
-      if (stopping() || leadership_.is_ending()) continue;
-    }
-    if (has_source()) {
-      positions_.BeginWhereLeading();
-      ends_.AskLeaders();
-    }
-    if (given_away.empty())
-      co_await wake_.For(refresh_wanted_ ? kRefreshPause : kLookAnyway);
-    else
-      co_await wake_.For(kGiveAwayPause);
+    // GiveCopiesAway may have been called meanwhile.
+    co_await wake_.For(hands_over || !leadership_.given_away().empty() ? kGiveAwayPause : kLookAnyway);
   }
 }
 
-asio::awaitable<void> Link::Refresh() {
-  absl::Status at_target = co_await target_.Refresh();
-  absl::Status at_source;  // GCC 12 destroys the result of a conditional expression with co_await twice
-  if (has_source()) at_source = co_await source_.Refresh();
-  if (stopping()) co_return;
-  source_refreshed_ = at_source;
+asio::awaitable<void> Link::HandOver() {
+  co_await target_turn_.Take();
+  const TurnRelease release(target_turn_);
+  absl::Status at_target;
+  if (leadership_.is_ending() && !gives_all_copies_away()) at_target = co_await target_.placement().ClaimLeadership();
+  if (at_target.ok()) at_target = co_await target_.placement().GiveAway(leadership_.given_away());
+  if (!stopping()) target_failure_.Note(at_target);
+}
+
+asio::awaitable<absl::Status> Link::OnRefresh(const SourceUpdate& update) {
+  if (leadership_.is_ending()) co_return absl::OkStatus();
+  source_failure_.Note(update.status);
   ForgetPromoted();
-  absl::StatusOr<MirroredTopics> topics = MirroredTopics();
-  if (has_source()) topics = topics_.NameTopics();
-  if (has_source()) source_.NoteFailure(at_source.ok() ? topics.status() : at_source);
+  const MirroredTopics topics = topics_.NameTopics();
   for (const auto& [name, partition] : partitions())
     if (partition->copy.state() == MirrorState::kRunning && !leadership_.IsHeld(partition->copy.target.topic))
       records_.Fetch(*partition);
-  if (has_source() && topics.ok() && at_target.ok()) {
-    const MirroredTopics to_create = topics_.WithoutHeld(*topics);
-    at_target = co_await target_.placement().Create(to_create);
-  }
-  if (at_target.ok()) at_target = co_await target_.placement().ClaimLeadership();
-  if (at_target.ok()) at_target = co_await target_.placement().GiveAway(leadership_.given_away());
-  if (stopping()) co_return;
-  target_failure_.Note(at_target);
-  if (!has_source() || !topics.ok() || leadership_.is_ending()) co_return;
-  topics_.AddPartitions(topics_.WithoutHeld(*topics));
+  co_await PlaceTopics(topics);
+  if (stopping() || leadership_.is_ending()) co_return absl::OkStatus();
+  topics_.AddPartitions(topics_.WithoutHeld(topics));
   topics_.StopMissing();
-  source_.Report([this](const TopicPartition& name) { return partitions().contains(name); });
+  co_return absl::OkStatus();
 }
 
-void Link::WantRefresh() {
-  refresh_wanted_ = true;
-  wake_.Interrupt();
+asio::awaitable<std::chrono::nanoseconds> Link::BetweenRefreshes() {
+  if (!leadership_.is_ending()) {
+    positions_.BeginWhereLeading();
+    ends_.AskLeaders();
+  }
+  co_return kLookAnyway;
+}
+
+asio::awaitable<void> Link::PlaceTopics(MirroredTopics topics) {
+  co_await target_turn_.Take();
+  const TurnRelease release(target_turn_);
+  if (stopping() || leadership_.is_ending()) co_return;
+  is_placing_ = true;
+  absl::Status at_target = co_await target_.Refresh();
+  topics = topics_.WithoutHeld(std::move(topics));
+  if (at_target.ok() && !topics.empty()) at_target = co_await target_.placement().Create(topics);
+  if (at_target.ok()) at_target = co_await target_.placement().ClaimLeadership();
+  if (at_target.ok()) at_target = co_await target_.placement().GiveAway(leadership_.given_away());
+  is_placing_ = false;
+  if (!stopping()) target_failure_.Note(at_target);
 }
 
 std::vector<TombstoneWatch::Copy> Link::ListCopies() const {
@@ -225,21 +242,9 @@ void Link::ForgetPromoted() {
   parts_.linked.ForgetPromoted(deleted).IgnoreError();  // the next refresh tries again
 }
 
-// Calls of the source's client must not overlap, so Run makes this one as long as it copies other topics.
 asio::awaitable<absl::Status> Link::RefreshSource() {
-  SLIP_CHECK(has_stopped_copying());
-  if (leadership_.is_ending()) co_return co_await source_.Refresh();
-  const uint64_t wanted = refreshes_ + (is_refreshing_ ? 2 : 1);
-  const auto end = std::chrono::steady_clock::now() + kRefreshPatience;
-  InterruptibleSleep pause(tasks_);
-  WantRefresh();
-  while (refreshes_ < wanted) {
-    if (stopping()) co_return absl::CancelledError("the link was stopped");
-    if (std::chrono::steady_clock::now() >= end)
-      co_return absl::DeadlineExceededError(absl::StrCat("no metadata after ", kRefreshPatience.count(), " s"));
-    co_await pause.For(std::chrono::milliseconds(10));
-  }
-  co_return source_refreshed_;
+  SLIP_CHECK(has_source() && has_stopped_copying());
+  return source_.AwaitRefresh();
 }
 
 void Link::PauseCopying(ChosenCopies copies) {
@@ -250,7 +255,7 @@ void Link::PauseCopying(ChosenCopies copies) {
 }
 
 bool Link::has_stopped_copying() const {
-  if (is_refreshing_ || (settings_ && settings_->is_changing_copies())) return false;
+  if (is_placing_ || (settings_ && settings_->is_changing_copies())) return false;
   return std::ranges::none_of(partitions(), [this](const auto& entry) {
     return leadership_.paused().Has(entry.second->copy.target.topic) &&
            (entry.second->is_appending || entry.second->is_searching);
@@ -265,7 +270,7 @@ void Link::ResumeCopying() {
   for (const auto& [name, partition] : partitions())
     if (paused.Has(partition->copy.target.topic) && !partition->copy.needs_help())
       partition->SearchAgain(absl::OkStatus());
-  WantRefresh();
+  source_.RefreshSoon();
 }
 
 void Link::GiveCopiesAway(const ChosenCopies& copies) {

@@ -2,12 +2,13 @@
 // source's batches into its logs, at their offsets, and Kafka's brokers replicate from there as from any leader.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "fetcher/source/subscription.h"
 #include "kraft/kraft_member.h"
 #include "link/copy_leadership.h"
 #include "link/link_config.h"
@@ -16,6 +17,7 @@
 #include "link/records/source_ends.h"
 #include "link/topics/stored_settings.h"
 #include "link/topics/topic_roster.h"
+#include "log/append_turn.h"
 #include "log/task_group.h"
 #include "mirror/groups/group_sync.h"
 #include "mirror/topics/mirror_maker_topics.h"
@@ -34,12 +36,12 @@ struct LinkParts {
 };
 
 // Used on the thread of the catalog.
-class Link {
+class Link final : private Subscription::Events {
  public:
   using NoticeSink = std::function<void(const FollowNotice&)>;
 
   Link(const LinkParts& parts, LinkConfig config, NoticeSink notice);
-  ~Link();
+  ~Link() override;
 
   // Copies until Stop. An error says why it could not start. Once there are copies, it goes on leading them while the
   // source does not respond.
@@ -70,7 +72,7 @@ class Link {
   const TopicRoster& topics() { return WithSource().topics_; }    // likewise
   bool copies_groups() const { return has_source() && config_.groups.size() > 0; }
   Admin ConnectToSource() { return {parts_.io, config_.source.client, source_.metadata(), "source"}; }
-  // Returns once the link has the source's present metadata. REQUIRES: has_stopped_copying().
+  // Returns once the link has the source's present metadata. REQUIRES: has_source(), has_stopped_copying().
   asio::awaitable<absl::Status> RefreshSource();
   // Stops copying these topics, and lets other brokers into their ISR.
   void PauseCopying(ChosenCopies copies);
@@ -93,11 +95,17 @@ class Link {
   void Become(Phase next);
   Link& WithSource();  // checks has_source()
   asio::awaitable<absl::Status> FindTarget();
-  asio::awaitable<void> FindSource();
+  asio::awaitable<absl::Status> FindSource();
+  asio::awaitable<void> FollowSource();
   void StartWithSource();  // the tasks that need both clusters
-  asio::awaitable<void> TendUntilStop();
-  asio::awaitable<void> Refresh();
-  void WantRefresh();  // soon, not at the next interval
+  // Does what must go on while the source is silent, such as a cut-over without it. Runs until Stop.
+  asio::awaitable<void> TendTarget();
+  asio::awaitable<void> HandOver();
+  asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
+  asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override;
+  bool IsRead(const TopicPartition& partition) const override { return partitions().contains(partition); }
+  // Creates what the target lacks of these topics, takes the lead of the copies, and gives other partitions away.
+  asio::awaitable<void> PlaceTopics(MirroredTopics topics);
   void TellOfBegunCutOver();
   // Forgets the partitions of promoted topics, and promoted topics that were deleted at the target.
   void ForgetPromoted();
@@ -110,7 +118,7 @@ class Link {
   TaskGroup tasks_;
   Phase phase_ = Phase::kFindingTarget;
   CopyLeadership leadership_;
-  LinkSource source_;
+  Subscription source_;
   LinkTarget target_;
   PartitionReader source_partitions_;
   LinkedPartitions partitions_;
@@ -123,12 +131,11 @@ class Link {
   std::optional<MirrorMakerTopics> mirror_maker_topics_;  // this one and the next two: in Phase::kLinked
   std::optional<GroupSync> groups_;
   std::optional<SettingsKeeper> settings_;
-  FailureNotice target_failure_;
-  InterruptibleSleep wake_;
-  absl::Status result_;  // of the run
-  bool refresh_wanted_ = false, is_refreshing_ = false;
-  uint64_t refreshes_ = 0;         // that have ended
-  absl::Status source_refreshed_;  // by the last of them
+  FailureNotice source_failure_, target_failure_;
+  InterruptibleSleep wake_;  // of TendTarget
+  AppendTurn target_turn_;   // TopicPlacement takes one call at a time
+  absl::Status result_;      // of the run
+  bool is_placing_ = false;  // PlaceTopics has the turn
 };
 
 }  // namespace slipstream

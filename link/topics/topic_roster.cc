@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <set>
 
 #include "log/status.h"
+#include "mirror/records/source_consumer.h"
 
 namespace slipstream {
 
@@ -16,8 +16,13 @@ absl::Status TopicRoster::CheckRules() const {
   return topics.ok() ? naming_.CheckRules(*topics, {}) : absl::OkStatus();
 }
 
-absl::StatusOr<MirroredTopics> TopicRoster::NameTopics() {
-  SLIP_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(source_.metadata(), config_));
+void TopicRoster::RememberCopies() {
+  for (const auto& [copy, link] : linked_.topics())
+    if (source_.selection().Selects(link.source_topic, {})) source_.Remember(link.source_topic);
+}
+
+MirroredTopics TopicRoster::NameTopics() {
+  const MirroredTopics selected = ListedTopics(source_, config_);
   TopicOwners owners;
   for (const auto& [copy, link] : linked_.topics())
     if (image_.FindTopic(copy) != nullptr) owners.emplace(copy, link.source_topic);
@@ -101,8 +106,7 @@ absl::Status TopicRoster::CheckTopics(const TopicPatterns* only) const {
           "or has grown, try again; if the source has deleted the topic, or hides it from this client, allow the ",
           "client to describe it or start the link with --exclude to hand this topic over as it is"));
   }
-  SLIP_ASSIGN_OR_RETURN(const MirroredTopics wanted, SelectTopics(source_.metadata(), config_));
-  for (const auto& [from, to] : wanted)
+  for (const auto& [from, to] : ListedTopics(source_, config_))
     if (counts(from, to) && !leadership_.IsLinked(to) &&
         !partitions_.all().contains({from, 0}))  // else it was given back
       return absl::FailedPreconditionError(
@@ -124,14 +128,24 @@ void TopicRoster::StoreFirstId(const std::string& copy, const TopicMetadata& sou
   linked_.Add({{copy, {linked->source_cluster, linked->source_topic, source.topic_id}}}).IgnoreError();
 }
 
+void TopicRoster::AddForbidden() {
+  for (const auto& [copy, link] : linked_.topics()) {
+    if (source_.FateOf(link.source_topic) != TopicFate::kForbidden || leadership_.IsHeld(copy)) continue;
+    const ClusterTopic* const there = image_.FindTopic(copy);
+    if (there == nullptr || config_.names.Of(link.source_topic) != copy) continue;
+    if (partitions_.all().contains({link.source_topic, 0})) continue;
+    for (const auto& [number, assigned] : there->partitions)
+      partitions_.FindOrAdd({link.source_topic, number}, copy).copy.target_topic_id = there->id;
+  }
+}
+
 void TopicRoster::StopMissing() {
-  std::set<std::string> missing;
+  AddForbidden();
   for (const auto& [name, partition] : partitions_.all()) {
     if (!partition->copy.name_refusal.ok()) continue;
     if (partition->copy.needs_help() || source_.metadata().topics.contains(name.topic)) continue;
-    missing.insert(name.topic);
-    if (const TopicFate fate = source_.missing().FateOf(name.topic); fate == TopicFate::kForbidden) {
-      partitions_.Stop(*partition, MirrorState::kFailed, source_.missing().Forbidden(name.topic));
+    if (const TopicFate fate = source_.FateOf(name.topic); fate == TopicFate::kForbidden) {
+      partitions_.Stop(*partition, MirrorState::kFailed, source_.Forbidden(name.topic));
     } else if (fate == TopicFate::kDeleted) {
       const absl::Status why = absl::NotFoundError(absl::StrCat("topic ", name.topic, " was deleted at the source"));
       partition->SearchAgain(why);
@@ -139,7 +153,6 @@ void TopicRoster::StopMissing() {
         notice_({.text = absl::StrCat(why.message(), "; the target keeps its copy")});
     }
   }
-  source_.missing().Watch(missing);
 }
 
 }  // namespace slipstream

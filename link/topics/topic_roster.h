@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
+#include "fetcher/source/subscription.h"
 #include "link/records/linked_partitions.h"
-#include "link/topics/link_source.h"
 #include "link/topics/link_target.h"
 #include "mirror/topics/copy_naming.h"
 
@@ -15,7 +15,7 @@ namespace slipstream {
 class TopicRoster {
  public:
   // All outlive this.
-  TopicRoster(const MirrorConfig& config, LinkSource& source, LinkTarget& target, const ClusterImage& image,
+  TopicRoster(const MirrorConfig& config, Subscription& source, LinkTarget& target, const ClusterImage& image,
               LinkedTopics& linked, const CopyLeadership& leadership, LinkedPartitions& partitions,
               const std::function<void(const FollowNotice&)>& notice)
       : config_(config),
@@ -30,8 +30,10 @@ class TopicRoster {
 
   // Returns an error if the rules of --rename give the source's topics names that cannot be used. For the first run.
   absl::Status CheckRules() const;
+  // Lets the source be asked for the topics that earlier runs have copied, in case it hides them now.
+  void RememberCopies();
   // Returns the topics to copy. Those that get no name have partitions that show their trouble.
-  absl::StatusOr<MirroredTopics> NameTopics();
+  MirroredTopics NameTopics();
   // Leaves out the topics that a cut-over has stopped, and those that may be promoted ones.
   MirroredTopics WithoutHeld(MirroredTopics topics) const;
   void AddPartitions(const MirroredTopics& topics);
@@ -42,11 +44,13 @@ class TopicRoster {
   absl::Status CheckTopics(const TopicPatterns* only) const;
 
  private:
+  // Adds the partitions of copies whose topics the source has hidden since the start, so that they can fail.
+  void AddForbidden();
   // Stores the id that an upgrade has given a topic of the source, once all its partitions are compared.
   void StoreFirstId(const std::string& copy, const TopicMetadata& source);
 
   const MirrorConfig& config_;
-  LinkSource& source_;
+  Subscription& source_;
   LinkTarget& target_;
   const ClusterImage& image_;
   LinkedTopics& linked_;
