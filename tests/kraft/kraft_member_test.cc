@@ -14,23 +14,27 @@ namespace {
 
 // Its owner destroys the member after Leave. A delta that is still under way would then release a freed turn.
 TEST(KraftMember, LeaveWaitsForTheDeltaThatIsUnderWay) {
-  constexpr BrokerId kSelf{2};
-  constexpr Uuid kTopic{7, 7};
+  constexpr BrokerId kMemberId{2};
+  constexpr Uuid kLedTopicId{7, 7};
   const TempDir dir;
   asio::io_context io;
   GrantingController controller;
   const std::unique_ptr<Server> server = *Server::Bind(io, {"127.0.0.1", 0}, {}, controller);
   ASSERT_TRUE(server->Start().ok());
   controller.address = server->endpoint();
-  controller.Commit(RegisterBrokerRecord{.broker_id = kSelf, .broker_epoch = 7});
-  controller.Commit(TopicRecord{.name = "t", .topic_id = kTopic});
-  controller.Commit(PartitionRecord{
-      .topic_id = kTopic, .replicas = {kSelf}, .isr = {kSelf}, .leader = kSelf, .leader_epoch = LeaderEpoch{0}});
+  controller.Commit(RegisterBrokerRecord{.broker_id = kMemberId, .broker_epoch = 7});
+  controller.Commit(TopicRecord{.name = "t", .topic_id = kLedTopicId});
+  controller.Commit(PartitionRecord{.topic_id = kLedTopicId,
+                                    .replicas = {kMemberId},
+                                    .isr = {kMemberId},
+                                    .leader = kMemberId,
+                                    .leader_epoch = LeaderEpoch{0}});
   LogManagerConfig log_dirs;
   log_dirs.log_dirs = {dir.path()};
   const std::unique_ptr<LogManager> logs = *LogManager::Open(SystemFileIo(), log_dirs);
   const std::unique_ptr<TopicCatalog> catalog = *TopicCatalog::Open(*logs, SystemFileIo(), dir.path());
-  const KraftMemberConfig config{.broker = kSelf, .mode = MemberMode::kPassive, .controllers = {server->endpoint()}};
+  const KraftMemberConfig config{
+      .broker = kMemberId, .mode = MemberMode::kPassive, .controllers = {server->endpoint()}};
   KraftMember member(io, config, *logs, *catalog, [](const std::string&) {});
   std::optional<absl::Status> joined;
   asio::co_spawn(io, member.Join(),
@@ -41,7 +45,7 @@ TEST(KraftMember, LeaveWaitsForTheDeltaThatIsUnderWay) {
   ASSERT_NE(hosted, nullptr);
 
   auto use = std::make_unique<PartitionUse>(hosted->users);  // the delta waits for its end
-  controller.Commit(RemoveTopicRecord{.topic_id = kTopic});
+  controller.Commit(RemoveTopicRecord{.topic_id = kLedTopicId});
   RunUntil(io, [&] { return hosted->leaving; });
   member.Close();  // so that Leave does not wait for the controller
   bool has_left = false, has_stopped = false;
