@@ -108,8 +108,9 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
     return entry.second->state() == MirrorState::kFindingPosition &&
            EvidenceOf(*entry.second) == CopyEvidence::kUnknown;
   });
-  const bool all_have_begun =
-      all_are_compared && (membership == nullptr || membership->has_share()) && control_.searches().all_have_ended();
+  const bool has_share = membership != nullptr && membership->has_share();
+  const bool are_idle = control_.searches().all_have_ended();
+  const bool all_have_begun = all_are_compared && (membership == nullptr || has_share) && are_idle;
   const auto now = std::chrono::steady_clock::now();
   const bool settings_are_due = now >= settings_at_;
   if (settings_are_due) settings_at_ = now + config_.settings_interval;
@@ -121,7 +122,13 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
     const TopicEvidence evidence = EvidenceOf(from, to);
     if (evidence.MayWriteRecords()) may_write.emplace(from, to);
     if (evidence.is_known_copy || evidence.MayChangeTopic()) known_copies.emplace(from, to);
-    if (membership != nullptr && !evidence.is_known_copy && evidence.has_unknown) LookAtOthers(from);
+    if (membership != nullptr && !evidence.is_known_copy && evidence.has_unknown) {
+      LookAtOthers(from, /*also_foreign=*/false);
+      origins_.LookAtTargetAgain();  // one of them may have found out meanwhile
+    }
+    // The records of a known copy do not wait for this, so this mirror's own searches go first.
+    if (has_share && evidence.is_known_copy && !evidence.MayChangeTopic() && (are_idle || settings_are_due))
+      LookAtOthers(from, /*also_foreign=*/settings_are_due);
     if (!evidence.MayChangeTopic()) continue;
     may_change.emplace(from, to);
     const bool is_new = !has_settings_.contains(to);
@@ -197,15 +204,21 @@ void TopicPreparer::BeginWaiting(const std::string& topic, bool is_copied) {
   }
 }
 
-void TopicPreparer::LookAtOthers(const std::string& topic) {
+void TopicPreparer::LookAtOthers(const std::string& topic, bool also_foreign) {
   for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic;
        ++each) {
     MirroredPartition& partition = *each->second;
-    if (partition.state() != MirrorState::kElsewhere || EvidenceOf(partition) != CopyEvidence::kUnknown) continue;
+    const CopyEvidence known = EvidenceOf(partition);
+    const bool is_open = known == CopyEvidence::kUnknown || (also_foreign && known == CopyEvidence::kForeign);
+    if (partition.state() != MirrorState::kElsewhere || !is_open) continue;
     partition.target_topic_id = clusters_.TopicIdAtTarget(partition.target);
+    if (!partition.target_topic_id) continue;            // it is still to be added
+    if (origins_.IsNotedCopy(partition.target.topic)) {  // the other mirror has written newer notes
+      control_.notes().Discard(partition);
+      control_.notes().ReadAgain();
+    }
     control_.searches().LookAt(partition);
   }
-  origins_.LookAtTargetAgain();  // one of them may have found out meanwhile
 }
 
 }  // namespace slipstream

@@ -48,7 +48,9 @@ class TopicPreparer {
   void BeginWaiting(const std::string& topic, bool is_copied);
   // Finds out whether partitions of the target that the source's topics lack hold records.
   asio::awaitable<void> LookAtFurtherPartitions(const MirroredTopics& topics);
-  void LookAtOthers(const std::string& topic);  // at its partitions that other mirrors of the group copy
+  // Compares the topic's partitions that other mirrors of the group copy, if their evidence is unknown. `also_foreign`:
+  // or if they were no copies, which the user may have fixed since.
+  void LookAtOthers(const std::string& topic, bool also_foreign);
 
   const MirrorConfig& config_;
   MirrorClusters& clusters_;

@@ -125,7 +125,12 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
     const auto there = target_.metadata().topics.find(to);
     if (there == target_.metadata().topics.end()) continue;
     const size_t count_there = there->second.partitions.size();
-    if (count_there < count) grown.push_back({.name = to, .count = static_cast<int32_t>(count)});
+    if (count_there < count) {
+      grown.push_back({.name = to, .count = static_cast<int32_t>(count)});
+    } else {
+      refused_.erase(to);
+      maybe_grown_.erase(to);
+    }
     if (count > 0 && count_there > count && with_more_partitions_.insert(to).second)
       notice_({.severity = NoticeSeverity::kWarning,
                .text = absl::StrCat("topic ", to, " has ", count_there, " partitions at the target, and ", count,
@@ -138,6 +143,8 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
       changed = true;
       refused_.erase(result.name);
       notice_({.text = absl::StrCat("added partitions to topic ", result.name, " at the target")});
+    } else if (result.error_code == KafkaError::kInvalidPartitions && maybe_grown_.insert(result.name).second) {
+      changed = true;  // another mirror of the group was faster
     } else {
       Refused(result.name, "to add partitions to topic", result.error_code, result.error_message);
     }

@@ -64,6 +64,7 @@ class TopicSync {
   Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   std::map<std::string, CopiedSettings> created_;  // topics of the target
+  std::set<std::string> maybe_grown_;              // the target says that these have their partitions already
   // What was reported, by the target's names.
   std::map<std::string, absl::Status> refused_;
   std::set<std::string> with_more_partitions_;
