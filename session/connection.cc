@@ -64,7 +64,7 @@ Connection::Connection(const asio::any_io_executor& executor, Endpoint endpoint,
       socket_(executor),
       deadline_(executor),
       attempt_timer_(executor),
-      turn_(executor),
+      login_ended_(executor),
       timeout_(config_.socket_connection_setup_timeout) {}
 
 Connection::~Connection() { Close(); }
@@ -97,7 +97,7 @@ std::chrono::nanoseconds Connection::round_trip() const {
 
 asio::awaitable<absl::Status> Connection::Perform(Exchange exchange, BufferPool& pool, ReceivedFrame& frame) {
   if (!BelongsToSasl(exchange.key)) {
-    while (authenticating_ && !closed_) co_await turn_.Wait();
+    while (authenticating_ && !closed_) co_await login_ended_.Wait();
     if (authenticate_at_ != kNoTime && authenticate_at_ <= std::chrono::steady_clock::now() && !closed_) {
       const std::shared_ptr<Connection> self = shared_from_this();
       const absl::Status authenticated = co_await Authenticate();
@@ -164,11 +164,11 @@ asio::awaitable<absl::Status> Connection::Forward(const RequestHeader& header, B
 asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFrame& encoded, BufferPool& pool,
                                                                      Landing landing, bool one_way) {
   const std::shared_ptr<Connection> self = shared_from_this();
-  const uint64_t ticket = next_ticket_++;
-  while (!closed_ && write_turn_ != ticket) co_await turn_.Wait();
+  const uint64_t ticket = turns_.next_ticket++;
+  if (turns_.write != ticket) co_await AwaitTurn(turns_.write, ticket);
   if (closed_) co_return failure_;
   if (one_way && PeerHasClosed()) co_return Fail(absl::UnavailableError("the broker has closed the connection"));
-  if (read_turn_ == ticket) ArmDeadline(timeout_);
+  if (turns_.read == ticket) ArmDeadline(timeout_);
   const auto sent_at = std::chrono::steady_clock::now();
   ByteStream::IoResult sent;
   if (stream_ == nullptr) {
@@ -181,23 +181,32 @@ asio::awaitable<absl::StatusOr<ReceivedFrame>> Connection::RoundTrip(EncodedFram
   }
   if (closed_) co_return failure_;
   if (const auto& error = std::get<0>(sent)) co_return Lost("connection lost while sending", error);
-  ++write_turn_;
-  turn_.NotifyAll();
-  while (!closed_ && read_turn_ != ticket) co_await turn_.Wait();
+  turns_.Wake(++turns_.write);
+  if (turns_.read != ticket) co_await AwaitTurn(turns_.read, ticket);
   if (closed_) co_return failure_;
   ArmDeadline(timeout_);
   absl::StatusOr<ReceivedFrame> frame = ReceivedFrame{};
   if (!one_way) frame = co_await ReadFrame(pool, landing, sent_at);
   if (!frame.ok()) co_return frame.status();
-  ++read_turn_;
-  if (read_turn_ < next_ticket_) {
+  ++turns_.read;
+  if (turns_.read < turns_.next_ticket) {
     ArmDeadline(timeout_);  // for the next request, which may not be sent completely yet
   } else {
     // Moved, not only cancelled: if the timer has just fired, its handler must find that it is not due.
     deadline_.expires_at(asio::steady_timer::time_point::max());
   }
-  turn_.NotifyAll();
+  turns_.Wake(turns_.read);
   co_return frame;
+}
+
+asio::awaitable<void> Connection::AwaitTurn(const uint64_t& turn, uint64_t ticket) {
+  AsyncEvent& woken = turns_.waiting.try_emplace(ticket, socket_.get_executor()).first->second;
+  while (!closed_ && turn != ticket) co_await woken.Wait();
+  turns_.waiting.erase(ticket);
+}
+
+void Connection::Turns::Wake(uint64_t ticket) {
+  if (const auto waiter = waiting.find(ticket); waiter != waiting.end()) waiter->second.NotifyAll();
 }
 
 // Nobody reads from a connection whose requests have no responses, so its end would go unnoticed.
@@ -294,14 +303,15 @@ void Connection::Close() {
   if (stream_ != nullptr) stream_->Close();
   deadline_.cancel();
   attempt_timer_.cancel();
-  turn_.NotifyAll();
+  login_ended_.NotifyAll();
+  for (auto& [ticket, woken] : turns_.waiting) woken.NotifyAll();
 }
 
 void Connection::MuteFor(std::chrono::milliseconds throttle_time) {
   if (throttle_time.count() <= 0) return;
   muted_until_ =
       std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(throttle_time, kThrottleTimeMax);
-  if (!closed_ && read_turn_ < next_ticket_) ArmDeadline(timeout_);  // a request is in flight already
+  if (!closed_ && turns_.read < turns_.next_ticket) ArmDeadline(timeout_);  // a request is in flight already
 }
 
 void Connection::ArmDeadline(std::chrono::milliseconds timeout) {

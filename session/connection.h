@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <array>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -155,6 +156,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     int32_t (*throttle_time_ms)(const void* response) = nullptr;
     FrameLanding* landing = nullptr;  // nullptr: anywhere
   };
+  // Each request has a ticket, and is written and read in the order of the tickets.
+  struct Turns {
+    uint64_t next_ticket = 0, write = 0, read = 0;  // write, read <= next_ticket
+    std::map<uint64_t, AsyncEvent> waiting;         // by ticket
+    void Wake(uint64_t ticket);
+  };
   struct BegunLogin;
   struct Landing {
     FrameLanding* at;
@@ -177,6 +184,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   asio::awaitable<absl::Status> Perform(Exchange exchange, BufferPool& pool, ReceivedFrame& frame);
   asio::awaitable<absl::StatusOr<ReceivedFrame>> RoundTrip(EncodedFrame& encoded, BufferPool& pool, Landing landing,
                                                            bool one_way);
+  asio::awaitable<void> AwaitTurn(const uint64_t& turn, uint64_t ticket);  // or until it is closed
   bool PeerHasClosed();
   asio::awaitable<absl::StatusOr<ReceivedFrame>> ReadFrame(BufferPool& pool, Landing landing,
                                                            std::chrono::steady_clock::time_point sent_at);
@@ -194,13 +202,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   asio::steady_timer deadline_;
   asio::steady_timer attempt_timer_;  // for one of several addresses
   int attempts_ = 0;
-  AsyncEvent turn_;  // notified when a request has been written or a response read
+  AsyncEvent login_ended_;
   BufferPool small_frames_{2};
   std::vector<EncodedFrame> spare_requests_;  // their memory is reused
   ReceivedFrame ignored_frame_;               // of responses without records: nothing points into it
   std::array<VersionRange, 128> versions_{};
   int32_t next_correlation_id_ = 0;
-  uint64_t next_ticket_ = 0, write_turn_ = 0, read_turn_ = 0;  // write_turn_, read_turn_ <= next_ticket_
+  Turns turns_;
   std::chrono::steady_clock::time_point not_after_ = std::chrono::steady_clock::time_point::max();
   std::chrono::milliseconds timeout_;  // of a request; during Open the connection setup timeout
   std::chrono::steady_clock::time_point muted_until_;

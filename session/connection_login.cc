@@ -45,7 +45,7 @@ asio::awaitable<absl::Status> Connection::Authenticate() {
     result = absl::OkStatus();
   }
   authenticating_ = false;
-  turn_.NotifyAll();
+  login_ended_.NotifyAll();
   auto* const watched = login->exchange.ok() ? dynamic_cast<WatchedExchange*>(login->exchange->get()) : nullptr;
   if (result.ok() && watched != nullptr) watched->OnAccepted(endpoint_.ToString());
   if (result.ok()) co_return result;
