@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/task_group.h"
 #include "mirror/groups/commit_metadata.h"
 #include "mirror/groups/group_choice.h"
 #include "mirror/groups/group_refusal.h"
@@ -18,6 +19,7 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kCommitsMax = 1'000;                      // in one request
+constexpr size_t kGroupsAtOnce = 1'000;                    // whose requests overlap
 constexpr std::chrono::milliseconds kPassPause{1'000};     // after a pass that was not done, if the interval is longer
 constexpr int64_t kCountedOffsetsMax = 100'000;            // pairs lie the nearer to each other the newer they are
 constexpr std::chrono::seconds kLookAtTargetInterval{10};  // its groups expire, and people delete those without members
@@ -37,7 +39,8 @@ const MirroredGroup::Carried* MirroredGroup::Find(const TopicPartition& partitio
 GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
                      const ClusterMetadata& target, PartitionLookup partitions, MirrorMakerTopics& checkpoints,
                      const std::function<void(const FollowNotice&)>& notice)
-    : config_(config),
+    : io_(io),
+      config_(config),
       partitions_(std::move(partitions)),
       checkpoints_(checkpoints),
       notice_(notice),
@@ -122,13 +125,9 @@ asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
   const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsWanted(group); };
   // Asking for a coordinator would make a source without groups create this topic.
   if (!has_asked_target_ && config_.commit_group_offsets && source_.metadata().topics.contains("__consumer_offsets")) {
-    has_asked_target_ = true;
-    const std::vector<BrokerId> brokers = target_.LiveBrokers();
-    for (const BrokerId broker : brokers) {
-      const absl::StatusOr<std::vector<std::string>> ids = co_await target_.ListGroups(broker, is_wanted);
-      if (ids.ok()) expected_.insert(ids->begin(), ids->end());
-      if (IsRetriable(ids.status())) has_asked_target_ = false;  // the next pass asks again
-    }
+    const GroupsOfCluster listed = co_await target_.ListGroups(is_wanted);
+    expected_.insert(listed.ids.begin(), listed.ids.end());
+    has_asked_target_ = !IsRetriable(listed.incomplete);  // else the next pass asks again
   }
   std::vector<std::string> listed;
   const Admin::GroupFilter is_wanted_at_source = [this, &listed](const ListedGroup& group) {
@@ -145,12 +144,14 @@ asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
   co_return found;
 }
 
+// Translating may read records, so it takes one group at a time. The requests to the target overlap.
 asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOfGroup> groups) {
   absl::Status result;
-  for (FetchedOffsetsOfGroup& group : groups) {
-    const std::string id = group.group_id;
-    const absl::StatusOr<GroupState> state = co_await SyncGroup(std::move(group));
-    if (closed_) co_return absl::CancelledError("closed");
+  const auto carry = [&](std::string id, std::vector<Commit> commits,
+                         absl::Status untranslated) -> asio::awaitable<void> {
+    absl::StatusOr<GroupState> state = co_await Carry(id, std::move(commits));
+    if (closed_) co_return;
+    if (state.ok() && !untranslated.ok()) state = untranslated;
     if (!state.ok() && IsRetriable(state.status())) {
       result = state.status();
     } else if (!state.ok()) {
@@ -160,13 +161,28 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
           id, *state,
           *state == GroupState::kActiveAtTarget ? "it reads at the target now, and commits its own offsets there" : "");
     }
+  };
+  TaskGroup carries(io_);
+  std::set<std::string> begun;
+  for (const FetchedOffsetsOfGroup& group : groups) {
+    // A group that moves may be listed by two brokers.
+    if (begun.size() >= kGroupsAtOnce || begun.contains(group.group_id)) {
+      co_await carries.WaitForAll();
+      begun.clear();
+    }
+    if (closed_) break;
+    begun.insert(group.group_id);
+    std::vector<Commit> commits;
+    absl::Status untranslated = co_await TranslateGroup(group, commits);
+    carries.Spawn(carry(group.group_id, std::move(commits), std::move(untranslated)));
   }
-  co_return result;
+  co_await carries.WaitForAll();
+  co_return closed_ ? absl::CancelledError("closed") : result;
 }
 
-asio::awaitable<absl::StatusOr<GroupState>> GroupSync::SyncGroup(FetchedOffsetsOfGroup group) {
+asio::awaitable<absl::Status> GroupSync::TranslateGroup(const FetchedOffsetsOfGroup& group,
+                                                        std::vector<Commit>& commits) {
   SLIP_CO_RETURN_IF_ERROR(source_.GroupRefusal(group.group_id, "reading the group's offsets", group.error_code));
-  std::vector<Commit> commits;
   absl::Status untranslated;
   for (const FetchedOffsetsOfTopic& topic : group.topics) {
     for (const FetchedOffset& fetched : topic.partitions) {
@@ -183,9 +199,7 @@ asio::awaitable<absl::StatusOr<GroupState>> GroupSync::SyncGroup(FetchedOffsetsO
       checkpoints_.Add({group.group_id, target, (*translated)->source, (*translated)->target});
     }
   }
-  const absl::StatusOr<GroupState> state = co_await Carry(group.group_id, std::move(commits));
-  if (state.ok() && !untranslated.ok()) co_return untranslated;
-  co_return state;
+  co_return untranslated;
 }
 
 asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Carry(std::string group, std::vector<Commit> commits) {
@@ -243,20 +257,20 @@ asio::awaitable<void> GroupSync::MarkLostAtTarget() {
 
 asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(std::string group, std::vector<Commit>& commits) {
   SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.ReadOffsets(group));
-  for (const FetchedOffsetsOfTopic& topic : topics) {
-    for (const FetchedOffset& there : topic.partitions) {
-      std::erase_if(commits, [&](const Commit& commit) {
-        // Carried before: somebody may have reset the group at the target since.
-        const bool is_known =
-            groups_[group].Find(commit.source, commit.offsets.source, commit.offsets.target_topic_id) != nullptr;
-        const bool is_older = commit.target == TopicPartition{topic.name, there.partition_index} &&
-                              there.committed_offset >= Offset{0} &&
-                              (is_known || commit.offsets.target <= there.committed_offset);
-        if (is_older) groups_[group].offsets[commit.source] = commit.offsets;  // not looked for again
-        return is_older;
-      });
-    }
-  }
+  std::map<TopicPartition, Offset> at_target;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& there : topic.partitions)
+      if (there.committed_offset >= Offset{0}) at_target[{topic.name, there.partition_index}] = there.committed_offset;
+  MirroredGroup& mirrored = groups_[group];
+  std::erase_if(commits, [&](const Commit& commit) {
+    const auto there = at_target.find(commit.target);
+    // Carried before: somebody may have reset the group at the target since.
+    const bool is_known =
+        mirrored.Find(commit.source, commit.offsets.source, commit.offsets.target_topic_id) != nullptr;
+    const bool is_older = there != at_target.end() && (is_known || commit.offsets.target <= there->second);
+    if (is_older) mirrored.offsets[commit.source] = commit.offsets;  // not looked for again
+    return is_older;
+  });
   co_return absl::OkStatus();
 }
 

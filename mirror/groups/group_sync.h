@@ -89,8 +89,8 @@ class GroupSync {
 
   asio::awaitable<GroupsWithOffsets> ReadGroups();  // at the source
   asio::awaitable<absl::Status> SyncGroups(std::vector<FetchedOffsetsOfGroup> groups);
-  // Carries the offsets that can be translated, even if others cannot, and returns the error of the others.
-  asio::awaitable<absl::StatusOr<GroupState>> SyncGroup(FetchedOffsetsOfGroup group);
+  // Adds the offsets that can be translated, even if others cannot, and returns the error of the others.
+  asio::awaitable<absl::Status> TranslateGroup(const FetchedOffsetsOfGroup& group, std::vector<Commit>& commits);
   // Stores the offsets at the target, unless the group is ahead there or has members.
   asio::awaitable<absl::StatusOr<GroupState>> Carry(std::string group, std::vector<Commit> commits);
   // Returns the target's offset; nullopt: nothing new to carry.
@@ -110,6 +110,7 @@ class GroupSync {
   void ReportNoGroups(bool are_none);
   void SetState(const std::string& group, GroupState state, std::string reason = "");
 
+  asio::io_context& io_;
   const MirrorConfig& config_;
   PartitionLookup partitions_;
   MirrorMakerTopics& checkpoints_;

@@ -92,13 +92,10 @@ asio::awaitable<absl::StatusOr<KafkaError>> RestoreTarget::CommitOffsets(std::st
 
 asio::awaitable<absl::Status> RestoreTarget::ReadNotes(bool only_if_listed) {
   const Admin::GroupFilter has_notes = [](const ListedGroup& group) { return group.group_id == kRestoreNotesGroup; };
-  bool may_exist = !only_if_listed;
-  const std::vector<BrokerId> brokers = admin_.LiveBrokers();
-  for (size_t i = 0; i < brokers.size() && !may_exist; ++i) {
-    SLIP_CO_ASSIGN_OR_RETURN(const auto listed, co_await admin_.ListGroups(brokers[i], has_notes));
-    may_exist = !listed.empty();
+  if (only_if_listed) {
+    const GroupsOfCluster listed = co_await admin_.ListGroups(has_notes);
+    if (listed.ids.empty()) co_return listed.incomplete;
   }
-  if (!may_exist) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(kRestoreNotesGroup));
   for (const FetchedOffsetsOfTopic& topic : topics) {
     const auto there = metadata().topics.find(topic.name);

@@ -99,6 +99,7 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
                                                            WordsOfRefusal(error, why),
                                                            "; create it there yourself, and run this again"));
   }
+  if (target_.admin().awaits_quota()) co_return absl::UnavailableError(kAwaitsMutationQuota);
   co_return absl::UnavailableError("the target does not show the new topics yet");
 }
 
@@ -120,6 +121,7 @@ asio::awaitable<absl::Status> RestoredTopics::AddPartitions(const Topics& topics
                                                            result.name, ": ",
                                                            WordsOfRefusal(error, result.error_message)));
   }
+  if (target_.admin().awaits_quota()) co_return absl::UnavailableError(kAwaitsMutationQuota);
   co_return absl::UnavailableError("the target does not show the new partitions yet");
 }
 

@@ -6,15 +6,12 @@
 #include <utility>
 
 #include "log/status.h"
-#include "session/wire/entry_of.h"
-#include "session/wire/messages/delete_records.h"
 
 namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kPurgeInterval{10};
 constexpr std::chrono::milliseconds kLookAtGroupPasses{50};
-constexpr int32_t kPurgeTimeoutMs = 5'000;  // for the followers; the leader deletes at once
 
 }  // namespace
 
@@ -95,18 +92,12 @@ std::map<BrokerId, PurgeFollower::Starts> PurgeFollower::Plan(const PartitionRea
 }
 
 asio::awaitable<absl::Status> PurgeFollower::Delete(BrokerId leader, Starts starts) {
-  DeleteRecordsRequest request;
-  request.timeout_ms = kPurgeTimeoutMs;
-  for (const auto& [name, start] : starts)
-    EntryOf(name.topic, request.topics).partitions.push_back({name.partition, start});
-  DeleteRecordsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(target_.ConnectTo(leader), request, response));
-  for (const DeleteRecordsTopicResult& topic : response.topics)
-    for (const DeleteRecordsPartitionResult& result : topic.partitions)
-      if (result.error_code != KafkaError::kNone && !IsRetriable(result.error_code))
-        co_return absl::FailedPreconditionError(
-            absl::StrCat("the target responds ", KafkaErrorName(result.error_code), " for topic ", topic.name,
-                         "; it needs cleanup.policy=delete, and the mirror's user the permission DELETE"));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto refusals, co_await target_.DeleteRecords(leader, std::move(starts)));
+  for (const RefusedPartition& refused : refusals)
+    if (!IsRetriable(refused.error))
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("the target responds ", KafkaErrorName(refused.error), " for topic ", refused.partition.topic,
+                       "; it needs cleanup.policy=delete, and the mirror's user the permission DELETE"));
   co_return absl::OkStatus();
 }
 

@@ -20,6 +20,10 @@ bool MayRefuseSetting(KafkaError error) {
 
 asio::awaitable<absl::StatusOr<DescribedSettings>> ReadTopicDefaults(Admin& target, CreatableTopic example) {
   example.configs.clear();
+  // Kafka charges its quota for each partition that it checks. A target that creates the example must be able to add
+  // the others.
+  SLIP_CO_ASSIGN_OR_RETURN(const bool adds_partitions, co_await target.Offers(ApiKey::kCreatePartitions));
+  if (adds_partitions) example.num_partitions = 1;
   std::vector<CreatableTopic> one;
   one.push_back(std::move(example));
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target.CreateTopics(std::move(one), /*only_check=*/true));

@@ -10,8 +10,11 @@
 
 namespace slipstream {
 
-// Returns the settings that `example` would get from the target's brokers. Creates nothing. Empty: the target does not
-// say, as before Kafka 2.4.
+inline constexpr char kAwaitsMutationQuota[] =
+    "the target limits how fast partitions are created (controller_mutation_rate)";
+
+// Returns the settings that `example` would get from the target's brokers. Creates nothing, unless the target ignores
+// validate_only. Empty: the target does not say, as before Kafka 2.4, or while Admin::awaits_quota.
 asio::awaitable<absl::StatusOr<DescribedSettings>> ReadTopicDefaults(Admin& target, CreatableTopic example);
 
 // Returns the settings that a mirror creates a copy with. They include all that decide about deletion, because some

@@ -61,13 +61,23 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
   std::vector<std::string> missing;
   for (const auto& [from, to] : topics)
     if (!target_.metadata().topics.contains(to)) missing.push_back(from);
-  if (missing.empty()) co_return false;
-  CreatableTopic example = CreationOf(missing.front(), topics.at(missing.front()));
-  SLIP_CO_ASSIGN_OR_RETURN(const DescribedSettings defaults, co_await ReadTopicDefaults(target_, std::move(example)));
+  if (missing.empty()) defaults_while_throttled_.reset();
+  if (missing.empty() || target_.awaits_quota()) co_return false;
+  // Reading the defaults uses the quota too, so it would take what has just come back.
+  std::optional<DescribedSettings> defaults = std::exchange(defaults_while_throttled_, std::nullopt);
+  if (!defaults) {
+    CreatableTopic example = CreationOf(missing.front(), topics.at(missing.front()));
+    SLIP_CO_ASSIGN_OR_RETURN(defaults, co_await ReadTopicDefaults(target_, std::move(example)));
+    if (target_.awaits_quota()) {
+      ReportQuota();
+      co_return false;
+    }
+  }
   bool changed = false;
   for (std::vector<std::string>& some : DivideAmongRequests(std::move(missing), kTopicsAtOnce)) {
+    if (target_.awaits_quota()) break;
     SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await source_.DescribeSettings(std::move(some)));
-    SLIP_CO_ASSIGN_OR_RETURN(std::vector<CreatableTopic> wanted, PlanCreations(described, defaults, topics));
+    SLIP_CO_ASSIGN_OR_RETURN(std::vector<CreatableTopic> wanted, PlanCreations(described, *defaults, topics));
     SLIP_CO_ASSIGN_OR_RETURN(const auto creations, co_await CreateWithAcceptedSettings(target_, std::move(wanted)));
     for (const auto& [topic, error, why] : creations) {
       if (error == KafkaError::kNone) OnCreated(topic);
@@ -76,6 +86,8 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& to
         refused_.erase(topic.name);
       } else {
         Refused(topic.name, "to create topic", error, why);
+        if (error == KafkaError::kThrottlingQuotaExceeded && !defaults_while_throttled_)
+          defaults_while_throttled_ = defaults;
       }
     }
   }
@@ -159,8 +171,15 @@ absl::Status TopicSync::RefusalOf(const std::string& topic_at_target) const {
 
 void TopicSync::Refused(const std::string& topic, absl::string_view what, KafkaError error,
                         const std::optional<std::string>& why) {
+  if (error == KafkaError::kThrottlingQuotaExceeded) return ReportQuota();
   const std::string text = absl::StrCat("the target refuses ", what, " ", topic, ": ", WordsOfRefusal(error, why));
   ReportOnce(topic, IsRetriable(error) ? absl::UnavailableError(text) : absl::FailedPreconditionError(text));
+}
+
+void TopicSync::ReportQuota() {
+  if (std::exchange(has_reported_quota_, true)) return;
+  notice_(
+      {.severity = NoticeSeverity::kWarning, .text = absl::StrCat(kAwaitsMutationQuota, "; waiting for the quota")});
 }
 
 void TopicSync::ReportOnce(const std::string& topic, const absl::Status& refusal) {

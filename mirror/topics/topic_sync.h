@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -34,7 +35,7 @@ class TopicSync {
       : config_(config), source_(source), target_(target), notice_(notice) {}
 
   // Creates the topics that the target lacks. Returns true if it changed the target. Reports a topic that the target
-  // refuses once, and tries again at the next call.
+  // refuses once, and tries again at the next call. Sends nothing while the target's mutation quota is used up.
   asio::awaitable<absl::StatusOr<bool>> Create(const MirroredTopics& topics);
   bool HasCreated(const std::string& topic_at_target) const { return created_.contains(topic_at_target); }
   // Returns the deletion settings that it was created with. REQUIRES: HasCreated.
@@ -57,6 +58,7 @@ class TopicSync {
   // `what` is refused, as in "to create topic orders".
   void Refused(const std::string& topic, absl::string_view what, KafkaError error,
                const std::optional<std::string>& why);
+  void ReportQuota();
   void ReportOnce(const std::string& topic, const absl::Status& refusal);
 
   const MirrorConfig& config_;
@@ -65,9 +67,11 @@ class TopicSync {
   const std::function<void(const FollowNotice&)>& notice_;
   std::map<std::string, CopiedSettings> created_;  // topics of the target
   std::set<std::string> maybe_grown_;              // the target says that these have their partitions already
+  std::optional<DescribedSettings> defaults_while_throttled_;  // of new topics at the target
   // What was reported, by the target's names.
   std::map<std::string, absl::Status> refused_;
   std::set<std::string> with_more_partitions_;
+  bool has_reported_quota_ = false;
 };
 
 }  // namespace slipstream

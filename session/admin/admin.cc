@@ -2,11 +2,13 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <limits>
 #include <utility>
 
 #include "log/status.h"
 #include "session/wire/entry_of.h"
 #include "session/wire/error_status.h"
+#include "session/wire/messages/describe_log_dirs.h"
 #include "session/wire/messages/init_producer_id.h"
 #include "session/wire/messages/unregister_broker.h"
 #include "session/wire/messages/write_txn_markers.h"
@@ -15,11 +17,14 @@ namespace slipstream {
 
 Admin::Admin(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster,
              Connect any_broker)
-    : metadata_(metadata),
+    : io_(io),
+      metadata_(metadata),
       cluster_(std::move(cluster)),
       timeout_ms_(static_cast<int32_t>(config.request_timeout.count())),
       any_broker_(std::move(any_broker)),
-      brokers_(io, std::move(config), metadata) {}
+      brokers_(io, std::move(config), metadata),
+      coordinator_calls_(io, [this](std::set<std::string> groups) { return FindCoordinators(std::move(groups)); }),
+      offset_calls_(io, [this](std::set<std::string> groups) { return ReadOffsetsOf(std::move(groups)); }) {}
 
 Admin::Admin(asio::io_context& io, ClientConfig config, ClusterClient& client, std::string cluster)
     : Admin(io, std::move(config), client.metadata(), std::move(cluster), [&client] { return client.AnyBroker(); }) {}
@@ -37,6 +42,11 @@ Admin::Result<std::shared_ptr<Connection>> Admin::AnyBroker() {
   const std::vector<BrokerId> brokers = LiveBrokers();
   for (size_t i = 0; i < brokers.size() && !any.ok(); ++i) any = co_await brokers_.To(brokers[i]);
   co_return any;
+}
+
+Admin::Result<bool> Admin::Offers(ApiKey request) {
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> any, co_await AnyBroker());
+  co_return any->VersionFor(request, 0, std::numeric_limits<int16_t>::max()).ok();
 }
 
 absl::Status Admin::Refusal(absl::string_view what, KafkaError error, const std::optional<std::string>& why) const {
@@ -108,6 +118,35 @@ asio::awaitable<absl::Status> Admin::UnregisterBroker(BrokerId broker) {
   UnregisterBrokerResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
   co_return Refusal("unregistering a broker", response.error_code);
+}
+
+Admin::Result<std::map<std::string, std::string>> Admin::DescribeBroker(BrokerId broker,
+                                                                        std::vector<std::string> names) {
+  DescribeConfigsRequest request;
+  request.resources.push_back({ConfigResourceType::kBroker, absl::StrCat(broker.value), std::move(names)});
+  DescribeConfigsResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
+  std::map<std::string, std::string> values;
+  for (const DescribeConfigsResult& result : response.results)
+    for (const DescribeConfigsResourceResult& setting : result.configs)
+      if (setting.value) values[setting.name] = *setting.value;
+  co_return values;
+}
+
+Admin::Result<std::map<TopicPartition, int64_t>> Admin::ReadLogSizes(BrokerId broker,
+                                                                     std::vector<TopicPartition> partitions) {
+  DescribeLogDirsRequest request;
+  request.topics.emplace();
+  for (const TopicPartition& partition : partitions)
+    EntryOf(partition.topic, *request.topics, &DescribableLogDirTopic::topic).partitions.push_back(partition.partition);
+  DescribeLogDirsResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
+  std::map<TopicPartition, int64_t> sizes;
+  for (const DescribedLogDir& log_dir : response.results)
+    for (const DescribedLogDirTopic& topic : log_dir.topics)
+      for (const DescribedLogDirPartition& log : topic.partitions)
+        if (!log.is_future_key) sizes[{topic.name, log.partition_index}] = log.partition_size;
+  co_return sizes;
 }
 
 }  // namespace slipstream

@@ -16,6 +16,7 @@
 
 #include "log/record_batch.h"
 #include "session/admin/broker_connections.h"
+#include "session/admin/merged_calls.h"
 #include "session/cluster_client.h"
 #include "session/wire/messages/create_acls.h"
 #include "session/wire/messages/create_partitions.h"
@@ -27,6 +28,7 @@
 #include "session/wire/messages/incremental_alter_configs.h"
 #include "session/wire/messages/list_groups.h"
 #include "session/wire/messages/list_transactions.h"
+#include "session/wire/messages/metadata.h"
 #include "session/wire/messages/offset_commit.h"
 #include "session/wire/messages/offset_fetch.h"
 
@@ -38,6 +40,11 @@ struct RefusedPartition {
   std::optional<std::string> why;  // in the cluster's words
 };
 
+struct GroupsOfCluster {
+  std::vector<std::string> ids;
+  absl::Status incomplete;  // why groups may be missing; OK: none is
+};
+
 struct GroupsWithOffsets {
   std::vector<FetchedOffsetsOfGroup> groups;
   absl::Status incomplete;  // why groups may be missing; OK: none is
@@ -45,6 +52,8 @@ struct GroupsWithOffsets {
 
 // Used on one thread; calls may overlap. An error that IsRetriable is worth another try, and kUnimplemented means that
 // the cluster lacks the request. The error code of a single topic or partition is part of the result.
+//
+// A large change is divided among requests, so after an error a part of it may be done.
 class Admin {
  public:
   template <class T>
@@ -64,33 +73,47 @@ class Admin {
   const ClusterMetadata& metadata() const { return metadata_; }
   std::vector<BrokerId> LiveBrokers() const;
   Result<std::shared_ptr<Connection>> ConnectTo(BrokerId broker) { return brokers_.To(broker); }
+  Result<bool> Offers(ApiKey request);
   void Close() { brokers_.Close(); }
 
   // --- topics, settings and ACLs (admin_topics.cc)
   // Asks one broker for topics by name, and creates none. A list of all topics would hide the forbidden ones.
   Result<ClusterMetadata> LookUpTopics(BrokerId broker, std::set<std::string> topics);
+  // Returns the topics with the operations that this client may do with them, and creates none.
+  Result<std::vector<MetadataResponseTopic>> DescribeTopicRights(std::vector<std::string> topics);
+  // Both count against the quota controller_mutation_rate, also with `only_check`. Topics that exceed it get
+  // THROTTLING_QUOTA_EXCEEDED. While awaits_quota() they get it without a request, unless they are only checked.
   // A replication factor of -1 is the brokers' default, also before Kafka 2.4.
   Result<std::vector<CreatableTopicResult>> CreateTopics(std::vector<CreatableTopic> topics, bool only_check = false);
-  Result<std::vector<CreatePartitionsTopicResult>> CreatePartitions(std::vector<CreatePartitionsTopic> topics);
+  Result<std::vector<CreatePartitionsTopicResult>> CreatePartitions(std::vector<CreatePartitionsTopic> topics,
+                                                                    bool only_check = false);
+  bool awaits_quota() const { return std::chrono::steady_clock::now() < quota_returns_at_; }
   // Asks for the settings in `names`. Without names it asks for all, and for their synonyms, which tell the value that
   // a setting would have without the topic's own. Some brokers send all in any case.
   Result<std::vector<DescribeConfigsResult>> DescribeSettings(std::vector<std::string> topics);
   Result<std::vector<DescribeConfigsResult>> DescribeSettings(std::vector<std::string> topics,
                                                               std::span<const char* const> names);
   // Sets or deletes these settings. All others stay, also before Kafka 2.3.
-  Result<std::vector<AlterConfigsResourceResponse>> ChangeSettings(SettingChanges changes);
+  Result<std::vector<AlterConfigsResourceResponse>> ChangeSettings(SettingChanges changes, bool only_check = false);
   Result<std::vector<RefusedPartition>> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);
   Result<std::vector<RefusedPartition>> ElectLeaders(ElectionType type, std::vector<TopicPartition> partitions);
+  // Moves log start offsets forward. The leader deletes at once, and waits up to 5 seconds for its followers.
+  Result<std::vector<RefusedPartition>> DeleteRecords(BrokerId leader, std::map<TopicPartition, Offset> starts);
   // For both, kUnimplemented: the cluster has no authorizer.
   Result<std::vector<DescribeAclsResource>> DescribeTopicAcls();
   Result<std::vector<absl::Status>> CreateAcls(std::vector<AclCreation> acls);
 
   // --- groups (admin_groups.cc)
+  // Calls of CoordinatorOf and ReadOffsets that begin together share their requests.
   Result<std::shared_ptr<Connection>> CoordinatorOf(std::string group);
   void ForgetCoordinator(const std::string& group) { coordinators_.erase(group); }
   // Returns what a coordinator's error code means, and forgets a coordinator that has moved. `what` was refused.
   absl::Status GroupRefusal(const std::string& group, absl::string_view what, KafkaError error);
   Result<std::vector<std::string>> ListGroups(BrokerId coordinator, const GroupFilter& is_wanted);
+  asio::awaitable<GroupsOfCluster> ListGroups(const GroupFilter& is_wanted);  // asks all brokers at once
+  Result<bool> HasMembers(std::string group);
+  // Returns those that this client may not read; with `describe`, those that it may not describe.
+  Result<std::vector<std::string>> FindForbiddenGroups(std::vector<std::string> groups, bool describe);
   // Reads the offsets of all wanted groups. No broker lists a group whose coordinator is changing, so the `known` ones
   // are also asked for by name.
   asio::awaitable<GroupsWithOffsets> ReadGroups(const GroupFilter& is_wanted, std::set<std::string> known);
@@ -108,25 +131,42 @@ class Admin {
   Result<KafkaError> AbortTransaction(BrokerId leader, TopicPartition partition, ProducerStamp producer,
                                       int32_t coordinator_epoch);
   asio::awaitable<absl::Status> UnregisterBroker(BrokerId broker);
+  // Returns the values of those settings that the broker shows to this client.
+  Result<std::map<std::string, std::string>> DescribeBroker(BrokerId broker, std::vector<std::string> names);
+  // Returns the bytes on the broker's disks, for those partitions that it shows.
+  Result<std::map<TopicPartition, int64_t>> ReadLogSizes(BrokerId broker, std::vector<TopicPartition> partitions);
 
  private:
+  using Coordinators = MergedCalls<BrokerId>;
+  using OffsetsOfGroups = MergedCalls<std::vector<FetchedOffsetsOfTopic>>;
+
   Result<std::shared_ptr<Connection>> AnyBroker();
   template <class Request>
   asio::awaitable<absl::Status> CallController(const Request& request, typename Request::Response& response);
+  // Sends CreateTopics or CreatePartitions. `list`: where the response has its results.
+  template <class Request, class TopicResult>
+  Result<std::vector<TopicResult>> CreateWithinQuota(Request request,
+                                                     std::vector<TopicResult> Request::Response::*list);
   // Returns kUnavailable if the error may pass, kPermissionDenied for a group, else kFailedPrecondition.
   absl::Status Refusal(absl::string_view what, KafkaError error, const std::optional<std::string>& why = {}) const;
   Result<int16_t> DefaultReplicationFactor();
-  Result<std::vector<AlterConfigsResourceResponse>> ReplaceSettings(SettingChanges changes);
+  Result<std::vector<AlterConfigsResourceResponse>> ReplaceSettings(SettingChanges changes, bool only_check);
   asio::awaitable<absl::Status> ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
                                              std::vector<FetchedOffsetsOfGroup>& groups);
   absl::Status CheckCoordinators() const;
+  asio::awaitable<Coordinators::Results> FindCoordinators(std::set<std::string> groups);
+  asio::awaitable<OffsetsOfGroups::Results> ReadOffsetsOf(std::set<std::string> groups);
 
+  asio::io_context& io_;
   const ClusterMetadata& metadata_;
   const std::string cluster_;
   const int32_t timeout_ms_;
   const Connect any_broker_;
   BrokerConnections brokers_;
   std::map<std::string, BrokerId> coordinators_;  // by group
+  Coordinators coordinator_calls_;
+  OffsetsOfGroups offset_calls_;
+  std::chrono::steady_clock::time_point quota_returns_at_;
 };
 
 }  // namespace slipstream

@@ -7,25 +7,30 @@
 
 #include "log/status.h"
 #include "session/admin/admin.h"
+#include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
-#include "session/coordinator.h"
+#include "session/wire/messages/describe_groups.h"
+#include "session/wire/messages/find_coordinator.h"
+#include "session/wire/messages/heartbeat.h"
 
 namespace slipstream {
 namespace {
 
 constexpr size_t kGroupsPerRequest = 200;
 constexpr int16_t kOffsetFetchOfSeveralGroups = 8;  // Kafka 3.0
+constexpr int16_t kFindSeveralCoordinators = 4;     // Kafka 3.0
 constexpr int16_t kOffsetCommitWithRetention = 4;   // the last version that has it
 constexpr std::chrono::milliseconds kKeptOffsetsTime = std::chrono::hours(24 * 365 * 10);
 
-asio::awaitable<absl::Status> FetchCommittedOffsets(Connection& coordinator, std::vector<std::string> ids,
+asio::awaitable<absl::Status> FetchCommittedOffsets(asio::io_context& io, Connection& coordinator,
+                                                    std::vector<std::string> ids,
                                                     std::vector<FetchedOffsetsOfGroup>& groups) {
   const bool takes_several =
       coordinator.VersionFor(ApiKey::kOffsetFetch, kOffsetFetchOfSeveralGroups, OffsetFetchRequest::kVersionMax).ok();
-  for (std::vector<std::string>& some : DivideAmongRequests(std::move(ids), takes_several ? kGroupsPerRequest : 1)) {
+  const auto ask = [&](const std::vector<std::string>& some) -> asio::awaitable<absl::Status> {
     OffsetFetchRequest request;
     if (takes_several) {
-      for (std::string& id : some) request.groups.push_back({.group_id = std::move(id)});
+      for (const std::string& id : some) request.groups.push_back({.group_id = id});
     } else {
       request.group_id = some.front();
     }
@@ -36,23 +41,73 @@ asio::awaitable<absl::Status> FetchCommittedOffsets(Connection& coordinator, std
     for (FetchedOffsetsOfGroup& group : response.groups)
       if (group.error_code == KafkaError::kGroupIdNotFound) group = {group.group_id, {}, KafkaError::kNone};
     std::ranges::move(response.groups, std::back_inserter(groups));
-  }
-  co_return absl::OkStatus();
+    co_return absl::OkStatus();
+  };
+  const size_t per_request = takes_several ? kGroupsPerRequest : 1;
+  co_return co_await AskAtOnce(io, DivideAmongRequests(std::move(ids), per_request), ask);
+}
+
+asio::awaitable<absl::Status> LookUpCoordinators(asio::io_context& io, Connection& broker,
+                                                 std::vector<std::string> groups,
+                                                 std::map<std::string, Coordinator>& found) {
+  const bool takes_several =
+      broker.VersionFor(ApiKey::kFindCoordinator, kFindSeveralCoordinators, FindCoordinatorRequest::kVersionMax).ok();
+  const auto ask = [&](const std::vector<std::string>& some) -> asio::awaitable<absl::Status> {
+    const FindCoordinatorRequest request{.key = some.front(), .coordinator_keys = some};
+    FindCoordinatorResponse response;
+    SLIP_CO_RETURN_IF_ERROR(co_await broker.Call(request, response));
+    if (!takes_several) found[request.key] = {.node_id = response.node_id, .error_code = response.error_code};
+    for (const Coordinator& coordinator : response.coordinators) found[coordinator.key] = coordinator;
+    co_return absl::OkStatus();
+  };
+  const size_t per_request = takes_several ? kGroupsPerRequest : 1;
+  co_return co_await AskAtOnce(io, DivideAmongRequests(std::move(groups), per_request), ask);
+}
+
+// An error that may pass wins, so that the caller tries again.
+void KeepIncomplete(const absl::Status& result, absl::Status& incomplete) {
+  if (!result.ok() && !IsRetriable(incomplete)) incomplete = result;
 }
 
 }  // namespace
 
-Admin::Result<std::shared_ptr<Connection>> Admin::CoordinatorOf(std::string group) {
-  if (!coordinators_.contains(group)) {
-    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> any, co_await AnyBroker());
-    const absl::StatusOr<Coordinator> found = co_await LookUpCoordinator(any, CoordinatorType::kGroup, group);
-    if (!found.ok()) co_return Annotate(found.status(), cluster_);
-    if (found->error_code == KafkaError::kInvalidRequest)
-      co_return absl::UnimplementedError(absl::StrCat("the ", cluster_, " has no consumer groups"));
-    SLIP_CO_RETURN_IF_ERROR(Refusal(absl::StrCat("no coordinator for group ", group), found->error_code));
-    coordinators_[group] = found->node_id;
+asio::awaitable<Admin::Coordinators::Results> Admin::FindCoordinators(std::set<std::string> groups) {
+  Coordinators::Results results;
+  std::vector<std::string> unknown;
+  for (const std::string& group : groups) {
+    if (const auto known = coordinators_.find(group); known != coordinators_.end())
+      results.emplace(group, known->second);
+    else
+      unknown.push_back(group);
   }
-  absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await brokers_.To(coordinators_.at(group));
+  if (unknown.empty()) co_return results;
+  const absl::StatusOr<std::shared_ptr<Connection>> any = co_await AnyBroker();
+  absl::Status failure = any.status();
+  std::map<std::string, Coordinator> found;
+  if (any.ok()) failure = Annotate(co_await LookUpCoordinators(io_, **any, unknown, found), cluster_);
+  failure.Update(absl::UnavailableError(absl::StrCat("the ", cluster_, " names no coordinator")));
+  for (const std::string& group : unknown) {
+    const auto coordinator = found.find(group);
+    if (coordinator == found.end())
+      results.emplace(group, failure);
+    else if (const KafkaError error = coordinator->second.error_code; error == KafkaError::kInvalidRequest)
+      results.emplace(group, absl::UnimplementedError(absl::StrCat("the ", cluster_, " has no consumer groups")));
+    else if (error != KafkaError::kNone)
+      results.emplace(group, Refusal(absl::StrCat("no coordinator for group ", group), error));
+    else
+      results.emplace(group, coordinators_[group] = coordinator->second.node_id);
+  }
+  co_return results;
+}
+
+Admin::Result<std::shared_ptr<Connection>> Admin::CoordinatorOf(std::string group) {
+  BrokerId broker;
+  if (coordinators_.contains(group)) {
+    broker = coordinators_.at(group);
+  } else {
+    SLIP_CO_ASSIGN_OR_RETURN(broker, co_await coordinator_calls_.Ask(group));
+  }
+  absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await brokers_.To(broker);
   if (!coordinator.ok()) ForgetCoordinator(group);
   co_return coordinator;
 }
@@ -76,11 +131,57 @@ Admin::Result<std::vector<std::string>> Admin::ListGroups(BrokerId coordinator, 
   co_return ids;
 }
 
+asio::awaitable<GroupsOfCluster> Admin::ListGroups(const GroupFilter& is_wanted) {
+  GroupsOfCluster found;
+  const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
+    const absl::StatusOr<std::vector<std::string>> ids = co_await ListGroups(broker, is_wanted);
+    if (ids.ok()) found.ids.insert(found.ids.end(), ids->begin(), ids->end());
+    KeepIncomplete(ids.status(), found.incomplete);
+    co_return absl::OkStatus();
+  };
+  (void)co_await AskAtOnce(io_, LiveBrokers(), ask);
+  co_return found;
+}
+
+Admin::Result<bool> Admin::HasMembers(std::string group) {
+  DescribeGroupsRequest request;
+  request.groups.push_back(group);
+  DescribeGroupsResponse response;
+  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(CoordinatorOf(group), request, response));
+  co_return !response.groups.empty() && !response.groups.front().members.empty();
+}
+
+// Any broker checks the permission first, and then says that it is not the group's coordinator, or that we are no
+// member. To look the coordinator up would create the topic of offsets in a new cluster.
+Admin::Result<std::vector<std::string>> Admin::FindForbiddenGroups(std::vector<std::string> groups, bool describe) {
+  std::vector<std::string> forbidden;
+  for (const std::string& group : groups) {
+    KafkaError error = KafkaError::kNone;
+    if (describe) {
+      DescribeGroupsRequest request;
+      request.groups.push_back(group);
+      DescribeGroupsResponse response;
+      SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
+      if (!response.groups.empty()) error = response.groups.front().error_code;
+    } else {
+      HeartbeatRequest request;
+      request.group_id = group;
+      request.generation_id = -1;
+      request.member_id = "slipstream-doctor";
+      HeartbeatResponse response;
+      SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
+      error = response.error_code;
+    }
+    if (error == KafkaError::kGroupAuthorizationFailed) forbidden.push_back(group);
+  }
+  co_return forbidden;
+}
+
 asio::awaitable<absl::Status> Admin::ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
                                                   std::vector<FetchedOffsetsOfGroup>& groups) {
   SLIP_CO_ASSIGN_OR_RETURN(std::vector<std::string> ids, co_await ListGroups(coordinator, is_wanted));
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await brokers_.To(coordinator));
-  const absl::Status fetched = co_await FetchCommittedOffsets(*broker, std::move(ids), groups);
+  const absl::Status fetched = co_await FetchCommittedOffsets(io_, *broker, std::move(ids), groups);
   co_return Annotate(fetched, cluster_);
 }
 
@@ -97,34 +198,66 @@ absl::Status Admin::CheckCoordinators() const {
 
 asio::awaitable<GroupsWithOffsets> Admin::ReadGroups(const GroupFilter& is_wanted, std::set<std::string> known) {
   GroupsWithOffsets found;
-  // An error that may pass wins, so that the caller tries again.
-  const auto note = [&found](const absl::Status& result) {
-    if (!result.ok() && !IsRetriable(found.incomplete)) found.incomplete = result;
+  const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
+    const absl::Status read = co_await ReadGroupsAt(broker, is_wanted, found.groups);
+    KeepIncomplete(read, found.incomplete);
+    co_return absl::OkStatus();
   };
-  const std::vector<BrokerId> brokers = LiveBrokers();
-  for (const BrokerId broker : brokers) note(co_await ReadGroupsAt(broker, is_wanted, found.groups));
-  note(CheckCoordinators());
+  (void)co_await AskAtOnce(io_, LiveBrokers(), ask);
+  KeepIncomplete(CheckCoordinators(), found.incomplete);
+  if (IsRetriable(found.incomplete)) co_return found;
   for (const FetchedOffsetsOfGroup& group : found.groups) known.erase(group.group_id);
-  for (const std::string& group : known) {
-    if (IsRetriable(found.incomplete)) break;
-    if (!is_wanted({.group_id = group}).value_or(false)) continue;
-    absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> offsets = co_await ReadOffsets(group);
-    if (IsRetriable(offsets.status()) || absl::IsCancelled(offsets.status())) note(offsets.status());
+  std::erase_if(known, [&](const std::string& group) { return !is_wanted({.group_id = group}).value_or(false); });
+  OffsetsOfGroups::Results unlisted = co_await ReadOffsetsOf(std::move(known));
+  for (auto& [group, offsets] : unlisted) {
+    if (IsRetriable(offsets.status()) || absl::IsCancelled(offsets.status()))
+      KeepIncomplete(offsets.status(), found.incomplete);
     if (offsets.ok() && !offsets->empty()) found.groups.push_back({group, *std::move(offsets)});
   }
   co_return found;
 }
 
+asio::awaitable<Admin::OffsetsOfGroups::Results> Admin::ReadOffsetsOf(std::set<std::string> groups) {
+  OffsetsOfGroups::Results results;
+  std::map<BrokerId, std::vector<std::string>> by_broker;
+  std::vector<BrokerId> brokers;
+  const Coordinators::Results coordinators = co_await FindCoordinators(std::move(groups));
+  for (const auto& [group, coordinator] : coordinators) {
+    if (coordinator.ok())
+      by_broker[*coordinator].push_back(group);
+    else
+      results.emplace(group, coordinator.status());
+  }
+  for (const auto& [broker, ids] : by_broker) brokers.push_back(broker);
+  const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
+    const std::vector<std::string>& ids = by_broker.at(broker);
+    const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await brokers_.To(broker);
+    absl::Status failure = coordinator.status();
+    std::vector<FetchedOffsetsOfGroup> fetched;
+    if (coordinator.ok())
+      failure = Annotate(co_await FetchCommittedOffsets(io_, **coordinator, ids, fetched), cluster_);
+    for (FetchedOffsetsOfGroup& group : fetched) {
+      const std::string& id = group.group_id;
+      if (group.error_code == KafkaError::kNone)
+        results.emplace(id, std::move(group.topics));
+      else
+        results.emplace(id, GroupRefusal(id, absl::StrCat("reading group ", id), group.error_code));
+    }
+    for (const std::string& id : ids) {
+      if (!coordinator.ok()) ForgetCoordinator(id);
+      if (results.contains(id)) continue;
+      results.emplace(
+          id, failure.ok() ? absl::UnavailableError(absl::StrCat("the ", cluster_, " sends no offsets of group ", id))
+                           : failure);
+    }
+    co_return absl::OkStatus();
+  };
+  (void)co_await AskAtOnce(io_, std::move(brokers), ask);
+  co_return results;
+}
+
 Admin::Result<std::vector<FetchedOffsetsOfTopic>> Admin::ReadOffsets(std::string group) {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await CoordinatorOf(group));
-  std::vector<std::string> one = {group};
-  std::vector<FetchedOffsetsOfGroup> groups;
-  const absl::Status fetched = co_await FetchCommittedOffsets(*coordinator, std::move(one), groups);
-  if (!fetched.ok()) co_return Annotate(fetched, cluster_);
-  if (groups.empty())
-    co_return absl::UnavailableError(absl::StrCat("the ", cluster_, " sends no offsets of group ", group));
-  SLIP_CO_RETURN_IF_ERROR(GroupRefusal(group, absl::StrCat("reading group ", group), groups.front().error_code));
-  co_return std::move(groups.front().topics);
+  return offset_calls_.Ask(std::move(group));
 }
 
 Admin::Result<std::vector<RefusedPartition>> Admin::CommitOffsets(std::string group,

@@ -13,17 +13,23 @@
 
 namespace slipstream {
 
-// Kafka refuses a request that creates more than 10,000 topics, partitions and settings. Few topics have more than five
-// settings.
+// Kafka's controller refuses a request that makes it write more than 10,000 records. Each topic, partition, setting,
+// ACL, reassignment and election takes one.
 inline constexpr size_t kCreatedAtOnce = 1'000;
 
 // Topics are described, and their settings planned, this many at a time. The settings of 5,000 would take 100 MiB.
 inline constexpr size_t kTopicsAtOnce = 500;
 
-inline size_t WeightInRequest(const std::string& /*name*/) { return 1; }
+template <class Item>
+size_t WeightInRequest(const Item& /*item*/) {
+  return 1;
+}
+// A change of min.insync.replicas takes one more record.
+inline size_t WeightInRequest(const IncrementalAlterConfigsResource& topic) { return 1 + topic.configs.size(); }
+inline size_t WeightInRequest(const AlterConfigsResource& topic) { return 1 + topic.configs.size(); }
 inline size_t WeightInRequest(const CreatePartitionsTopic& topic) { return 1 + static_cast<size_t>(topic.count); }
 inline size_t WeightInRequest(const CreatableTopic& topic) {
-  return 1 + static_cast<size_t>(std::max(topic.num_partitions, 0)) + topic.assignments.size();
+  return 1 + static_cast<size_t>(std::max(topic.num_partitions, 0)) + topic.assignments.size() + topic.configs.size();
 }
 
 // Keeps the order. An item that is heavier than `weight_max` gets a request of its own.

@@ -14,6 +14,7 @@ from messages import (
     DESCRIBE_SETTINGS,
     EPOCH_END,
     LOG_DIRS,
+    OFFSET_FETCH,
     PRODUCE,
     REPLACE_SETTINGS,
     Message,
@@ -23,6 +24,7 @@ from proxy import Call, Proxy, Rules
 from troubles import POLICY_VIOLATION, check_logins, rebuild_batches, refuse_writes
 
 INVALID_CONFIG, UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_COMPRESSION_TYPE = 40, 43, 76
+GROUP_ID_NOT_FOUND, THROTTLING_QUOTA_EXCEEDED = 69, 89
 NO_CODEC, GZIP = 0, 1
 ATTRIBUTES_AT = 22  # the low byte, in a batch
 DEFAULT = 5  # where a setting's value comes from
@@ -147,6 +149,46 @@ def act_as_confluent_cloud(proxy: Proxy) -> None:
 
     proxy.lacks = {LOG_DIRS}
     proxy.rules = refuse_settings(objection)
+
+
+def act_as_kfake(proxy: Proxy) -> None:
+    """franz-go's kfake sends an error for a group without offsets."""
+    def checked(group: Message) -> Message:
+        return group if group["topics"] else group | {"error": GROUP_ID_NOT_FOUND}
+
+    def fetch(call: Call) -> Message:
+        response = call.forward()
+        return response | {"groups": list(map(checked, response["groups"]))} if "groups" in response else checked(response)
+
+    proxy.rules = {OFFSET_FETCH: fetch}
+
+
+class MutationQuota:
+    """Kafka's controller_mutation_rate: a topic passes unless the client is in debt, and a check costs as much as a creation."""
+
+    def __init__(self, proxy: Proxy, partitions_per_second: int) -> None:
+        self.checked = self.created = 0  # partitions
+        self.early_creations = 0  # requests before the end of the throttle time
+        self._rate, self._paid_at, self._throttled_until = partitions_per_second, 0.0, 0.0
+        proxy.rules = {CREATE_TOPICS: self._create}
+
+    def _create(self, call: Call) -> Message:
+        now, passed, refused = time.monotonic(), [], []
+        self.early_creations += now < self._throttled_until and not call.request["only_checks"]
+        for topic in call.request["topics"]:
+            if now < self._paid_at:
+                refused.append({"name": topic["name"], "error": THROTTLING_QUOTA_EXCEEDED, "reason": None})
+                self._throttled_until = self._paid_at
+                continue
+            passed.append(topic)
+            partitions = max(topic["partitions"], len(topic["assigned"]))
+            self._paid_at = max(self._paid_at, now - 0.5) + partitions / self._rate  # half a second's worth is free
+            if call.request["only_checks"]:
+                self.checked += partitions
+            else:
+                self.created += partitions
+        response = call.forward_changed(topics=passed)
+        return {"throttle_ms": int((self._paid_at - now) * 1000) + 1 if refused else 0, "topics": response["topics"] + refused}
 
 
 @contextlib.contextmanager

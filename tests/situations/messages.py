@@ -9,17 +9,18 @@ from typing import Any
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, SASL_HANDSHAKE, API_VERSIONS, EPOCH_END, SASL_AUTHENTICATE = 0, 1, 2, 3, 17, 18, 23, 36
 LIST_GROUPS, CREATE_TOPICS, DESCRIBE_SETTINGS, CHANGE_SETTINGS = 16, 19, 32, 44
-REPLACE_SETTINGS, LOG_DIRS, ADD_PARTITIONS = 33, 35, 37
+OFFSET_FETCH, REPLACE_SETTINGS, LOG_DIRS, ADD_PARTITIONS = 9, 33, 35, 37
 TEXT, BYTES, UUID = "text", "bytes", "16s"
 Message = dict[str, Any]
 Layout = list[tuple[Any, ...]]
 
 # The layouts below describe the versions up to these.
 VERSIONS_MAX = {PRODUCE: 7, FETCH: 13, LIST_OFFSETS: 5, METADATA: 12, SASL_HANDSHAKE: 1, API_VERSIONS: 3, EPOCH_END: 3, SASL_AUTHENTICATE: 1,
-                LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_SETTINGS: 2, CHANGE_SETTINGS: 0, REPLACE_SETTINGS: 1, ADD_PARTITIONS: 1}
-FLEXIBLE_FROM = {FETCH: 12, METADATA: 9, API_VERSIONS: 3}
+                LIST_GROUPS: 2, CREATE_TOPICS: 4, DESCRIBE_SETTINGS: 2, CHANGE_SETTINGS: 0, REPLACE_SETTINGS: 1, ADD_PARTITIONS: 1, OFFSET_FETCH: 9}
+FLEXIBLE_FROM = {FETCH: 12, METADATA: 9, API_VERSIONS: 3, OFFSET_FETCH: 6}
 
 FETCHED_TOPIC: Layout = [("name", TEXT, 0, 12), ("id", UUID, 13)]
+COMMITTED_TOPIC: Layout = [("name", TEXT), ("partitions", [("index", "i"), ("offset", "q"), ("epoch", "i", 5), ("text", TEXT), ("error", "h")])]
 REQUESTS: dict[int, Layout] = {
     PRODUCE: [("transactional_id", TEXT), ("acks", "h"), ("timeout_ms", "i"),
               ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("records", BYTES)])])],
@@ -62,6 +63,8 @@ RESPONSES: dict[int, Layout] = {
     CHANGE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
     REPLACE_SETTINGS: [("throttle_ms", "i"), ("topics", [("error", "h"), ("reason", TEXT), ("type", "b"), ("name", TEXT)])],
     ADD_PARTITIONS: [("throttle_ms", "i"), ("topics", [("name", TEXT), ("error", "h"), ("reason", TEXT)])],
+    OFFSET_FETCH: [("throttle_ms", "i", 3), ("topics", COMMITTED_TOPIC, 0, 7), ("error", "h", 2, 7),
+                   ("groups", [("name", TEXT), ("topics", COMMITTED_TOPIC), ("error", "h")], 8)],
     SASL_HANDSHAKE: [("error", "h"), ("mechanisms", (TEXT,))],
     API_VERSIONS: [("error", "h"), ("apis", [("key", "h"), ("min", "h"), ("max", "h")]), ("throttle_ms", "i", 1)],
     EPOCH_END: [("throttle_ms", "i"),

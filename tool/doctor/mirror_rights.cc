@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "log/status.h"
+#include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
 #include "session/connection.h"
 #include "session/wire/messages/describe_groups.h"
 #include "session/wire/messages/heartbeat.h"
 #include "session/wire/messages/metadata.h"
-#include "tool/doctor/ask_at_once.h"
 
 namespace slipstream {
 namespace {

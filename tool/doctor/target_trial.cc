@@ -12,8 +12,8 @@
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/topics/topic_creation.h"
+#include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
-#include "tool/doctor/ask_at_once.h"
 
 namespace slipstream {
 namespace {

@@ -20,6 +20,27 @@ TEST(DivideAmongRequests, NoRequestCreatesMoreThanAThousand) {
   EXPECT_TRUE(DivideAmongRequests(std::vector<CreatableTopic>()).empty());
 }
 
+template <class Item>
+size_t LargestRequest(size_t count, const Item& item) {
+  size_t largest = 0, all = 0;
+  for (const std::vector<Item>& request : DivideAmongRequests(std::vector<Item>(count, item))) {
+    largest = std::max(largest, request.size());
+    all += request.size();
+  }
+  EXPECT_EQ(all, count);
+  return largest;
+}
+
+TEST(DivideAmongRequests, EachRecordOfTheControllerCounts) {
+  EXPECT_EQ(LargestRequest(10'200, TopicPartition{"orders", 0}), 1'000U);
+  CreatableTopic created{.name = "orders", .num_partitions = 1};
+  created.configs.resize(23);
+  EXPECT_EQ(LargestRequest(500, created), 40U);
+  IncrementalAlterConfigsResource changed;
+  changed.configs.resize(4);
+  EXPECT_EQ(LargestRequest(2'000, changed), 200U);
+}
+
 TEST(OwnSettingsAfter, NamesTheSettingsThatDoNotChange) {
   const auto own = static_cast<int8_t>(ConfigSource::kTopic), inherited = static_cast<int8_t>(ConfigSource::kDefault);
   const DescribeConfigsResult topic{.configs = {{.name = "retention.ms", .value = "-1", .config_source = own},
