@@ -163,6 +163,11 @@ def act_as_kfake(proxy: Proxy) -> None:
     proxy.rules = {OFFSET_FETCH: fetch}
 
 
+def act_as_tansu(proxy: Proxy) -> None:
+    """Ignores validate_only."""
+    proxy.rules = {CREATE_TOPICS: lambda call: call.forward_changed(only_checks=False)}
+
+
 class MutationQuota:
     """Kafka's controller_mutation_rate: a topic passes unless the client is in debt, and a check costs as much as a creation."""
 

@@ -3,9 +3,9 @@
 from moves import MoveTestCase
 
 # isort: split
-from messages import OFFSET_FETCH
+from messages import ADD_PARTITIONS, OFFSET_FETCH
 from program_runs import EXIT_DONE
-from stand_ins import MutationQuota, act_as_kfake
+from stand_ins import MutationQuota, act_as_kfake, act_as_tansu
 
 
 class GroupsTest(MoveTestCase):
@@ -61,3 +61,31 @@ class MutationQuotaTest(MoveTestCase):
                    "--until", "caught-up")
         self.check(EXIT_DONE, "restore", self.path("backup"), "--target", self.target.proxy.address)
         self.assert_waited(checked=0)
+
+    def test_doctor_names_the_quota_and_leaves_it_to_the_mirror(self):
+        plan = self.plan("--exclude", "orders")
+        self.assertIn("wide-2", self.assert_planned(plan, "quota", "warning", "controller_mutation_rate")["topics"])
+        self.assert_planned(plan, "create", "ok", "can create the missing copies: 3")
+        self.assertLessEqual(self.quota.checked, 1 + 12)
+
+
+class IgnoredValidationTest(MoveTestCase):
+    def setUp(self):
+        super().setUp()
+        self.source.create("clicks", 3)
+        self.source.produce("clicks", 2, range(10))
+
+    def test_a_check_names_what_it_has_created_and_stops(self):
+        act_as_tansu(self.target.proxy)
+        self.assertEqual(self.assert_planned(self.plan(), "create", "warning", "ignores validate_only")["topics"], ["clicks"])
+        self.assertEqual(list(self.target.topics()), ["clicks"])
+        self.assertIn("this check has created orders", self.check(EXIT_DONE, *self.mirror_args("--dry-run")).stderr)
+
+    def test_a_mirror_gets_all_partitions(self):
+        for lacks in set(), {ADD_PARTITIONS}:
+            with self.subTest(lacks=lacks):
+                self.target = self.lead(f"tansu-{len(lacks)}")
+                self.target.proxy.lacks = lacks
+                act_as_tansu(self.target.proxy)
+                self.mirror()
+                self.assertEqual(self.target.offset("clicks", 2), 10)

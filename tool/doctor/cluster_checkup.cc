@@ -119,18 +119,18 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
     if (std::ranges::any_of(topic.partitions,
                             [&](const auto& partition) { return !leaders.contains(partition.second.leader); }))
       (led == topic.partitions.end() ? leaderless : partly_leaderless).push_back(name);
-    if (led != topic.partitions.end())
-      leaders[led->second.leader].topics[name] = {.id = topic.topic_id, .partition = led->first, .end = {}};
     std::vector<SurveyedPartition>& partitions = partitions_[name];
     for (const auto& [index, partition] : topic.partitions)
       partitions.push_back({.name = {name, index}, .topic_id = topic.topic_id});
     for (SurveyedPartition& partition : partitions)
       if (const auto leader = leaders.find(topic.partitions.at(partition.name.partition).leader);
-          leader != leaders.end())
+          leader != leaders.end()) {
         leader->second.partitions.push_back(&partition);
+        if (partition.name.partition == led->first) leader->second.topics[name] = &partition;
+      }
   }
   for (auto& [id, leader] : leaders)
-    asio::co_spawn(io_, ReadFromLeader(io_, config_, use_, leader), RethrowException{});
+    asio::co_spawn(io_, ReadFromLeader(io_, config_, metadata_, use_, leader), RethrowException{});
   io_.run();
   io_.restart();
   ReportBrokers(leaders);
@@ -217,10 +217,10 @@ void ClusterCheckup::ReportRights(const std::map<BrokerId, LeaderCheckup>& leade
   size_t read = 0;
   for (const auto& [id, leader] : leaders) {
     for (const auto& [topic, error] : leader.refused) {
-      if (error == KafkaError::kTopicAuthorizationFailed)
+      if (absl::IsPermissionDenied(error))
         forbidden.push_back(topic);
       else
-        others.push_back(absl::StrCat(topic, " (", KafkaErrorName(error), ")"));
+        others.push_back(absl::StrCat(topic, " (", error.message(), ")"));
     }
     if (!leader.read.ok())
       report_({.check = "read",

@@ -13,9 +13,9 @@
 #include "mirror/position/position_store.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/kept_names.h"
+#include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
 #include "mirror/topics/topic_sync.h"
-#include "session/admin/ask_at_once.h"
 #include "tool/doctor/advice.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/first_copy.h"
@@ -153,9 +153,33 @@ class MirrorCheckup {
     const absl::Status tried =
         target_.AskAdmin([&](Admin& admin) { return TryTarget(target_.io(), admin, config_, topics_); });
     const bool has_missing = std::ranges::any_of(topics_, &MovedTopic::is_missing);
+    if (ReportTrialEffects()) return;
     if (!tried.ok()) return ReportSilence(target_, has_missing ? "create" : "topic settings", tried);
     if (has_missing) ReportCreation();
     PlanCopies(topics_, config_, of_target_);
+  }
+
+  // Returns true if the trial has ended because it created topics.
+  bool ReportTrialEffects() {
+    std::vector<std::string> created, throttled;
+    for (const MovedTopic& topic : topics_) {
+      if (topic.was_created) created.push_back(topic.target);
+      if (topic.exceeds_quota) throttled.push_back(topic.target);
+    }
+    if (!throttled.empty())
+      target_.Report(
+          {.check = "quota",
+           .health = Health::kWarning,
+           .text = absl::StrCat(kAwaitsMutationQuota, ", so the mirror will wait for those of ", ListTopics(throttled)),
+           .topics = throttled});
+    if (!created.empty())
+      target_.Report(
+          {.check = "create",
+           .health = Health::kWarning,
+           .text = absl::StrCat("the cluster ignores validate_only, so this check has created ", ListTopics(created),
+                                ": delete it there. Topics and their settings are not checked further"),
+           .topics = created});
+    return !created.empty();
   }
 
   void PlanSourceGroups() {
@@ -165,11 +189,8 @@ class MirrorCheckup {
       return false;
     };
     const absl::Status asked = source_.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
-      const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
-        const auto listed = co_await admin.ListGroups(broker, collect);
-        co_return listed.status();
-      };
-      co_return co_await AskAtOnce(source_.io(), admin.LiveBrokers(), ask);
+      const GroupsOfCluster listed = co_await admin.ListGroups(collect);
+      co_return listed.incomplete;
     });
     if (!asked.ok()) ReportSilence(source_, "consumer groups", asked);
     PlanGroups(std::move(groups), config_, of_source_);
@@ -177,9 +198,8 @@ class MirrorCheckup {
 
   void CheckSourceRights(const std::vector<std::string>& topics) {
     TopicRights rights;
-    const absl::Status asked = source_.Ask([&](ClusterClient& cluster) {
-      return AskForRights(source_.io(), cluster, topics, {AclOperation::kDescribeConfigs}, rights);
-    });
+    const absl::Status asked = source_.AskAdmin(
+        [&](Admin& admin) { return AskForRights(admin, topics, {AclOperation::kDescribeConfigs}, rights); });
     if (!asked.ok()) return ReportSilence(source_, "settings", asked);
     for (const auto& [operation, refused] : rights.refused)
       source_.Report(
@@ -195,8 +215,8 @@ class MirrorCheckup {
     TopicRights rights;
     std::vector<AclOperation> operations = {AclOperation::kWrite, AclOperation::kAlter};
     if (config_.copy_settings) operations.push_back(AclOperation::kAlterConfigs);
-    const absl::Status asked = target_.Ask(
-        [&](ClusterClient& cluster) { return AskForRights(target_.io(), cluster, copies, operations, rights); });
+    const absl::Status asked =
+        target_.AskAdmin([&](Admin& admin) { return AskForRights(admin, copies, operations, rights); });
     if (!asked.ok()) return ReportSilence(target_, "write", asked);
     if (!rights.hidden.empty())
       target_.Report({.check = "describe",
@@ -258,8 +278,10 @@ class MirrorCheckup {
 
   static void CheckGroups(ClusterCheckup& cluster, const std::vector<std::string>& groups, bool describe) {
     std::vector<std::string> refused;
-    const absl::Status asked =
-        cluster.Ask([&](ClusterClient& client) { return AskForGroups(client, groups, describe, refused); });
+    const absl::Status asked = cluster.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
+      SLIP_CO_ASSIGN_OR_RETURN(refused, co_await admin.FindForbiddenGroups(groups, describe));
+      co_return absl::OkStatus();
+    });
     if (!asked.ok()) return ReportSilence(cluster, "groups", asked);
     if (refused.empty())
       cluster.Report({.check = "groups", .text = "the mirror can use its own groups"});

@@ -1,4 +1,4 @@
-// Asks a cluster what this client may do there with topics and groups, as a mirror needs it. Changes nothing.
+// Asks a cluster what this client may do there with topics, as a mirror needs it. Changes nothing.
 #pragma once
 
 #include <absl/status/status.h>
@@ -8,9 +8,7 @@
 #include <vector>
 
 #include "log/asio.h"
-#include "session/cluster_client.h"
-#include "session/wire/kafka_error.h"
-#include "session/wire/messages/describe_acls.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -21,12 +19,7 @@ struct TopicRights {
   bool are_told = true;  // false: the brokers are older than Kafka 2.3, or have no ACLs
 };
 // Asks for the rights to do `operations` with these topics.
-asio::awaitable<absl::Status> AskForRights(asio::io_context& io, ClusterClient& cluster,
-                                           const std::vector<std::string>& topics, std::vector<AclOperation> operations,
-                                           TopicRights& rights);
-
-// Adds the groups that this client may not read; with `describe`, those that it may not describe.
-asio::awaitable<absl::Status> AskForGroups(ClusterClient& cluster, const std::vector<std::string>& groups,
-                                           bool describe, std::vector<std::string>& refused);
+asio::awaitable<absl::Status> AskForRights(Admin& cluster, std::vector<std::string> topics,
+                                           std::vector<AclOperation> operations, TopicRights& rights);
 
 }  // namespace slipstream

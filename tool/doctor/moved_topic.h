@@ -28,6 +28,8 @@ struct MovedTopic {
   std::optional<DescribedSettings> target_settings;  // once the mirror has given it all that it takes; nullopt: hidden
   std::vector<RefusedSetting> refused_settings;
   std::optional<TargetRefusal> refused_creation, refused_partitions;
+  bool exceeds_quota = false;  // its partitions pass the target's checks, but have to wait for the mutation quota
+  bool was_created = false;    // by the trial, because the target ignores validate_only
 
   bool is_missing() const { return at_target.empty(); }
   bool has_records_at_target() const { return std::ranges::any_of(at_target, &SurveyedPartition::has_records); }

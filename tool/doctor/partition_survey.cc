@@ -11,9 +11,7 @@
 #include "log/record_batch.h"
 #include "log/status.h"
 #include "session/wire/entry_of.h"
-#include "session/wire/messages/describe_log_dirs.h"
 #include "session/wire/messages/fetch.h"
-#include "session/wire/messages/list_offsets.h"
 
 namespace slipstream {
 namespace {
@@ -22,6 +20,13 @@ constexpr int64_t kSampleResponseBytes = 4 << 20;
 constexpr int64_t kFirstSamplesBytes = 32 << 20, kFurtherSamplesBytes = 4 << 20;
 constexpr int64_t kSampleBytesMin = 1 << 10;
 constexpr int kSampleFetchesMax = 20;
+constexpr Offset SurveyedPartition::*kSurveyedEnds[] = {&SurveyedPartition::start, &SurveyedPartition::end};
+
+std::vector<TopicPartition> NamesOfSurveyed(const std::vector<SurveyedPartition*>& partitions) {
+  std::vector<TopicPartition> names;
+  for (const SurveyedPartition* const partition : partitions) names.push_back(partition->name);
+  return names;
+}
 
 // `bytes` begin with the header of a batch, and may end before its records do.
 void NoteSampledSize(ByteSpan bytes, RecordSample& sample) {
@@ -69,39 +74,6 @@ class PartitionSurvey {
       names_[partition->topic_id] = partition->name.topic;
       if (partition->topic_id == Uuid{}) version_max_ = std::min(version_max_, FetchRequest::kVersionWithNames);
     }
-  }
-
-  asio::awaitable<absl::Status> FindOffsets(Timestamp which, Offset SurveyedPartition::*field) {
-    ListOffsetsRequest request;
-    for (const SurveyedPartition* const partition : partitions_)
-      EntryOf(partition->name.topic, request.topics)
-          .partitions.push_back({.partition_index = partition->name.partition, .timestamp = which});
-    ListOffsetsResponse response;
-    SLIP_CO_RETURN_IF_ERROR(co_await leader_.Call(request, response));
-    for (const ListOffsetsTopicResponse& topic : response.topics)
-      for (const ListOffsetsPartitionResponse& result : topic.partitions)
-        if (SurveyedPartition* const partition = Find(topic.name, result.partition_index);
-            partition != nullptr && result.error_code == KafkaError::kNone)
-          partition->*field = result.offset;
-    co_return absl::OkStatus();
-  }
-
-  // Hosted clusters lack the request, and others want the permission to describe the cluster.
-  asio::awaitable<void> FindSizes() {
-    DescribeLogDirsRequest request;
-    request.topics.emplace();
-    for (const SurveyedPartition* const partition : partitions_)
-      EntryOf(partition->name.topic, *request.topics, &DescribableLogDirTopic::topic)
-          .partitions.push_back(partition->name.partition);
-    DescribeLogDirsResponse response;
-    const absl::Status called = co_await leader_.Call(request, response);
-    if (!called.ok()) co_return;
-    for (const DescribedLogDir& log_dir : response.results)
-      for (const DescribedLogDirTopic& topic : log_dir.topics)
-        for (const DescribedLogDirPartition& log : topic.partitions)
-          if (SurveyedPartition* const partition = Find(topic.name, log.partition_index);
-              partition != nullptr && !log.is_future_key)
-            partition->log_bytes = log.partition_size;
   }
 
   asio::awaitable<absl::Status> ReadSamples() {
@@ -186,16 +158,36 @@ RecordSample JoinSamples(const std::vector<SurveyedPartition>& partitions) {
   return all;
 }
 
-asio::awaitable<absl::Status> SurveyPartitions(Connection& leader, int16_t fetch_version_max, ClusterUse use,
-                                               const std::vector<SurveyedPartition*>& partitions) {
-  if (partitions.empty()) co_return absl::OkStatus();
-  PartitionSurvey survey(leader, fetch_version_max, partitions);
-  SLIP_CO_RETURN_IF_ERROR(co_await survey.FindOffsets(kEarliestTimestamp, &SurveyedPartition::start));
-  SLIP_CO_RETURN_IF_ERROR(co_await survey.FindOffsets(kLatestTimestamp, &SurveyedPartition::end));
-  if (use == ClusterUse::kMirrorTarget) co_return absl::OkStatus();
-  SLIP_CO_RETURN_IF_ERROR(co_await survey.ReadSamples());
-  if (use == ClusterUse::kMirrorSource) co_await survey.FindSizes();
+asio::awaitable<absl::Status> SurveyEnds(PartitionReader& reader, const std::vector<SurveyedPartition*>& partitions) {
+  for (Offset SurveyedPartition::*const field : kSurveyedEnds) {
+    std::vector<TopicPartition> names = NamesOfSurveyed(partitions);
+    PartitionReader::Offsets offsets;
+    if (field == &SurveyedPartition::start)
+      offsets = co_await reader.StartsOf(std::move(names));
+    else
+      offsets = co_await reader.EndsOf(std::move(names));
+    for (SurveyedPartition* const partition : partitions) {
+      const absl::StatusOr<Offset>& offset = offsets.at(partition->name);
+      if (absl::IsDeadlineExceeded(offset.status())) co_return offset.status();
+      partition->*field = offset.value_or(Offset{-1});
+      partition->end_error = offset.status();
+    }
+  }
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> SurveyRecords(Connection& leader, int16_t fetch_version_max,
+                                            const std::vector<SurveyedPartition*>& partitions) {
+  PartitionSurvey survey(leader, fetch_version_max, partitions);
+  co_return co_await survey.ReadSamples();
+}
+
+asio::awaitable<void> SurveySizes(Admin& cluster, BrokerId leader, const std::vector<SurveyedPartition*>& partitions) {
+  if (partitions.empty()) co_return;
+  const auto sizes = co_await cluster.ReadLogSizes(leader, NamesOfSurveyed(partitions));
+  if (!sizes.ok()) co_return;
+  for (SurveyedPartition* const partition : partitions)
+    if (const auto size = sizes->find(partition->name); size != sizes->end()) partition->log_bytes = size->second;
 }
 
 }  // namespace slipstream

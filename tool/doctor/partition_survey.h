@@ -7,12 +7,13 @@
 #include <optional>
 #include <vector>
 
+#include "fetcher/client/partition_reader.h"
 #include "log/asio.h"
 #include "log/offset.h"
 #include "log/topic_partition.h"
 #include "log/uuid.h"
+#include "session/admin/admin.h"
 #include "session/connection.h"
-#include "tool/doctor/lacking_requests.h"
 
 namespace slipstream {
 
@@ -33,6 +34,7 @@ struct SurveyedPartition {
   std::optional<int64_t> log_bytes;  // on the leader's disk; nullopt: it does not say
   RecordSample sample;
   bool is_read_whole = false;
+  absl::Status end_error;  // why `end` is not known
 
   bool is_known() const { return start >= Offset{0} && end >= start; }
   int64_t offsets() const { return is_known() ? end - start : 0; }
@@ -41,10 +43,13 @@ struct SurveyedPartition {
 
 RecordSample JoinSamples(const std::vector<SurveyedPartition>& partitions);
 
-// Fills in the partitions: of a mirror's target only the ends, and the sizes only of its source. Reads the oldest and
-// newest records, about 40 MB at most; the first partition of each topic comes first. Skips partitions with an error.
-// REQUIRES: the partitions of a topic follow each other.
-asio::awaitable<absl::Status> SurveyPartitions(Connection& leader, int16_t fetch_version_max, ClusterUse use,
-                                               const std::vector<SurveyedPartition*>& partitions);
+// Fills in where the partitions start and end. Returns an error only if their leader does not respond in time.
+asio::awaitable<absl::Status> SurveyEnds(PartitionReader& reader, const std::vector<SurveyedPartition*>& partitions);
+// Reads the oldest and newest records, about 40 MB at most; the first partition of each topic comes first. Many
+// partitions share a response. Skips partitions with an error. REQUIRES: the partitions of a topic follow each other.
+asio::awaitable<absl::Status> SurveyRecords(Connection& leader, int16_t fetch_version_max,
+                                            const std::vector<SurveyedPartition*>& partitions);
+// Fills in `log_bytes`. Hosted clusters lack the request, and others want the permission to describe the cluster.
+asio::awaitable<void> SurveySizes(Admin& cluster, BrokerId leader, const std::vector<SurveyedPartition*>& partitions);
 
 }  // namespace slipstream

@@ -24,6 +24,13 @@ void NoteTakenChange(const IncrementalAlterableConfig& change, DescribedSettings
   setting.is_own = setting.is_dynamic = change.config_operation == ConfigOperation::kSet;
 }
 
+// Kafka looks at its quota last, and charges nothing then. So a check does not wait for the quota, which the mirror
+// needs.
+bool Passes(KafkaError error, MovedTopic& topic) {
+  if (error == KafkaError::kThrottlingQuotaExceeded) topic.exceeds_quota = true;
+  return error == KafkaError::kNone || error == KafkaError::kThrottlingQuotaExceeded;
+}
+
 // A topic that the target would create, and the settings that the mirror would send afterwards.
 struct NewCopy {
   MovedTopic* topic;
@@ -81,6 +88,7 @@ class TargetTrial {
     if (missing_.empty()) co_return absl::OkStatus();
     const CreatableTopic example = CreationOf(*missing_.begin()->second);
     SLIP_CO_ASSIGN_OR_RETURN(DescribedSettings defaults, co_await ReadTopicDefaults(target_, example));
+    SLIP_CO_RETURN_IF_ERROR(co_await CheckNoneIsCreated(1));
     std::vector<CreatableTopic> wanted;
     for (const auto& [name, topic] : missing_) {
       CreatableTopic& creation = wanted.emplace_back(CreationOf(*topic));
@@ -97,13 +105,29 @@ class TargetTrial {
             TakeCreation(creation, *std::ranges::find(some, creation.topic.name, &CreatableTopic::name), defaults));
       co_return absl::OkStatus();
     };
-    co_return co_await AskAtOnce(io_, DivideAmongRequests(std::move(wanted)), ask);
+    SLIP_CO_RETURN_IF_ERROR(co_await AskAtOnce(io_, DivideAmongRequests(std::move(wanted)), ask));
+    co_return co_await CheckNoneIsCreated(missing_.size());
+  }
+
+  // Looks up the first `count` missing topics. An error ends the trial before it changes more.
+  asio::awaitable<absl::Status> CheckNoneIsCreated(size_t count) {
+    std::vector<std::string> names;
+    for (auto each = missing_.begin(); names.size() < count; ++each) names.push_back(each->first);
+    SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await target_.DescribeTopicRights(std::move(names)));
+    absl::Status result;
+    for (const MetadataResponseTopic& there : described) {
+      const auto topic = missing_.find(there.name.value_or(""));
+      if (topic == missing_.end() || there.partitions.empty()) continue;
+      topic->second->was_created = true;
+      result = absl::FailedPreconditionError("the cluster ignores validate_only");
+    }
+    co_return result;
   }
 
   absl::Status TakeCreation(const TopicCreation& creation, const CreatableTopic& wanted,
                             const DescribedSettings& defaults) {
     MovedTopic& topic = *missing_.at(wanted.name);
-    if (creation.error != KafkaError::kNone && creation.error != KafkaError::kTopicAlreadyExists) {
+    if (!Passes(creation.error, topic) && creation.error != KafkaError::kTopicAlreadyExists) {
       topic.refused_creation = TargetRefusal{creation.error, WordsOfRefusal(creation.error, creation.why)};
       return absl::OkStatus();
     }
@@ -158,9 +182,11 @@ class TargetTrial {
         SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(some, /*only_check=*/true));
         for (const CreatableTopicResult& result : results) {
           const std::string why = "the target responds " + WordsOfRefusal(result.error_code, result.error_message);
-          if (IsRetriable(result.error_code)) co_return absl::UnavailableError(why);
+          const auto topic = missing_.find(result.name);
+          const bool passes = topic != missing_.end() && Passes(result.error_code, *topic->second);
+          if (!passes && IsRetriable(result.error_code)) co_return absl::UnavailableError(why);
           std::optional<std::string>& refusal = refusals[keys[result.name]] = why;
-          if (result.error_code == KafkaError::kNone) refusal.reset();
+          if (passes) refusal.reset();
         }
         co_return absl::OkStatus();
       };
@@ -184,7 +210,9 @@ class TargetTrial {
       if (!plan.changes.empty()) changes[name] = std::move(plan.changes);
     }
     if (changes.empty()) co_return absl::OkStatus();
-    const SendSettings send = [&](Admin::SettingChanges some) { return CheckChanges(std::move(some), *present); };
+    const SendSettings send = [&](Admin::SettingChanges some) {
+      return target_.ChangeSettings(std::move(some), /*only_check=*/true);
+    };
     SLIP_CO_ASSIGN_OR_RETURN(RefusedSettings refused, co_await ChangeEachSetting(send, changes, *present));
     for (auto& [name, taken] : changes) {
       MovedTopic& topic = *existing_.at(name);
@@ -199,57 +227,26 @@ class TargetTrial {
     co_return absl::OkStatus();
   }
 
-  // Admin::ChangeSettings without effect.
-  Admin::Result<std::vector<AlterConfigsResourceResponse>> CheckChanges(Admin::SettingChanges changes,
-                                                                        const SettingsByTopic& present) {
-    IncrementalAlterConfigsRequest request{.validate_only = true};
-    AlterConfigsRequest older{.validate_only = true};
-    for (const auto& [name, some] : changes) {
-      request.resources.push_back({ConfigResourceType::kTopic, name, some});
-      DescribeConfigsResult own;
-      for (const auto& [key, setting] : present.at(name))
-        if (setting.is_own)
-          own.configs.push_back(
-              {.name = key, .value = setting.value, .config_source = static_cast<int8_t>(ConfigSource::kTopic)});
-      older.resources.push_back({ConfigResourceType::kTopic, name, OwnSettingsAfter(own, some)});
-    }
-    IncrementalAlterConfigsResponse response;
-    const absl::Status called = co_await CallVia(ToController(), request, response);
-    if (called.ok()) co_return std::move(response.responses);
-    if (!absl::IsUnimplemented(called)) co_return called;
-    AlterConfigsResponse older_response;
-    SLIP_CO_RETURN_IF_ERROR(co_await CallVia(ToController(), older, older_response));
-    co_return std::move(older_response.responses);
-  }
-
   asio::awaitable<absl::Status> TryPartitions() {
     std::vector<CreatePartitionsTopic> grown;
     for (const auto& [name, topic] : existing_)
       if (topic->at_target.size() < topic->at_source.size())
         grown.push_back({.name = name, .count = static_cast<int32_t>(topic->at_source.size())});
     const auto ask = [&](const std::vector<CreatePartitionsTopic>& some) -> asio::awaitable<absl::Status> {
-      const auto timeout_ms = static_cast<int32_t>(config_.target.client.request_timeout.count());
-      const CreatePartitionsRequest request{.topics = some, .timeout_ms = timeout_ms, .validate_only = true};
-      CreatePartitionsResponse response;
-      const absl::Status called = co_await CallVia(ToController(), request, response);
-      for (const CreatePartitionsTopicResult& result : response.results)
-        if (result.error_code != KafkaError::kNone && existing_.contains(result.name))
-          existing_.at(result.name)->refused_partitions =
-              TargetRefusal{result.error_code, WordsOfRefusal(result.error_code, result.error_message)};
-      if (!absl::IsUnimplemented(called)) co_return called;
+      const auto results = co_await target_.CreatePartitions(some, /*only_check=*/true);
+      if (results.ok())
+        for (const CreatePartitionsTopicResult& result : *results)
+          if (const auto topic = existing_.find(result.name);
+              topic != existing_.end() && !Passes(result.error_code, *topic->second))
+            topic->second->refused_partitions =
+                TargetRefusal{result.error_code, WordsOfRefusal(result.error_code, result.error_message)};
+      if (!absl::IsUnimplemented(results.status())) co_return results.status();
       for (const CreatePartitionsTopic& topic : some)
         existing_.at(topic.name)->refused_partitions =
             TargetRefusal{KafkaError::kUnsupportedVersion, "it lacks CreatePartitions"};
       co_return absl::OkStatus();
     };
     co_return co_await AskAtOnce(io_, DivideAmongRequests(std::move(grown)), ask);
-  }
-
-  // With KRaft the metadata names any broker, which passes requests on.
-  Admin::Result<std::shared_ptr<Connection>> ToController() {
-    const ClusterMetadata& cluster = target_.metadata();
-    return target_.ConnectTo(cluster.brokers.contains(cluster.controller_id) ? cluster.controller_id
-                                                                             : cluster.brokers.begin()->first);
   }
 
   asio::io_context& io_;

@@ -1,5 +1,5 @@
 // Sends a target the requests of a mirror's start with validate_only, so that it says what it would refuse. Changes
-// nothing there.
+// nothing there, unless the target ignores validate_only: the trial then ends at the first topic that it has created.
 #pragma once
 
 #include <absl/status/status.h>

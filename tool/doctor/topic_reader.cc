@@ -12,7 +12,6 @@
 #include "log/topic_partition.h"
 #include "session/connection.h"
 #include "session/wire/messages/fetch.h"
-#include "session/wire/messages/list_offsets.h"
 
 namespace slipstream {
 namespace {
@@ -24,25 +23,11 @@ class LeaderReading {
  public:
   LeaderReading(Connection& connection, int16_t version_max, LeaderCheckup& checkup)
       : connection_(connection), version_max_(version_max), checkup_(checkup) {
-    for (const auto& [name, topic] : checkup.topics) {
-      names_[topic.id] = name;
-      if (topic.id == Uuid{}) version_max_ = std::min(version_max_, FetchRequest::kVersionWithNames);
+    for (const auto& [name, partition] : checkup.topics) {
+      names_[partition->topic_id] = name;
+      if (partition->topic_id == Uuid{}) version_max_ = std::min(version_max_, FetchRequest::kVersionWithNames);
+      if (!partition->end_error.ok()) checkup.refused.emplace(name, partition->end_error);
     }
-  }
-
-  asio::awaitable<absl::Status> FindEnds() {
-    ListOffsetsRequest request;
-    for (const auto& [name, topic] : checkup_.topics)
-      request.topics.push_back({name, {{.partition_index = topic.partition, .timestamp = kLatestTimestamp}}});
-    ListOffsetsResponse response;
-    const absl::Status called = co_await connection_.Call(request, response);
-    for (const ListOffsetsTopicResponse& topic : response.topics) {
-      const auto read = checkup_.topics.find(topic.name);
-      if (read == checkup_.topics.end() || topic.partitions.empty()) continue;
-      NoteError(topic.name, topic.partitions.front().error_code);
-      read->second.end = topic.partitions.front().offset;
-    }
-    co_return called;
   }
 
   // Reads the newest records; with `wait` only those that are written within a second from now on.
@@ -51,13 +36,15 @@ class LeaderReading {
     request.max_wait_ms = wait ? kNewRecordWaitMs : 0;
     request.min_bytes = wait ? 1 : 0;
     request.max_bytes = kReadBytesMax;
-    for (const auto& [name, topic] : checkup_.topics) {
-      if (checkup_.refused.contains(name)) continue;
-      const Offset from{std::max<int64_t>(0, topic.end.value - (wait ? 0 : 1))};
-      request.topics.push_back(
-          {name,
-           topic.id,
-           {{.partition = topic.partition, .fetch_offset = from, .partition_max_bytes = kReadPartitionBytesMax}}});
+    for (const auto& [name, partition] : checkup_.topics) {
+      // Without its end the first read still shows whether the broker responds.
+      if (wait && checkup_.refused.contains(name)) continue;
+      const Offset from{std::max<int64_t>(0, partition->end.value - (wait ? 0 : 1))};
+      request.topics.push_back({name,
+                                partition->topic_id,
+                                {{.partition = partition->name.partition,
+                                  .fetch_offset = from,
+                                  .partition_max_bytes = kReadPartitionBytesMax}}});
     }
     if (request.topics.empty()) co_return absl::OkStatus();
     FetchResponse response;
@@ -76,7 +63,10 @@ class LeaderReading {
 
   void NoteError(const std::string& topic, KafkaError error) {
     // The newest record may have been deleted.
-    if (error != KafkaError::kNone && error != KafkaError::kOffsetOutOfRange) checkup_.refused.emplace(topic, error);
+    if (error == KafkaError::kNone || error == KafkaError::kOffsetOutOfRange) return;
+    const bool is_forbidden = error == KafkaError::kTopicAuthorizationFailed;
+    checkup_.refused[topic] = {is_forbidden ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kUnavailable,
+                               KafkaErrorName(error)};
   }
 
   void Take(const std::string& topic, const PartitionData& partition, Timestamp now, bool just_written) {
@@ -102,20 +92,25 @@ class LeaderReading {
 
 }  // namespace
 
-asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, ClusterUse use,
-                                     LeaderCheckup& checkup) {
+asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, const ClusterMetadata& metadata,
+                                     ClusterUse use, LeaderCheckup& checkup) {
   const std::shared_ptr<Connection> connection = Connection::Create(io.get_executor(), checkup.endpoint, config.client);
   checkup.connected = co_await connection->Open();
-  if (checkup.connected.ok() && !checkup.topics.empty()) {
-    LeaderReading reading(*connection, static_cast<int16_t>(config.fetch_version_max), checkup);
-    checkup.read = co_await reading.FindEnds();
-    for (const bool wait : {false, true})
-      if (checkup.read.ok()) checkup.read = co_await reading.Read(wait);
-  }
-  if (checkup.connected.ok() && checkup.read.ok())
-    checkup.read =
-        co_await SurveyPartitions(*connection, static_cast<int16_t>(config.fetch_version_max), use, checkup.partitions);
-  if (checkup.connected.ok() && checkup.read.ok()) checkup.way = co_await MeasureWay(*connection, checkup.id);
+  if (!checkup.connected.ok()) co_return connection->Close();
+  const auto version_max = static_cast<int16_t>(config.fetch_version_max);
+  PartitionReader reader(io, config.client, metadata, "cluster");
+  checkup.read = co_await SurveyEnds(reader, checkup.partitions);
+  reader.Close();
+  LeaderReading reading(*connection, version_max, checkup);
+  for (const bool wait : {false, true})
+    if (checkup.read.ok()) checkup.read = co_await reading.Read(wait);
+  if (checkup.read.ok() && use != ClusterUse::kMirrorTarget)
+    checkup.read = co_await SurveyRecords(*connection, version_max, checkup.partitions);
+  Admin admin(io, config.client, metadata, "cluster");
+  if (checkup.read.ok() && use == ClusterUse::kMirrorSource)
+    co_await SurveySizes(admin, checkup.id, checkup.partitions);
+  if (checkup.read.ok()) checkup.way = co_await MeasureWay(*connection, admin, checkup.id);
+  admin.Close();
   connection->Close();
 }
 

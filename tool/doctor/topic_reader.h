@@ -9,29 +9,22 @@
 
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
-#include "log/uuid.h"
 #include "session/endpoint.h"
-#include "session/wire/kafka_error.h"
 #include "tool/doctor/clock_check.h"
+#include "tool/doctor/lacking_requests.h"
 #include "tool/doctor/partition_survey.h"
 #include "tool/doctor/way_measurement.h"
 
 namespace slipstream {
 
-// One partition of a topic stands for the whole topic: rights are given by topic.
-struct TopicToRead {
-  Uuid id;
-  int32_t partition = 0;
-  Offset end;
-};
-
 struct LeaderCheckup {
   BrokerId id;
   Endpoint endpoint;
-  std::map<std::string, TopicToRead> topics;  // by name; may be empty
-  absl::Status connected;                     // or why the broker cannot be reached
-  absl::Status read;                          // or why it has not responded to a request after that
-  std::map<std::string, KafkaError> refused;  // topics that cannot be read
+  // By name; may be empty. One of `partitions` stands for the whole topic, because permissions are given by topic.
+  std::map<std::string, const SurveyedPartition*> topics;
+  absl::Status connected;                       // or why the broker cannot be reached
+  absl::Status read;                            // or why it has not responded to a request after that
+  std::map<std::string, absl::Status> refused;  // topics that cannot be read; kPermissionDenied: it is forbidden
   WayToBroker way;
   std::vector<ClockSample> clocks;
   std::vector<SurveyedPartition*> partitions;  // all that it leads of the topics, sorted
@@ -39,7 +32,7 @@ struct LeaderCheckup {
 
 // Connects to a leader, reads the newest record of each topic, and then waits for new ones for one second.
 // Then it surveys the partitions, and measures the way to the leader.
-asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, ClusterUse use,
-                                     LeaderCheckup& checkup);
+asio::awaitable<void> ReadFromLeader(asio::io_context& io, const FollowConfig& config, const ClusterMetadata& metadata,
+                                     ClusterUse use, LeaderCheckup& checkup);
 
 }  // namespace slipstream

@@ -1,15 +1,15 @@
 #include "tool/doctor/way_measurement.h"
 
 #include <absl/strings/numbers.h>
-#include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <fstream>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "session/link_width.h"
-#include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/metadata.h"
 
 namespace slipstream {
@@ -31,28 +31,19 @@ asio::awaitable<std::optional<std::chrono::nanoseconds>> MeasureRoundTrip(Connec
   co_return fastest;
 }
 
-asio::awaitable<std::optional<BrokerBuffers>> ReadBuffers(Connection& connection, BrokerId broker) {
+asio::awaitable<std::optional<BrokerBuffers>> ReadBuffers(Admin& cluster, BrokerId broker) {
   BrokerBuffers buffers;
-  std::map<std::string, int64_t*> missing;
-  missing["socket.send.buffer.bytes"] = &buffers.send_bytes;
-  missing["socket.receive.buffer.bytes"] = &buffers.receive_bytes;
-  missing["replica.socket.receive.buffer.bytes"] = &buffers.replica_receive_bytes;
-  missing["num.replica.fetchers"] = &buffers.replica_fetchers;
+  std::map<std::string, int64_t*> wanted;
+  wanted["socket.send.buffer.bytes"] = &buffers.send_bytes;
+  wanted["socket.receive.buffer.bytes"] = &buffers.receive_bytes;
+  wanted["replica.socket.receive.buffer.bytes"] = &buffers.replica_receive_bytes;
+  wanted["num.replica.fetchers"] = &buffers.replica_fetchers;
   std::vector<std::string> keys;
-  for (const auto& [key, value] : missing) keys.push_back(key);
-  DescribeConfigsRequest request;
-  request.resources.push_back({ConfigResourceType::kBroker, absl::StrCat(broker.value), std::move(keys)});
-  DescribeConfigsResponse response;
-  const absl::Status called = co_await connection.Call(request, response);
-  if (!called.ok()) co_return std::nullopt;
-  for (const DescribeConfigsResult& result : response.results) {
-    for (const DescribeConfigsResourceResult& setting : result.configs) {
-      const auto wanted = missing.find(setting.name);
-      if (wanted != missing.end() && absl::SimpleAtoi(setting.value.value_or(""), wanted->second))
-        missing.erase(wanted);
-    }
-  }
-  if (!missing.empty()) co_return std::nullopt;
+  for (const auto& [key, value] : wanted) keys.push_back(key);
+  absl::StatusOr<std::map<std::string, std::string>> values = co_await cluster.DescribeBroker(broker, std::move(keys));
+  if (!values.ok()) co_return std::nullopt;
+  for (const auto& [key, value] : wanted)
+    if (!absl::SimpleAtoi((*values)[key], value)) co_return std::nullopt;
   co_return buffers;
 }
 
@@ -63,10 +54,10 @@ void ReadLastNumber(const char* path, int64_t& last) {
 
 }  // namespace
 
-asio::awaitable<WayToBroker> MeasureWay(Connection& connection, BrokerId broker) {
+asio::awaitable<WayToBroker> MeasureWay(Connection& connection, Admin& cluster, BrokerId broker) {
   WayToBroker way;
   way.round_trip = co_await MeasureRoundTrip(connection);
-  if (way.round_trip && LinkWidth::IsLong(*way.round_trip)) way.buffers = co_await ReadBuffers(connection, broker);
+  if (way.round_trip && LinkWidth::IsLong(*way.round_trip)) way.buffers = co_await ReadBuffers(cluster, broker);
   co_return way;
 }
 

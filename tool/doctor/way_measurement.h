@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "session/admin/admin.h"
 #include "session/connection.h"
 #include "tool/doctor/expected_rate.h"
 
@@ -15,7 +16,7 @@ struct WayToBroker {
 };
 
 // `connection` is open, and leads to this broker.
-asio::awaitable<WayToBroker> MeasureWay(Connection& connection, BrokerId broker);
+asio::awaitable<WayToBroker> MeasureWay(Connection& connection, Admin& cluster, BrokerId broker);
 
 // Keeps the default of each value that the system does not show.
 SystemBuffers ReadSystemBuffers();
