@@ -8,14 +8,14 @@
 #include <vector>
 
 #include "log/partition_log.h"
+#include "mirror/plan/advice.h"
+#include "mirror/plan/lacking_requests.h"
 #include "tests/support/batches.h"
 #include "tests/support/failing_queue.h"
 #include "tests/support/open_files.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
-#include "tool/doctor/advice.h"
 #include "tool/doctor/clock_check.h"
-#include "tool/doctor/lacking_requests.h"
 #include "tool/doctor/system_checks.h"
 
 namespace slipstream {

@@ -1,4 +1,4 @@
-#include "tool/doctor/first_copy.h"
+#include "tool/doctor/copy_estimate.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -41,7 +41,7 @@ Finding FailedStep(std::string check, const absl::Status& why, absl::string_view
   return {.check = std::move(check),
           .health = Health::kFailed,
           .text = absl::StrCat(why.message(), what_to_do),
-          .exit_code = absl::IsUnauthenticated(why) ? ExitCode::kAuthentication : ExitCode::kCannotStart};
+          .cause = absl::IsUnauthenticated(why) ? FailureCause::kAuthentication : FailureCause::kCannotStart};
 }
 
 asio::awaitable<absl::StatusOr<HostAddresses>> LookUp(asio::io_context& io, const std::string& host,
@@ -95,7 +95,7 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
                         .health = Health::kFailed,
                         .text = absl::StrCat(name, ": ", addresses.status().message(),
                                              ": check --bootstrap-server, /etc/hosts and the DNS server"),
-                        .exit_code = ExitCode::kCannotStart});
+                        .cause = FailureCause::kCannotStart});
     co_return;
   }
   if (const std::string address = addresses->front().to_string(); address != endpoint.host)
@@ -107,7 +107,7 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
                         .health = Health::kFailed,
                         .text = absl::StrCat("cannot connect to ", name, ": ", reached.message(),
                                              ": check that the broker runs and listens there, and firewalls between"),
-                        .exit_code = ExitCode::kCannotStart});
+                        .cause = FailureCause::kCannotStart});
     co_return;
   }
   findings.push_back({.check = "port", .text = absl::StrCat(name, " is open")});

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "log/asio.h"
+#include "mirror/plan/finding.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
-#include "tool/doctor/finding.h"
 
 namespace slipstream {
 

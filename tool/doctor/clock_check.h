@@ -5,7 +5,7 @@
 #include <string>
 
 #include "log/offset.h"
-#include "tool/doctor/finding.h"
+#include "mirror/plan/finding.h"
 
 namespace slipstream {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "log/status.h"
-#include "tool/doctor/advice.h"
+#include "mirror/plan/advice.h"
 #include "tool/doctor/system_checks.h"
 
 namespace slipstream {
@@ -75,6 +75,16 @@ class TopicSearch {
 };
 
 }  // namespace
+
+ExitCode ExitCodeOf(const Finding& failed) {
+  switch (failed.cause) {
+    case FailureCause::kRuntime: break;
+    case FailureCause::kUsage: return ExitCode::kUsage;
+    case FailureCause::kCannotStart: return ExitCode::kCannotStart;
+    case FailureCause::kAuthentication: return ExitCode::kAuthentication;
+  }
+  return ExitCode::kRuntime;
+}
 
 TopicChoice TopicChoiceOf(const FollowSettings& settings) {
   return {.patterns = TopicPatterns::Parse(settings.follow.topics),

@@ -7,9 +7,10 @@
 
 #include "fetcher/follow_config.h"
 #include "fetcher/topic_patterns.h"
+#include "mirror/plan/finding.h"
 #include "settings/follow_settings.h"
 #include "tool/doctor/cluster_checkup.h"
-#include "tool/doctor/finding.h"
+#include "tool/exit_code.h"
 
 namespace slipstream {
 
@@ -18,6 +19,8 @@ struct TopicChoice {
   TopicPatterns exclude;
   bool exclude_internal_topics = true;
 };
+
+ExitCode ExitCodeOf(const Finding& failed);
 
 TopicChoice TopicChoiceOf(const FollowSettings& settings);
 

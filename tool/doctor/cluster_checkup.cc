@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "log/status.h"
+#include "mirror/plan/advice.h"
 #include "session/link_width.h"
-#include "tool/doctor/advice.h"
 #include "tool/doctor/broker_address.h"
 #include "tool/doctor/clock_check.h"
 #include "tool/doctor/login_check.h"
@@ -66,7 +66,7 @@ bool ClusterCheckup::Find() {
   report_({.check = "cluster",
            .health = Health::kFailed,
            .text = std::string(found.message()),
-           .exit_code = absl::IsUnauthenticated(found) ? ExitCode::kAuthentication : ExitCode::kCannotStart});
+           .cause = absl::IsUnauthenticated(found) ? FailureCause::kAuthentication : FailureCause::kCannotStart});
   return false;
 }
 
@@ -202,11 +202,12 @@ void ClusterCheckup::ReportBrokers(const std::map<BrokerId, LeaderCheckup>& lead
   for (const auto& [id, leader] : leaders) {
     if (leader.connected.ok()) continue;
     all = false;
-    report_({.check = "brokers",
-             .health = Health::kFailed,
-             .text = absl::StrCat("broker ", id.value, " gives clients an address that does not work: ",
-                                  leader.connected.message(), ": check its advertised.listeners and the network"),
-             .exit_code = absl::IsUnauthenticated(leader.connected) ? ExitCode::kAuthentication : ExitCode::kRuntime});
+    report_(
+        {.check = "brokers",
+         .health = Health::kFailed,
+         .text = absl::StrCat("broker ", id.value, " gives clients an address that does not work: ",
+                              leader.connected.message(), ": check its advertised.listeners and the network"),
+         .cause = absl::IsUnauthenticated(leader.connected) ? FailureCause::kAuthentication : FailureCause::kRuntime});
   }
   if (all) report_({.check = "brokers", .text = "all respond at the addresses that they give to clients"});
 }
@@ -227,7 +228,7 @@ void ClusterCheckup::ReportRights(const std::map<BrokerId, LeaderCheckup>& leade
                .health = Health::kFailed,
                .text = absl::StrCat("broker ", id.value, " accepts the connection, but does not send records: ",
                                     leader.read.message(), ": try again, and look into its log"),
-               .exit_code = ExitCode::kRuntime});
+               .cause = FailureCause::kRuntime});
     else if (leader.connected.ok())
       read += leader.topics.size() - leader.refused.size();
     clocks.insert(clocks.end(), leader.clocks.begin(), leader.clocks.end());

@@ -11,10 +11,10 @@
 
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
+#include "mirror/plan/finding.h"
+#include "mirror/plan/lacking_requests.h"
 #include "session/admin/admin.h"
 #include "session/cluster_client.h"
-#include "tool/doctor/finding.h"
-#include "tool/doctor/lacking_requests.h"
 #include "tool/doctor/topic_reader.h"
 
 namespace slipstream {

@@ -20,7 +20,7 @@ absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice
     const std::string text = absl::StrCat(finding.check, ": ", finding.text);
     PrintTrouble(Printable(text));
     if (finding.health == Health::kFailed)
-      failure.Update(MarkReported(WithExitCode(absl::FailedPreconditionError(text), finding.exit_code)));
+      failure.Update(MarkReported(WithExitCode(absl::FailedPreconditionError(text), ExitCodeOf(finding))));
   };
   ClusterCheckup checkup(config, report, ClusterUse::kAny);
   if (!checkup.Find()) {

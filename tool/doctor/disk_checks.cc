@@ -133,7 +133,7 @@ void CheckDisk(const std::filesystem::path& log_dir, int64_t segment_bytes, cons
          .text = absl::StrCat("cannot write to ", log_dir.string(), ": ",
                               (space.ok() ? file.status() : space.status()).message(),
                               ": choose a --log-dir that this user can write to, or run as the user that owns it"),
-         .exit_code = ExitCode::kCannotStart});
+         .cause = FailureCause::kCannotStart});
   if (!file.ok() || space->no_inodes) return report(FullDisk(log_dir, *space));
 
   const std::vector<char> bytes = IncompressibleBytes();

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "tool/doctor/finding.h"
+#include "mirror/plan/finding.h"
 
 namespace slipstream {
 

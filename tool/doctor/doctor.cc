@@ -68,7 +68,7 @@ class DoctorReport {
   void Add(const Finding& finding) {
     // A dry run is also used to list topics, with a login that may only read. It fails only for the topics' data.
     const bool counts = style_ != Style::kOnlyTroubles || (!finding.topics.empty() && finding.check != "create");
-    if (counts && finding.health == Health::kFailed && worst_ != Health::kFailed) exit_code_ = finding.exit_code;
+    if (counts && finding.health == Health::kFailed && worst_ != Health::kFailed) exit_code_ = ExitCodeOf(finding);
     if (counts) worst_ = std::max(worst_, finding.health);
     if (style_ == Style::kJson)
       PrintJsonLine(FindingAsJson(finding));
@@ -153,7 +153,7 @@ absl::Status CheckMirrors(const MirrorFlags& flags, const std::string& format) {
     report.Add({.check = "flows",
                 .health = Health::kFailed,
                 .text = std::string(apart.message()),
-                .exit_code = ExitCode::kUsage});
+                .cause = FailureCause::kUsage});
   for (MirrorFlow& flow : flows->flows) CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
   return report.Finish();
 }

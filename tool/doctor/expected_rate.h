@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "tool/doctor/finding.h"
+#include "mirror/plan/finding.h"
 
 namespace slipstream {
 

@@ -5,8 +5,8 @@
 
 #include <chrono>
 
+#include "mirror/plan/finding.h"
 #include "session/login/login.h"
-#include "tool/doctor/finding.h"
 
 namespace slipstream {
 
@@ -19,8 +19,8 @@ inline Finding CheckLogin(Login& login) {
   if (!credential.ok()) {
     finding.health = Health::kFailed;
     finding.text = std::string(credential.status().message());
-    finding.exit_code =
-        absl::IsUnauthenticated(credential.status()) ? ExitCode::kAuthentication : ExitCode::kCannotStart;
+    finding.cause =
+        absl::IsUnauthenticated(credential.status()) ? FailureCause::kAuthentication : FailureCause::kCannotStart;
     return finding;
   }
   finding.text = absl::StrCat("got ", (*credential)->description);

@@ -10,18 +10,18 @@
 #include <vector>
 
 #include "log/status.h"
+#include "mirror/plan/advice.h"
+#include "mirror/plan/migration_plan.h"
+#include "mirror/plan/mirror_rights.h"
+#include "mirror/plan/target_trial.h"
 #include "mirror/position/position_store.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/kept_names.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
 #include "mirror/topics/topic_sync.h"
-#include "tool/doctor/advice.h"
 #include "tool/doctor/cluster_checks.h"
-#include "tool/doctor/first_copy.h"
-#include "tool/doctor/migration_plan.h"
-#include "tool/doctor/mirror_rights.h"
-#include "tool/doctor/target_trial.h"
+#include "tool/doctor/copy_estimate.h"
 
 namespace slipstream {
 namespace {
@@ -105,7 +105,7 @@ class MirrorCheckup {
       target_.Report({.check = "names",
                       .health = Health::kFailed,
                       .text = absl::StrCat(topic, " would not be copied: ", why.message()),
-                      .exit_code = absl::IsInvalidArgument(why) ? ExitCode::kUsage : ExitCode::kRuntime,
+                      .cause = absl::IsInvalidArgument(why) ? FailureCause::kUsage : FailureCause::kRuntime,
                       .topics = {topic}});
     if (!topics.empty())
       for (const std::string& sentence : config_.names.ExplainIdleRules(topics))

@@ -1,8 +1,8 @@
 // Checks both clusters of a mirror and what its users may do there, and plans the copy. Changes nothing.
 #pragma once
 
+#include "mirror/plan/finding.h"
 #include "settings/mirror/mirror_properties.h"
-#include "tool/doctor/finding.h"
 
 namespace slipstream {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tool/doctor/finding.h"
+#include "mirror/plan/finding.h"
 
 namespace slipstream {
 

@@ -9,10 +9,10 @@
 
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
+#include "mirror/plan/lacking_requests.h"
+#include "mirror/plan/partition_survey.h"
 #include "session/endpoint.h"
 #include "tool/doctor/clock_check.h"
-#include "tool/doctor/lacking_requests.h"
-#include "tool/doctor/partition_survey.h"
 #include "tool/doctor/way_measurement.h"
 
 namespace slipstream {

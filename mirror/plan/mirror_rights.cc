@@ -1,4 +1,4 @@
-#include "tool/doctor/mirror_rights.h"
+#include "mirror/plan/mirror_rights.h"
 
 #include <utility>
 

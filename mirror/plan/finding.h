@@ -7,17 +7,16 @@
 #include <string>
 #include <vector>
 
-#include "tool/exit_code.h"
-
 namespace slipstream {
 
 enum class Health { kOk, kWarning, kFailed };
+enum class FailureCause : uint8_t { kRuntime, kUsage, kCannotStart, kAuthentication };
 
 struct Finding {
   std::string check;  // "io_uring"
   Health health = Health::kOk;
-  std::string text;                         // what was seen and, unless it is ok, what to do
-  ExitCode exit_code = ExitCode::kRuntime;  // of the program, if this has failed
+  std::string text;                             // what was seen and, unless it is ok, what to do
+  FailureCause cause = FailureCause::kRuntime;  // if this has failed
   std::string flow, cluster;  // of a mirror's file: "east->west" and "west"; of its flags: "" and "target"; else ""
   std::vector<std::string> topics, groups;  // all that a line of the plan is about; `text` names only a few
   std::map<std::string, int64_t> figures;   // those in `text`, by their names in JSON

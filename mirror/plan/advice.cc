@@ -1,4 +1,4 @@
-#include "tool/doctor/advice.h"
+#include "mirror/plan/advice.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>

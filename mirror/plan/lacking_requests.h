@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "mirror/plan/finding.h"
 #include "session/wire/api_key.h"
-#include "tool/doctor/finding.h"
 
 namespace slipstream {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "mirror/plan/partition_survey.h"
 #include "mirror/topics/copied_settings.h"
 #include "mirror/topics/setting_changes.h"
 #include "session/wire/kafka_error.h"
-#include "tool/doctor/partition_survey.h"
 
 namespace slipstream {
 

@@ -1,4 +1,4 @@
-#include "tool/doctor/lacking_requests.h"
+#include "mirror/plan/lacking_requests.h"
 
 #include <absl/strings/str_cat.h>
 

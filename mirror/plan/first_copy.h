@@ -1,14 +1,11 @@
-// Estimates how much a mirror has to copy, and how long that takes. Pure.
+// Estimates how much a mirror has to copy. Pure.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "mirror/mirror_config.h"
-#include "tool/doctor/expected_rate.h"
-#include "tool/doctor/finding.h"
-#include "tool/doctor/moved_topic.h"
+#include "mirror/plan/moved_topic.h"
 
 namespace slipstream {
 
@@ -24,9 +21,5 @@ struct FirstCopy {
 };
 
 FirstCopy MeasureFirstCopy(const std::vector<MovedTopic>& topics, const std::vector<StartAt>& start_at);
-Finding DescribeCopySize(const FirstCopy& copy);
-// The rates are nullopt for a near cluster. `throttle` is in bytes per second.
-Finding DescribeCopyTime(const FirstCopy& copy, const std::optional<ExpectedRate>& from_source,
-                         const std::optional<ExpectedRate>& to_target, int64_t throttle);
 
 }  // namespace slipstream

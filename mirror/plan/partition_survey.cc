@@ -1,4 +1,4 @@
-#include "tool/doctor/partition_survey.h"
+#include "mirror/plan/partition_survey.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "tool/doctor/migration_plan.h"
+#include "mirror/plan/migration_plan.h"
 
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
@@ -12,7 +12,7 @@
 
 #include "log/deletion_settings.h"
 #include "mirror/groups/group_choice.h"
-#include "tool/doctor/advice.h"
+#include "mirror/plan/advice.h"
 
 namespace slipstream {
 namespace {

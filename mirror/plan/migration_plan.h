@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "mirror/mirror_config.h"
+#include "mirror/plan/finding.h"
+#include "mirror/plan/moved_topic.h"
 #include "session/wire/messages/list_groups.h"
-#include "tool/doctor/finding.h"
-#include "tool/doctor/moved_topic.h"
 
 namespace slipstream {
 

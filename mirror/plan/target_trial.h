@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "mirror/mirror_config.h"
+#include "mirror/plan/moved_topic.h"
 #include "session/admin/admin.h"
-#include "tool/doctor/moved_topic.h"
 
 namespace slipstream {
 

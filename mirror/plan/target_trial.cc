@@ -1,4 +1,4 @@
-#include "tool/doctor/target_trial.h"
+#include "mirror/plan/target_trial.h"
 
 #include <absl/strings/str_cat.h>
 
