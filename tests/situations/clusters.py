@@ -9,6 +9,7 @@ import threading
 from collections.abc import Callable
 
 from kafka_wire import PRODUCE, WireClient, array, data, int16, int32, request, string
+from messages import METADATA
 from ports import free_port_range
 from program_runs import Slipstream, wait_until
 from proxy import Proxy
@@ -108,6 +109,10 @@ class Cluster:
     def reconnect(self) -> None:
         """Closes all connections, and accepts new ones. So no request that is under way escapes a new rule."""
         self.proxy.connect_to(self.broker_port)
+
+    def create_topic(self, name: str) -> None:
+        with WireClient(f"127.0.0.1:{self.broker_port}", PATIENCE_SECONDS) as client:
+            client.call(request(METADATA, 1, array([string(name)])))  # this version creates what it asks for
 
     def append(self, letters: str) -> None:
         for letter in letters:

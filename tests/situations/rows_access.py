@@ -1,9 +1,11 @@
-"""What the source refuses or lacks. Rows 11, 12, 13 and 17."""
+"""What the source refuses or lacks. Rows 11, 12, 13, 17 and 19."""
 
 import re
 from dataclasses import replace
 
-from messages import FETCH
+from clusters import TOPIC
+from messages import FETCH, METADATA
+from rows_identity import KEEPS_NOTHING
 from rows_waiting import all_wait, interrupt
 from table import COLUMNS, HEALTHY, Cell, NotApplicable, all_continue, only, row, slow
 from troubles import TOPIC_AUTHORIZATION_FAILED, hide_topics, refuse, refuse_writes, require_password
@@ -64,6 +66,42 @@ def target_revokes_permission_to_write(scene):
     scene.wait_for_copy("abcdefg")
 
 
+def forbid_while_stopped(scene):
+    """The pattern still matches another topic, so only the copy tells that one is missing."""
+    def hide_one_topic(call):
+        response = call.forward()
+        refused = [topic | {"error": TOPIC_AUTHORIZATION_FAILED, "id": bytes(16), "partitions": []}
+                   for topic in response["topics"] if topic["name"] == TOPIC and call.request["topics"]]
+        return response | {"topics": [topic for topic in response["topics"] if topic["name"] != TOPIC] + refused}
+
+    scene.command.topics = "o.*"
+    scene.copy()
+    scene.stop()
+    scene.append("fg")
+    scene.source.create_topic("other")
+    scene.apply({METADATA: hide_one_topic})
+
+
+@slow
+@row(19, all_wait(f"{FORBIDDEN}.*orders", {"failed": 1}), verify=KEEPS_NOTHING, consume=KEEPS_NOTHING)
+def topic_is_forbidden_between_runs(scene):
+    forbid_while_stopped(scene)
+    scene.start()
+    scene.check()
+    scene.apply({})
+    scene.wait_for_copy("abcdefg")
+
+
+NOT_CAUGHT_UP = Cell("names the topic, and fails", says=f"{FORBIDDEN}.*orders", exit=1, ends=True)
+
+
+@slow
+@row(19, only("it has no --until, or keeps nothing between two runs", follow=NOT_CAUGHT_UP, mirror=NOT_CAUGHT_UP, backup=NOT_CAUGHT_UP))
+def topic_is_forbidden_before_last_run(scene):
+    forbid_while_stopped(scene)
+    scene.start_until_caught_up()
+
+
 MISSPELLED = r"'ordres'.*did you mean 'orders'"
 WARNS = Cell("warns once, and copies the rest", says=MISSPELLED, status=HEALTHY, has="abcde", never=r"(?s)did you mean.*did you mean")
 
@@ -74,6 +112,17 @@ WARNS = Cell("warns once, and copies the rest", says=MISSPELLED, status=HEALTHY,
 def one_pattern_matches_nothing(scene):
     scene.command.topics = "orders,ordres"
     scene.serve()
+
+
+NAMES_EXCLUSION = Cell("warns, and copies the rest", says=r"every topic that matches 'other' is excluded by 'oth\.\*'", status=HEALTHY, has="abcde",
+                       flags=("--exclude", "oth.*"))
+
+
+@row(13, only("it has no exclusions", **dict.fromkeys(("follow", "mirror", "link", "backup"), NAMES_EXCLUSION)))
+def one_name_is_excluded(scene):
+    scene.command.topics = "orders,other"
+    scene.serve()
+    scene.source.create_topic("other")
 
 
 CANNOT_START = Cell("ends", says="did you mean 'orders'", exit=3, ends=True)

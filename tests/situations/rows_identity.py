@@ -1,11 +1,11 @@
-"""Is the source still what was copied? Rows 1, 2, 6, 7 and 15."""
+"""Is the source still what was copied? Rows 1, 2, 6, 7, 15 and 18."""
 
 from dataclasses import replace
 
-from messages import EPOCH_END
+from messages import EPOCH_END, METADATA, partitions_of
 from records import log
 from table import Cell, Entry, NotApplicable, all_continue, only, row, slow
-from troubles import CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, hide_topics, hold_high_watermark, refuse
+from troubles import CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER, READS, UNKNOWN_TOPIC, hide_topics, hold_high_watermark, refuse, refuse_writes
 
 KEEPS_NOTHING = NotApplicable("it keeps nothing between two runs")
 CANNOT_COMPARE = NotApplicable("it has no copy to compare the source with")
@@ -180,4 +180,57 @@ def source_is_another_cluster(scene):
 def target_is_another_cluster(scene):
     scene.copy()
     scene.command.target.serve(log("abcde"), cluster_id="other")
+    scene.append("fg")
+
+
+def cut_off_bootstrap_server(scene, cluster, stale_topic_id=None):
+    """The bootstrap server has lost its controller, and names a leader that has died since. Only another broker knows the new one."""
+    fresh, dead = scene.workspace.start_proxy(), scene.workspace.start_proxy()
+
+    def describe(leader, ports, topic_id=None):
+        def rule(call):
+            response = call.forward()
+            for partition in partitions_of(response):
+                partition |= {"leader": leader, "replicas": list(ports), "isr": list(ports)}
+            for topic in response["topics"]:
+                topic["id"] = topic_id or topic["id"]
+            return response | {"brokers": [{"id": number, "host": "127.0.0.1", "port": port, "rack": None} for number, port in ports.items()]}
+
+        return {METADATA: rule}
+
+    fresh.rules = describe(1, {1: fresh.port})
+    fresh.connect_to(cluster.broker_port)
+    stale = describe(3, {1: fresh.port, 2: cluster.proxy.port, 3: dead.port}, stale_topic_id)
+    cluster.proxy.rules = stale | refuse(NOT_LEADER, *READS) | refuse_writes(NOT_LEADER)
+    cluster.reconnect()
+
+
+@slow
+@row(18, all_continue("abcdefg"))
+def metadata_is_stale(scene):
+    scene.copy()
+    cut_off_bootstrap_server(scene, scene.source)
+    scene.append("fg")
+
+
+@slow
+@row(18, all_continue("abcde"))
+def metadata_is_stale_at_start(scene):
+    scene.serve()
+    cut_off_bootstrap_server(scene, scene.source)
+
+
+@slow
+@row(18, all_continue("abcdefg"), verify=NotApplicable("it knows no id at its start"))
+def stale_metadata_has_an_older_topic(scene):
+    scene.copy()
+    cut_off_bootstrap_server(scene, scene.source, stale_topic_id=bytes(range(1, 17)))
+    scene.append("fg")
+
+
+@slow
+@row(18, only("it writes to no cluster as a client", mirror=all_continue("abcdefg")["mirror"]))
+def metadata_of_target_is_stale(scene):
+    scene.copy()
+    cut_off_bootstrap_server(scene, scene.command.target)
     scene.append("fg")
