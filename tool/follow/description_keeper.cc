@@ -20,6 +20,7 @@ asio::awaitable<void> DescriptionKeeper::UpdateRegularly() {
     if (closed_) break;
     const absl::Status updated = co_await Update();
     updated.IgnoreError();
+    cluster_.TurnToAnother();  // stale metadata would lack new topics for ever
   }
 }
 
