@@ -45,7 +45,9 @@ asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets of
                                                                       std::chrono::milliseconds patience) {
   const auto give_up_at = std::chrono::steady_clock::now() + patience;
   Places places;
-  for (;;) {
+  for (int tries = 1;; ++tries) {
+    if (tries % kTriesWithOneBroker == 0)
+      for (ClusterClient* const cluster : {&source_, &target_}) cluster->TurnToAnother();
     const absl::Status read = co_await ReadNotes();
     for (const auto& [name, offset] : offsets) {
       absl::StatusOr<TargetPlace>& place = places[name];

@@ -16,6 +16,9 @@
 
 namespace slipstream {
 
+// A caller that retries by itself turns to another broker after this number of tries, because the metadata may be stale.
+inline constexpr int kTriesWithOneBroker = 8;
+
 // Used on one thread, one call at a time.
 //
 // It tries brokers in this order: the one that responded last, the brokers in the metadata, the bootstrap list. The

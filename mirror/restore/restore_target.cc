@@ -54,6 +54,7 @@ asio::awaitable<absl::Status> RestoreTarget::Persist(const Step& step) {
   bool is_reported = false;
   for (int failures = 1;; ++failures) {
     absl::Status result;
+    if (failures % kTriesWithOneBroker == 0) cluster_.TurnToAnother();
     if (failures > 1) result = co_await Refresh();
     if (result.ok()) result = co_await step();
     if (!IsRetriable(result)) co_return result;

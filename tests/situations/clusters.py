@@ -9,7 +9,7 @@ import threading
 from collections.abc import Callable
 
 from kafka_wire import PRODUCE, WireClient, array, data, int16, int32, request, string
-from messages import METADATA
+from messages import CREATE_TOPICS
 from ports import free_port_range
 from program_runs import Slipstream, wait_until
 from proxy import Proxy
@@ -112,7 +112,9 @@ class Cluster:
 
     def create_topic(self, name: str) -> None:
         with WireClient(f"127.0.0.1:{self.broker_port}", PATIENCE_SECONDS) as client:
-            client.call(request(METADATA, 1, array([string(name)])))  # this version creates what it asks for
+            topics = array([string(name) + int32(1) + int16(1) + array([]) + array([])])
+            response = client.call(request(CREATE_TOPICS, 2, topics + int32(PATIENCE_SECONDS * 1000) + b"\0"))
+        assert response[len(string(name)) + 8:][:2] == int16(0), "CreateTopics has failed"
 
     def append(self, letters: str) -> None:
         for letter in letters:

@@ -12,7 +12,7 @@ from table import COLUMNS
 
 class CompletenessTest(unittest.TestCase):
     def test_each_row_has_a_cell_for_each_command(self):
-        self.assertEqual({row.number for row in ROWS}, {*range(1, 18), 20, 21, 22})
+        self.assertEqual({row.number for row in ROWS}, set(range(1, 23)))
         for row in ROWS:
             self.assertCountEqual(row.cells, COLUMNS, row.name)
 

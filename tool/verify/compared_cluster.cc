@@ -149,16 +149,17 @@ asio::awaitable<absl::Status> ComparedCluster::ReadAlone(Offset from, FetchedStr
 }
 
 asio::awaitable<absl::Status> ComparedCluster::Retry(const TopicPartition& partition, const Attempt& attempt) {
-  for (bool retried = false;; retried = true) {
+  for (int tries = 1;; ++tries) {
     SLIP_CO_RETURN_IF_ERROR(CheckTopicId(partition.topic));
     const absl::Status status = WithoutPartition(co_await attempt(), partition);
-    if (status.ok() && retried) wait_until_ = {};  // the next trouble has all the time again
+    if (status.ok() && tries > 1) wait_until_ = {};  // the next trouble has all the time again
     if (!IsRetriable(status)) co_return status;
     const auto now = std::chrono::steady_clock::now();
     if (now > wait_until_ + kPatientAgainAfter) wait_until_ = now + kLeaderPatience;
     if (now > wait_until_) co_return status;
     ahead_.Disconnect();
     co_await pause_.For(kRetryPause);
+    if (tries % kTriesWithOneBroker == 0) cluster_.TurnToAnother();
     co_await Refresh();
   }
 }
