@@ -175,6 +175,7 @@ asio::awaitable<void> Link::HandOver() {
 asio::awaitable<absl::Status> Link::OnRefresh(const SourceUpdate& update) {
   if (leadership_.is_ending()) co_return absl::OkStatus();
   source_failure_.Note(update.status);
+  if (update.turned_away) target_.TurnToAnother();  // the doubt may be about either cluster
   ForgetPromoted();
   const MirroredTopics topics = topics_.NameTopics();
   for (const auto& [name, partition] : partitions())

@@ -16,7 +16,8 @@
 
 namespace slipstream {
 
-// A caller that retries by itself turns to another broker after this number of tries, because the metadata may be stale.
+// A caller that retries by itself turns to another broker after this number of tries, because the metadata may be
+// stale.
 inline constexpr int kTriesWithOneBroker = 8;
 
 // Used on one thread, one call at a time.

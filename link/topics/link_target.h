@@ -25,6 +25,7 @@ class LinkTarget {
   asio::awaitable<absl::Status> Find();
 
   // REQUIRES, for all of these: Find has succeeded.
+  void TurnToAnother() { Found().client_->TurnToAnother(); }
   asio::awaitable<absl::Status> Refresh() { return Found().client_->Refresh(); }
   const ClusterMetadata& metadata() { return Found().client_->metadata(); }
   TopicPlacement& placement() { return *Found().placement_; }

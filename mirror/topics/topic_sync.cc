@@ -42,21 +42,6 @@ absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const
   return selected;
 }
 
-absl::Status ReportMisses(const ClusterMetadata& source, const MirrorConfig& config,
-                          const std::function<void(const FollowNotice&)>& notice) {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, FilterOf(config).ExplainMisses(source));
-  if (!misses.empty())
-    notice({.severity = NoticeSeverity::kWarning, .text = absl::StrCat("source: ", absl::StrJoin(misses, "; "))});
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config) {
-  if (config.topics.size() == 0) return "source: the pattern for topics is empty, so it matches none";
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses, FilterOf(config).ExplainMisses(source));
-  if (misses.size() < config.topics.size()) return "source: every topic that matches is excluded";
-  return absl::StrCat("source: ", absl::StrJoin(misses, "; "));
-}
-
 asio::awaitable<absl::StatusOr<bool>> TopicSync::Create(const MirroredTopics& topics) {
   std::vector<std::string> missing;
   for (const auto& [from, to] : topics)

@@ -19,11 +19,6 @@ absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& conf
 // Returns the topics that the patterns select, with their names at the target. Kafka's internal topics are never among
 // them, because each cluster writes its own. CopyNaming says which of the names may be used.
 absl::StatusOr<MirroredTopics> SelectTopics(const ClusterMetadata& source, const MirrorConfig& config);
-// Warns in one line of the patterns that match no topic.
-absl::Status ReportMisses(const ClusterMetadata& source, const MirrorConfig& config,
-                          const std::function<void(const FollowNotice&)>& notice);
-// Returns why SelectTopics selects none, in one line for the user.
-absl::StatusOr<std::string> ExplainNoTopics(const ClusterMetadata& source, const MirrorConfig& config);
 // Returns a text like "a, b, c and 7 more topics".
 std::string NameSomeTopics(const std::vector<std::string>& topics);
 
