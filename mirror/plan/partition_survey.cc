@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "fetcher/client/fetched_batches.h"
+#include "fetcher/client/read_connection.h"
 #include "log/old_message.h"
 #include "log/record_batch.h"
 #include "log/status.h"
@@ -103,6 +104,7 @@ class PartitionSurvey {
     int64_t share = std::max(kSampleResponseBytes / std::max<int64_t>(std::ssize(wanted), 1), kSampleBytesMin);
     for (int i = 0; i < kSampleFetchesMax && bytes_left > 0 && !wanted.empty(); ++i) {
       FetchRequest request;
+      request.max_wait_ms = kReadWaitMs;
       request.max_bytes = static_cast<int32_t>(kSampleResponseBytes);
       for (const SurveyedPartition* const partition : wanted) {
         FetchTopic& topic = EntryOf(partition->name.topic, request.topics, &FetchTopic::topic);

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "fetcher/client/read_connection.h"
 #include "log/record_batch.h"
 #include "log/status.h"
 #include "log/topic_partition.h"
@@ -33,7 +34,7 @@ class LeaderReading {
   // Reads the newest records; with `wait` only those that are written within a second from now on.
   asio::awaitable<absl::Status> Read(bool wait) {
     FetchRequest request;
-    request.max_wait_ms = wait ? kNewRecordWaitMs : 0;
+    request.max_wait_ms = wait ? kNewRecordWaitMs : kReadWaitMs;
     request.min_bytes = wait ? 1 : 0;
     request.max_bytes = kReadBytesMax;
     for (const auto& [name, partition] : checkup_.topics) {
