@@ -1,9 +1,19 @@
 #include "settings/printable.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
+#include <map>
+#include <mutex>
+#include <system_error>
+
+#include "session/security/secret.h"
+#include "settings/paths.h"
 
 namespace slipstream {
 namespace {
@@ -26,7 +36,96 @@ size_t CharacterBytes(absl::string_view text) {
   return control || overlong || no_character ? 0 : bytes;
 }
 
+// Shorter texts are in too many messages by chance.
+constexpr size_t kHiddenPartBytesMin = 4, kHiddenUnquotedBytesMin = 6;
+
+struct HiddenValues {
+  std::mutex mutex;
+  std::map<std::string, Secret> by_shown;
+};
+
+HiddenValues& AllHiddenValues() {
+  static HiddenValues& values = *new HiddenValues;  // threads may print while the process ends
+  return values;
+}
+
+bool NamesFileToRead(absl::string_view name) {
+  return absl::EndsWith(name, ".location") || absl::EndsWith(name, ".keytab");
+}
+
+bool TakesPemText(absl::string_view name) {
+  return absl::EndsWith(name, ".certificates") || absl::EndsWith(name, ".chain") || absl::EndsWith(name, ".pem");
+}
+
+// The file may come later, so its first directory is enough.
+bool MayBePath(absl::string_view value) {
+  const std::string path = ExpandHome(absl::StripPrefix(absl::StripPrefix(value, "file:"), "FILE:"));
+  std::error_code unknown;
+  return path.empty() || std::filesystem::exists(path.substr(0, path.find('/', 1)), unknown);
+}
+
+void HideQuotedParts(std::string& message, absl::string_view value, const std::string& shown) {
+  for (size_t begin = message.find('\''); begin != std::string::npos; begin = message.find('\'', begin + 1)) {
+    const size_t end = message.find('\'', begin + 1);
+    if (end == std::string::npos) return;
+    const size_t bytes = end - begin - 1;
+    if (bytes < kHiddenPartBytesMin || !absl::StrContains(value, message.substr(begin + 1, bytes))) continue;
+    message.replace(begin + 1, bytes, shown);
+    begin += shown.size();
+  }
+}
+
 }  // namespace
+
+bool LooksLikeSecret(absl::string_view value) {
+  constexpr size_t kStoreBytesMin = 48, kBase64StoreBytesMin = 200;
+  const auto has = [value](absl::string_view part) { return absl::StrContains(value, part); };
+  if (has("PRIVATE KEY-----")) return true;
+  if ((has("LoginModule ") || has("\n")) && (has("password=") || has("ecret="))) return true;
+  if (value.size() >= kStoreBytesMin && absl::StrContains(value, '\0')) return true;
+  // PKCS12 or DER, PEM and JKS in Base64, as a secret of Kubernetes has them.
+  return value.size() >= kBase64StoreBytesMin &&
+         (absl::StartsWith(value, "MI") || absl::StartsWith(value, "LS0tLS1C") || absl::StartsWith(value, "/u3+7Q")) &&
+         value.find_first_of(".,_-") == absl::string_view::npos;
+}
+
+std::string ReplaceMisplacedSecret(absl::string_view name, std::string& written, std::string& value) {
+  if (TakesPemText(name)) return "";
+  const bool is_reference = written != value, is_secret = LooksLikeSecret(value);
+  if (!is_secret && !(is_reference && NamesFileToRead(name) && !MayBePath(value))) {
+    if (is_reference) HideInMessages(value, written);
+    return "";
+  }
+  if (LooksLikeSecret(written)) written = kHiddenValue;
+  Wipe(value);
+  value = written;
+  if (!is_secret) return "stands for no path; this setting wants the path of a file";
+  return NamesFileToRead(name) ? "has the content of a file; this setting wants its path"
+                               : "has a key or a password, which does not belong into this setting";
+}
+
+void HideInMessages(absl::string_view value, const std::string& shown) {
+  if (value.empty()) return;
+  HiddenValues& hidden = AllHiddenValues();
+  const std::lock_guard lock(hidden.mutex);
+  hidden.by_shown[shown] = Secret(value);
+}
+
+std::string WithoutHiddenValues(absl::string_view message, Hiding hiding) {
+  std::string text(message);
+  HiddenValues& hidden = AllHiddenValues();
+  const std::lock_guard lock(hidden.mutex);
+  for (const auto& [shown, secret] : hidden.by_shown) {
+    const absl::string_view value = secret.Reveal();
+    if (absl::StrContains(text, value))
+      absl::StrReplaceAll({{absl::StrCat("'", value, "'"), absl::StrCat("'", shown, "'")}}, &text);
+    if (hiding == Hiding::kQuoted && !LooksLikeSecret(value)) continue;
+    if (value.size() >= kHiddenUnquotedBytesMin && !absl::StrContains(shown, value))
+      absl::StrReplaceAll({{value, shown}}, &text);
+    HideQuotedParts(text, value, shown);
+  }
+  return text;
+}
 
 std::string Printable(absl::string_view text) {
   std::string printable;

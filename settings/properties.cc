@@ -16,6 +16,7 @@
 #include "settings/java_properties.h"
 #include "settings/kafka_settings.h"
 #include "settings/meant_name.h"
+#include "settings/printable.h"
 #include "settings/units.h"
 
 namespace slipstream {
@@ -122,7 +123,8 @@ absl::Status PropertyTable::CheckKeys(const std::vector<WrittenSetting>& setting
       continue;
     }
     is_hidden = false;
-    secret = MayHoldSecret(setting.key) ? absl::StrCat(setting.key, " (", setting.place, ")") : "";
+    const bool may_go_on = MayHoldSecret(setting.key) || absl::StrContains(setting.value, "-----BEGIN ");
+    secret = may_go_on ? absl::StrCat(setting.key, " (", setting.place, ")") : "";
     if (is_ours) continue;
     if (is_kafkas && hint.empty()) {
       places_[setting.key] = setting.place;
@@ -148,7 +150,7 @@ absl::Status PropertyTable::CheckKeys(const std::vector<WrittenSetting>& setting
       absl::StrCat(absl::StrJoin(unknown, "; "), " (", help_command_, " lists all of them)"));
 }
 
-absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& replace) {
+absl::Status PropertyTable::Set(WrittenSetting setting, const Replace& replace) {
   const auto alias = std::ranges::find(aliases_, setting.key, &Alias::alias);
   const std::string name = alias == aliases_.end() ? setting.key : alias->name;
   const Setting& property = *Find(name);
@@ -156,7 +158,9 @@ absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& re
   if (!read.ok())
     return absl::InvalidArgumentError(absl::StrCat(setting.place, ": ", setting.key, " ", read.status().message()));
   std::string value = *std::move(read);
+  const std::string misplaced = property.is_secret() ? "" : ReplaceMisplacedSecret(name, setting.value, value);
   const auto wrong = [&](const absl::Status& why) {
+    if (!misplaced.empty()) return RefuseValue(setting, /*is_secret=*/false, misplaced);
     const std::optional<ValueMistake> mistake = FindMistake(value, property.kind);
     return RefuseValue(setting, property.is_secret(),
                        absl::StrCat(why.message(), mistake ? ". It " + mistake->what : ""));
@@ -166,7 +170,8 @@ absl::Status PropertyTable::Set(const WrittenSetting& setting, const Replace& re
     return wrong(absl::InvalidArgumentError(doubt->AsError()));
   // The command line has warned of mistakes in its own flags.
   const bool is_flag = std::ranges::count(property.flags, setting.place) > 0;
-  const std::string warning = is_flag && !doubt ? "" : property.WarnOf(value, setting.value);
+  std::string warning = is_flag && !doubt ? "" : property.WarnOf(value, setting.value);
+  if (!misplaced.empty()) warning = misplaced;
   const bool is_limit = alias != aliases_.end() && alias->is_limit && !IsNone(value);
   if (is_limit || (alias != aliases_.end() && alias->unit != std::chrono::milliseconds(1))) {
     const absl::StatusOr<std::chrono::milliseconds> duration = ParseDuration(value, alias->unit);
@@ -292,10 +297,11 @@ std::vector<SettingInUse> PropertyTable::SettingsInUse() const {
     const std::string place = PlaceOf(property.name);
     const auto reference = references_.find(property.name);
     const std::string value = reference == references_.end() ? property.get() : reference->second;
-    settings.push_back({.name = property.name,
-                        .value = property.is_secret() && !value.empty() ? "(hidden)" : value,
-                        .origin = place.empty() ? "default" : AsOrigin(place),
-                        .warning = warnings_.contains(property.name) ? warnings_.at(property.name) : ""});
+    settings.push_back(
+        {.name = property.name,
+         .value = (property.is_secret() && !value.empty()) || LooksLikeSecret(value) ? "(hidden)" : value,
+         .origin = place.empty() ? "default" : AsOrigin(place),
+         .warning = warnings_.contains(property.name) ? warnings_.at(property.name) : ""});
   }
   for (const WrittenSetting& setting : ignored_)
     settings.push_back({.name = setting.key, .value = "", .origin = AsOrigin(setting.place), .ignored = true});

@@ -164,7 +164,7 @@ class PropertyTable {
   // Returns the setting that a name of Kafka's kind was probably meant to be; empty: none. A typing error in
   // ssl.client.auth would leave a listener open.
   std::string OneLetterOff(absl::string_view key) const;
-  absl::Status Set(const WrittenSetting& setting, const Replace& replace);
+  absl::Status Set(WrittenSetting setting, const Replace& replace);
 
   std::vector<Setting> properties_;
   std::vector<std::function<void(PropertyTable&, const std::string&)>> add_on_demand_;

@@ -1,5 +1,6 @@
 #include "tool/commands.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <CLI/App.hpp>
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "session/login/login.h"
+#include "settings/printable.h"
 #include "tool/backup/backup_command.h"
 #include "tool/backup/backup_list.h"
 #include "tool/backup/restore_command.h"
@@ -51,16 +53,21 @@ namespace {
 constexpr std::chrono::seconds kPatienceAtEnd{4};
 
 // Prints the message on one line, even if it has several.
-void PrintError(absl::string_view message) {
-  std::string line(message);
+void PrintError(absl::string_view message, Hiding hiding = Hiding::kAnywhere) {
+  std::string line = WithoutHiddenValues(message, hiding);
   std::ranges::replace(line, '\n', ' ');
   PrintLogLine({.text = line, .level = LogLevel::kError}, Importance::kResult);
 }
 
-// Turns "help follow" into "follow --help".
+// Turns "help follow" into "follow --help". No message will show a key or a login among the words.
 std::vector<std::string> ReadWords(int argc, char** argv) {
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (words.empty()) return words;
+  for (absl::string_view word : words) {
+    const bool has_flag = absl::StartsWith(word, "--") && !absl::StartsWith(word, "---");
+    if (has_flag) word.remove_prefix(word.find('=') + 1);  // npos + 1 is 0
+    if (LooksLikeSecret(word)) HideInMessages(word, kHiddenValue);
+  }
   if (words.front() == "help") {
     words.erase(words.begin());
     words.push_back("--help");
@@ -342,7 +349,8 @@ ExitCode Run(const CommandLine& chosen) {
   if (!chosen.result_is_printed) PrintInBackground();
   for (const std::string& warning : chosen.warnings) PrintTrouble(warning);
   const absl::Status status = chosen.run();
-  if (!status.ok() && !WasReported(status)) PrintError(status.message());
+  if (!status.ok() && !WasReported(status))
+    PrintError(status.message(), ExitCodeOf(status) == ExitCode::kUsage ? Hiding::kAnywhere : Hiding::kQuoted);
   const bool all_printed = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
   // If the result could not be printed, the run has failed.
   if (chosen.result_is_printed && !all_printed && status.ok()) {

@@ -13,6 +13,7 @@
 
 #include "settings/broker/join_settings.h"
 #include "settings/follow_settings.h"
+#include "settings/printable.h"
 #include "settings/properties.h"
 #include "settings/security_properties.h"
 #include "tool/exit_code.h"
@@ -51,7 +52,8 @@ void PrintSetting(const SettingInUse& setting, bool json) {
 // Returns a flag that no KEY stands for, as a setting with the flag's name.
 SettingInUse FlagInUse(const CLI::Option& flag) {
   const std::string& name = flag.get_lnames().front();
-  if (flag.count() > 0) return {.name = name, .value = absl::StrJoin(flag.results(), ","), .origin = flag.get_name()};
+  if (const std::string value = absl::StrJoin(flag.results(), ","); flag.count() > 0)
+    return {.name = name, .value = LooksLikeSecret(value) ? "(hidden)" : value, .origin = flag.get_name()};
   const bool is_switch = flag.get_expected_max() == 0;
   return {.name = name, .value = is_switch ? "false" : flag.get_default_str(), .origin = "default"};
 }

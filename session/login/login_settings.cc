@@ -196,6 +196,8 @@ absl::StatusOr<LoginSource> ReadKerberosClient(const LoginSettings& settings) {
   if (!settings.properties.Text("sasl.kerberos.keytab").empty() ||
       absl::EqualsIgnoreCase(settings.Option("useKeyTab"), "true"))
     client.keytab = std::string(absl::StripPrefix(settings.Find("sasl.kerberos.keytab"), "file:"));
+  if (client.keytab && absl::StrContains(*client.keytab, '\0'))
+    return WrongSetting("keyTab in sasl.jaas.config has the content of a file, but its path is wanted");
   if (client.keytab && client.principal.empty())
     return WrongSetting(
         "sasl.kerberos.principal is missing, or principal in sasl.jaas.config: it says whose key in the keytab to use");

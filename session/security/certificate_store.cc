@@ -176,8 +176,13 @@ absl::StatusOr<CertificateStore> ReadPem(absl::string_view text, const Secret& p
 
 absl::StatusOr<CertificateStore> ReadStoreFile(const std::string& path, const Secret& password,
                                                absl::string_view setting) {
+  if (absl::StrContains(path, "-----BEGIN ") || absl::StrContains(path, '\0'))
+    return StoreError(setting, "it has the content of a file, but its path is wanted");
   const std::string source = absl::StrCat(setting, " '", path, "'");
   absl::StatusOr<std::string> bytes = ReadUserFile(path, kStoreBytesMax);
+  // Settings leave a reference as it is written if it stands for no path.
+  if (!bytes.ok() && absl::StartsWith(path, "${"))
+    return StoreError(source, "a path is wanted here, not the content of a file or the name of a variable");
   if (!bytes.ok()) return StoreError(source, bytes.status().message());
   absl::StatusOr<CertificateStore> store;
   if (IsJavaStore(*bytes)) {

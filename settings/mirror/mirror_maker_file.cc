@@ -4,7 +4,9 @@
 
 #include <utility>
 
+#include "session/security/security_config.h"
 #include "settings/config_providers.h"
+#include "settings/printable.h"
 
 namespace slipstream {
 
@@ -13,8 +15,10 @@ MirrorMakerFile::MirrorMakerFile(absl::string_view path, std::vector<PropertyLin
   for (PropertyLine& line : lines) {
     absl::StatusOr<std::string> value = providers.Replace(line.value);
     const absl::Status read = value.status();
-    settings_[line.key] = {
+    Entry entry{
         .value = read.ok() ? *std::move(value) : line.value, .written = line.value, .line = line.line, .read = read};
+    if (!IsSecretSetting(line.key)) entry.misplaced = ReplaceMisplacedSecret(line.key, entry.written, entry.value);
+    settings_[line.key] = std::move(entry);
   }
 }
 
@@ -33,6 +37,9 @@ SettingInUse MirrorMakerFile::Find(const std::string& name, const std::vector<st
     const Entry& found = settings_.at(*key);
     setting.value = Take(*key);
     setting.origin = absl::StrCat(path_, ":", found.line, *key == name ? "" : absl::StrCat(", ", *key));
+    setting.warning = found.misplaced.empty()
+                          ? ""
+                          : absl::StrCat(setting.origin, ": ", name, " = '", found.written, "' ", found.misplaced);
     references_.erase(name);
     if (FindReference(found.written)) references_[name] = found.written;
   }

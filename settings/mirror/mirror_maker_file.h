@@ -41,7 +41,8 @@ class MirrorMakerFile {
   struct Entry {
     std::string value, written;  // they differ if it has a reference
     int line = 0;
-    absl::Status read;  // or why a reference cannot be replaced; `value` is then as written
+    absl::Status read;           // or why a reference cannot be replaced; `value` is then as written
+    std::string misplaced = {};  // see ReplaceMisplacedSecret
   };
 
   std::string path_;

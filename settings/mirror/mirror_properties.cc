@@ -27,6 +27,7 @@
 #include "settings/mirror/topic_configs.h"
 #include "settings/password_login.h"
 #include "settings/paths.h"
+#include "settings/printable.h"
 #include "settings/units.h"
 
 namespace slipstream {
@@ -223,8 +224,8 @@ class FlowReader {
   SettingInUse Show(const SettingInUse& found, const Setting& declared) const {
     SettingInUse shown = file_.Show(found);
     const std::string warning = found.origin == "default" ? "" : declared.WarnOf(found.value, shown.value);
-    if (declared.is_secret()) shown.value = "(hidden)";
-    if (!warning.empty())
+    if (declared.is_secret() || LooksLikeSecret(shown.value)) shown.value = "(hidden)";
+    if (!warning.empty() && shown.warning.empty())
       shown.warning = absl::StrCat(shown.origin, ": ", shown.name, " = '", shown.value, "' ", warning);
     return shown;
   }

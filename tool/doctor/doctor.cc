@@ -16,6 +16,7 @@
 #include "settings/follow_settings.h"
 #include "settings/mirror/mirror_properties.h"
 #include "settings/paths.h"
+#include "settings/printable.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/disk_checks.h"
 #include "tool/doctor/mirror_checks.h"
@@ -44,12 +45,14 @@ const char* HealthName(Health health) {
 // Returns text such as "east->west, west: write: allowed".
 std::string DescribeFinding(const Finding& finding) {
   return absl::StrCat(finding.flow, finding.flow.empty() ? "" : ", ", finding.cluster,
-                      finding.cluster.empty() ? "" : ": ", finding.check, ": ", finding.text);
+                      finding.cluster.empty() ? "" : ": ", finding.check, ": ", WithoutHiddenValues(finding.text));
 }
 
 nlohmann::json FindingAsJson(const Finding& finding) {
-  nlohmann::json line = {
-      {"type", "check"}, {"check", finding.check}, {"result", HealthName(finding.health)}, {"text", finding.text}};
+  nlohmann::json line = {{"type", "check"},
+                         {"check", finding.check},
+                         {"result", HealthName(finding.health)},
+                         {"text", WithoutHiddenValues(finding.text)}};
   if (!finding.flow.empty()) line["flow"] = finding.flow;
   if (!finding.cluster.empty()) line["cluster"] = finding.cluster;
   if (!finding.topics.empty()) line["topics"] = finding.topics;

@@ -19,6 +19,7 @@
 #include "session/cluster_id.h"
 #include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
+#include "settings/printable.h"
 #include "tool/common_flags.h"
 #include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
@@ -187,7 +188,9 @@ class FollowRun {
     const WipeFreedMemory wipe;
     FollowSettings settings;
     if (const absl::Status read = ReadSettings(options_, settings); !read.ok()) {
-      TellOfSettings(absl::StrCat("settings stay as they are: ", read.message()), NoticeSeverity::kWarning);
+      TellOfSettings(
+          absl::StrCat("settings stay as they are: ", WithoutHiddenValues(read.message(), Hiding::kAnywhere)),
+          NoticeSeverity::kWarning);
       settings_trouble_ = true;
       return;
     }

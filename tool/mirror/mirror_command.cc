@@ -18,6 +18,7 @@
 #include "mirror/mirror.h"
 #include "settings/follow_settings.h"
 #include "settings/mirror/mirror_properties.h"
+#include "settings/printable.h"
 #include "tool/doctor/doctor.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
@@ -255,7 +256,8 @@ class MirrorRun {
     const absl::StatusOr<MirrorFlows> read = ReadFlows(flags_);
     if (!read.ok()) {
       progress_.Notice({.severity = NoticeSeverity::kWarning,
-                        .text = absl::StrCat("the settings stay as they are: ", read.status().message())});
+                        .text = absl::StrCat("the settings stay as they are: ",
+                                             WithoutHiddenValues(read.status().message(), Hiding::kAnywhere))});
       return;
     }
     std::vector<std::string> later;

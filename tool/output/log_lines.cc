@@ -71,7 +71,9 @@ std::string FormatLogLine(const LogLine& line, LogFormat format, std::chrono::sy
 }
 
 void PrintLogLine(const LogLine& line, Importance importance) {
-  PrintText(stderr, FormatLogLine(line, chosen_format, std::chrono::system_clock::now()), importance);
+  const std::string text = WithoutHiddenValues(line.text);
+  const LogLine shown{.text = text, .level = line.level, .partitions = line.partitions};
+  PrintText(stderr, FormatLogLine(shown, chosen_format, std::chrono::system_clock::now()), importance);
 }
 
 void PrintTrouble(absl::string_view line) { PrintLogLine({.text = line}); }
