@@ -163,10 +163,8 @@ std::optional<Doubt> DoubtAboutDuration(absl::string_view text) {
 }
 
 std::optional<Doubt> DoubtAboutRetention(absl::string_view text) {
-  constexpr double kLikelyMonthsMax = 24;
-  const auto [number, unit] = WrittenQuantity(text);
-  if (double count = 0; unit == "m" && absl::SimpleAtod(number, &count)) return MonthsDoubt(count <= kLikelyMonthsMax);
-  return DoubtAboutDuration(text);
+  if (const std::optional<Doubt> doubt = DoubtAboutDuration(text)) return doubt;
+  return WrittenQuantity(text).unit == "m" ? std::optional(MonthsDoubt(/*is_likely=*/false)) : std::nullopt;
 }
 
 std::string FormatBytes(int64_t bytes) {

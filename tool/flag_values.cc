@@ -8,10 +8,10 @@
 #include <optional>
 #include <utility>
 
+#include "settings/mirror/start_at_text.h"
 #include "settings/paths.h"
 #include "settings/units.h"
 #include "settings/value_mistakes.h"
-#include "tool/mirror/start_at_flag.h"
 
 namespace slipstream {
 namespace {

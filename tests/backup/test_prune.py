@@ -180,13 +180,13 @@ class PruneTest(LeaderBackupTestCase):
     def test_a_time_that_may_mean_a_longer_one_is_refused(self):
         self.nights(1)
         prune = ("backup", "prune", self.location)
-        for keep, words in (("6M", "may mean minutes or months"), ("6m", "may mean minutes or months"), ("1.000d", "thousands"),
+        for keep, words in (("6M", "may mean minutes or months"), ("1.000d", "thousands"),
                             ("1y", "as in 365d"), ("3600.", "needs a unit"), ("3600 ", "needs a unit"), ("1ms", "at least 1s, such as 30d")):
             for command in (prune, self.backup_args("--until", "caught-up")):
                 self.assert_one_line(EXIT_USAGE, ["--keep", words], *command, "--keep", keep)
         for grace in ("7", "1M"):
             self.assert_one_line(EXIT_USAGE, ["--grace"], *prune, "--keep", "1d", "--grace", grace)
-        self.assert_one_line(EXIT_DONE, ["is read as minutes"], *prune, "--keep", "90m")
+        self.assert_one_line(EXIT_DONE, ["is read as minutes"], *prune, "--keep", "10m")
         config = self.home / "backup.properties"
         config.write_text(f"to={self.location}\nkeep.ms=6M\n")
         self.assert_one_line(EXIT_USAGE, ["line 2", "may mean"], "backup", "prune", "--config", config)

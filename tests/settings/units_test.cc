@@ -90,7 +90,7 @@ TEST(Units, ASecondMeaningIsFound) {
                {DoubtAboutDuration, "0.125s", ""},
                {DoubtAboutDuration, "1.25h", ""},
                {DoubtAboutDuration, "-1", ""},
-               {DoubtAboutRetention, "6m", "months", true},
+               {DoubtAboutRetention, "6m", "months", false},
                {DoubtAboutRetention, "84M", "months", true},
                {DoubtAboutRetention, "90m", "months", false},
                {DoubtAboutRetention, "6min", ""},

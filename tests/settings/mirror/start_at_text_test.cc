@@ -1,4 +1,4 @@
-#include "tool/mirror/start_at_flag.h"
+#include "settings/mirror/start_at_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,8 +15,11 @@ TEST(StartAtFlag, TakesPlacesOffsetsAndTimes) {
   EXPECT_EQ(offset.name, "orders-3");
   EXPECT_EQ(offset.place, StartPlace::kOffset);
   EXPECT_EQ(offset.value, 1200);
-  for (const char* text : {"2026-12-22T14:29", "2026-12-22T14:29Z", "2026-12-22T15:29:00.000+01:00"})
+  for (const char* text :
+       {"2026-12-22T14:29", "2026-12-22T14:29Z", "2026-12-22 14:29", "2026-12-22T15:29:00.000+01:00"})
     EXPECT_EQ(ParseStartAt(text)->value, 1'797'949'740'000) << text;
+  EXPECT_EQ(ParseStartAt("2026-1-5T00:00")->value, ParseStartAt("2026-1-5")->value);
+  EXPECT_EQ(ParseStartAt("orders=2h ago")->place, StartPlace::kTime);
 }
 
 TEST(StartAtFlag, WarnsIfUtcMayNotBeMeant) {
@@ -24,7 +27,7 @@ TEST(StartAtFlag, WarnsIfUtcMayNotBeMeant) {
   EXPECT_THAT(WarnOfStartInUtc("orders=2026-12-22T14:29", berlin), HasSubstr("is read as UTC"));
   EXPECT_THAT(WarnOfStartInUtc("2026-12-22", absl::InvalidArgumentError("no zone")), HasSubstr("is read as UTC"));
   EXPECT_EQ(WarnOfStartInUtc("2026-12-22T14:29", absl::UTCTimeZone()), "");
-  for (const char* text : {"2026-12-22T14:29Z", "2026-12-22T14:29+01:00", "end", "orders-3=1200"})
+  for (const char* text : {"2026-12-22T14:29Z", "2026-12-22T14:29+01:00", "end", "orders-3=1200", "2h ago"})
     EXPECT_EQ(WarnOfStartInUtc(text, berlin), "") << text;
 }
 

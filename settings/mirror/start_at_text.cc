@@ -1,30 +1,24 @@
-#include "tool/mirror/start_at_flag.h"
+#include "settings/mirror/start_at_text.h"
 
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
+#include <absl/time/clock.h>
 #include <absl/time/time.h>
 
 #include <optional>
 #include <string>
 
+#include "settings/time/point_in_time.h"
+
 namespace slipstream {
 namespace {
 
-struct StartTime {
-  absl::Time time;
-  bool has_zone = false;
-};
-
-std::optional<StartTime> ParseStartTime(absl::string_view text) {
-  absl::Time time;
-  for (const char* format :
-       {"%Y-%m-%dT%H:%M:%E*S%Ez", "%Y-%m-%dT%H:%M%Ez", "%Y-%m-%dT%H:%M:%E*S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
-    // The library also takes "26-12-22" for the year 26, and "infinite-future".
-    if (absl::ParseTime(format, text, &time, nullptr) && time >= absl::UnixEpoch() && time != absl::InfiniteFuture())
-      return StartTime{time, absl::EndsWith(format, "%Ez")};
-  }
-  return std::nullopt;
+// Returns nullopt for "latest" too, and for a time before 1970.
+std::optional<Timestamp> ParseStartTime(absl::string_view text, const absl::StatusOr<absl::TimeZone>& zone,
+                                        absl::Time now = absl::Now()) {
+  const std::optional<Timestamp> time = ParseMomentTime(text, zone, now).value_or(std::nullopt);
+  return time && time->value >= 0 ? time : std::nullopt;
 }
 
 }  // namespace
@@ -52,9 +46,9 @@ absl::StatusOr<StartAt> ParseStartAt(absl::string_view text) {
           absl::StrCat("'", text, "' is an offset, which needs its partition, such as orders-3=", text));
     return start;
   }
-  if (const std::optional<StartTime> parsed = ParseStartTime(text)) {
+  if (const std::optional<Timestamp> time = ParseStartTime(text, absl::UTCTimeZone())) {
     start.place = StartPlace::kTime;
-    start.value = absl::ToUnixMillis(parsed->time);
+    start.value = time->value;
     return start;
   }
   return absl::InvalidArgumentError(absl::StrCat(
@@ -63,8 +57,8 @@ absl::StatusOr<StartAt> ParseStartAt(absl::string_view text) {
 
 std::string WarnOfStartInUtc(absl::string_view text, const absl::StatusOr<absl::TimeZone>& local) {
   if (const size_t equals = text.rfind('='); equals != absl::string_view::npos) text.remove_prefix(equals + 1);
-  const std::optional<StartTime> parsed = ParseStartTime(text);
-  if (!parsed || parsed->has_zone || (local.ok() && local->At(parsed->time).offset == 0)) return "";
+  const absl::Time now = absl::Now();
+  if (ParseStartTime(text, absl::UTCTimeZone(), now) == ParseStartTime(text, local, now)) return "";
   return "is read as UTC, not as this machine's time; add Z or the offset, as in 2026-12-22T14:29+01:00";
 }
 

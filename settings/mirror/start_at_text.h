@@ -7,7 +7,7 @@
 #include <string>
 
 #include "mirror/start_at.h"
-#include "tool/local_zone.h"
+#include "settings/time/local_zone.h"
 
 namespace slipstream {
 

@@ -1,4 +1,4 @@
-#include "tool/local_zone.h"
+#include "settings/time/local_zone.h"
 
 #include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>

@@ -1,0 +1,144 @@
+#include "settings/time/point_in_time.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "settings/printable.h"
+
+namespace slipstream {
+namespace {
+
+// With their hours east of UTC. No zone file has these names, or a container lacks it.
+constexpr std::array<std::pair<absl::string_view, int>, 10> kZoneAbbreviations = {{{"UTC", 0},
+                                                                                   {"GMT", 0},
+                                                                                   {"CEST", 2},
+                                                                                   {"EEST", 3},
+                                                                                   {"JST", 9},
+                                                                                   {"EDT", -4},
+                                                                                   {"CDT", -5},
+                                                                                   {"MDT", -6},
+                                                                                   {"PDT", -7},
+                                                                                   {"PST", -8}}};
+// With their seconds.
+constexpr std::array<std::pair<absl::string_view, int>, 13> kAgoUnits = {{{"s", 1},
+                                                                          {"sec", 1},
+                                                                          {"second", 1},
+                                                                          {"m", 60},
+                                                                          {"min", 60},
+                                                                          {"minute", 60},
+                                                                          {"h", 3600},
+                                                                          {"hr", 3600},
+                                                                          {"hour", 3600},
+                                                                          {"d", 86400},
+                                                                          {"day", 86400},
+                                                                          {"w", 604800},
+                                                                          {"week", 604800}}};
+
+absl::string_view TakeWhile(absl::string_view& text, bool (*is_wanted)(unsigned char)) {
+  const absl::string_view taken =
+      text.substr(0, static_cast<size_t>(std::ranges::find_if_not(text, is_wanted) - text.begin()));
+  text = absl::StripLeadingAsciiWhitespace(text.substr(taken.size()));
+  return taken;
+}
+
+// Parses "2h", "1h30m" and "3 days ".
+std::optional<absl::Duration> ParseAge(absl::string_view text) {
+  absl::Duration age;
+  do {
+    int32_t count = 0;
+    if (!absl::SimpleAtoi(TakeWhile(text, absl::ascii_isdigit), &count)) return std::nullopt;
+    const absl::string_view written = TakeWhile(text, absl::ascii_isalpha);
+    const std::string name = absl::AsciiStrToLower(written.size() > 2 ? absl::StripSuffix(written, "s") : written);
+    const auto unit = std::ranges::find(kAgoUnits, name, &std::pair<absl::string_view, int>::first);
+    if (unit == kAgoUnits.end() || written == "M") return std::nullopt;  // "M" may mean months
+    age += absl::Seconds(unit->second) * count;
+  } while (!text.empty());
+  return age;
+}
+
+// Parses the forms that need no time zone.
+std::optional<absl::Time> ParseCountedTime(absl::string_view text, absl::Time now) {
+  if (absl::EqualsIgnoreCase(text, "now")) return now;
+  if (absl::EndsWithIgnoreCase(text, "ago")) {
+    const std::optional<absl::Duration> age = ParseAge(text.substr(0, text.size() - 3));
+    return age ? std::optional(std::max(now - *age, absl::UnixEpoch())) : std::nullopt;
+  }
+  int64_t number = 0;
+  absl::ConsumePrefix(&text, "@");
+  if (!std::ranges::all_of(text, absl::ascii_isdigit) || !absl::SimpleAtoi(text, &number)) return std::nullopt;
+  if (text.size() == 10) return absl::FromUnixSeconds(number);
+  return text.size() == 13 ? std::optional(absl::FromUnixMillis(number)) : std::nullopt;
+}
+
+// Removes the name of a zone from the end of the text, and returns that zone.
+std::optional<absl::TimeZone> TakeZoneName(absl::string_view& text) {
+  const size_t blank = text.rfind(' ');
+  if (blank == absl::string_view::npos) return std::nullopt;
+  const std::string name(text.substr(blank + 1));
+  absl::TimeZone zone;
+  const auto known =
+      std::ranges::find(kZoneAbbreviations, absl::AsciiStrToUpper(name), &std::pair<absl::string_view, int>::first);
+  if (known != kZoneAbbreviations.end())
+    zone = absl::FixedTimeZone(known->second * 3600);
+  else if (!absl::ascii_isupper(static_cast<unsigned char>(name.front())) || !absl::LoadTimeZone(name, &zone))
+    return std::nullopt;
+  text = absl::StripTrailingAsciiWhitespace(text.substr(0, blank));
+  return zone;
+}
+
+// Returns the text as "2026-12-22 14:29" with what follows, if it has one of the other forms of a day.
+std::string WithDateAndTime(absl::string_view text, absl::CivilDay today) {
+  std::string time = absl::StrReplaceAll(absl::AsciiStrToUpper(text), {{",", "."}, {"UTC", "Z"}});
+  for (const auto& [word, day] :
+       {std::pair<absl::string_view, absl::CivilDay>("TODAY", today), {"YESTERDAY", today - 1}})
+    if (absl::StartsWith(time, word)) time.replace(0, word.size(), absl::FormatCivilTime(day));
+  const size_t date_end = time.find_first_not_of("0123456789-");
+  if (date_end == std::string::npos) return time + " 00:00";
+  if (time[date_end] == 'T') time[date_end] = ' ';
+  return time;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
+                                                         const absl::StatusOr<absl::TimeZone>& zone, absl::Time now) {
+  const std::string quoted = absl::StrCat("'", Printable(text), "'");
+  text = absl::StripAsciiWhitespace(text);
+  if (text.empty() || absl::EqualsIgnoreCase(text, "latest")) return std::nullopt;
+  if (const std::optional<absl::Time> counted = ParseCountedTime(text, now))
+    return Timestamp{absl::ToUnixMillis(*counted)};
+  const std::optional<absl::TimeZone> named = TakeZoneName(text);
+  const absl::StatusOr<absl::TimeZone> local_zone = named ? absl::StatusOr<absl::TimeZone>(*named) : zone;
+  const std::string time = WithDateAndTime(absl::StripSuffix(absl::StripPrefix(text, "["), "]"),
+                                           absl::ToCivilDay(now, local_zone.value_or(absl::UTCTimeZone())));
+  for (const std::string format : {"%E4Y-%m-%d %H:%M", "%E4Y-%m-%d %H:%M:%E*S"}) {
+    absl::Time parsed;
+    // The library also takes "infinite-future".
+    if (time.empty() || !absl::ascii_isdigit(static_cast<unsigned char>(time.front()))) break;
+    if (absl::ParseTime(format + " %Ez", time, &parsed, nullptr)) return Timestamp{absl::ToUnixMillis(parsed)};
+    if (!absl::ParseTime(format, time, &parsed, nullptr)) continue;
+    if (!local_zone.ok())
+      return absl::InvalidArgumentError(absl::StrCat(
+          local_zone.status().message(), "; add the offset from UTC, as in '", time, " +01:00', or Z for UTC"));
+    const absl::TimeZone::TimeInfo local = local_zone->At(absl::ToCivilSecond(parsed, absl::UTCTimeZone()));
+    if (local.kind != absl::TimeZone::TimeInfo::UNIQUE)
+      return absl::InvalidArgumentError(
+          absl::StrCat(quoted, local.kind == absl::TimeZone::TimeInfo::REPEATED ? " happened twice" : " never happened",
+                       " in this time zone, since the clocks were set; add the offset from UTC, as in '", time, " ",
+                       absl::FormatTime("%Ez", local.pre, *local_zone), "'"));
+    return Timestamp{absl::ToUnixMillis(local.pre) + absl::ToUnixMillis(parsed) % 1000};
+  }
+  return absl::InvalidArgumentError(absl::StrCat(quoted,
+                                                 " is no time such as '2026-12-22 14:29', '2026-12-22 14:29:30 "
+                                                 "+01:00', 'yesterday 14:00 Europe/Berlin' or '2h ago'"));
+}
+
+}  // namespace slipstream
