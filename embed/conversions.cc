@@ -71,24 +71,21 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
                  .log_dirs = "log_dirs",
                  .properties = "properties",
                  .help = "slipstream follow --help-all"};
-  flags.bootstrap_server = options.bootstrap_servers;
-  flags.topics = options.topics;
-  flags.accept_keys = options.accept_keys;
-  if (flags.topics.empty() && given("topics")) flags.topics = {options.properties.at("topics")};
+  if (!options.bootstrap_servers.empty()) flags.given["--bootstrap-server"] = {options.bootstrap_servers};
+  if (!options.accept_keys.empty()) flags.given["--accept-keys"] = options.accept_keys;
+  std::vector<std::string>& topics = flags.given["--topic"] = options.topics;
+  if (topics.empty() && given("topics")) topics = {options.properties.at("topics")};
   for (const Follower::Partition& partition : options.partitions)
-    flags.topics.push_back(absl::StrReplaceAll(partition.topic, {{".", "\\."}}));
+    topics.push_back(absl::StrReplaceAll(partition.topic, {{".", "\\."}}));
   for (const std::filesystem::path& path : options.log_dirs) {
     if (path.empty() || path.native().find(',') != std::string::npos)
       return absl::InvalidArgumentError(
           absl::StrCat("log_dirs: '", path.native(), "' is empty or has a comma, which separates log dirs"));
-    flags.log_dirs.push_back(path.native());
+    flags.given["--log-dir"].push_back(path.native());
   }
   for (const auto& [name, value] : options.properties) flags.properties.push_back(absl::StrCat(name, "=", value));
   return absl::OkStatus();
 }
-
-// These are for the program `slipstream follow`, which prints its progress and serves a page.
-constexpr std::array<const char*, 3> kOfTheProgram = {"http", "progress.interval.ms", "progress.partitions.max"};
 
 }  // namespace
 
@@ -101,8 +98,9 @@ absl::Status ReadSettings(const Follower::Options& options, FollowSettings& sett
   if (read.ok() && imports) read = CheckImportSettings(settings);
   if (!read.ok()) return absl::InvalidArgumentError(read.message());
   for (const auto& [topic, index] : options.partitions) settings.follow.partitions[topic].insert(index);
-  for (const char* name : kOfTheProgram)
-    if (options.properties.contains(name) && !imports)
+  // These are for the program `slipstream follow`, which prints its progress and serves a page.
+  for (const auto& [name, value] : options.properties)
+    if (!imports && (IsRunProperty(name) || name.starts_with("progress.")))
       settings.notices.push_back(absl::StrCat("properties: ", name, " has no effect here, use progress()"));
   return absl::OkStatus();
 }

@@ -65,6 +65,14 @@ absl::Status ApplyClientOptions(const ClientOptions& options, PropertyTable& tab
   return table.ApplyVariables(prefixes, is_of_clients);
 }
 
+std::vector<std::string> FindClientVariables() {
+  FollowSettings unused;
+  PropertyTable table;
+  AddBrokersProperty(table, unused.bootstrap_servers);
+  AddFollowClientProperties(table, unused);
+  return table.FindVariables({"", "source.", "target."});
+}
+
 absl::Status RefuseOtherProperties(const std::vector<std::string>& properties, const std::vector<ClusterRole>& roles) {
   for (const std::string& text : properties) {
     const std::string prefix = PrefixOfProperty(text);

@@ -39,6 +39,8 @@ absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const ClientOptions
                                                              int32_t* request_bytes = nullptr);
 // Applies the cluster's properties and variables to a table that has read the file.
 absl::Status ApplyClientOptions(const ClientOptions& options, PropertyTable& table);
+// Returns the variables that are set, and say how to connect to a source or a target.
+std::vector<std::string> FindClientVariables();
 // kInvalidArgument: a property is meant for none of these clusters, and would have no effect.
 absl::Status RefuseOtherProperties(const std::vector<std::string>& properties, const std::vector<ClusterRole>& roles);
 

@@ -1,10 +1,39 @@
-// The flags of `slipstream follow`, as they were written.
+// The command line of `slipstream follow` as it was written, and the options that all commands that copy have.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
+#include "settings/setting.h"
+
 namespace slipstream {
+
+// How long a run of `follow`, `mirror` or `backup` lasts, and what it prints. See AddRunProperties.
+struct RunOptions {
+  std::string until;             // "" or "caught-up"
+  std::string timeout;           // of that; "": none
+  std::string http;              // "" or HOST:PORT of the status page
+  std::string format = "human";  // or "json"
+  std::string log_format;        // "": plain lines
+  bool dry_run = false, quiet = false;
+};
+
+inline constexpr char kLogFormatHelp[] =
+    "format of the lines on stderr; text: with time, level and partition; json: an object for each; journald: with the "
+    "level as journald reads it";
+inline constexpr char kQuietHelp[] = "print no progress on stdout";
+
+// A command calls it once it has read its settings, and before it prints.
+using BeginRun = std::function<void(const RunOptions& run)>;
+
+// Says which SLIPSTREAM_* variables are read.
+enum class VariableReader : uint8_t {
+  kLibrary,  // none
+  kDoctor,   // all except those of RunOptions
+  kRun,      // all
+};
 
 // What messages call the options. The library has other names for them than the program.
 struct FollowOptionNames {
@@ -16,21 +45,10 @@ struct FollowOptionNames {
 };
 
 struct FollowOptions {
-  std::string bootstrap_server;
-  std::vector<std::string> topics;
-  std::vector<std::string> log_dirs;
-  std::string until;             // "" or "caught-up"
-  std::string timeout;           // of that; "": none
-  std::string format = "human";  // or "json"
-  std::string throttle;          // "" or bytes per second
-  std::string config;            // a properties file
+  GivenFlags given;
+  std::string config;  // a properties file
   std::vector<std::string> properties;
-  std::string http;  // "" or HOST:PORT of the status page
-  std::vector<std::string> accept_keys;
-  std::vector<std::string> exclude;
-  std::string on_gap;  // "", "continue" or a value of gap.policy
-  bool dry_run = false;
-  bool reads_variables = false;  // SLIPSTREAM_*, which only the program does
+  VariableReader reader = VariableReader::kLibrary;
   FollowOptionNames names = {};
 };
 

@@ -15,6 +15,7 @@
 #include "session/client_bounds.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
+#include "settings/printable.h"
 #include "settings/properties.h"
 #include "settings/throttled_topics.h"
 #include "settings/units.h"
@@ -28,29 +29,36 @@ namespace {
 constexpr int64_t kResponseBytesBeyond = 128 << 20;
 
 void AddSourceAndTarget(PropertyTable& table, FollowSettings& settings) {
-  table.AddText("bootstrap.servers", "same as --bootstrap-server, which wins", settings.bootstrap_servers)
-      .Flag("--bootstrap-server");
+  AddBrokersProperty(table, settings.bootstrap_servers);
   table.AddAlias("metadata.broker.list", "bootstrap.servers");
-  table.AddText("topics", "same as --topic, which wins", settings.topics).Flag("--topic").Holds(ValueKind::kTopics);
-  table.AddText("topics.exclude", "same as --exclude, which wins", settings.exclude)
-      .Flag("--exclude")
-      .Holds(ValueKind::kExcludedTopics);
-  table.AddAlias("topics.blacklist", "topics.exclude");
-  table.AddText("log.dirs", "same as --log-dir, which wins", settings.log_dirs).Flag("--log-dir");
+  AddTopicsProperty(table, settings.topics);
+  AddExcludeProperty(table, settings.exclude);
+  table
+      .AddText("log.dirs", "directory of the copy, created if missing; partitions are spread over several",
+               settings.log_dirs)
+      .RepeatedFlag("--log-dir");
   table.AddAlias("log.dir", "log.dirs");
-  table.AddText("http", "same as --http, which wins", settings.http).Flag("--http");
   table.AddBool("exclude.internal.topics", "leave out topics such as __consumer_offsets",
                 settings.follow.exclude_internal_topics);
-  table.AddChoice(
-      "gap.policy",
-      "what to do with the copy of a partition if the source deleted records before they were copied, or deleted the "
-      "topic and created it again; stop: keep the copy and stop copying (exit code 5); set-aside: keep the copy as "
-      "TOPIC-NUMBER.ID-stray in the log dir and begin a new one; restart: delete the copy and begin a new one",
-      {{"stop", GapPolicy::kStop}, {"restart", GapPolicy::kRestart}, {"set-aside", GapPolicy::kSetAside}},
-      settings.follow.fetcher.gap_policy);
-  table.AddInt32(bounded::kReplicaId,
-                 "fetch as this broker, which must be down and hold replicas of these partitions; -1: as a consumer",
-                 settings.follow.fetcher.replica_id.value);
+  // As for a mirror, `continue` deletes nothing.
+  table
+      .AddChoice("gap.policy",
+                 "what to do if the source deleted records before they were copied, or created the topic again; stop: "
+                 "stop copying that partition "
+                 "(exit code 5); continue: keep the old copy as TOPIC-NUMBER.ID-stray and begin a new one; set-aside: "
+                 "the same; restart: delete the old copy",
+                 {{"stop", GapPolicy::kStop},
+                  {"restart", GapPolicy::kRestart},
+                  {"set-aside", GapPolicy::kSetAside},
+                  {"continue", GapPolicy::kSetAside}},
+                 settings.follow.fetcher.gap_policy)
+      .Flag("--on-gap");
+  AddAcceptKeysProperty(table, settings.accept_keys);
+  table
+      .AddInt32(bounded::kReplicaId,
+                "fetch as this broker, which must be down and hold replicas of these partitions; -1: as a consumer",
+                settings.follow.fetcher.replica_id.value)
+      .Variable(VariableUse::kCostsData);
   table.AddText("remote.log.storage.dir",
                 "directory of Kafka's LocalTieredStorage, to which the leader moves old segments; needs replica.id",
                 settings.remote_log_storage_dir);
@@ -93,7 +101,7 @@ void AddClient(PropertyTable& table, FollowSettings& settings) {
 }
 
 void AddRates(PropertyTable& table, FollowSettings& settings) {
-  table.AddByteRate("throttle", "same as --throttle, which wins", settings.bytes_per_second).Flag("--throttle").Live();
+  AddThrottleProperty(table, settings.bytes_per_second).Live();
   table
       .AddByteRate("follower.replication.throttled.rate",
                    "rate limit, such as 50MB/s, for the replicas in follower.replication.throttled.replicas; those in "
@@ -166,7 +174,8 @@ struct Required {
   const char* setting;
 };
 
-absl::Status CheckNoneIsMissing(const std::vector<Required>& all) {
+// The error has the warnings too, which may name a misspelt variable.
+absl::Status CheckNoneIsMissing(const PropertyTable& table, const std::vector<Required>& all) {
   std::vector<std::string> flags, settings;
   for (const Required& one : all) {
     if (!one.missing) continue;
@@ -174,9 +183,10 @@ absl::Status CheckNoneIsMissing(const std::vector<Required>& all) {
     settings.emplace_back(one.setting);
   }
   if (flags.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(absl::StrJoin(flags, ", "),
-                                                 flags.size() == 1 ? " is required, or " : " are required, or ",
-                                                 absl::StrJoin(settings, ", "), " in a --config file"));
+  const std::string warnings = table.Warnings();
+  return absl::InvalidArgumentError(
+      absl::StrCat(absl::StrJoin(flags, ", "), flags.size() == 1 ? " is required, or " : " are required, or ",
+                   absl::StrJoin(settings, ", "), " in a --config file", warnings.empty() ? "" : ". ", warnings));
 }
 
 absl::Status ReadBrokers(const std::string& servers, FollowSettings& settings) {
@@ -184,23 +194,28 @@ absl::Status ReadBrokers(const std::string& servers, FollowSettings& settings) {
   return CheckListenerProtocols(servers, settings.follow.client.security);
 }
 
-// Reads the brokers, topics and log dirs: from the flags, or else from the properties.
+// Returns the values of a setting's flag one by one, since a directory may have a comma in its name, or else its text.
+std::vector<std::string> ValuesOrText(const FollowOptions& options, const std::string& flag, const std::string& text) {
+  std::vector<std::string> values = ValuesOfFlag(options.given, flag);
+  if (values.size() > 1 && !LooksLikeSecret(absl::StrJoin(values, ","))) return values;
+  return text.empty() ? std::vector<std::string>() : std::vector{text};
+}
+
 absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTable& table, bool all_are_needed,
                                  FollowSettings& settings) {
-  const bool server_flag = !options.bootstrap_server.empty();
-  const std::string& servers = server_flag ? options.bootstrap_server : settings.bootstrap_servers;
-  settings.follow.topics = options.topics;
-  settings.follow.accept_keys = options.accept_keys;
-  if (options.topics.empty() && !settings.topics.empty()) {
-    settings.follow.topics = {settings.topics};
+  const bool server_flag = options.given.contains("--bootstrap-server"),
+             log_dir_flag = options.given.contains("--log-dir");
+  const std::string& servers = settings.bootstrap_servers;
+  settings.follow.topics = ValuesOrText(options, "--topic", settings.topics);
+  if (!options.given.contains("--topic"))
     SLIP_RETURN_IF_ERROR(table.Blame("topics", TopicPatterns::Parse(settings.follow.topics).status()));
-  }
-  std::vector<std::string> log_dirs = options.log_dirs;
-  if (log_dirs.empty() && !settings.log_dirs.empty()) log_dirs = {settings.log_dirs};
+  settings.follow.accept_keys = ValuesOrText(options, "--accept-keys", settings.accept_keys);
+  const std::vector<std::string> log_dirs = ValuesOrText(options, "--log-dir", settings.log_dirs);
   if (all_are_needed)
-    SLIP_RETURN_IF_ERROR(CheckNoneIsMissing({{servers.empty(), options.names.bootstrap_server, "bootstrap.servers"},
-                                             {settings.follow.topics.empty(), options.names.topics, "topics"},
-                                             {log_dirs.empty(), options.names.log_dirs, "log.dirs"}}));
+    SLIP_RETURN_IF_ERROR(
+        CheckNoneIsMissing(table, {{servers.empty(), options.names.bootstrap_server, "bootstrap.servers"},
+                                   {settings.follow.topics.empty(), options.names.topics, "topics"},
+                                   {log_dirs.empty(), options.names.log_dirs, "log.dirs"}}));
   if (settings.follow.topics.empty()) settings.follow.topics = {".*"};
   if (!servers.empty()) {
     const absl::Status read = ReadBrokers(servers, settings);
@@ -210,7 +225,7 @@ absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTab
   if (log_dirs.empty()) return absl::OkStatus();
   // The log.dirs in a broker's own file hold that broker's data.
   for (const char* key : {"process.roles", "node.id", "broker.id"})
-    if (options.log_dirs.empty() && !table.PlaceOf(key).empty())
+    if (!log_dir_flag && !table.PlaceOf(key).empty())
       return absl::InvalidArgumentError(absl::StrCat(table.PlaceOf("log.dirs"), ": log.dirs are those of a broker (",
                                                      key, " is set too): ", options.names.log_dirs,
                                                      " must name the copy's directory"));
@@ -220,7 +235,7 @@ absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTab
     return absl::InvalidArgumentError(absl::StrCat(options.names.log_dirs, " names no directory"));
   const absl::Status checked =
       CheckLogDirs(SystemFileIo(), {settings.logs.log_dirs.begin(), settings.logs.log_dirs.end()});
-  return options.log_dirs.empty() ? table.Blame("log.dirs", checked) : Annotate(checked, options.names.log_dirs);
+  return log_dir_flag ? Annotate(checked, options.names.log_dirs) : table.Blame("log.dirs", checked);
 }
 
 absl::Status ParseSecurity(const PropertyTable& table, FollowSettings& settings) {
@@ -268,6 +283,7 @@ PropertyTable FollowProperties(FollowSettings& settings) {
   settings.follow.num_replica_alter_log_dirs_threads = 0;  // replaced once the log dirs are known
   PropertyTable table;
   AddSourceAndTarget(table, settings);
+  AddRunProperties(table, settings.run);
   AddFetching(table, settings);
   AddRates(table, settings);
   AddFollowClientProperties(table, settings);
@@ -281,6 +297,87 @@ PropertyTable FollowProperties(FollowSettings& settings) {
       "maximum partitions in a JSON line of progress; those with errors and those furthest behind are chosen first",
       settings.progress_partitions_max);
   return table;
+}
+
+void AddRunProperties(PropertyTable& table, RunOptions& run) {
+  table
+      .AddWord("until", "caught-up: stop when the copy has everything that the source had at the start", {"caught-up"},
+               run.until)
+      .Flag("--until")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks();
+  const auto set_timeout = [&run](absl::string_view text) {
+    const absl::StatusOr<std::chrono::milliseconds> time = ParseDuration(text, std::chrono::seconds(1));
+    if (!time.ok() || time->count() <= 0) return absl::InvalidArgumentError("must be a time such as 30m");
+    run.timeout = std::string(text);
+    return absl::OkStatus();
+  };
+  table
+      .Add("timeout",
+           "with --until: stop after this time, such as 30m, in any case; the exit code is 1 if something is missing",
+           set_timeout, [&run] { return run.timeout; })
+      .Flag("--timeout")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks()
+      .find_doubt = DoubtAboutDuration;
+  // With a variable, a nightly job would copy nothing and still exit with 0.
+  table.AddBool("dry.run", "list the topics that would be copied, and change nothing", run.dry_run)
+      .Flag("--dry-run")
+      .Variable(VariableUse::kNone);
+  table
+      .AddText("http",
+               "HOST:PORT: serve a page with the state of every partition, /status as JSON and /metrics for Prometheus",
+               run.http)
+      .Flag("--http");
+  table.AddWord("format", "human or json", {"human", "json"}, run.format)
+      .Flag("--format")
+      .Variable(VariableUse::kNamed);
+  table.AddWord("log.format", kLogFormatHelp, {"text", "json", "journald"}, run.log_format)
+      .Flag("--log-format")
+      .Variable(VariableUse::kNamed);
+  table.AddBool("quiet", kQuietHelp, run.quiet).Flag("--quiet").Variable(VariableUse::kNamed);
+}
+
+bool IsRunProperty(const std::string& name) {
+  RunOptions run;
+  PropertyTable table;
+  AddRunProperties(table, run);
+  return table.Has(name);
+}
+
+absl::Status CheckRunOptions(const GivenFlags& given, RunOptions& run) {
+  if (!run.until.empty()) return absl::OkStatus();
+  run.timeout.clear();
+  return given.contains("--timeout") ? absl::InvalidArgumentError("--timeout requires --until") : absl::OkStatus();
+}
+
+Setting& AddBrokersProperty(PropertyTable& table, std::string& servers) {
+  return table.AddText("bootstrap.servers", "HOST:PORT of one or more brokers, separated by commas", servers)
+      .Flag("--bootstrap-server");
+}
+
+Setting& AddTopicsProperty(PropertyTable& table, std::string& patterns) {
+  return table.AddText("topics", "regular expression for whole topic names, or several separated by commas", patterns)
+      .RepeatedFlag("--topic")
+      .Holds(ValueKind::kTopics);
+}
+
+Setting& AddExcludeProperty(PropertyTable& table, std::string& patterns) {
+  table.AddAlias("topics.blacklist", "topics.exclude");
+  return table.AddText("topics.exclude", "topics to leave out, written as for --topic", patterns)
+      .RepeatedFlag("--exclude")
+      .Holds(ValueKind::kExcludedTopics);
+}
+
+Setting& AddAcceptKeysProperty(PropertyTable& table, std::string& patterns) {
+  return table.AddText("accept.keys", "topics whose copies may keep deleted keys: removes that warning", patterns)
+      .RepeatedFlag("--accept-keys")
+      .Holds(ValueKind::kTopics)
+      .Variable(VariableUse::kCostsData);
+}
+
+Setting& AddThrottleProperty(PropertyTable& table, int64_t& bytes_per_second) {
+  return table.AddByteRate("throttle", "average rate limit, such as 50MB/s", bytes_per_second).Flag("--throttle");
 }
 
 void AddFollowClientProperties(PropertyTable& table, FollowSettings& settings) {
@@ -360,30 +457,23 @@ absl::Status ApplyProperties(const FollowOptions& options, PropertyTable& table)
   if (!options.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(options.config)));
   table.SetHelpCommand(options.names.help);
   SLIP_RETURN_IF_ERROR(table.ApplyFlags(options.properties, options.names.properties));
-  // As for a mirror, `continue` deletes nothing.
-  const std::string gap_policy = options.on_gap == "continue" ? "set-aside" : options.on_gap;
-  for (const WrittenSetting& flag : {WrittenSetting{"topics.exclude", absl::StrJoin(options.exclude, ","), "--exclude"},
-                                     WrittenSetting{"gap.policy", gap_policy, "--on-gap"}})
-    if (!flag.value.empty()) SLIP_RETURN_IF_ERROR(table.Apply({flag}));
-  return options.reads_variables ? table.ApplyVariables() : absl::OkStatus();
+  SLIP_RETURN_IF_ERROR(table.ApplyGivenFlags(options.given));
+  if (options.reader == VariableReader::kLibrary) return absl::OkStatus();
+  return table.ApplyVariables({"", "source."}, [&options](const std::string& name) {
+    return options.reader == VariableReader::kRun || !IsRunProperty(name);
+  });
 }
 
 absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSettings& settings) {
   PropertyTable table = FollowProperties(settings);
   SLIP_RETURN_IF_ERROR(ApplyProperties(options, table));
+  SLIP_RETURN_IF_ERROR(CheckRunOptions(options.given, settings.run));
   SLIP_RETURN_IF_ERROR(ParseSecurity(table, settings));
   SLIP_RETURN_IF_ERROR(ReadSourceAndTarget(options, table, all_are_needed, settings));
   SLIP_RETURN_IF_ERROR(ReadExclusions(table, settings));
   if (settings.follow.num_replica_alter_log_dirs_threads == 0)
     settings.follow.num_replica_alter_log_dirs_threads =
         static_cast<int32_t>(std::clamp<size_t>(settings.logs.log_dirs.size(), 1, 64));
-  if (!options.throttle.empty()) {
-    const absl::StatusOr<int64_t> rate = ParseByteRate(options.throttle);
-    if (!rate.ok()) return Annotate(rate.status(), absl::StrCat("--throttle '", options.throttle, "'"));
-    settings.bytes_per_second = *rate;
-    if (const std::optional<Doubt> doubt = DoubtAboutByteRate(options.throttle))
-      settings.notices.push_back(absl::StrCat("--throttle: '", options.throttle, "' ", doubt->AsWarning()));
-  }
   auto throttled = ParseThrottledTopics(settings.throttled_topics, settings.follow.fetcher.replica_id);
   if (!throttled.ok()) return Annotate(throttled.status(), "follower.replication.throttled.replicas");
   settings.throttled_replicas = *std::move(throttled);
@@ -393,7 +483,6 @@ absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSe
                           client.response_bytes_max, std::numeric_limits<int32_t>::max()));
   const absl::Status among = settings.follow.log_dir_wishes.ResolveAmong(settings.logs.log_dirs);
   if (!among.ok()) return Annotate(among, "replica.log.dirs");
-  if (!options.http.empty()) settings.http = options.http;
   settings.remote_log_storage_dir = ExpandHome(settings.remote_log_storage_dir);
   settings.logs.log.remote_storage = !settings.remote_log_storage_dir.empty();
   settings.follow.scales_fetchers = table.PlaceOf("num.replica.fetchers").empty();
@@ -421,12 +510,6 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const FollowOptions& opti
   FollowSettings settings;
   PropertyTable table = FollowProperties(settings);
   SLIP_RETURN_IF_ERROR(ApplyProperties(options, table));
-  for (const WrittenSetting& flag :
-       {WrittenSetting{"bootstrap.servers", options.bootstrap_server, "--bootstrap-server"},
-        WrittenSetting{"topics", absl::StrJoin(options.topics, ","), "--topic"},
-        WrittenSetting{"log.dirs", absl::StrJoin(options.log_dirs, ","), "--log-dir"},
-        WrittenSetting{"throttle", options.throttle, "--throttle"}, WrittenSetting{"http", options.http, "--http"}})
-    if (!flag.value.empty()) SLIP_RETURN_IF_ERROR(table.Apply({flag}));
   std::vector<SettingInUse> list = table.SettingsInUse();
   WipeSecurity(settings.written_security);
   return list;

@@ -33,10 +33,9 @@ struct FollowSettings {
   std::string throttled_topics;                      // the setting's text
   ThrottledReplicas throttled_replicas{BrokerId{}};  // its meaning for this replica.id
   QuotaWindows quota_windows;
-  std::string remote_log_storage_dir;  // "": none
-  // The text of these properties. Flags with the same meaning win over them.
-  std::string bootstrap_servers, topics, exclude, log_dirs;
-  std::string http;                  // "" or HOST:PORT of the status page, from the flag or the property
+  std::string remote_log_storage_dir;                                     // "": none
+  std::string bootstrap_servers, topics, exclude, accept_keys, log_dirs;  // as written
+  RunOptions run;
   WrittenSecurity written_security;  // emptied by ReadSettings
 
   std::map<std::string, std::string> values;  // of all properties, to find what a reload has changed
@@ -52,6 +51,17 @@ absl::Status ReadSomeSettings(const FollowOptions& options, FollowSettings& sett
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const FollowOptions& options);
 // REQUIRES: `settings` outlives the table.
 PropertyTable FollowProperties(FollowSettings& settings);
+// Adds the options that `mirror` and `backup` have too. REQUIRES: `run` outlives the table.
+void AddRunProperties(PropertyTable& table, RunOptions& run);
+bool IsRunProperty(const std::string& name);
+// Refuses --timeout without `until`. A file or a variable may have it for the runs that are given --until.
+absl::Status CheckRunOptions(const GivenFlags& given, RunOptions& run);
+// These add an option of several commands. REQUIRES: the field outlives the table.
+Setting& AddBrokersProperty(PropertyTable& table, std::string& servers);
+Setting& AddTopicsProperty(PropertyTable& table, std::string& patterns);
+Setting& AddExcludeProperty(PropertyTable& table, std::string& patterns);
+Setting& AddAcceptKeysProperty(PropertyTable& table, std::string& patterns);
+Setting& AddThrottleProperty(PropertyTable& table, int64_t& bytes_per_second);
 // Adds those of its settings that say how to connect to a cluster.
 void AddFollowClientProperties(PropertyTable& table, FollowSettings& settings);
 // Adds max.request.size of a mirror under this name. REQUIRES: `bytes` outlives the table.

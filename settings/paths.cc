@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "log/io/file_io.h"
 #include "log/split_list.h"
 #include "settings/printable.h"
 
@@ -61,6 +62,11 @@ std::string MistakeInNewDirectory(FileIo& io, const std::string& path) {
       absl::StrContains(path, " /"))
     return "only one directory can be named here";
   return MistakeIn(path);
+}
+
+std::string WarnOfNewDirectory(absl::string_view path) {
+  const std::string mistake = MistakeInNewDirectory(SystemFileIo(), ExpandHome(path));
+  return mistake.empty() ? "" : absl::StrCat("does not exist, and ", mistake, "; it is created with exactly this name");
 }
 
 absl::Status CheckLogDirs(FileIo& io, const std::vector<std::string>& paths) {

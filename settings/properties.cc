@@ -170,7 +170,7 @@ absl::Status PropertyTable::Set(WrittenSetting setting, const Replace& replace) 
     return wrong(absl::InvalidArgumentError(doubt->AsError()));
   // The command line has warned of mistakes in its own flags.
   const bool is_flag = std::ranges::count(property.flags, setting.place) > 0;
-  std::string warning = is_flag && !doubt ? "" : property.WarnOf(value, setting.value);
+  std::string warning = is_flag && !doubt && property.warn == nullptr ? "" : property.WarnOf(value, setting.value);
   if (!misplaced.empty()) warning = misplaced;
   const bool is_limit = alias != aliases_.end() && alias->is_limit && !IsNone(value);
   if (is_limit || (alias != aliases_.end() && alias->unit != std::chrono::milliseconds(1))) {
@@ -217,6 +217,18 @@ absl::Status PropertyTable::ApplyFlags(const std::vector<std::string>& texts, ab
                         std::string(absl::StripAsciiWhitespace(text.substr(equals + 1))), std::string(flag)});
   }
   return Apply(settings);
+}
+
+absl::Status PropertyTable::ApplyGivenFlags(const GivenFlags& given) {
+  for (const Setting& property : properties_) {
+    for (const std::string& flag : property.flags) {
+      // Each value must be valid by itself, or a mistake could become part of the next one.
+      std::vector<std::string> values = ValuesOfFlag(given, flag);
+      if (values.size() > 1) values.push_back(TextOfFlag(given, flag));
+      for (const std::string& value : values) SLIP_RETURN_IF_ERROR(Set({property.name, value, flag}, RefuseReferences));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status PropertyTable::ApplyFile(const std::string& path) {
@@ -317,18 +329,21 @@ std::vector<std::string> PropertyTable::AliasesOf(absl::string_view name) const 
 
 std::vector<SettingDescription> PropertyTable::Describe() const {
   std::vector<SettingDescription> settings;
-  for (const Setting& each : properties_)
-    settings.push_back({each.name, each.by_default, each.AcceptedValues(), each.help, AliasesOf(each.name)});
+  for (const Setting& each : properties_) {
+    std::vector<std::string> others = AliasesOf(each.name);
+    for (const std::string& flag : each.flags)
+      if (absl::StartsWith(flag, "--")) others.push_back(flag);
+    settings.push_back({each.name, each.by_default, each.AcceptedValues(), each.help, std::move(others)});
+  }
   return settings;
 }
 
 std::string PropertyTable::Help(absl::string_view written) const {
   std::string text = absl::StrCat("Properties (", written, "):\n");
-  for (const Setting& property : properties_) {
+  for (const SettingDescription& property : Describe()) {
     std::vector<std::string> notes;
     if (!property.by_default.empty()) notes.push_back("default " + property.by_default);
-    const std::vector<std::string> aliases = AliasesOf(property.name);
-    if (!aliases.empty()) notes.push_back("also called " + absl::StrJoin(aliases, ", "));
+    if (!property.aliases.empty()) notes.push_back("also called " + absl::StrJoin(property.aliases, ", "));
     absl::StrAppend(&text, "  ", property.name, "\n      ", property.help,
                     notes.empty() ? "" : absl::StrCat(" (", absl::StrJoin(notes, "; "), ")"), "\n");
   }

@@ -29,7 +29,7 @@ struct WrittenSetting {
 // A setting as docs/reference/settings.md lists it.
 struct SettingDescription {
   std::string name, by_default, accepted, help;  // accepted: "1ms to 1h"; empty: `help` says it
-  std::vector<std::string> aliases;
+  std::vector<std::string> aliases;              // its flags too
 };
 
 // A setting as a run has it, for `slipstream config`.
@@ -84,8 +84,11 @@ class PropertyTable {
         if (value == field) return word;
       return std::string();
     };
-    return Add(std::move(name), std::move(help), set, get).Accepts(absl::StrJoin(words, ", "));
+    Setting& added = Add(std::move(name), std::move(help), set, get).Accepts(absl::StrJoin(words, ", "));
+    added.words = std::move(words);
+    return added;
   }
+  Setting& AddWord(std::string name, std::string help, const std::vector<std::string>& words, std::string& field);
   // Returns a declaration that several commands share, for one of them to complete. REQUIRES: the table has it.
   Setting& Declared(absl::string_view name) { return *std::ranges::find(properties_, name, &Setting::name); }
   // Calls `add` for each written key that the table does not have. It may add that setting.
@@ -109,14 +112,17 @@ class PropertyTable {
   // setting limits what is kept and the other meaning keeps more, as with retention.ms=6M.
   absl::Status Apply(const std::vector<WrittenSetting>& settings);
   absl::Status ApplyFlags(const std::vector<std::string>& texts, absl::string_view flag = "--property");  // "KEY=VALUE"
+  // Sets the settings whose flags were given. Call it after the file and the properties, so that flags win.
+  absl::Status ApplyGivenFlags(const GivenFlags& given);
   // Reads a Java properties file. Values may refer to others, as "${file:PATH:KEY}": see ConfigProviders.
   absl::Status ApplyFile(const std::string& path);
   // Takes the settings that no file or flag has set from the environment, so call it after those. With the prefix
-  // "source.", client.id is SLIPSTREAM_SOURCE_CLIENT_ID; later prefixes win. A variable for a setting that can cost
-  // data only gets a warning, as does one that is misspelt by a letter. Other variables are not looked at.
+  // "source.", client.id is SLIPSTREAM_SOURCE_CLIENT_ID; later prefixes win. See VariableUse. A variable that is
+  // misspelt by a letter gets a warning. Other variables are not looked at.
   absl::Status ApplyVariables(const std::vector<std::string>& prefixes = {"", "source."},
                               const std::function<bool(const std::string& name)>& is_wanted = nullptr);
-  bool IsFromVariable(absl::string_view name) const;
+  // Returns the variables of these settings that are set, without reading them.
+  std::vector<std::string> FindVariables(const std::vector<std::string>& prefixes) const;
 
   // Checks the written numbers. Call it after the last Apply, because a flag may replace a wrong value of the file.
   absl::Status CheckBounds() const;
@@ -165,6 +171,7 @@ class PropertyTable {
   // ssl.client.auth would leave a listener open.
   std::string OneLetterOff(absl::string_view key) const;
   absl::Status Set(WrittenSetting setting, const Replace& replace);
+  absl::Status SetFromVariable(const Setting& setting, const WrittenSetting& variable);
 
   std::vector<Setting> properties_;
   std::vector<std::function<void(PropertyTable&, const std::string&)>> add_on_demand_;

@@ -38,6 +38,7 @@ Setting& PropertyTable::Add(SettingName name, std::string help, Setting::Setter 
   added.get = std::move(get);
   added.by_default = added.get();
   added.find_doubt = DoubtFinderOfTime(added.name);
+  if (DeletesRecords(added.name)) added.Variable(VariableUse::kCostsData);
   return added.Holds(secret ? ValueKind::kSecret : ValueKind::kPlain);
 }
 
@@ -117,8 +118,16 @@ Setting& PropertyTable::AddBool(std::string name, std::string help, bool& field)
     field = yes;
     return absl::OkStatus();
   };
-  return Add(std::move(name), std::move(help), set, [&field] { return field ? "true" : "false"; })
-      .Accepts("true, false");
+  Setting& added = Add(std::move(name), std::move(help), set, [&field] { return field ? "true" : "false"; });
+  added.flag_is_switch = true;
+  return added.Accepts("true, false");
+}
+
+Setting& PropertyTable::AddWord(std::string name, std::string help, const std::vector<std::string>& words,
+                                std::string& field) {
+  std::vector<std::pair<std::string, std::string>> choices;
+  for (const std::string& word : words) choices.emplace_back(word, word);
+  return AddChoice(std::move(name), std::move(help), std::move(choices), field);
 }
 
 Setting& PropertyTable::AddRatio(std::string name, std::string help, double& field) {

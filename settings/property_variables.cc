@@ -36,11 +36,6 @@ std::string VariableOfKey(const std::string& key) {
   return kVariablePrefix + absl::AsciiStrToUpper(absl::StrReplaceAll(key, {{".", "_"}, {"-", "_"}}));
 }
 
-// A variable is inherited unseen, so it must not decide what is deleted, or switch off a safeguard.
-bool CanCostData(absl::string_view name) {
-  return DeletesRecords(name) || name == "keep.ms" || name == "only.writer" || name == "replica.id";
-}
-
 // An alias of one word, such as `keep`, is too likely to be a script's own variable.
 std::vector<std::string> KeysOfVariables(const PropertyTable& table, const std::string& name) {
   std::vector<std::string> keys = table.AliasesOf(name);
@@ -63,16 +58,17 @@ absl::Status PropertyTable::ApplyVariables(const std::vector<std::string>& prefi
   const SettingVariables variables = ReadSettingVariables();
   if (variables.empty()) return absl::OkStatus();
   SettingVariables unknown = variables;
-  std::vector<std::string> unset;
+  std::vector<const Setting*> unset;
   for (const Setting& setting : properties_) {
     for (const std::string& prefix : prefixes)
       for (const std::string& key : KeysOfVariables(*this, setting.name)) unknown.erase(VariableOfKey(prefix + key));
     const bool is_written =
         places_.contains(setting.name) || (setting.is_set_indirectly && setting.is_set_indirectly());
-    if (!is_written && (is_wanted == nullptr || is_wanted(setting.name))) unset.push_back(setting.name);
+    if (!is_written && setting.variable != VariableUse::kNone && (is_wanted == nullptr || is_wanted(setting.name)))
+      unset.push_back(&setting);
   }
-  const Replace as_written = [](absl::string_view value) { return std::string(value); };
-  for (const std::string& name : unset) {
+  for (const Setting* const setting : unset) {
+    const std::string& name = setting->name;
     std::optional<WrittenSetting> found;
     for (const std::string& prefix : prefixes) {
       for (const std::string& key : KeysOfVariables(*this, name))
@@ -80,22 +76,39 @@ absl::Status PropertyTable::ApplyVariables(const std::vector<std::string>& prefi
           found = WrittenSetting{key, variable->second, variable->first};
       const std::string meant = VariableOfKey(prefix + name);
       if (const std::string misspelt = FindMisspeltVariable(unknown, meant);
-          !misspelt.empty() && name.size() >= kSuggestedNameBytesMin && !CanCostData(name))
+          !misspelt.empty() && name.size() >= kSuggestedNameBytesMin && setting->variable != VariableUse::kCostsData)
         warnings_[name] = absl::StrCat(misspelt, " has no effect; did you mean ", meant, "?");
     }
-    if (!found) continue;
-    if (CanCostData(name))
-      warnings_[name] = absl::StrCat(found->place, " has no effect, because ", name,
-                                     " can cost data; write it into a --config file or on the command line");
-    else
-      SLIP_RETURN_IF_ERROR(Set(*found, as_written));
+    if (found) SLIP_RETURN_IF_ERROR(SetFromVariable(*setting, *found));
   }
   return absl::OkStatus();
 }
 
-bool PropertyTable::IsFromVariable(absl::string_view name) const {
-  const std::string place = PlaceOf(name);
-  return absl::StartsWith(place, kVariablePrefix) && !absl::StrContains(place, " line ");
+absl::Status PropertyTable::SetFromVariable(const Setting& setting, const WrittenSetting& variable) {
+  if (setting.variable == VariableUse::kCostsData) {
+    warnings_[setting.name] = absl::StrCat(variable.place, " has no effect, because ", setting.name,
+                                           " can cost data; write it into a --config file or on the command line");
+    return absl::OkStatus();
+  }
+  warnings_.erase(setting.name);
+  const absl::Status set = Set(variable, [](absl::string_view value) { return std::string(value); });
+  if (setting.variable != VariableUse::kNamed) return set;
+  // A script may have a variable of this name for itself, so a value that does not fit is no error.
+  std::string& warning = warnings_[setting.name];
+  absl::StrAppend(&warning, warning.empty() ? "" : ". ",
+                  set.ok() ? absl::StrCat(variable.place, " sets ", setting.name, "; earlier releases ignored it here")
+                           : absl::StrCat(set.message(), "; the variable has no effect"));
+  return absl::OkStatus();
+}
+
+std::vector<std::string> PropertyTable::FindVariables(const std::vector<std::string>& prefixes) const {
+  const SettingVariables variables = ReadSettingVariables();
+  std::vector<std::string> found;
+  for (const Setting& setting : properties_)
+    for (const std::string& prefix : prefixes)
+      for (const std::string& key : KeysOfVariables(*this, setting.name))
+        if (variables.contains(VariableOfKey(prefix + key))) found.push_back(VariableOfKey(prefix + key));
+  return found;
 }
 
 }  // namespace slipstream

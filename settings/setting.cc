@@ -1,11 +1,36 @@
 #include "settings/setting.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 namespace slipstream {
 
+std::vector<std::string> ValuesOfFlag(const GivenFlags& given, const std::string& flag) {
+  const auto found = given.find(flag);
+  return found == given.end() ? std::vector<std::string>() : found->second;
+}
+
+std::string TextOfFlag(const GivenFlags& given, const std::string& flag) {
+  return absl::StrJoin(ValuesOfFlag(given, flag), ",");
+}
+
 Setting& Setting::Flag(std::string flag) {
   flags.push_back(std::move(flag));
+  return *this;
+}
+
+Setting& Setting::RepeatedFlag(std::string flag) {
+  flag_repeats = true;
+  return Flag(std::move(flag));
+}
+
+Setting& Setting::Variable(VariableUse use) {
+  variable = use;
+  return *this;
+}
+
+Setting& Setting::NotForLinks(std::string why) {
+  link_refusal = std::move(why);
   return *this;
 }
 
@@ -62,6 +87,7 @@ std::string Setting::Example() const {
 std::string Setting::WarnOf(absl::string_view value, absl::string_view written) const {
   if (const std::optional<Doubt> doubt = find_doubt == nullptr ? std::nullopt : find_doubt(value))
     return doubt->AsWarning();
+  if (warn != nullptr) return warn(value);
   const std::optional<ValueMistake> mistake = FindMistake(value, kind);
   if (!mistake) return "";
   return value == written ? mistake->AsWarning() : mistake->what;

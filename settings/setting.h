@@ -1,11 +1,14 @@
-// The declaration of one setting. Files, --property, --help, `config` and the reference all follow from it.
+// The declaration of one setting. Its flag, files, --property, its variable, --help, `config` and the reference all
+// follow from it.
 #pragma once
 
 #include <absl/status/status.h>
 #include <absl/strings/match.h>
 #include <absl/strings/string_view.h>
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -36,18 +39,36 @@ struct SettingName {
   std::optional<SettingBounds> bounds;
 };
 
+// The values of the flags that a command line has, by flag. A switch has "true" or "false".
+using GivenFlags = std::map<std::string, std::vector<std::string>>;
+
+// Returns the values of a flag; none: it was not given.
+std::vector<std::string> ValuesOfFlag(const GivenFlags& given, const std::string& flag);
+std::string TextOfFlag(const GivenFlags& given, const std::string& flag);  // separated by commas
+
+// What the SLIPSTREAM_* variable of a setting does.
+enum class VariableUse : uint8_t {
+  kTaken,
+  kNamed,      // taken, and named at the start, because earlier releases ignored it
+  kCostsData,  // only a warning. A variable is inherited unseen, so it must not delete, skip or switch off a safeguard
+  kNone,
+};
+
 // PropertyTable's Add functions create it. The methods that return Setting& complete the declaration.
 struct Setting {
   using Setter = std::function<absl::Status(absl::string_view value)>;
   using Getter = std::function<std::string()>;
   using NumberFormat = std::string (*)(int64_t number);
 
-  Setting& Flag(std::string flag);       // this flag stands for it; of several, the last one wins
-  Setting& Live();                       // a running command applies a change at SIGHUP
-  Setting& Holds(ValueKind held);        // default: kPlain
-  Setting& Accepts(std::string values);  // for the reference, if no bounds say it
-  Setting& OrSpecial(int64_t value);     // see SettingBounds::special. REQUIRES: it has bounds
-  Setting& MayBeEmpty();                 // in MirrorMaker's file an empty value otherwise means the default
+  Setting& Flag(std::string flag);             // this flag stands for it; of several, the last one wins
+  Setting& RepeatedFlag(std::string flag);     // the values of this flag are joined with commas
+  Setting& Variable(VariableUse use);          // default: kCostsData if DeletesRecords, else kTaken
+  Setting& NotForLinks(std::string why = "");  // mirror --mode link refuses its flag; `why` continues that sentence
+  Setting& Live();                             // a running command applies a change at SIGHUP
+  Setting& Holds(ValueKind held);              // default: kPlain
+  Setting& Accepts(std::string values);        // for the reference, if no bounds say it
+  Setting& OrSpecial(int64_t value);           // see SettingBounds::special. REQUIRES: it has bounds
+  Setting& MayBeEmpty();                       // in MirrorMaker's file an empty value otherwise means the default
   // Says how to get the number that the bounds apply to, and how to show a bound; nullptr: without a unit.
   Setting& Number(std::function<int64_t()> get_number, NumberFormat format = nullptr);
 
@@ -64,10 +85,14 @@ struct Setting {
   Setter set;
   Getter get;
   std::vector<std::string> flags;
+  std::vector<std::string> words;  // that it takes; none: any text
+  VariableUse variable = VariableUse::kTaken;
+  std::optional<std::string> link_refusal;
+  std::string (*warn)(absl::string_view value) = nullptr;  // as WarnOf, for a warning that is no Doubt
   ValueKind kind = ValueKind::kPlain;
   DoubtFinder find_doubt = nullptr;
   std::function<bool()> is_set_indirectly;  // by another written setting, which then wins over a variable
-  bool is_live = false, may_be_empty = false;
+  bool is_live = false, may_be_empty = false, flag_is_switch = false, flag_repeats = false;
 
   std::optional<SettingBounds> bounds;
   std::function<int64_t()> number;

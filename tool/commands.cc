@@ -14,6 +14,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "session/login/login.h"
@@ -181,7 +182,29 @@ struct CommandLine {
 
   std::function<absl::Status()> run;
   bool result_is_printed = false;  // true if the printed text is the purpose of the run
+  bool reads_run_options = false;  // the command says how to print once it has read its settings
+  bool runs_until_caught_up = false;
 };
+
+void BeginPrinting(CommandLine& chosen) {
+  ApplyLogFlags({.format = chosen.log.format, .quiet = chosen.log.quiet && !chosen.result_is_printed});
+  if (!chosen.result_is_printed) PrintInBackground();
+  for (const std::string& warning : std::exchange(chosen.warnings, {})) PrintTrouble(warning);
+}
+
+// Chooses `follow`, `mirror` or `backup`. Until it has read its settings, only its flags say how to print.
+void ChooseCopy(CommandLine& chosen, const GivenFlags& given, std::function<absl::Status(const BeginRun&)> copy) {
+  chosen.reads_run_options = true;
+  chosen.log.format = TextOfFlag(given, "--log-format");
+  chosen.run = [&chosen, copy = std::move(copy)] {
+    return copy([&chosen](const RunOptions& run) {
+      chosen.log = {.format = run.log_format, .quiet = run.quiet};
+      chosen.result_is_printed = run.dry_run;
+      chosen.runs_until_caught_up = !run.until.empty();
+      BeginPrinting(chosen);
+    });
+  };
+}
 
 // Flags before a subcommand are its parent's, and have no effect. Throws for those in `refused`, without which it would
 // do something else: "mirror --dry-run promote" must not promote.
@@ -198,16 +221,14 @@ void CheckFlagsBefore(const CLI::App& subcommand, const CLI::App& parent, const 
 void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const follow = app.add_subcommand("follow", "copy topics of a cluster into a log dir");
   AddFollowFlags(*follow, chosen.follow);
-  AddLogFlags(*follow, chosen.log);
   follow->footer(kFollowExamples + FollowPropertiesHelp());
   follow->callback([&chosen] {
-    chosen.run = [&chosen] { return RunFollow(chosen.follow); };
-    chosen.result_is_printed = chosen.follow.dry_run;
+    ChooseCopy(chosen, chosen.follow.given,
+               [&chosen](const BeginRun& begin) { return RunFollow(chosen.follow, begin); });
   });
 
   CLI::App* const mirror = app.add_subcommand("mirror", "copy topics of a cluster to another cluster");
   AddMirrorFlags(*mirror, chosen.mirror);
-  AddLogFlags(*mirror, chosen.log);
   mirror->footer(kMirrorExamples);
   CLI::App* const promote =
       mirror->add_subcommand("promote", "end a link: the target's own brokers lead its topics from then on");
@@ -224,10 +245,12 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
           *translate, *mirror,
           {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config", "--property"},
           chosen.warnings);
-    chosen.run = [&chosen] { return RunMirror(chosen.mirror); };
+    ChooseCopy(chosen, chosen.mirror.given,
+               [&chosen](const BeginRun& begin) { return RunMirror(chosen.mirror, begin); });
     if (promote->parsed()) chosen.run = [&chosen] { return RunPromote(chosen.promote); };
     if (translate->parsed()) chosen.run = [&chosen] { return RunTranslate(chosen.translate); };
-    chosen.result_is_printed = promote->parsed() || translate->parsed() || chosen.mirror.dry_run;
+    chosen.result_is_printed = promote->parsed() || translate->parsed();
+    chosen.reads_run_options = !chosen.result_is_printed;
   });
 
   CLI::App* const verify = app.add_subcommand("verify", "compare log dirs, clusters and backups, batch by batch");
@@ -242,7 +265,6 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
 void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const backup = app.add_subcommand("backup", "copy a cluster into object storage, to restore any minute");
   AddBackupFlags(*backup, chosen.backup);
-  AddLogFlags(*backup, chosen.log);
   backup->footer(kBackupExamples + BackupPropertiesHelp());
   CLI::App* const list = backup->add_subcommand("list", "show the moments that a backup can restore");
   AddListBackupFlags(*list, chosen.list_backup);
@@ -252,11 +274,13 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   prune->footer(kPruneExamples);
   backup->callback([&chosen, backup, list, prune] {
     const bool has_subcommand = list->parsed() || prune->parsed();
-    chosen.result_is_printed = has_subcommand || chosen.backup.dry_run;
+    chosen.result_is_printed = has_subcommand;
     // "backup --keep 90d prune" must not prune with another time.
     if (has_subcommand && !backup->parse_order().empty())
       throw CLI::ValidationError(backup->parse_order().front()->get_name(), "write it after list or prune");
-    chosen.run = [&chosen] { return RunBackup(chosen.backup); };
+    if (!has_subcommand)
+      ChooseCopy(chosen, chosen.backup.given,
+                 [&chosen](const BeginRun& begin) { return RunBackup(chosen.backup, begin); });
     if (list->parsed()) chosen.run = [&chosen] { return RunListBackup(chosen.list_backup); };
     if (prune->parsed()) chosen.run = [&chosen] { return RunPrune(chosen.prune); };
   });
@@ -342,13 +366,15 @@ void AddSettingsCommands(CLI::App& app, CommandLine& chosen) {
 }
 
 // Runs the chosen subcommand. Prints its error, if it was not printed already.
-ExitCode Run(const CommandLine& chosen) {
+ExitCode Run(CommandLine& chosen) {
   AdaptToProcessLimits();
   EndFirstProcessOnSignals();
-  ApplyLogFlags({.format = chosen.log.format, .quiet = chosen.log.quiet && !chosen.result_is_printed});
-  if (!chosen.result_is_printed) PrintInBackground();
-  for (const std::string& warning : chosen.warnings) PrintTrouble(warning);
+  if (chosen.reads_run_options)
+    ApplyLogFlags({.format = chosen.log.format});
+  else
+    BeginPrinting(chosen);
   const absl::Status status = chosen.run();
+  for (const std::string& warning : chosen.warnings) PrintTrouble(warning);  // if the settings could not be read
   if (!status.ok() && !WasReported(status))
     PrintError(status.message(), ExitCodeOf(status) == ExitCode::kUsage ? Hiding::kAnywhere : Hiding::kQuoted);
   const bool all_printed = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
@@ -408,9 +434,7 @@ int RunSlipstream(int argc, char** argv) {
     PrintError(refusal != nullptr ? refusal : error.what());
   }
   // After a finished run somebody may take the time to read the result. A service has to end.
-  const bool is_finished = code == ExitCode::kDone && (!chosen.follow.until.empty() || !chosen.mirror.until.empty() ||
-                                                       !chosen.backup.until.empty());
-  if (is_finished)
+  if (code == ExitCode::kDone && chosen.runs_until_caught_up)
     FinishPrinting(std::nullopt);
   else
     FinishPrinting(kPatienceAtEnd);

@@ -78,13 +78,15 @@ constexpr CommonFlagRule kCommonFlagRules[] = {
 struct FlagVariable {
   const char *variable, *flag;
   absl::string_view commands = {};  // empty: all that have the flag
+  absl::string_view readers = "-";  // the commands on which it has an effect
 };
 
 constexpr FlagVariable kFlagVariables[] = {
     {"SLIPSTREAM_DRY_RUN", "--dry-run"},
     {"SLIPSTREAM_EXCLUDE", "--exclude"},
     {"SLIPSTREAM_CONFIG", "--config"},
-    {"SLIPSTREAM_FORMAT", "--format"},
+    {"SLIPSTREAM_FORMAT", "--format", "", "follow,mirror,backup"},
+    {"SLIPSTREAM_RENAME", "--rename"},
     {"SLIPSTREAM_ON_GAP", "--on-gap"},
     {"SLIPSTREAM_ACCEPT_GAPS", "--accept-gaps"},
     {"SLIPSTREAM_TOPICS", "--topic", "restore,verify"},
@@ -116,11 +118,11 @@ std::vector<std::string> WarnOfFlagVariables(const CLI::App& app) {
   const CLI::App* command = &app;
   while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
   std::vector<std::string> warnings;
-  for (const auto& [variable, flag, commands] : kFlagVariables) {
+  for (const auto& [variable, flag, commands, readers] : kFlagVariables) {
     const char* const value = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
     const CLI::Option* const option = command->get_option_no_throw(flag);
     if (value == nullptr || *value == '\0' || option == nullptr || option->count() > 0) continue;
-    if (CommaListHas(commands, command->get_name()))
+    if (CommaListHas(commands, command->get_name()) && !CommaListHas(readers, command->get_name()))
       warnings.push_back(absl::StrCat(variable, " has no effect on ", command->get_name(), "; use ", flag));
   }
   return warnings;

@@ -42,14 +42,6 @@ inline void AddGapFlags(CLI::App& command, std::string& choice, std::vector<std:
   AddAcceptGapsFlag(command, [&choice] { choice = "continue"; });
 }
 
-inline void AddAcceptKeysFlag(CLI::App& command, std::vector<std::string>& topics) {
-  command
-      .add_option("--accept-keys", topics,
-                  "topics whose copies may keep deleted keys: removes that warning; may be repeated")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
-}
-
 // Returns the words with each common flag replaced by the subcommand's own: "mirror -b H" becomes "mirror --source H".
 // kInvalidArgument: the subcommand does not take a common flag; the message says what to use instead.
 absl::StatusOr<std::vector<std::string>> TranslateCommonFlags(const CLI::App& app,

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,7 +35,6 @@ constexpr char kConfigFooter[] =
     "variables. Passwords and keys are not shown.\n";
 
 void PrintSetting(const SettingInUse& setting, bool json) {
-  if (!setting.warning.empty()) PrintTrouble(setting.warning);
   if (json) {
     PrintJsonLine({{"type", "setting"},
                    {"name", setting.name},
@@ -58,18 +58,6 @@ SettingInUse FlagInUse(const CLI::Option& flag) {
   return {.name = name, .value = is_switch ? "false" : flag.get_default_str(), .origin = "default"};
 }
 
-// Returns the flags of `mirror`, none of which stands for a KEY, without those that name files or the format.
-std::vector<std::string> OwnMirrorFlags() {
-  MirrorFlags flags;
-  CLI::App command;
-  AddMirrorFlags(command, flags);
-  std::vector<std::string> names;
-  for (const CLI::Option* const flag : command.get_options()) names.push_back(flag->get_name());
-  for (const char* other : {"--help", "--format", "--config", "--source-config", "--target-config", "--property"})
-    std::erase(names, other);
-  return names;
-}
-
 absl::Status PrintSettings(const std::vector<const CLI::Option*>& own_flags,
                            const std::function<absl::StatusOr<std::vector<SettingInUse>>()>& list, bool json) {
   const WipeFreedMemory wipe;
@@ -85,7 +73,11 @@ absl::Status PrintSettings(const std::vector<const CLI::Option*>& own_flags,
     if (flag->count() > 0) std::erase_if(*settings, has_its_name);  // it wins over the file
     if (std::ranges::none_of(*settings, has_its_name)) PrintSetting(shown, json);
   }
-  for (const SettingInUse& setting : *settings) PrintSetting(setting, json);
+  std::set<std::string> warnings = {""};  // each flow of a mirror has the warning about a flag or a variable
+  for (const SettingInUse& setting : *settings) {
+    if (warnings.insert(setting.warning).second) PrintTrouble(setting.warning);
+    PrintSetting(setting, json);
+  }
   return absl::OkStatus();
 }
 
@@ -103,23 +95,21 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
     CLI::App* const command = config->add_subcommand(name, absl::StrCat("settings of ", name));
     add_flags(*command, its_flags);
     command->footer(absl::StrCat("Example:\n  slipstream config ", name, " --config ", name, ".properties\n"));
-    AddLogFlags(*command, flags.ignored);
+    if (command->get_option_no_throw("--log-format") == nullptr) AddLogFlags(*command, flags.ignored);
     for (CLI::Option* const option : command->get_options()) option->required(false);
     if (command->get_option_no_throw("--format") == nullptr)
       command->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
     std::vector<const CLI::Option*> own;
     for (const std::string& flag : own_flags) own.push_back(command->get_option(flag));
-    command->callback([&flags, &its_flags, choose, own] {
-      choose([&flags, &its_flags, own] {
-        const bool json = flags.format == "json" || flags.follow.format == "json" || flags.mirror.format == "json" ||
-                          flags.backup.format == "json" || flags.produce.format == "json" ||
-                          flags.consume.backup.format == "json";
+    command->callback([&its_flags, choose, own, command] {
+      choose([&its_flags, own, command] {
+        const bool json = command->get_option("--format")->results() == std::vector<std::string>{"json"};
         return PrintSettings(
             own, [&its_flags] { return ListSettings(its_flags); }, json);
       });
     });
   };
-  add("follow", AddFollowFlags, flags.follow, {"--until"});
+  add("follow", AddFollowFlags, flags.follow, {});
   add("lead", AddLeadFlags, flags.lead,
       {"--log-dir", "--listen", "--advertise", "--http", "--auto-create", "--controller", "--join", "--broker-id",
        "--generate", "--generate-batch-bytes", "--generate-epochs", "--cut"});
@@ -127,9 +117,8 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
   add("consume", AddConsumeFlags, flags.consume,
       {"--topic", "--partition", "--offset", "--max-messages", "--timeout-ms"});
   add("join", AddJoinFlags, flags.join, {"--mode", "--http"});
-  add("mirror", AddMirrorFlags, flags.mirror, OwnMirrorFlags());
-  config->get_subcommand("mirror")->get_option("--uncopied-dir")->default_str(UncopiedDir({}));
-  add("backup", AddBackupFlags, flags.backup, {"--until"});
+  add("mirror", AddMirrorFlags, flags.mirror, {"--mode", "--failback", "--source", "--target"});
+  add("backup", AddBackupFlags, flags.backup, {});
 }
 
 }  // namespace slipstream

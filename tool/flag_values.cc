@@ -8,7 +8,6 @@
 #include <optional>
 #include <utility>
 
-#include "settings/mirror/start_at_text.h"
 #include "settings/paths.h"
 #include "settings/units.h"
 #include "settings/value_mistakes.h"
@@ -33,26 +32,15 @@ std::string WarnOfPlainInterval(const std::string& value) {
   return HasUnit(value) ? "" : Doubt{"milliseconds", "seconds", "add a unit, as in 60s"}.AsWarning();
 }
 
-std::string WarnOfStartZone(const std::string& value) { return WarnOfStartInUtc(value); }
-
-std::string WarnOfNewDirectory(const std::string& value) {
-  const std::string mistake = MistakeInNewDirectory(SystemFileIo(), ExpandHome(value));
-  return mistake.empty() ? "" : absl::StrCat("does not exist, and ", mistake, "; it is created with exactly this name");
-}
+std::string WarnOfNewLogDir(const std::string& value) { return WarnOfNewDirectory(value); }
 
 struct WatchedFlag {
   const char *command, *flag;
   std::string (*warn)(const std::string& value);
 };
-constexpr std::array<WatchedFlag, 11> kWatchedFlags = {{
-    {"follow", "--timeout", WarnOfDoubt<DoubtAboutDuration>},
-    {"mirror", "--timeout", WarnOfDoubt<DoubtAboutDuration>},
-    {"mirror", "--throttle", WarnOfDoubt<DoubtAboutByteRate>},
-    {"mirror", "--start-at", WarnOfStartZone},
-    {"mirror", "--uncopied-dir", WarnOfNewDirectory},
-    {"backup", "--timeout", WarnOfDoubt<DoubtAboutDuration>},
+constexpr std::array<WatchedFlag, 5> kWatchedFlags = {{
     {"backup", "--interval", WarnOfPlainInterval},
-    {"restore", "--log-dir", WarnOfNewDirectory},
+    {"restore", "--log-dir", WarnOfNewLogDir},
     {"lead", "--segment-bytes", WarnOfDoubt<DoubtAboutBytes>},
     {"lead", "--generate-batch-bytes", WarnOfDoubt<DoubtAboutBytes>},
     {"lead", "--generate", WarnOfGeneratedBytes},

@@ -92,7 +92,8 @@ std::string SettingsPage() {
       BesideFollow("lead", follow, DescribeLeadSettings()), BesideFollow("join", follow, DescribeJoinSettings()),
       BesideFollow("backup", follow, DescribeBackupSettings()),
       "\n## Settings of `mirror --config`\n\nThe file is one of MirrorMaker 2. `clusters` names the clusters, "
-      "`NAME.bootstrap.servers` their brokers,\nand `http` the address of the live page. TLS and SASL settings are the "
+      "`NAME.bootstrap.servers` their brokers.\n`until`, `timeout`, `dry.run`, `http`, `format`, `log.format` and "
+      "`quiet` are as for `follow`.\nTLS and SASL settings are the "
       "same as for `follow`; `NAME.` in front of one sets it for a single cluster.\nThe settings in this table apply "
       "to all flows; `FROM->TO.` in front of one sets it for a single flow:\n\n",
       Table(DescribeMirrorMakerSettings()),

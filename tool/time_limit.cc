@@ -25,15 +25,6 @@ CLI::Validator TimeLimitCheck() {
   return {check, ""};
 }
 
-void AddTimeoutFlag(CLI::App& command, CLI::Option* until, std::string& timeout) {
-  command
-      .add_option(
-          "--timeout", timeout,
-          "with --until: stop after this time, such as 30m, in any case; the exit code is 1 if something is missing")
-      ->needs(until)
-      ->check(TimeLimitCheck());
-}
-
 std::chrono::milliseconds TimeLimit(const std::string& timeout) {
   return timeout.empty() ? std::chrono::milliseconds(0) : *ParseTimeout(timeout);
 }

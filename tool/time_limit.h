@@ -14,9 +14,7 @@
 namespace slipstream {
 
 CLI::Validator TimeLimitCheck();
-// `until`: the flag that it goes with.
-void AddTimeoutFlag(CLI::App& command, CLI::Option* until, std::string& timeout);
-// Returns the value of the flag; zero: none. REQUIRES: the flag has checked it.
+// Returns the value of the flag; zero: none. REQUIRES: the flag or the setting has checked it.
 std::chrono::milliseconds TimeLimit(const std::string& timeout);
 
 struct LaggingPartition {

@@ -13,7 +13,8 @@ namespace slipstream {
 namespace {
 
 // Beside those of connections and security.
-constexpr std::array<absl::string_view, 14> kPropertiesOfImport = {"bootstrap.servers",
+constexpr std::array<absl::string_view, 15> kPropertiesOfImport = {"accept.keys",
+                                                                   "bootstrap.servers",
                                                                    "bootstrap.timeout.ms",
                                                                    "client.rack",
                                                                    "exclude.internal.topics",

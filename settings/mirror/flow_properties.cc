@@ -1,17 +1,28 @@
 #include "settings/mirror/flow_properties.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
 #include <utility>
+#include <vector>
 
+#include "fetcher/follow/name_pattern.h"
+#include "log/status.h"
 #include "settings/follow_settings.h"
+#include "settings/mirror/start_at_text.h"
+#include "settings/paths.h"
 
 namespace slipstream {
 namespace {
 
 // Any other word means false, with a warning: files with such words have been running.
-void AddFlowSwitch(PropertyTable& table, std::string name, std::string help, bool& field) {
+Setting& AddFlowSwitch(PropertyTable& table, std::string name, std::string help, bool& field) {
   Setting& added = table.AddBool(std::move(name), std::move(help), field);
   added.set = [&field](absl::string_view value) {
     field = absl::EqualsIgnoreCase(value, "true");
@@ -21,6 +32,7 @@ void AddFlowSwitch(PropertyTable& table, std::string name, std::string help, boo
     if (absl::EqualsIgnoreCase(value, "true") || absl::EqualsIgnoreCase(value, "false")) return std::nullopt;
     return Doubt{"false", "true", "write true or false, without quotes or a comment"};
   };
+  return added;
 }
 
 bool FitsInTopicName(absl::string_view text) {
@@ -40,16 +52,161 @@ void AddClusterAlias(PropertyTable& table, std::string name, std::string help, s
   };
 }
 
-void AddFlowSelection(PropertyTable& table, WrittenFlow& flow) {
-  const auto add = [&table](const char* name, const char* help, std::string& field, ValueKind kind) {
-    table.AddText(name, help, field).Holds(kind).Live().MayBeEmpty();  // an empty pattern matches nothing
+// Adds a setting whose text `parse` turns into fields of the config.
+Setting& AddParsedText(PropertyTable& table, const char* name, const char* help, Setting::Setter parse) {
+  const auto text = std::make_shared<std::string>();
+  const auto set = [text, parse = std::move(parse)](absl::string_view value) {
+    SLIP_RETURN_IF_ERROR(parse(value));
+    *text = std::string(value);
+    return absl::OkStatus();
   };
-  add("topics", "topics to copy: names or patterns", flow.topics, ValueKind::kTopics);
-  add("topics.exclude", "topics to leave out", flow.topics_exclude, ValueKind::kExcludedTopics);
-  table.AddAlias("topics.blacklist", "topics.exclude");
-  add("groups", "groups whose offsets are copied", flow.groups, ValueKind::kPatterns);
-  add("groups.exclude", "groups to leave out", flow.groups_exclude, ValueKind::kPatterns);
-  table.AddAlias("groups.blacklist", "groups.exclude");
+  return table.Add(name, help, set, [text] { return *text; });
+}
+
+Setting& AddTopicPatterns(PropertyTable& table, const char* name, const char* help, TopicPatterns& field) {
+  const auto parse = [&field](absl::string_view value) {
+    SLIP_ASSIGN_OR_RETURN(field, TopicPatterns::Parse({std::string(value)}));
+    return absl::OkStatus();
+  };
+  return AddParsedText(table, name, help, parse).Holds(ValueKind::kTopics);
+}
+
+// Reads "continue", or "orders,audit.*=continue" for some topics.
+absl::Status ReadGapChoices(absl::string_view text, MirrorConfig& config) {
+  config.gap_policy = MirrorGapPolicy::kStop;
+  std::vector<std::string> topics;
+  bool lacks_choice = false;
+  for (const std::string& part : SplitPatterns(text)) {
+    absl::string_view item = part;
+    if (IsWord(item, "stop") || IsWord(item, "continue")) {
+      config.gap_policy = IsWord(item, "stop") ? MirrorGapPolicy::kStop : MirrorGapPolicy::kContinue;
+      continue;
+    }
+    lacks_choice = !absl::ConsumeSuffix(&item, "=continue") || item.empty();
+    topics.emplace_back(item);
+  }
+  if (lacks_choice) return absl::InvalidArgumentError("is not stop or continue, nor TOPIC=continue");
+  SLIP_ASSIGN_OR_RETURN(config.with_gaps, TopicPatterns::Parse(topics));
+  return absl::OkStatus();
+}
+
+absl::Status ReadStartPlaces(absl::string_view text, MirrorConfig& config) {
+  config.start_at.clear();
+  for (const absl::string_view item : absl::StrSplit(text, ',')) {
+    SLIP_ASSIGN_OR_RETURN(StartAt start, ParseStartAt(absl::StripAsciiWhitespace(item)));
+    config.start_at.push_back(std::move(start));
+  }
+  return absl::OkStatus();
+}
+
+std::string WarnOfStartPlaces(absl::string_view text) {
+  for (const absl::string_view item : absl::StrSplit(text, ','))
+    if (std::string warning = WarnOfStartInUtc(item); !warning.empty()) return warning;
+  return "";
+}
+
+void AddSelectionOptions(PropertyTable& table, WrittenFlow& flow) {
+  // An empty pattern matches nothing.
+  AddTopicsProperty(table, flow.topics).Live().MayBeEmpty();
+  AddExcludeProperty(table, flow.topics_exclude).Live().MayBeEmpty();
+  table
+      .AddText("groups",
+               "copy the committed offsets of these consumer groups, except while a group has members at the target; "
+               "written as for --topic",
+               flow.groups)
+      .RepeatedFlag("--group")
+      .Holds(ValueKind::kPatterns)
+      .Live()
+      .MayBeEmpty();
+}
+
+void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  table.AddText("topic.prefix", "prefix for topic names at the target, such as east.", flow.topic_prefix)
+      .Flag("--topic-prefix")
+      .Variable(VariableUse::kNamed);
+  table
+      .AddText("topics.rename",
+               "OLD=NEW, or a regular expression as in 'prod[.](.*)=$1': a topic's name at the target. The "
+               "first rule that matches a whole name wins, and the prefix is for the other topics",
+               flow.renames)
+      .RepeatedFlag("--rename")
+      .Variable(VariableUse::kNamed)
+      .Holds(ValueKind::kVerbatim)
+      .MayBeEmpty();
+  AddFlowSwitch(table, "sync.topic.acls.enabled",
+                "copy the rules about who may use a topic, but no permission to write to it", config.copy_acls)
+      .Flag("--acls")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks();
+  table
+      .AddInt32(
+          {"replication.factor", {1, 32'767, -1}},
+          "replication factor of new topics at the target; -1, the default: as the target's brokers are configured; "
+          "with --mode link 3, or fewer if the target has fewer brokers",
+          flow.replication_factor)
+      .Flag("--replication-factor")
+      .Variable(VariableUse::kNamed);
+  table
+      .AddText("topic.configs",
+               "settings of the target's topics that win over the source's, such as "
+               "min.insync.replicas=2,cleanup.policy=[compact,delete]",
+               flow.topic_configs)
+      .RepeatedFlag("--topic-config")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks()
+      .Live();
+  // MirrorMaker's files often have a group.id, which is that of Kafka Connect.
+  table
+      .AddText("mirror.group.id",
+               "mirrors with the same id share the partitions; if one dies, the others take over its partitions",
+               config.group_id)
+      .Flag("--group-id")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks();
+}
+
+void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  AddParsedText(table, "gap.policy",
+                "what to do if the source deleted records before they were copied; stop: stop copying that "
+                "partition (default); continue: copy the records after them; TOPIC=continue: only in these topics, "
+                "written as for --topic",
+                [&config](absl::string_view text) { return ReadGapChoices(text, config); })
+      .RepeatedFlag("--on-gap");
+  AddTopicPatterns(
+      table, "follow.deletes",
+      "topics whose copies lose the records that the source deletes, such as '.*-repartition'; they pass gaps too",
+      config.purged)
+      .RepeatedFlag("--follow-deletes");
+  AddAcceptKeysProperty(table, flow.accept_keys);
+  AddTopicPatterns(table, "repair.keys",
+                   "compacted topics whose copies lose the keys that the source has deleted, after missed tombstones; "
+                   "--dry-run lists these keys",
+                   config.repaired_keys)
+      .RepeatedFlag("--repair-keys")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks(
+          ", whose copies keep the source's offsets. If the source still has the topic and --source is the right "
+          "cluster, delete the topic at the target: the link copies it again");
+  AddParsedText(table, "start.at",
+                "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "
+                "TOPIC-PARTITION=... for one of them, which may also be an offset. common-end resumes a stopped "
+                "partition after the last record that both clusters have",
+                [&config](absl::string_view text) { return ReadStartPlaces(text, config); })
+      .RepeatedFlag("--start-at")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks()
+      .warn = WarnOfStartPlaces;
+  AddParsedText(table, "uncopied.dir",
+                "where the way back after a failover keeps the records that only the old source has; default: "
+                "uncopied, in the state directory of the service or else in the working directory",
+                [&config](absl::string_view path) {
+                  config.uncopied_dir = ExpandHome(path);
+                  return absl::OkStatus();
+                })
+      .Flag("--uncopied-dir")
+      .Variable(VariableUse::kNamed)
+      .NotForLinks()
+      .warn = WarnOfNewDirectory;
 }
 
 void AddFlowNames(PropertyTable& table, WrittenFlow& flow) {
@@ -75,9 +232,6 @@ void AddFlowNames(PropertyTable& table, WrittenFlow& flow) {
                   flow.source_alias);
   AddClusterAlias(table, "target.cluster.alias",
                   "another name of the target: topics with this prefix are not copied back to it", flow.target_alias);
-  table.AddText("topics.rename", "rules as for --rename, separated by commas; they win over the policy", flow.renames)
-      .Holds(ValueKind::kVerbatim)
-      .MayBeEmpty();
 }
 
 void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
@@ -90,12 +244,6 @@ void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig&
       .MayBeEmpty();
   table.AddAlias("config.properties.blacklist", "config.properties.exclude");
   table
-      .AddText("topic.configs",
-               "settings of the target's topics that win over the source's, such as "
-               "retention.ms=86400000,cleanup.policy=[compact,delete]",
-               flow.topic_configs)
-      .Live();
-  table
       .AddText(
           "use.defaults.from",
           "where topics get settings from that the source's topic has from its brokers; target: the target's brokers; "
@@ -104,16 +252,47 @@ void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig&
       .Live();
 }
 
+void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  config.uncopied_dir = DefaultUncopiedDir();
+  AddSelectionOptions(table, flow);
+  AddTargetOptions(table, flow, config);
+  AddLossOptions(table, flow, config);
+  AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
+}
+
 }  // namespace
+
+std::string DefaultUncopiedDir() {
+  // systemd names the directories, separated by colons.
+  const char* const state = std::getenv("STATE_DIRECTORY");  // NOLINT(concurrency-mt-unsafe): nothing changes it
+  const std::string first = state == nullptr ? "" : std::string(state).substr(0, std::string(state).find(':'));
+  std::error_code unknown;  // the working directory was removed: the relative path then fails when it is used
+  const std::filesystem::path path = std::filesystem::path(first) / "uncopied";
+  const std::filesystem::path absolute = std::filesystem::absolute(path, unknown);
+  return (unknown ? path : absolute).string();
+}
+
+PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run) {
+  flow.topics = flow.topics_exclude = flow.groups = "";
+  PropertyTable table;
+  AddMirrorOptions(table, flow, config);
+  AddRunProperties(table, run);
+  table.Declared("dry.run").help =
+      "list the topics that would be copied, fail if records would be lost, and change nothing";
+  return table;
+}
 
 PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
   config.commit_group_offsets = false;  // MirrorMaker's defaults
   config.copy_acls = true;
   PropertyTable table;
   AddFlowSwitch(table, "enabled", "copy from the first cluster to the second", flow.enabled);
-  AddFlowSelection(table, flow);
-  table.AddInt32({"replication.factor", {1, 32'767, -1}}, "of topics that the mirror creates; -1: the target's default",
-                 flow.replication_factor);
+  AddMirrorOptions(table, flow, config);
+  table.AddText("groups.exclude", "groups to leave out", flow.groups_exclude)
+      .Holds(ValueKind::kPatterns)
+      .Live()
+      .MayBeEmpty();
+  table.AddAlias("groups.blacklist", "groups.exclude");
   AddFlowNames(table, flow);
   table.AddText("consumer.auto.offset.reset",
                 "where the first run begins new copies; earliest; latest: only records from now on; by_duration:P7D: "
@@ -127,8 +306,6 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
                 config.commit_group_offsets);
   table.AddInt32({"sync.group.offsets.interval.seconds", {1, 86'400}}, "how often to copy them", flow.group_seconds)
       .Live();
-  AddFlowSwitch(table, "sync.topic.acls.enabled", "let clients read at the target what they may read at the source",
-                config.copy_acls);
   AddFlowTopicSettings(table, flow, config);
   AddFlowSwitch(table, "emit.checkpoints.enabled", "write MirrorMaker's topic of translated offsets",
                 config.mirror_maker.checkpoints);
@@ -136,10 +313,6 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
                 config.mirror_maker.heartbeats);
   AddBootstrapTimeoutProperty(table, flow.bootstrap_timeout);
   AddRequestSizeProperty(table, "producer.max.request.size", config.produce_bytes);
-  table
-      .AddByteRate("throttle", "average rate limit of the flow, such as 50MB/s; --throttle wins",
-                   config.bytes_per_second)
-      .Live();
   return table;
 }
 

@@ -1,10 +1,12 @@
-// The settings of one flow in a file of MirrorMaker 2. Without a flow's name in front they apply to all flows.
+// The options of a mirror, and the other settings of one flow in a file of MirrorMaker 2. Without a flow's name in
+// front they apply to all flows.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
 #include "mirror/mirror_config.h"
+#include "settings/follow_options.h"
 #include "settings/properties.h"
 
 namespace slipstream {
@@ -17,7 +19,7 @@ struct WrittenFlow {
   std::string groups = ".*", groups_exclude = "console-consumer-.*, connect-.*, __.*";
   int32_t replication_factor = -1;
   std::string policy = "DefaultReplicationPolicy", separator = ".";
-  std::string renames = {};
+  std::string renames = {}, topic_prefix = {}, accept_keys = {};
   bool own_topics_have_separator = true;
   std::string source_alias = from, target_alias = to;
   std::string offset_reset = "earliest";
@@ -30,7 +32,12 @@ struct WrittenFlow {
   std::string own_separator() const { return own_topics_have_separator ? separator : "."; }
 };
 
-// The first setting is `enabled`. REQUIRES: both outlive the table.
+std::string DefaultUncopiedDir();
+
+// Returns the settings that have a flag, with the defaults of a mirror without a file. REQUIRES: all three outlive the
+// table.
+PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run);
+// Returns all settings of a flow in a file. The first one is `enabled`. REQUIRES: both outlive the table.
 PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config);
 
 }  // namespace slipstream

@@ -1,7 +1,9 @@
 #include "settings/mirror/mirror_maker_file.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "session/security/security_config.h"
@@ -20,6 +22,17 @@ MirrorMakerFile::MirrorMakerFile(absl::string_view path, std::vector<PropertyLin
     if (!IsSecretSetting(line.key)) entry.misplaced = ReplaceMisplacedSecret(line.key, entry.written, entry.value);
     settings_[line.key] = std::move(entry);
   }
+}
+
+bool MirrorMakerFile::HasKeysAfter(const std::string& prefix) const {
+  const auto next = settings_.lower_bound(prefix);
+  return next != settings_.end() && next->first.starts_with(prefix);
+}
+
+bool MirrorMakerFile::RefersTo(const std::string& variable) const {
+  const std::string end = absl::StrCat(":", variable, "}");
+  return std::ranges::any_of(settings_,
+                             [&end](const auto& each) { return absl::StrContains(each.second.written, end); });
 }
 
 std::string MirrorMakerFile::Take(const std::string& key) {

@@ -21,6 +21,8 @@ class MirrorMakerFile {
   MirrorMakerFile(absl::string_view path, std::vector<PropertyLine> lines);
 
   bool Has(const std::string& key) const { return settings_.contains(key); }
+  bool HasKeysAfter(const std::string& prefix) const;
+  bool RefersTo(const std::string& variable) const;  // as in "${env:NAME}"
   // Returns a value, which then counts as used. "": the file does not have the key.
   std::string Take(const std::string& key);
   // Does the same for the setting `name`, which may be written under any of `keys`; earlier ones win.

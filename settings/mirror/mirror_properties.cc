@@ -19,7 +19,9 @@
 #include "log/io/file_io.h"
 #include "log/nearest.h"
 #include "log/status.h"
+#include "settings/client_settings.h"
 #include "settings/file_kinds.h"
+#include "settings/follow_settings.h"
 #include "settings/java_properties.h"
 #include "settings/mirror/flow_properties.h"
 #include "settings/mirror/mirror_maker_file.h"
@@ -90,8 +92,9 @@ std::optional<std::chrono::milliseconds> ParseIsoDuration(absl::string_view text
 }
 
 CopyNames NamesOfCopies(const WrittenFlow& flow, const std::string& source) {
+  const std::string of_policy = flow.keeps_names() ? "" : source + flow.separator;
   return {
-      .topic_prefix = flow.keeps_names() ? "" : source + flow.separator,
+      .topic_prefix = flow.topic_prefix.empty() ? of_policy : flow.topic_prefix,
       .checkpoint_topic = absl::StrCat(source, flow.own_separator(), "checkpoints", flow.own_separator(), "internal")};
 }
 
@@ -145,7 +148,7 @@ std::string DescribeOtherDefaults(const std::vector<SettingInUse>& settings) {
 
 class FlowReader {
  public:
-  explicit FlowReader(MirrorMakerFile file) : file_(std::move(file)) {}
+  FlowReader(MirrorMakerFile file, const MirrorOverrides& overrides) : file_(std::move(file)), overrides_(overrides) {}
 
   absl::StatusOr<MirrorFlows> Read() {
     absl::StatusOr<MirrorFlows> flows = ReadFlows();
@@ -156,17 +159,24 @@ class FlowReader {
  private:
   absl::StatusOr<MirrorFlows> ReadFlows() {
     MirrorFlows result;
-    const SettingInUse clusters = file_.Find("clusters", {"clusters"}, ""), http = file_.Find("http", {"http"}, "");
+    const SettingInUse clusters = file_.Find("clusters", {"clusters"}, "");
     const std::vector<std::string> names = ListOf(clusters.value);
     if (names.size() < 2)
       return absl::InvalidArgumentError(
           absl::StrCat(file_.path(), ": 'clusters' names fewer than two clusters; such as clusters = east, west"));
-    result.settings = {Show(clusters), Show(http)};
+    found_ = {Show(clusters)};
+    PropertyTable of_run;
+    AddRunProperties(of_run, result.run);
+    SLIP_RETURN_IF_ERROR(ReadValues(of_run, nullptr, result.fingerprints));
+    SLIP_RETURN_IF_ERROR(CheckRunOptions(overrides_.given, result.run));
+    result.settings = found_;
     AddWarnings(result.settings, result);
-    result.http = http.value;
+    const size_t notices_of_run = result.notices.size();
     for (const std::string& from : names) {
+      file_.Take(from + ".alias");
+      if (!file_.Has("enabled") && !file_.HasKeysAfter(from + "->")) continue;
       for (const std::string& to : names) {
-        if (from == to) continue;
+        if (from == to || (!file_.Has("enabled") && !file_.HasKeysAfter(absl::StrCat(from, "->", to, ".")))) continue;
         SLIP_ASSIGN_OR_RETURN(std::optional<MirrorFlow> flow, ReadFlow(from, to));
         AddWarnings(found_, result);
         if (!flow) continue;
@@ -176,11 +186,16 @@ class FlowReader {
             result.settings.push_back(std::move(setting));
       }
     }
-    if (result.flows.empty() && !result.notices.empty())
-      return absl::InvalidArgumentError(absl::StrCat("no flow is enabled: ", result.notices.front()));
+    if (result.flows.empty() && result.notices.size() > notices_of_run)
+      return absl::InvalidArgumentError(absl::StrCat("no flow is enabled: ", result.notices[notices_of_run]));
     if (result.flows.empty()) return RefuseNoFlow(names);
     SLIP_RETURN_IF_ERROR(RefuseCircles(result.flows));
     SLIP_RETURN_IF_ERROR(ExplainOthers(names, result));
+    if (overrides_.reader != VariableReader::kLibrary)
+      for (const std::string& variable : FindClientVariables())
+        if (!file_.RefersTo(variable))
+          result.notices.push_back(absl::StrCat(variable, " has no effect, because ", file_.path(),
+                                                " says how to connect; write ${env:", variable, "} there"));
     result.other_defaults = DescribeOtherDefaults(result.settings);
     return result;
   }
@@ -202,7 +217,8 @@ class FlowReader {
 
   // Adds a notice for each setting without effect, or refuses it.
   absl::Status ExplainOthers(const std::vector<std::string>& clusters, MirrorFlows& result) const {
-    std::vector<std::string> flows, known = {"clusters", "http"};
+    std::vector<std::string> flows, known = {"clusters"};
+    for (const auto& [name, fingerprint] : result.fingerprints) known.push_back(name);
     for (const MirrorFlow& flow : result.flows) flows.push_back(flow.name);
     for (const SettingDescription& setting : DescribeMirrorMakerSettings()) known.emplace_back(setting.name);
     for (const PropertyLine& setting : file_.Unused()) {
@@ -234,24 +250,55 @@ class FlowReader {
     return Show(found, Setting().Holds(IsSecretSetting(found.name) ? ValueKind::kSecret : ValueKind::kPlain));
   }
 
-  // Sets the fields of `written` and of the flow's config. Of a flow that is not enabled, any value is accepted.
-  absl::Status ReadValues(WrittenFlow& written, MirrorFlow& flow) {
-    const PropertyTable table = FlowProperties(written, flow.config);
+  // Sets the fields of a flow's table, or of the run's if `flow` is nullptr. Of a flow that is not enabled, any value
+  // is accepted.
+  absl::Status ReadValues(PropertyTable& table, const WrittenFlow* flow, std::map<std::string, size_t>& fingerprints) {
+    const std::string prefix = flow == nullptr ? "" : flow->name() + ".";
+    const auto is_in_use = [flow] { return flow == nullptr || flow->enabled; };
+    overridden_.clear();
+    SLIP_RETURN_IF_ERROR(table.ApplyGivenFlags(overrides_.given));
+    std::set<std::string> left_to_variables;
     for (const Setting& setting : table.settings()) {
-      if (IsOfClients(setting) && !written.enabled) continue;  // they may belong to another flow
-      SettingInUse found =
-          file_.Find(absl::StrCat(flow.name, ".", setting.name), KeysOf(written, table, setting), setting.by_default);
+      if (IsOfClients(setting) && !is_in_use()) continue;  // they may belong to another flow
+      const std::vector<std::string> keys = flow == nullptr ? std::vector{setting.name} : KeysOf(*flow, table, setting);
+      SettingInUse found = file_.Find(prefix + setting.name, keys, setting.by_default);
       if (found.value.empty() && !setting.may_be_empty) found.value = setting.by_default;
-      if (const std::string why = SetOfFlow(setting, found.value); !why.empty() && written.enabled)
-        return Wrong(written, setting.name, absl::StrCat("'", found.value, "' ", why));
-      flow.fingerprints[setting.name] = absl::HashOf(found.value);
-      if (written.enabled || setting.name == "enabled") found_.push_back(Show(found, setting));
+      if (found.value != setting.by_default && table.PlaceOf(setting.name).empty())
+        if (const std::string why = SetOfFlow(setting, found.value); !why.empty() && is_in_use())
+          return Wrong(flow, setting.name,
+                       absl::StartsWith(why, "'") ? why : absl::StrCat("'", found.value, "' ", why));
+      if (found.origin == "default" && !setting.flags.empty()) left_to_variables.insert(setting.name);
+      fingerprints[setting.name] = absl::HashOf(found.value);
+      if (is_in_use() || setting.name == "enabled") found_.push_back(Show(found, setting));
     }
-    return absl::OkStatus();
+    if (!is_in_use()) return absl::OkStatus();
+    if (overrides_.reader == VariableReader::kRun || (overrides_.reader == VariableReader::kDoctor && flow != nullptr))
+      SLIP_RETURN_IF_ERROR(ApplyVariablesTo(table, left_to_variables));
+    for (const SettingInUse& other : table.SettingsInUse()) {
+      SettingInUse& shown = *std::ranges::find(found_, prefix + other.name, &SettingInUse::name);
+      if (!other.warning.empty()) shown.warning = other.warning;
+      if (other.origin == "default") continue;
+      shown = {.name = shown.name, .value = other.value, .origin = other.origin, .warning = other.warning};
+      overridden_[other.name] = other.origin;
+      fingerprints[other.name] = absl::HashOf(other.value);
+    }
+    return table.CheckBounds();
   }
 
-  absl::Status Wrong(const WrittenFlow& flow, absl::string_view key, absl::string_view what) const {
-    const std::string name = flow.name();
+  // Earlier releases read no variables together with a file, so each one is named.
+  static absl::Status ApplyVariablesTo(PropertyTable& table, const std::set<std::string>& names) {
+    for (const std::string& name : names)
+      if (Setting& setting = table.Declared(name); setting.variable == VariableUse::kTaken)
+        setting.Variable(VariableUse::kNamed);
+    return table.ApplyVariables({"", "source."}, [&names](const std::string& name) { return names.contains(name); });
+  }
+
+  absl::Status Wrong(const WrittenFlow* flow, const std::string& key, absl::string_view what) const {
+    if (const auto place = overridden_.find(key); place != overridden_.end())
+      return absl::InvalidArgumentError(absl::StrCat(place->second, ": ", what));
+    if (flow == nullptr)
+      return absl::InvalidArgumentError(absl::StrCat(file_.path(), ": ", key, ": ", file_.Explain(key, what)));
+    const std::string name = flow->name();
     return absl::InvalidArgumentError(
         absl::StrCat(file_.path(), ": ", key, " of ", name, ": ", file_.Explain(absl::StrCat(name, ".", key), what)));
   }
@@ -292,7 +339,7 @@ class FlowReader {
   absl::StatusOr<TopicPatterns> ReadPatterns(const WrittenFlow& flow, const char* key, const std::string& text) {
     if (text.empty()) return TopicPatterns();
     absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse({text});
-    if (!patterns.ok()) return Wrong(flow, key, patterns.status().message());
+    if (!patterns.ok()) return Wrong(&flow, key, patterns.status().message());
     return patterns;
   }
 
@@ -300,7 +347,8 @@ class FlowReader {
     WrittenFlow written{.from = from, .to = to};
     MirrorFlow flow{.name = written.name(), .config = {}, .fingerprints = {}};
     found_.clear();
-    SLIP_RETURN_IF_ERROR(ReadValues(written, flow));
+    PropertyTable table = FlowProperties(written, flow.config);
+    SLIP_RETURN_IF_ERROR(ReadValues(table, &written, flow.fingerprints));
     if (!written.enabled) return std::nullopt;
     for (const std::string& cluster : {from, to}) FindCluster(cluster, flow.fingerprints);
     MirrorConfig& config = flow.config;
@@ -311,15 +359,25 @@ class FlowReader {
     SLIP_RETURN_IF_ERROR(ReadSettingsOfTopics(written, config));
     SLIP_RETURN_IF_ERROR(ReadStart(written, config));
     const CopyNames names = NamesOfCopies(written, written.source_alias);
+    if (!written.topic_prefix.empty()) with_own_prefix_.insert(flow.name);
     if (written.source_alias != from) config.names_without_alias = NamesOfCopies(written, from);
     std::vector<std::string> rules = SplitPatterns(written.renames);
     std::erase(rules, "");
     absl::StatusOr<TopicRenaming> renaming = TopicRenaming::Parse(rules, names.topic_prefix);
-    if (!renaming.ok()) return Wrong(written, "topics.rename", renaming.status().message());
+    if (!renaming.ok()) return Wrong(&written, "topics.rename", renaming.status().message());
     config.names = *std::move(renaming);
     config.mirror_maker.checkpoint_topic = names.checkpoint_topic;
     config.mirror_maker.source = written.source_alias.empty() ? from : written.source_alias;
     config.mirror_maker.target = written.target_alias.empty() ? to : written.target_alias;
+    SLIP_ASSIGN_OR_RETURN(config.accepted_keys, ReadPatterns(written, "accept.keys", written.accept_keys));
+    if (!config.group_id.empty()) absl::StrAppend(&config.group_id, ".", flow.name);
+    // As without a file, naming groups by flag or variable asks for their offsets.
+    constexpr char kSync[] = "sync.group.offsets.enabled";
+    SettingInUse& sync = *std::ranges::find(found_, absl::StrCat(flow.name, ".", kSync), &SettingInUse::name);
+    if (overrides_.given.contains("--group") || (overridden_.contains("groups") && sync.origin == "default")) {
+      config.commit_group_offsets = true;
+      sync = {.name = sync.name, .value = "true", .origin = overridden_.at("groups")};
+    }
     if (config.commit_group_offsets || config.mirror_maker.checkpoints) {
       SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written.groups));
       SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written.groups_exclude));
@@ -347,7 +405,7 @@ class FlowReader {
     const std::string &policy = flow.policy, &separator = flow.separator;
     if (!flow.keeps_names() && !absl::EndsWith(policy, "DefaultReplicationPolicy"))
       return Wrong(
-          flow, "replication.policy.class",
+          &flow, "replication.policy.class",
           absl::StrCat("'", policy, "' is not supported; use DefaultReplicationPolicy or IdentityReplicationPolicy"));
     SLIP_ASSIGN_OR_RETURN(config.topics, ReadPatterns(flow, "topics", flow.topics));
     // MirrorMaker's own topics and those that it takes for Kafka's are never copied, whatever the file says. Its own
@@ -372,7 +430,7 @@ class FlowReader {
     SLIP_ASSIGN_OR_RETURN(config.setting_rules.exclude,
                           ReadPatterns(flow, "config.properties.exclude", flow.settings_exclude));
     absl::StatusOr<std::map<std::string, std::string>> of_target = ParseTopicConfigs(flow.topic_configs);
-    if (!of_target.ok()) return Wrong(flow, "topic.configs", of_target.status().message());
+    if (!of_target.ok()) return Wrong(&flow, "topic.configs", of_target.status().message());
     config.setting_rules.of_target = *std::move(of_target);
     const std::string& defaults = flow.defaults_from;
     if (absl::EqualsIgnoreCase(defaults, "source"))
@@ -380,7 +438,7 @@ class FlowReader {
     else if (absl::EqualsIgnoreCase(defaults, "target"))
       config.setting_rules.defaults_from = DefaultsFrom::kTarget;
     else if (!defaults.empty())
-      return Wrong(flow, "use.defaults.from", absl::StrCat("'", defaults, "' is neither source nor target"));
+      return Wrong(&flow, "use.defaults.from", absl::StrCat("'", defaults, "' is neither source nor target"));
     return absl::OkStatus();
   }
 
@@ -391,13 +449,13 @@ class FlowReader {
     StartAt start{.name = "", .place = StartPlace::kEnd};
     if (absl::ConsumePrefix(&reset, "by_duration:")) {
       const std::optional<std::chrono::milliseconds> age = ParseIsoDuration(reset);
-      if (!age) return Wrong(flow, kReset, absl::StrCat("'", reset, "' is no duration, such as P7D or PT12H"));
+      if (!age) return Wrong(&flow, kReset, absl::StrCat("'", reset, "' is no duration, such as P7D or PT12H"));
       start.place = StartPlace::kTime;
       start.value = absl::ToUnixMillis(absl::Now()) - age->count();
     } else if (!absl::EqualsIgnoreCase(reset, "latest")) {
-      return Wrong(flow, kReset, absl::StrCat("'", reset, "' is none of earliest, latest and by_duration:P7D"));
+      return Wrong(&flow, kReset, absl::StrCat("'", reset, "' is none of earliest, latest and by_duration:P7D"));
     }
-    config.start_at.push_back(std::move(start));
+    if (config.start_at.empty()) config.start_at.push_back(std::move(start));  // start.at wins
     return absl::OkStatus();
   }
 
@@ -407,6 +465,11 @@ class FlowReader {
       const std::vector<std::string> ends = absl::StrSplit(flow.name, "->");
       const std::string back = absl::StrCat(ends[1], "->", ends[0]);
       const auto other = std::ranges::find(flows, back, &MirrorFlow::name);
+      if (other != flows.end() && with_own_prefix_.contains(flow.name))
+        return absl::InvalidArgumentError(
+            absl::StrCat(file_.path(), ": ", back, " would copy the topics of ", flow.name,
+                         " back, since it does not know their prefix; use source.cluster.alias instead of topic.prefix "
+                         "or --topic-prefix"));
       if (other != flows.end() && flow.config.names.prefix().empty() && other->config.names.prefix().empty())
         return absl::InvalidArgumentError(
             absl::StrCat(file_.path(), ": ", flow.name, " and ", back,
@@ -417,7 +480,10 @@ class FlowReader {
   }
 
   MirrorMakerFile file_;
-  std::vector<SettingInUse> found_;  // of the flow that was read last
+  const MirrorOverrides& overrides_;
+  std::vector<SettingInUse> found_;                // of the flow that was read last
+  std::map<std::string, std::string> overridden_;  // of the same flow: the flag or variable that gave a setting
+  std::set<std::string> with_own_prefix_;          // flows with a topic.prefix
 };
 
 }  // namespace
@@ -450,21 +516,22 @@ bool IsMirrorFile(const std::string& path) {
          });
 }
 
-absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::string_view path) {
+absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::string_view path,
+                                                  const MirrorOverrides& overrides) {
   absl::StatusOr<std::vector<PropertyLine>> lines = ParseJavaProperties(text);
   if (!lines.ok()) return Annotate(lines.status(), path);
   const auto names_clusters = [](const PropertyLine& line) {
     return line.key == "clusters" && ListOf(line.value).size() > 1;
   };
   const bool has_clusters = std::ranges::any_of(*lines, names_clusters);
-  absl::StatusOr<MirrorFlows> flows = FlowReader(MirrorMakerFile(path, *std::move(lines))).Read();
+  absl::StatusOr<MirrorFlows> flows = FlowReader(MirrorMakerFile(path, *std::move(lines)), overrides).Read();
   if (!flows.ok() && !has_clusters) SLIP_RETURN_IF_ERROR(RefuseOtherKindOfFile(path, text, WantedFile::kMirrorMaker));
   return flows;
 }
 
-absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path) {
+absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path, const MirrorOverrides& overrides) {
   SLIP_ASSIGN_OR_RETURN(const std::string text, ReadUserFile(path, kFileBytesMax));
-  return ParseMirrorProperties(text, path);
+  return ParseMirrorProperties(text, path, overrides);
 }
 
 std::vector<SettingDescription> DescribeMirrorMakerSettings() {

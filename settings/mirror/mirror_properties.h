@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "mirror/mirror_config.h"
+#include "settings/follow_options.h"
 #include "settings/properties.h"
 
 namespace slipstream {
@@ -22,10 +23,17 @@ struct MirrorFlow {
 
 struct MirrorFlows {
   std::vector<MirrorFlow> flows;
-  std::string http;                    // as --http, which wins; "": none
-  std::vector<std::string> notices;    // a line for each setting that has no meaning here, or a second one
-  std::string other_defaults;          // a line about what MirrorMaker 2 would also write; "": nothing
-  std::vector<SettingInUse> settings;  // all of them, for `slipstream config`
+  RunOptions run;
+  std::map<std::string, size_t> fingerprints;  // of `run`
+  std::vector<std::string> notices;            // a line for each setting that has no meaning here, or a second one
+  std::string other_defaults;                  // a line about what MirrorMaker 2 would also write; "": nothing
+  std::vector<SettingInUse> settings;          // all of them, for `slipstream config`
+};
+
+// What a mirror's options come from besides its file.
+struct MirrorOverrides {
+  GivenFlags given = {};
+  VariableReader reader = VariableReader::kLibrary;
 };
 
 // Returns the settings that differ and that a running mirror cannot take over.
@@ -36,8 +44,9 @@ std::vector<SettingDescription> DescribeMirrorMakerSettings();
 // Returns true for such a file, and false for one of `follow`. A pipe cannot be read twice, so it counts as one of
 // those.
 bool IsMirrorFile(const std::string& path);
-// kInvalidArgument names file, setting and what is wrong.
-absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path);
-absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::string_view path);
+// A flag wins over the file, and the file over a variable. kInvalidArgument names file, setting and what is wrong.
+absl::StatusOr<MirrorFlows> ReadMirrorProperties(const std::string& path, const MirrorOverrides& overrides = {});
+absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::string_view path,
+                                                  const MirrorOverrides& overrides = {});
 
 }  // namespace slipstream

@@ -118,7 +118,7 @@ class FlagsWorkTest(WithLeadersTestCase):
     def test_a_refusal_says_what_to_write(self):
         self.assert_one_line(EXIT_USAGE, ["'--format json'"], "follow", "--json")
         self.assert_one_line(EXIT_USAGE, ["never stops at a gap"], "backup", "--on-gap", "stop")
-        self.assert_one_line(EXIT_USAGE, ["as a setting into the file"], "mirror", "--config", "flow.properties", "--topic-prefix", "a.")
+        self.assert_one_line(EXIT_USAGE, ["as a setting into the file"], "mirror", "--config", "flow.properties", "--source", "127.0.0.1:1")
 
     def test_follow_and_verify_leave_out_what_is_excluded(self):
         copy = self.work / "copy"

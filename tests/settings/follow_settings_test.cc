@@ -40,10 +40,10 @@ TEST_F(FollowSettingsTest, TheFlagForTheStatusPageWins) {
   FollowSettings of_file, of_flag;
   const std::string content = absl::StrCat(kWhole, "http=127.0.0.1:8080\n");
   ASSERT_EQ(Read(content, of_file), absl::OkStatus());
-  EXPECT_EQ(of_file.http, "127.0.0.1:8080");
-  options_.http = "127.0.0.1:9090";
+  EXPECT_EQ(of_file.run.http, "127.0.0.1:8080");
+  options_.given["--http"] = {"127.0.0.1:9090"};
   ASSERT_EQ(Read(content, of_flag), absl::OkStatus());
-  EXPECT_EQ(of_flag.http, "127.0.0.1:9090");
+  EXPECT_EQ(of_flag.run.http, "127.0.0.1:9090");
 }
 
 TEST_F(FollowSettingsTest, AFileAloneIsEnough) {
@@ -76,10 +76,10 @@ TEST_F(FollowSettingsTest, WarnsOfABrokersFileThatCompactsCopies) {
 }
 
 TEST_F(FollowSettingsTest, FlagsWinOverTheFile) {
-  options_.bootstrap_server = "b:2";
-  options_.topics = {"u"};
-  options_.log_dirs = {"/x,/y", "/z"};
-  options_.throttle = "50M";
+  options_.given["--bootstrap-server"] = {"b:2"};
+  options_.given["--topic"] = {"u"};
+  options_.given["--log-dir"] = {"/x,/y", "/z"};
+  options_.given["--throttle"] = {"50M"};
   options_.properties = {"client.id=flag"};
   FollowSettings settings;
   const absl::Status read = Read(absl::StrCat(kWhole, "client.id=file\nthrottle=1MB/s"), settings);
@@ -104,7 +104,7 @@ TEST_F(FollowSettingsTest, WhatIsMissingIsNamedAsAFlagAndAsASetting) {
 TEST_F(FollowSettingsTest, ABrokersOwnFileDoesNotSayWhereTheCopyLies) {
   EXPECT_THAT(ErrorOf(absl::StrCat("node.id=1\n", kWhole)),
               AllOf(HasSubstr("those of a broker"), HasSubstr("--log-dir")));
-  options_.log_dirs = {"/copy"};
+  options_.given["--log-dir"] = {"/copy"};
   EXPECT_EQ(ErrorOf(absl::StrCat("node.id=1\n", kWhole)), "");
 }
 
@@ -136,7 +136,7 @@ TEST_F(FollowSettingsTest, SettingsWithoutAnEffectAreNamed) {
 }
 
 TEST_F(FollowSettingsTest, AThrottleInTheFileCanBeTakenOff) {
-  options_.throttle = "none";
+  options_.given["--throttle"] = {"none"};
   FollowSettings settings;
   const absl::Status read = Read(absl::StrCat(kWhole, "throttle=1MB/s\ngap.policy=SET_ASIDE"), settings);
   ASSERT_TRUE(read.ok()) << read;

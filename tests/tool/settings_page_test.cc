@@ -28,7 +28,7 @@ TEST(SettingsPageTest, BoundsComeFromTheChecksInTheUnitOfTheDefault) {
   EXPECT_THAT(page, HasSubstr("| `num.replica.alter.log.dirs.threads` | `0` | 0, or 1 to 64 |"));
   EXPECT_THAT(page, HasSubstr("| `request.timeout.ms` | `30s` | 1ms to 1h |"));
   EXPECT_THAT(page, HasSubstr("| `failed.partition.backoff.max.ms` | `1m` | 1ms to 1h |"));
-  EXPECT_THAT(page, HasSubstr("| `gap.policy` | `stop` | stop, restart, set-aside |"));
+  EXPECT_THAT(page, HasSubstr("| `gap.policy` | `stop` | stop, restart, set-aside, continue |"));
   EXPECT_THAT(page, HasSubstr("| `exclude.internal.topics` | `true` | true, false |"));
 }
 

@@ -32,10 +32,9 @@ namespace {
 // One run of the command.
 class BackupRun {
  public:
-  BackupRun(const BackupFlags& flags, const BackupSettings& settings, ObjectStore& store, std::atomic<bool>& abort)
-      : flags_(flags),
-        settings_(settings),
-        progress_(flags.format == "json"),
+  BackupRun(const BackupSettings& settings, ObjectStore& store, std::atomic<bool>& abort)
+      : settings_(settings),
+        progress_(settings.run.format == "json"),
         signals_(io_, SIGINT, SIGTERM),
         tick_(io_),
         time_limit_(io_),
@@ -47,7 +46,7 @@ class BackupRun {
   }
 
   absl::Status Run() {
-    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.http));
+    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.run.http));
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
     signals_.async_wait([this](const boost::system::error_code& error, int) {
       if (error) return;
@@ -56,7 +55,7 @@ class BackupRun {
     });
     EndInTime();
     PrintEverySecond();
-    const bool until_caught_up = !flags_.until.empty();
+    const bool until_caught_up = !settings_.run.until.empty();
     const absl::Status result = RunMain(io_, backup_.Run(until_caught_up));
     if (!backup_.started() && !result.ok()) return CannotStart(result);
     if (backup_.started())
@@ -68,15 +67,15 @@ class BackupRun {
  private:
   // With --timeout.
   void EndInTime() {
-    if (flags_.timeout.empty()) return;
-    time_limit_.expires_after(TimeLimit(flags_.timeout));
+    if (settings_.run.timeout.empty()) return;
+    time_limit_.expires_after(TimeLimit(settings_.run.timeout));
     time_limit_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
       std::vector<LaggingPartition> lagging;
       for (const PartitionStatus& each : status_.Status().partitions)
         if (each.lag != 0) lagging.push_back({each.partition.ToString(), each.lag, std::string(each.state)});
       if (lagging.empty() && backup_.started()) lagging.push_back({"storing the moment", std::nullopt, "not done"});
-      timed_out_ = NotCaughtUp(flags_.timeout, std::move(lagging));
+      timed_out_ = NotCaughtUp(settings_.run.timeout, std::move(lagging));
       backup_.Stop();
     });
   }
@@ -99,7 +98,6 @@ class BackupRun {
     WarnOfHeldMoments(pruned);
   }
 
-  const BackupFlags& flags_;
   const BackupSettings& settings_;
   ProgressPrinter progress_;
   asio::io_context io_{1};
@@ -113,18 +111,18 @@ class BackupRun {
 
 }  // namespace
 
-absl::Status RunBackup(const BackupFlags& flags) {
-  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
+absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin) {
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags, begin));
   if (settings.backup.bootstrap.empty())
     return WithExitCode(
         absl::InvalidArgumentError("--bootstrap-server is required, or bootstrap.servers in a --config file"),
         ExitCode::kUsage);
-  if (flags.dry_run) {
+  if (settings.run.dry_run) {
     FollowConfig source;
     source.bootstrap = settings.backup.bootstrap;
     source.client = settings.backup.client;
     return PrintCopyPlan(source, {.patterns = settings.backup.topics, .exclude = settings.backup.exclude},
-                         settings.location, flags.format == "json");
+                         settings.location, settings.run.format == "json");
   }
   // Over a long link responses vary in size. On the heap they would leave 50 MiB of holes.
   (void)::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
@@ -133,7 +131,7 @@ absl::Status RunBackup(const BackupFlags& flags) {
   if (!absl::StrContains(settings.location, "://"))
     if (const std::string warning = WarnOfPrivateTmp({settings.location}); !warning.empty()) PrintTrouble(warning);
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
-  return BackupRun(flags, settings, *store, abort).Run();
+  return BackupRun(settings, *store, abort).Run();
 }
 
 }  // namespace slipstream

@@ -7,6 +7,6 @@
 
 namespace slipstream {
 
-absl::Status RunBackup(const BackupFlags& flags);
+absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin);
 
 }  // namespace slipstream

@@ -7,7 +7,6 @@
 #include <CLI/App.hpp>
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "backup/backup_config.h"
 #include "backup/store/open_store.h"
 #include "settings/client_settings.h"
+#include "settings/follow_options.h"
 #include "settings/properties.h"
 
 namespace slipstream {
@@ -25,12 +25,10 @@ struct BackupFlags {
   BackupUse use = BackupUse::kRead;
   std::string config;
   std::vector<std::string> properties;
-  std::map<std::string, std::vector<std::string>> shortcuts;  // by flag: the values of those that stand for a property
-  std::string until, timeout, on_gap;
-  bool dry_run = false;
+  GivenFlags given;
   bool takes_location_variable = true;  // SLIPSTREAM_TO
   std::optional<ClientOptions> login;   // of a command that reads a cluster with the login in the backup's file
-  std::string format = "human";         // or "json"
+  std::string format = "human";         // or "json"; of a command that reads a backup
 };
 
 struct BackupSettings {
@@ -40,7 +38,7 @@ struct BackupSettings {
   S3Settings s3;
   std::string for_bucket;  // the first setting that only a bucket has: "--endpoint", "s3.region (FILE line 3)"; or ""
   bool endpoint_is_for_location = false;  // false if --to overrides the file that set the endpoint
-  std::string http;
+  RunOptions run;
   std::string notice;  // a remark about the settings, to print once; "": none
 };
 

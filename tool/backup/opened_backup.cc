@@ -37,10 +37,11 @@ void WarnOfTimesOutOfOrder(const std::vector<MomentSummary>& moments) {
 
 }  // namespace
 
-absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags) {
+absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, const BeginRun& begin) {
   const WipeFreedMemory wipe;
   BackupSettings settings;
   SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
+  if (begin != nullptr) begin(settings.run);
   if (settings.location.empty())
     return WithExitCode(absl::InvalidArgumentError(absl::StrCat(
                             flags.use == BackupUse::kWrite ? "--to" : "BACKUP",

@@ -14,7 +14,7 @@
 namespace slipstream {
 
 // Reads the settings, and prints their warnings. An error if they name no location, or one that CheckLocation refuses.
-absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags);
+absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, const BeginRun& begin = nullptr);
 
 // Opens a store that prints a line when it begins to fail, and one when it works again. `stop` outlives it.
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,

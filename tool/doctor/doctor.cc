@@ -28,6 +28,7 @@
 #include "tool/mirror/mirror_settings.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
+#include "tool/setting_flags.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -99,27 +100,17 @@ absl::Status WrongDoctorFlag(const std::string& text) {
 }
 
 absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string& path) {
-  for (const auto& [flag, is_there] :
-       {std::pair("--bootstrap-server", !options.bootstrap_server.empty()),
-        std::pair("--topic", !options.topics.empty()), std::pair("--log-dir", !options.log_dirs.empty()),
-        std::pair("--exclude", !options.exclude.empty()), std::pair("--property", !options.properties.empty())})
-    if (is_there)
-      return WrongDoctorFlag(
-          absl::StrCat(flag, " is for follow, and ", path,
-                       " is the file of a mirror, which says itself what to check: remove one of the two"));
-  return absl::OkStatus();
+  if (options.given.empty() && options.properties.empty()) return absl::OkStatus();
+  return WrongDoctorFlag(
+      absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first, " is for follow, and ", path,
+                   " is the file of a mirror, which says itself what to check: remove one of the two"));
 }
 
-absl::Status RefuseFlagsOfMirror(const MirrorFlags& flags) {
-  for (const auto& [flag, is_there] :
-       {std::pair("--follow-deletes", !flags.follow_deletes.empty()), std::pair("--start-at", !flags.start_at.empty()),
-        std::pair("--throttle", !flags.throttle.empty()), std::pair("--group", !flags.groups.empty()),
-        std::pair("--target-config", !flags.target_config.empty()), std::pair("--rename", !flags.renames.empty()),
-        std::pair("--topic-prefix", !flags.topic_prefix.empty()),
-        std::pair("--topic-config", !flags.topic_configs.empty()),
-        std::pair("--replication-factor", flags.replication_factor > 0)})
-    if (is_there) return WrongDoctorFlag(absl::StrCat(flag, " needs --source and --target, or the file of a mirror"));
-  return absl::OkStatus();
+absl::Status RefuseFlagsOfMirror(MirrorFlags flags) {
+  flags.given.erase("--exclude");
+  if (flags.given.empty() && flags.target_config.empty()) return absl::OkStatus();
+  return WrongDoctorFlag(absl::StrCat(flags.given.empty() ? "--target-config" : flags.given.begin()->first,
+                                      " needs --source and --target, or the file of a mirror"));
 }
 
 // Adds the flags of `mirror` that change its plan. Returns those that its file replaces.
@@ -130,6 +121,7 @@ std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
       "--follow-deletes", "--start-at",     "--throttle"};
   const size_t own = command.get_options().size();
   AddMirrorFlags(command, flags);
+  flags.reader = VariableReader::kDoctor;
   const std::vector<CLI::Option*> all = command.get_options();
   CLI::Option* const file = command.get_option("--config");
   std::vector<CLI::Option*> replaced, unused;
@@ -165,22 +157,20 @@ absl::Status CheckMirrors(const MirrorFlags& flags, const std::string& format) {
 
 void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
   FollowOptions& options = flags.follow;
-  options.reads_variables = true;
+  options.reader = VariableReader::kDoctor;
+  FollowSettings defaults;
+  const PropertyTable table = FollowProperties(defaults);
+  AddSettingFlags(command, table, options.given, {"--bootstrap-server", "--log-dir"});
   CLI::Option* const brokers =
-      command
-          .add_option("--bootstrap-server", options.bootstrap_server,
-                      "HOST:PORT of one or more brokers, separated by commas: checks the way to this cluster")
-          ->check(NotEmpty());
+      command.get_option("--bootstrap-server")
+          ->description("HOST:PORT of one or more brokers, separated by commas: checks the way to this cluster");
   CLI::Option* const log_dir =
-      command.add_option("--log-dir", options.log_dirs, "checks the disk of this directory; may be repeated")
-          ->allow_extra_args(false)
-          ->check(NotEmpty());
+      command.get_option("--log-dir")->description("checks the disk of this directory; may be repeated");
   const std::vector<CLI::Option*> of_mirror = AddPlanFlags(command, flags.mirror);
   command.add_option("--property", options.properties, "KEY=VALUE, as for follow; with --target as for mirror")
       ->allow_extra_args(false);
-  command.add_option("--topic", options.topics, "topics to check, as for follow and mirror (default: all)")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
+  AddSettingFlags(command, table, options.given, {"--topic"});
+  command.get_option("--topic")->description("topics to check, as for follow and mirror (default: all)");
   CLI::Option* const config =
       command
           .add_option(
@@ -188,11 +178,11 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
               "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
               "plans each flow")
           ->check(NotEmpty());
-  command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
+  command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
   command.get_option("--source")->excludes(brokers);
   command.get_option("--target")->excludes(log_dir);
   for (CLI::Option* const option : of_mirror)
-    if (option->get_name() != "--source" && option->get_name() != "--exclude") option->excludes(config);
+    if (option->get_name() != "--source") option->excludes(config);
 }
 
 absl::Status CheckThatMirrorsCanWork(MirrorFlows flows) {
@@ -204,24 +194,22 @@ absl::Status CheckThatMirrorsCanWork(MirrorFlows flows) {
 absl::Status RunDoctor(const DoctorFlags& flags) {
   FollowOptions options = flags.follow;
   MirrorFlags mirror = flags.mirror;
-  if (options.bootstrap_server.empty()) options.bootstrap_server = mirror.source;
+  if (!mirror.source.empty()) options.given["--bootstrap-server"] = {mirror.source};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
   const char* const target_variable = std::getenv("SLIPSTREAM_TARGET_BOOTSTRAP_SERVERS");
-  const bool is_for_follow = !options.config.empty() || !options.log_dirs.empty();
+  const bool is_for_follow = !options.config.empty() || options.given.contains("--log-dir");
   if (!mirror.target.empty() || (!is_for_follow && target_variable != nullptr && *target_variable != '\0')) {
-    mirror.source = options.bootstrap_server;
-    mirror.topics = options.topics;
+    mirror.source = TextOfFlag(options.given, "--bootstrap-server");
+    if (options.given.contains("--topic")) mirror.given["--topic"] = options.given.at("--topic");
     mirror.properties = options.properties;
-    SLIP_RETURN_IF_ERROR(WithExitCode(FillFromVariables(mirror).status(), ExitCode::kUsage));
-    if (mirror.topics.empty()) mirror.topics.emplace_back(".*");
-    return CheckMirrors(mirror, options.format);
+    return CheckMirrors(mirror, flags.format);
   }
-  options.exclude = mirror.exclude;
+  if (mirror.given.contains("--exclude")) options.given["--exclude"] = mirror.given.at("--exclude");
   if (options.config.empty()) options.config = mirror.source_config;
   mirror.config = ExpandHome(options.config);
   if (IsMirrorFile(mirror.config)) {
     SLIP_RETURN_IF_ERROR(RefuseFlagsOfFollow(options, mirror.config));
-    return CheckMirrors(mirror, options.format);
+    return CheckMirrors(mirror, flags.format);
   }
   SLIP_RETURN_IF_ERROR(RefuseFlagsOfMirror(mirror));
   FollowSettings settings;
@@ -230,7 +218,7 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
 
-  DoctorReport report(options.format);
+  DoctorReport report(flags.format);
   const ReportFinding add = [&report](const Finding& finding) { report.Add(finding); };
   add(CheckKernel());
   add(CheckIoUring());

@@ -12,8 +12,9 @@
 namespace slipstream {
 
 struct DoctorFlags {
-  FollowOptions follow;  // also has --topic, --config and --format
+  FollowOptions follow;  // also has --topic and --config
   MirrorFlags mirror;
+  std::string format = "human";  // or "json"
 };
 
 // Adds those flags of `follow` and `mirror` that say what to check.

@@ -20,10 +20,8 @@
 #include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
-#include "tool/common_flags.h"
 #include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/follow/description_keeper.h"
 #include "tool/follow/follow_details.h"
 #include "tool/http/status_server.h"
@@ -31,6 +29,7 @@
 #include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
+#include "tool/setting_flags.h"
 #include "tool/status/diagnosis.h"
 #include "tool/status/follow_status.h"
 #include "tool/status/progress_printer.h"
@@ -48,15 +47,15 @@ class FollowRun {
   FollowRun(const FollowOptions& options, const FollowSettings& settings, FollowLimits& limits)
       : options_(options),
         settings_(settings),
-        until_caught_up_(options.until == "caught-up"),
+        until_caught_up_(settings.run.until == "caught-up"),
         interval_(settings.progress_interval),
-        time_limit_(TimeLimit(options.timeout)),
+        time_limit_(TimeLimit(settings.run.timeout)),
         fetchers_(settings.follow.fetcher.num_replica_fetchers),
         bytes_per_second_(settings.bytes_per_second),
         quota_(DescribeQuota(settings)),
         values_(settings.values),
         limits_(limits),
-        progress_(options.format == "json"),
+        progress_(settings.run.format == "json"),
         signals_(io_, SIGINT, SIGTERM),
         reload_signal_(io_),
         tick_(io_) {
@@ -69,7 +68,7 @@ class FollowRun {
 
   // Serves the probes from now on, because finding the cluster and loading the logs may take long.
   absl::Status BindHttp() {
-    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.http));
+    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.run.http));
     return http_ == nullptr ? absl::OkStatus() : http_->Listen();
   }
 
@@ -263,7 +262,7 @@ class FollowRun {
       if (follower_->started()) BecomeReady();
       const auto now = std::chrono::steady_clock::now();
       if (time_limit_ != std::chrono::milliseconds(0) && timed_out_.ok() && now - began_ >= time_limit_) {
-        timed_out_ = NotCaughtUp(options_.timeout, Lagging());
+        timed_out_ = NotCaughtUp(settings_.run.timeout, Lagging());
         follower_->Stop();
       }
       if (http_ != nullptr && now >= note_at) {
@@ -303,58 +302,28 @@ class FollowRun {
 }  // namespace
 
 void AddFollowFlags(CLI::App& command, FollowOptions& options) {
-  options.reads_variables = true;
-  command
-      .add_option("--bootstrap-server", options.bootstrap_server,
-                  "HOST:PORT of one or more brokers, separated by commas")
-      ->check(NotEmpty());
-  // allow_extra_args(false): a further word after one of these flags is a mistake, not another value.
-  command
-      .add_option("--topic", options.topics,
-                  "regular expression for whole topic names, or several separated by commas; may be repeated")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
-  AddExcludeFlag(command, options.exclude);
-  command
-      .add_option(
-          "--log-dir", options.log_dirs,
-          "directory of the copy, created if missing; may be repeated: partitions are then spread over all of them")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
-  CLI::Option* const until =
-      command
-          .add_option("--until", options.until,
-                      "caught-up: stop when the copy has everything that the leaders had at the start")
-          ->transform(OneOf({"caught-up"}));
-  AddTimeoutFlag(command, until, options.timeout);
-  AddGapFlags(command, options.on_gap, {"stop", "continue", "set-aside", "restart"},
-              "what to do if the source deleted records before they were copied; stop: stop copying that partition "
-              "(default); continue: set the old copy aside and begin a new one; restart: delete the old copy");
-  AddAcceptKeysFlag(command, options.accept_keys);
-  command.add_option("--throttle", options.throttle, "average rate limit, such as 50MB/s")->check(NotEmpty());
-  command.add_option("--property", options.properties, "KEY=VALUE; --help-all lists the keys")->allow_extra_args(false);
-  command
-      .add_option("--config", options.config,
-                  "file of KEY=VALUE lines; --property wins; read again at SIGHUP, which applies num.replica.fetchers, "
-                  "throttle, follower.replication.throttled.*, replica.log.dirs and "
-                  "replica.alter.log.dirs.io.max.bytes.per.second")
-      ->check(NotEmpty());
-  command.add_flag("--dry-run", options.dry_run, "list the topics that would be copied, and change nothing");
-  AddHttpFlag(command, options.http);
-  command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
+  options.reader = VariableReader::kRun;
+  FollowSettings defaults;
+  AddSettingFlags(command, FollowProperties(defaults), options.given);
+  AddPropertyAndConfigFlags(
+      command, options.properties, options.config,
+      "file of KEY=VALUE lines; --property wins; read again at SIGHUP, which applies num.replica.fetchers, "
+      "throttle, follower.replication.throttled.*, replica.log.dirs and "
+      "replica.alter.log.dirs.io.max.bytes.per.second");
 }
 
-absl::Status RunFollow(const FollowOptions& options) {
+absl::Status RunFollow(const FollowOptions& options, const BeginRun& begin) {
   FollowSettings settings;
   absl::Status read = RefuseSecretFlags(options.properties);
   if (const WipeFreedMemory wipe; read.ok()) read = ReadSettings(options, settings);
   if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+  begin(settings.run);
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
   if (const std::string warning = WarnOfPrivateTmp(settings.logs.log_dirs); !warning.empty()) PrintTrouble(warning);
-  if (options.dry_run) {
+  if (settings.run.dry_run) {
     const std::vector<std::string> log_dirs(settings.logs.log_dirs.begin(), settings.logs.log_dirs.end());
     return PrintCopyPlan(settings.follow, TopicChoiceOf(settings), absl::StrJoin(log_dirs, ","),
-                         options.format == "json");
+                         settings.run.format == "json");
   }
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   LocalRemoteStorage remote_storage(SystemFileIo(), settings.remote_log_storage_dir);

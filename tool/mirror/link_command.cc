@@ -28,25 +28,6 @@ namespace {
 // After the cut-over, so that consumers which still ask this broker learn of the new leaders.
 constexpr std::chrono::seconds kSendConsumersOn{5};
 
-absl::Status CheckFlags(const MirrorFlags& flags) {
-  if (!flags.repair_keys.empty())
-    return absl::InvalidArgumentError(
-        "--repair-keys cannot be used with --mode link, whose copies keep the source's offsets. If the source still "
-        "has "
-        "the topic and --source is the right cluster, delete the topic at the target: the link copies it again");
-  for (const auto& [flag, is_missing] :
-       {std::pair("--target-config", flags.target_config.empty()), std::pair("--topic", flags.topics.empty())})
-    if (is_missing) return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
-  for (const auto& [flag, is_there] :
-       {std::pair("--config", !flags.config.empty()), std::pair("--target", !flags.target.empty()),
-        std::pair("--acls", flags.acls), std::pair("--group-id", !flags.group_id.empty()),
-        std::pair("--until", !flags.until.empty()), std::pair("--start-at", !flags.start_at.empty()),
-        std::pair("--uncopied-dir", !flags.uncopied_dir.empty()),
-        std::pair("--topic-config", !flags.topic_configs.empty())})
-    if (is_there) return absl::InvalidArgumentError(absl::StrCat(flag, " cannot be used with --mode link"));
-  return RefuseOtherProperties(flags.properties, {ClusterRole::kSource});
-}
-
 class LinkTask final : public BrokerTask {
  public:
   LinkTask(LinkConfig config, BrokerId self, bool json) : config_(std::move(config)), self_(self), progress_(json) {}
@@ -146,23 +127,19 @@ absl::StatusOr<JoinSettings> ReadTargetConfig(const std::string& path) {
 
 }  // namespace
 
-absl::Status RunLink(const MirrorFlags& flags) {
-  absl::Status checked = CheckFlags(flags);
+absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConfig options) {
   LinkConfig config;
-  if (const WipeFreedMemory wipe; checked.ok()) checked = ReadSourceFlags(flags, config);
-  if (!checked.ok()) return WithExitCode(checked, ExitCode::kUsage);
+  static_cast<MirrorConfig&>(config) = std::move(options);
   absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   for (const std::string& notice : settings->notices) PrintTrouble(notice);
-  SLIP_RETURN_IF_ERROR(WithExitCode(ReadLossFlags(flags, config), ExitCode::kUsage));
-  if (flags.dry_run) {
+  if (run.dry_run) {
     FollowConfig source;
     source.bootstrap = config.source.bootstrap;
     source.client = config.source.client;
     return PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target",
-                         flags.format == "json");
+                         run.format == "json");
   }
-  FitBuffersToMemory(config, 1);
   config.failback = flags.failback;
   config.target.client = settings->member.replicas.client;
   config.target.bootstrap = settings->member.controllers;
@@ -171,16 +148,16 @@ absl::Status RunLink(const MirrorFlags& flags) {
   if (has_copies.ok() && !*has_copies) {  // else the start says what is wrong
     asio::io_context io;
     LostLink lost(io, settings->member, [](const std::string& line) { PrintTrouble(line); });
-    checked = RunMain(io, lost.CheckNothingIsLost());
+    const absl::Status checked = RunMain(io, lost.CheckNothingIsLost());
     if (!checked.ok()) return CannotStart(checked);
   }
-  auto task = std::make_unique<LinkTask>(std::move(config), settings->member.broker, flags.format == "json");
+  auto task = std::make_unique<LinkTask>(std::move(config), settings->member.broker, run.format == "json");
   settings->member.transfers_leaders = false;  // the link gives away whatever it does not copy
   settings->member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
   settings->member.replicas.leads_alone = [&task](const std::string& topic) { return task->LeadsAlone(topic); };
-  BrokerRun run(*std::move(settings), flags.http, "link", task.get());
-  const absl::Status result = run.Run();
-  task.reset();  // its timers and sockets belong to the io_context of `run`
+  BrokerRun broker(*std::move(settings), run.http, "link", task.get());
+  const absl::Status result = broker.Run();
+  task.reset();  // its timers and sockets belong to the io_context of `broker`
   return result;
 }
 

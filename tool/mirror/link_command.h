@@ -8,7 +8,7 @@
 namespace slipstream {
 
 // Runs until SIGINT or SIGTERM, or until RunPromote has ended the link.
-absl::Status RunLink(const MirrorFlags& flags);
+absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConfig options);
 // Lets the running link hand its topics, or some of them, over to the target's own brokers.
 absl::Status RunPromote(const PromoteFlags& flags);
 

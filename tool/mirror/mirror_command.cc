@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -52,40 +53,15 @@ absl::Status WithMirrorExitCode(absl::Status status, bool started) {
   return WithTroubleExitCode(status);
 }
 
-}  // namespace
-
-absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags) {
-  const WipeFreedMemory wipe;
-  MirrorFlows flows;
-  if (!flags.config.empty()) {
-    SLIP_ASSIGN_OR_RETURN(flows, ReadMirrorProperties(flags.config));
-  } else {
-    SLIP_RETURN_IF_ERROR(ReadMirrorFlags(flags, flows.flows.emplace_back().config));
-  }
-  SLIP_ASSIGN_OR_RETURN(const std::vector<StartAt> start_at, ReadStartFlags(flags));
-  for (MirrorFlow& flow : flows.flows) {
-    SLIP_RETURN_IF_ERROR(ReadThrottle(flags, flow.config));
-    SLIP_RETURN_IF_ERROR(ReadLossFlags(flags, flow.config));
-    FitBuffersToMemory(flow.config, flows.flows.size());
-    flow.config.uncopied_dir = UncopiedDir(flags);
-    if (!start_at.empty()) flow.config.start_at = start_at;  // else that of the file
-    if (!flags.group_id.empty())
-      flow.config.group_id = flow.name.empty() ? flags.group_id : absl::StrCat(flags.group_id, ".", flow.name);
-  }
-  return flows;
-}
-
-namespace {
-
 // One run of the command: a mirror for each flow, all on one thread.
 class MirrorRun {
  public:
   MirrorRun(const MirrorFlags& flags, MirrorFlows flows)
       : flags_(flags),
-        until_caught_up_(flags.until == "caught-up"),
-        json_(flags.format == "json"),
-        http_setting_(flows.http),
-        http_address_(flags.http.empty() ? flows.http : flags.http),
+        run_(flows.run),
+        run_fingerprints_(flows.fingerprints),
+        until_caught_up_(run_.until == "caught-up"),
+        json_(run_.format == "json"),
         progress_(json_),
         signals_(io_, SIGINT, SIGTERM),
         reload_signal_(io_),
@@ -108,15 +84,16 @@ class MirrorRun {
       flow.config.waits_for_clusters = several && !until_caught_up_;
       CopiedClusters clusters = DescribeClusters(flow.name, flow.config.source.bootstrap, flow.config.target.bootstrap);
       const int64_t rate = flow.config.bytes_per_second;
+      const bool repairs_keys = flow.config.repaired_keys.size() > 0;
       auto mirror = std::make_unique<Mirror>(io_, std::move(flow.config), notice);
       status_.Add(std::move(clusters), *mirror);
-      mirrors_.push_back({flow.name, std::move(mirror), std::move(flow), kUnlimitedRate});
+      mirrors_.push_back({flow.name, std::move(mirror), std::move(flow), kUnlimitedRate, repairs_keys});
       TellOfRate(mirrors_.back(), rate);
     }
   }
 
   absl::Status Run() {
-    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, http_address_));
+    SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, run_.http));
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
     signals_.async_wait([this](const boost::system::error_code& error, int) {
       if (error) return;
@@ -169,7 +146,7 @@ class MirrorRun {
       io_.restart();
       if (!plan.ok()) return WithMirrorExitCode(plan.status(), false);
       for (const PlannedTopic& topic : *plan) Print(each.name, topic);
-      if (!flags_.repair_keys.empty() && !json_)
+      if (each.repairs_keys && !json_)
         PrintTo(stdout, "{}{} would be removed\n", each.name.empty() ? "" : each.name + ": ",
                 Counted(keys, "key", "keys"));
     }
@@ -182,6 +159,7 @@ class MirrorRun {
     std::unique_ptr<Mirror> mirror;
     MirrorFlow flow;  // as read at the start; its config is moved into the mirror
     int64_t bytes_per_second;
+    bool repairs_keys;
   };
 
   void Print(const std::string& flow, const PlannedTopic& topic) const {
@@ -261,7 +239,8 @@ class MirrorRun {
       return;
     }
     std::vector<std::string> later;
-    if (read->http != http_setting_) later.emplace_back("http");
+    for (const auto& [name, fingerprint] : read->fingerprints)
+      if (run_fingerprints_.at(name) != fingerprint) later.push_back(name);
     for (const MirrorFlow& flow : read->flows) {
       const auto running = std::ranges::find(mirrors_, flow.name, &NamedMirror::name);
       if (running == mirrors_.end()) {
@@ -281,14 +260,14 @@ class MirrorRun {
 
   // With --timeout.
   void EndInTime() {
-    if (flags_.timeout.empty()) return;
-    time_limit_.expires_after(TimeLimit(flags_.timeout));
+    if (run_.timeout.empty()) return;
+    time_limit_.expires_after(TimeLimit(run_.timeout));
     time_limit_.async_wait([this](const boost::system::error_code& error) {
       if (error || std::ranges::all_of(mirrors_, [](const auto& each) { return each.mirror->is_ending(); })) return;
       std::vector<LaggingPartition> lagging = status_.Lagging();
       if (lagging.empty() && status_.Summary().counts.partitions > 0)
         lagging.push_back({.name = "copying the offsets of groups", .lag = std::nullopt, .state = "not done"});
-      timed_out_ = NotCaughtUp(flags_.timeout, std::move(lagging));
+      timed_out_ = NotCaughtUp(run_.timeout, std::move(lagging));
       for (const NamedMirror& each : mirrors_) each.mirror->Stop();
     });
   }
@@ -314,9 +293,9 @@ class MirrorRun {
   }
 
   const MirrorFlags& flags_;
+  const RunOptions run_;
+  const std::map<std::string, size_t> run_fingerprints_;
   const bool until_caught_up_, json_;
-  const std::string http_setting_;  // the file's; --http wins over it
-  const std::string http_address_;  // "": none
   ProgressPrinter progress_;
   asio::io_context io_{1};
   asio::signal_set signals_, reload_signal_;
@@ -331,17 +310,17 @@ class MirrorRun {
 
 }  // namespace
 
-absl::Status RunMirror(MirrorFlags flags) {
-  SLIP_RETURN_IF_ERROR(WithExitCode(FillFromVariables(flags).status(), ExitCode::kUsage));
-  if (flags.mode == "link") return RunLink(flags);
-  if (flags.failback) return WithExitCode(absl::InvalidArgumentError("--failback needs --mode link"), ExitCode::kUsage);
-  absl::StatusOr<MirrorFlows> flows = ReadFlows(flags);
+absl::Status RunMirror(const MirrorFlags& flags, const BeginRun& begin) {
+  if (flags.failback && flags.mode != "link")
+    return WithExitCode(absl::InvalidArgumentError("--failback needs --mode link"), ExitCode::kUsage);
+  absl::StatusOr<MirrorFlows> flows = ReadFlows(flags, begin);
   if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
+  if (flags.mode == "link") return RunLink(flags, flows->run, std::move(flows->flows.front().config));
   for (const std::string& notice : flows->notices) PrintTrouble(notice);
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   if (!flows->other_defaults.empty()) PrintLogLine({.text = flows->other_defaults, .level = LogLevel::kInfo});
   SLIP_RETURN_IF_ERROR(WithExitCode(CheckThatFlowsStayApart(*flows), ExitCode::kUsage));
-  if (!flags.dry_run) return MirrorRun(flags, *std::move(flows)).Run();
+  if (!flows->run.dry_run) return MirrorRun(flags, *std::move(flows)).Run();
   SLIP_RETURN_IF_ERROR(MirrorRun(flags, *flows).PrintPlan());
   return CheckThatMirrorsCanWork(*std::move(flows));
 }

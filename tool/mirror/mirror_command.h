@@ -3,13 +3,10 @@
 
 #include <absl/status/status.h>
 
-#include "settings/mirror/mirror_properties.h"
 #include "tool/mirror/mirror_flags.h"
 
 namespace slipstream {
 
-// Reads the flows of the --config file, or else the one of the flags.
-absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags);
-absl::Status RunMirror(MirrorFlags flags);
+absl::Status RunMirror(const MirrorFlags& flags, const BeginRun& begin);
 
 }  // namespace slipstream

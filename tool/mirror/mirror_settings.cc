@@ -1,17 +1,22 @@
 #include "tool/mirror/mirror_settings.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <map>
 #include <string>
 #include <utility>
 
+#include "fetcher/follow/name_pattern.h"
 #include "log/status.h"
+#include "session/endpoint.h"
 #include "settings/broker/join_settings.h"
 #include "settings/client_settings.h"
+#include "settings/follow_settings.h"
+#include "settings/mirror/flow_properties.h"
 #include "settings/mirror/mirror_properties.h"
+#include "settings/mirror/topic_configs.h"
 #include "tool/output/print.h"
+#include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
 namespace {
@@ -27,50 +32,109 @@ absl::Status AppendFile(const std::string& prefix, absl::StatusOr<std::vector<Se
   return absl::OkStatus();
 }
 
-void AddPatternsOfFlag(PropertyTable& table, const char* name, ValueKind kind, std::vector<std::string>& patterns) {
-  if (!patterns.empty()) return;
-  const auto set = [&patterns](absl::string_view text) {
-    patterns = {std::string(text)};
-    return TopicPatterns::Parse(patterns).status();
+absl::Status MissingMirrorFlag(const char* flag) {
+  return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
+}
+
+absl::Status RefuseFlagsForLink(const MirrorFlags& flags, const PropertyTable& table) {
+  const auto refuse = [](absl::string_view flag, absl::string_view why = "") {
+    return absl::InvalidArgumentError(absl::StrCat(flag, " cannot be used with --mode link", why));
   };
-  table.Add(name, "", set, [&patterns] { return absl::StrJoin(patterns, ","); }).Holds(kind);
+  for (const Setting& setting : table.settings())
+    if (setting.link_refusal && !table.PlaceOf(setting.name).empty() && setting.get() != setting.by_default)
+      return refuse(setting.flags.front(), *setting.link_refusal);
+  if (!flags.config.empty()) return refuse("--config");
+  return flags.target.empty() ? absl::OkStatus() : refuse("--target");
+}
+
+absl::Status ParseWrittenFlow(const PropertyTable& table, const WrittenFlow& flow, MirrorConfig& config) {
+  const auto parse = [&table](const char* name, const std::string& text, TopicPatterns& patterns) {
+    const absl::StatusOr<TopicPatterns> parsed = text.empty() ? TopicPatterns() : TopicPatterns::Parse({text});
+    if (parsed.ok()) patterns = *parsed;
+    return table.Blame(name, parsed.status());
+  };
+  SLIP_RETURN_IF_ERROR(parse("topics", flow.topics, config.topics));
+  SLIP_RETURN_IF_ERROR(parse("topics.exclude", flow.topics_exclude, config.exclude));
+  SLIP_RETURN_IF_ERROR(parse("groups", flow.groups, config.groups));
+  SLIP_RETURN_IF_ERROR(parse("accept.keys", flow.accept_keys, config.accepted_keys));
+  config.selection = absl::StrCat(flow.topics, "\n", flow.topics_exclude);
+  config.replication_factor = static_cast<int16_t>(flow.replication_factor);
+  std::vector<std::string> rules = SplitPatterns(flow.renames);
+  std::erase(rules, "");
+  absl::StatusOr<TopicRenaming> names = TopicRenaming::Parse(rules, flow.topic_prefix);
+  if (!names.ok()) return table.Blame(rules.empty() ? "topic.prefix" : "topics.rename", names.status());
+  config.names = *std::move(names);
+  absl::StatusOr<std::map<std::string, std::string>> of_target = ParseTopicConfigs(flow.topic_configs);
+  if (!of_target.ok()) return table.Blame("topic.configs", of_target.status());
+  config.setting_rules.of_target = *std::move(of_target);
+  return table.CheckBounds();
+}
+
+// Reads the options of a mirror without a file. The result has one flow without clusters, and its settings have the
+// names of their flags.
+absl::StatusOr<MirrorFlows> ReadOptionsWithoutFile(const MirrorFlags& flags) {
+  MirrorFlows result;
+  MirrorConfig& config = result.flows.emplace_back().config;
+  WrittenFlow flow;
+  PropertyTable table = MirrorOptions(flow, config, result.run);
+  const bool is_link = flags.mode == "link", runs = flags.reader == VariableReader::kRun;
+  SLIP_RETURN_IF_ERROR(table.ApplyGivenFlags(flags.given));
+  if (is_link) SLIP_RETURN_IF_ERROR(RefuseFlagsForLink(flags, table));
+  SLIP_RETURN_IF_ERROR(table.ApplyVariables({"", "source."}, [&](const std::string& name) {
+    return (runs || !IsRunProperty(name)) && !(is_link && table.Find(name)->link_refusal);
+  }));
+  SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, result.run));
+  if (!runs && flow.topics.empty()) flow.topics = ".*";
+  SLIP_RETURN_IF_ERROR(ParseWrittenFlow(table, flow, config));
+  if (std::string warnings = table.Warnings(); !warnings.empty()) result.notices.push_back(std::move(warnings));
+  result.settings = table.SettingsInUse();
+  for (SettingInUse& setting : result.settings) {
+    if (setting.name == "uncopied.dir") setting.value = config.uncopied_dir;
+    setting.name = table.Find(setting.name)->flags.front().substr(2);
+  }
+  return result;
+}
+
+absl::Status ReadClustersOfFlags(const MirrorFlags& flags, MirrorConfig& config) {
+  const bool is_link = flags.mode == "link";
+  if (is_link && flags.target_config.empty()) return MissingMirrorFlag("--target-config");
+  if (is_link && config.topics.size() == 0) return MissingMirrorFlag("--topic");
+  if (is_link) SLIP_RETURN_IF_ERROR(RefuseOtherProperties(flags.properties, {ClusterRole::kSource}));
+  const ClientOptions source{ClusterRole::kSource, flags.source_config, flags.properties};
+  SLIP_RETURN_IF_ERROR(ReadCluster(flags.source, source, config.source));
+  if (is_link) return absl::OkStatus();
+  const ClientOptions target{ClusterRole::kTarget, flags.target_config, flags.properties};
+  SLIP_RETURN_IF_ERROR(ReadCluster(flags.target, target, config.target, &config.produce_bytes));
+  return config.topics.size() == 0 ? MissingMirrorFlag("--topic") : absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<SettingInUse>> FillFromVariables(MirrorFlags& flags) {
-  if (!flags.config.empty()) return std::vector<SettingInUse>();
-  PropertyTable table;
-  AddPatternsOfFlag(table, "topics", ValueKind::kTopics, flags.topics);
-  AddPatternsOfFlag(table, "topics.exclude", ValueKind::kExcludedTopics, flags.exclude);
-  AddPatternsOfFlag(table, "groups", ValueKind::kPatterns, flags.groups);
-  if (flags.http.empty()) table.AddText("http", "", flags.http);
-  int64_t rate = kUnlimitedRate;
-  if (flags.throttle.empty()) table.AddByteRate("throttle", "", rate);
-  std::string gap_policy;
-  table.AddText("gap.policy", "", gap_policy);  // for the warning that its variable has no effect
-  SLIP_RETURN_IF_ERROR(table.ApplyVariables());
-  if (rate != kUnlimitedRate) flags.throttle = absl::StrCat(rate);
-  if (const std::string warnings = table.Warnings(); !warnings.empty()) PrintTrouble(warnings);
-  const std::map<std::string, std::string> flag_names = {
-      {"topics", "topic"}, {"topics.exclude", "exclude"}, {"groups", "group"}};
-  std::vector<SettingInUse> filled;
-  for (const SettingInUse& setting : table.SettingsInUse())
-    if (table.IsFromVariable(setting.name))
-      filled.push_back({.name = flag_names.contains(setting.name) ? flag_names.at(setting.name) : setting.name,
-                        .value = setting.value,
-                        .origin = setting.origin});
-  return filled;
+absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags, const BeginRun& begin) {
+  const WipeFreedMemory wipe;
+  const bool has_file = !flags.config.empty() && flags.mode != "link";
+  absl::StatusOr<MirrorFlows> flows =
+      has_file ? ReadMirrorProperties(flags.config, flags) : ReadOptionsWithoutFile(flags);
+  if (!flows.ok()) return flows;
+  if (begin != nullptr) begin(flows->run);
+  if (!has_file) {
+    // They may say why a flag is missing.
+    for (const std::string& notice : std::exchange(flows->notices, {})) PrintTrouble(notice);
+    SLIP_RETURN_IF_ERROR(ReadClustersOfFlags(flags, flows->flows.front().config));
+  }
+  for (MirrorFlow& flow : flows->flows) FitBuffersToMemory(flow.config, flows->flows.size());
+  return flows;
 }
 
-absl::StatusOr<std::vector<SettingInUse>> ListSettings(MirrorFlags flags) {
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const MirrorFlags& flags) {
   if (!flags.config.empty()) {
-    SLIP_ASSIGN_OR_RETURN(MirrorFlows flows, ReadMirrorProperties(flags.config));
+    SLIP_ASSIGN_OR_RETURN(MirrorFlows flows, ReadMirrorProperties(flags.config, flags));
     return std::move(flows.settings);
   }
-  SLIP_ASSIGN_OR_RETURN(std::vector<SettingInUse> settings, FillFromVariables(flags));
-  MirrorConfig checked;
-  if (!flags.source.empty() && !flags.topics.empty()) SLIP_RETURN_IF_ERROR(ReadSourceFlags(flags, checked));
+  SLIP_ASSIGN_OR_RETURN(MirrorFlows options, ReadOptionsWithoutFile(flags));
+  std::vector<SettingInUse> settings = std::move(options.settings);
+  MirrorConfig& checked = options.flows.front().config;
+  if (!flags.source.empty()) SLIP_RETURN_IF_ERROR(Annotate(ParseEndpoints(flags.source).status(), "--source"));
   const ClientOptions source{ClusterRole::kSource, flags.source_config, flags.properties};
   SLIP_RETURN_IF_ERROR(AppendFile("source", ListClientSettings(source, !flags.source.empty()), settings));
   if (flags.mode != "link") {

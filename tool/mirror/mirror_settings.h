@@ -1,20 +1,21 @@
-// The settings of `slipstream mirror` beside its flags: those from variables, and what `config mirror` shows.
+// The settings of `slipstream mirror`: from its flags, its file and variables.
 #pragma once
 
 #include <absl/status/statusor.h>
 
 #include <vector>
 
+#include "settings/mirror/mirror_properties.h"
 #include "settings/properties.h"
 #include "tool/mirror/mirror_flags.h"
 
 namespace slipstream {
 
-// Gives flags that are not on the command line the values of their variables, unless MirrorMaker's file says what to
-// copy. Prints the warnings. Returns these flags as `config` shows them.
-absl::StatusOr<std::vector<SettingInUse>> FillFromVariables(MirrorFlags& flags);
+// Reads the flows of the --config file, or else the one of the flags. A link's flow has no target yet. kInvalidArgument
+// names what is wrong, and where.
+absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags, const BeginRun& begin = nullptr);
 
-// Returns the settings in the files that these flags name. kInvalidArgument names what is wrong, and where.
-absl::StatusOr<std::vector<SettingInUse>> ListSettings(MirrorFlags flags);
+// Returns the settings for `config mirror`.
+absl::StatusOr<std::vector<SettingInUse>> ListSettings(const MirrorFlags& flags);
 
 }  // namespace slipstream

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 
+#include "settings/follow_options.h"
 #include "settings/printable.h"
 #include "tool/flag_checks.h"
 #include "tool/output/json_line.h"
@@ -79,12 +80,8 @@ void PrintLogLine(const LogLine& line, Importance importance) {
 void PrintTrouble(absl::string_view line) { PrintLogLine({.text = line}); }
 
 void AddLogFlags(CLI::App& command, LogFlags& flags) {
-  command
-      .add_option("--log-format", flags.format,
-                  "format of the lines on stderr; text: with time, level and partition; json: an object for each; "
-                  "journald: with the level as journald reads it")
-      ->transform(OneOf({"text", "json", "journald"}));
-  command.add_flag("--quiet", flags.quiet, "print no progress on stdout");
+  command.add_option("--log-format", flags.format, kLogFormatHelp)->transform(OneOf({"text", "json", "journald"}));
+  command.add_flag("--quiet", flags.quiet, kQuietHelp);
 }
 
 void ApplyLogFlags(const LogFlags& flags) {

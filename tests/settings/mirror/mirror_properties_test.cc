@@ -68,7 +68,7 @@ TEST(MirrorProperties, AnEmptyPatternMatchesNothing) {
 
 TEST(MirrorProperties, TheFileCanHaveTheAddressOfTheStatusPage) {
   const MirrorFlows read = ReadFlows(absl::StrCat(kTwoClusters, "east->west.enabled = true\nhttp = 127.0.0.1:8080\n"));
-  EXPECT_EQ(read.http, "127.0.0.1:8080");
+  EXPECT_EQ(read.run.http, "127.0.0.1:8080");
   EXPECT_THAT(read.notices, SizeIs(0));
 }
 
