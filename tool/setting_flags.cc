@@ -52,6 +52,7 @@ void AddSettingFlags(CLI::App& command, const PropertyTable& table, GivenFlags& 
       AddGivenList(command, flag, setting.help, given);
     } else {
       CLI::Option* const option = AddGivenFlag(command, absl::StrJoin(names, ","), setting.help, given);
+      if (setting.bounds && setting.default_number > 0) option->default_str(setting.by_default);
       if (!setting.words.empty()) option->transform(OneOf(setting.words));
     }
     if (flag == "--on-gap") AddAcceptGapsFlag(command, [&given] { given["--on-gap"] = {"continue"}; });

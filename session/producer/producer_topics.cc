@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "log/kernel_random.h"
@@ -34,10 +35,18 @@ absl::StatusOr<ProducerTopics::Topic*> ProducerTopics::Wait(std::unique_lock<std
     lock.lock();
   }
   Topic& topic = *topics_.at(name);
-  const auto settled = [&] { return !closed_.ok() || !topic.queues.empty() || !HopelessTopic(name, topic.error).ok(); };
+  // A login that has worked before may work again, once its password is renewed.
+  const auto is_refused = [this] {
+    return absl::IsUnauthenticated(last_failure_) &&
+           std::ranges::all_of(topics_, [](const auto& each) { return each.second->queues.empty(); });
+  };
+  const auto settled = [&] {
+    return !closed_.ok() || !topic.queues.empty() || is_refused() || !HopelessTopic(name, topic.error).ok();
+  };
   const bool in_time = changed_.wait_until(lock, deadline, settled);
   if (!closed_.ok()) return closed_;
   if (!topic.queues.empty()) return &topic;
+  if (is_refused()) return last_failure_;
   if (in_time) return HopelessTopic(name, topic.error);
   const std::string why = topic.error == KafkaError::kUnknownTopicOrPartition
                               ? "UNKNOWN_TOPIC_OR_PARTITION: create the topic first"
@@ -119,6 +128,7 @@ absl::Status ProducerTopics::Update(const ClusterMetadata& metadata) {
 void ProducerTopics::NoteFailure(const absl::Status& why) {
   const std::lock_guard lock(mutex_);
   last_failure_ = why;
+  changed_.notify_all();
 }
 
 void ProducerTopics::Close(const absl::Status& why) {

@@ -179,6 +179,7 @@ class FlowReader {
         if (from == to || (!file_.Has("enabled") && !file_.HasKeysAfter(absl::StrCat(from, "->", to, ".")))) continue;
         SLIP_ASSIGN_OR_RETURN(std::optional<MirrorFlow> flow, ReadFlow(from, to));
         AddWarnings(found_, result);
+        if (!flow && !found_.front().warning.empty()) result.settings.push_back(found_.front());  // `enabled`
         if (!flow) continue;
         result.flows.push_back(*std::move(flow));
         for (SettingInUse& setting : found_)  // two flows may have a cluster in common
@@ -221,10 +222,14 @@ class FlowReader {
     for (const auto& [name, fingerprint] : result.fingerprints) known.push_back(name);
     for (const MirrorFlow& flow : result.flows) flows.push_back(flow.name);
     for (const SettingDescription& setting : DescribeMirrorMakerSettings()) known.emplace_back(setting.name);
+    std::set<std::string> brokers;
+    for (const std::string& cluster : clusters) brokers.insert(cluster + ".bootstrap.servers");
     for (const PropertyLine& setting : file_.Unused()) {
       UnsupportedSetting unsupported{.text = "this line has no meaning"};
       if (const std::string unknown = UnknownClusterIn(setting.key, clusters); !unknown.empty())
         unsupported.text = absl::StrCat(setting.key, " has no effect: 'clusters' has no ", unknown);
+      else if (brokers.contains(setting.key))
+        unsupported.text = absl::StrCat(setting.key, " has no effect: no flow of this cluster is enabled");
       else if (LooksLikeASetting(setting.key, known))
         unsupported = ExplainUnsupported(setting.key, setting.value, flows, known);
       const std::string text = absl::StrCat(file_.PlaceOf(setting), ": ", unsupported.text);

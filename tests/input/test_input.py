@@ -58,6 +58,11 @@ class InputTest(WithLeadersTestCase):
         self.start("lead", "--log-dir", self.work / "late", "--listen", late)
         mirror.wait_for_output("created topic east.orders")
 
+    def test_config_names_a_flow_that_a_mistake_switches_off(self):
+        others = [f"c{number}" for number in range(1000)]  # clusters without a flow cost no time
+        config = self.flow(self.source, "127.0.0.1:1", "b->a.enabled=true # back", f"clusters=a,b,{','.join(others)}")
+        self.assert_one_line(EXIT_DONE, ["b->a.enabled", "is read as false"], "config", "mirror", "--config", config)
+
     def test_join_warns_of_a_lag_time_of_zero(self):
         config = self.write("lag", "node.id=4", "controller.quorum.bootstrap.servers=127.0.0.1:1", "listeners=PLAINTEXT://127.0.0.1:9092",
                             "controller.listener.names=CONTROLLER", f"log.dirs={self.work / 'joined'}", "replica.lag.time.max.ms=0")
@@ -90,7 +95,7 @@ class InputTest(WithLeadersTestCase):
                     ("consume", *reads, "--from-beginning")]
         leader = serve("canary-old")
         self.write("password", "canary-wrong")
-        for command in commands:
+        for command in *commands, ("produce", *reads):
             self.check(EXIT_AUTHENTICATION, *command)
 
         def expect_record(number):
