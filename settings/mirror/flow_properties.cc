@@ -126,7 +126,7 @@ void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
       .Variable(VariableUse::kNamed);
   table
       .AddText("topics.rename",
-               "OLD=NEW, or a regular expression as in 'prod[.](.*)=$1': a topic's name at the target. The "
+               "OLD=NEW, or a regular expression as in 'prod-(.*)=$1': a topic's name at the target. The "
                "first rule that matches a whole name wins, and the prefix is for the other topics",
                flow.renames)
       .RepeatedFlag("--rename")

@@ -84,6 +84,21 @@ class SecretsTest(WithLeadersTestCase):
         self.assert_hidden([(("config", "follow", "--config", self.file(name, self.reference(kind))),)
                             for name in (*paths, "sasl.kerberos.keytab") for kind in SECRETS])
 
+    def test_no_broker_and_no_start_shows_a_secret(self):
+        broker = ("node.id=4", "controller.quorum.bootstrap.servers=127.0.0.1:1", "controller.listener.names=C", "listeners=SSL://127.0.0.1:9",
+                  "listener.security.protocol.map=C:SSL,SSL:SSL", "inter.broker.listener.name=SSL", f"log.dirs={self.work / 'broker'}")
+        source = ("-b", "127.0.0.1:1", "-t", "a")
+        cases = []
+        for kind in SECRETS:
+            secret = self.reference(kind)
+            file = self.write(f"file{next(self.numbers)}", *broker, f"ssl.keystore.location={secret}")
+            cases += [("join", "--config", file), ("mirror", "--mode", "link", *source, "--target-config", file),
+                      ("lead", "--log-dir", self.work / "led", "--listen", "SSL://127.0.0.1:0", "--config", self.file("ssl.keystore.location", secret)),
+                      ("follow", *source, "--log-dir", self.work / "copy", "--config", self.file("http", secret)),
+                      ("mirror", "--config", self.file("http", secret, True)),
+                      ("backup", *source, "--to", self.work / "backup", "--config", self.file("http", secret))]
+        self.assert_hidden([(words,) for words in cases])
+
     def test_a_key_is_hidden_however_it_is_given(self):
         cases = []
         for secret, name in itertools.product(RECOGNISED.values(), ("ssl.keystore.location", "ssl.keystore.certificate.chain", "client.id")):
