@@ -93,7 +93,8 @@ class SecretsTest(WithLeadersTestCase):
             secret = self.reference(kind)
             file = self.write(f"file{next(self.numbers)}", *broker, f"ssl.keystore.location={secret}")
             cases += [("join", "--config", file), ("mirror", "--mode", "link", *source, "--target-config", file),
-                      ("lead", "--log-dir", self.work / "led", "--listen", "SSL://127.0.0.1:0", "--config", self.file("ssl.keystore.location", secret)),
+                      ("lead", "--log-dir", self.work / "led", "--listen", "SSL://127.0.0.1:0",
+                       "--config", self.file("ssl.keystore.location", secret)),
                       ("follow", *source, "--log-dir", self.work / "copy", "--config", self.file("http", secret)),
                       ("mirror", "--config", self.file("http", secret, True)),
                       ("backup", *source, "--to", self.work / "backup", "--config", self.file("http", secret))]
