@@ -127,18 +127,16 @@ asio::awaitable<void> Link::FollowSource() {
 
 void Link::StartWithSource() {
   mirror_maker_topics_.emplace(
-      parts_.io, config_, target_.metadata(), [] {}, notice_);
+      tasks_, config_, target_.metadata(), [] {}, notice_);
   const GroupSync::PartitionLookup copies{.find = [this](const TopicPartition& name) {
     const auto copied = partitions().find(name);
     const bool is_copied = copied != partitions().end() && !parts_.linked.IsPromoted(copied->second->copy.target.topic);
     return !is_copied ? nullptr : &copied->second->copy;
   }};
-  groups_.emplace(parts_.io, config_, source_.metadata(), target_.metadata(), copies, *mirror_maker_topics_, notice_);
+  groups_.emplace(tasks_, config_, source_.metadata(), target_.metadata(), copies, *mirror_maker_topics_, notice_);
   settings_.emplace(
       tasks_, config_, source_.metadata(), target_.metadata(), parts_.linked,
       [this](const std::string& copy) { return MayChangeSettings(copy); }, notice_);
-  tasks_.CloseOnCancel(*groups_);
-  tasks_.CloseOnCancel(*mirror_maker_topics_);
   tasks_.Spawn(settings_->Run());
   tasks_.Spawn(target_.notes().Run());
   tasks_.Spawn(promoted_watch_.Run());

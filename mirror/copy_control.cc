@@ -11,34 +11,30 @@
 
 namespace slipstream {
 
-CopyControl::CopyControl(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+CopyControl::CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters,
                          const TopicOrigins& origins, const MirrorNotices& notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       clusters_(clusters),
       origins_(origins),
       notice_(notice),
-      pump_(io, config, {clusters.source(), clusters.target()}, notice, *this),
-      notes_(io, config, clusters, notice, *this),
-      decider_(io, config, clusters, notes_, notice),
-      searches_(io, decider_, notes_, *this),
-      tombstones_(io, clusters.source(),
+      pump_(owner.io(), config, {clusters.source(), clusters.target()}, notice, *this),
+      notes_(tasks_, config, clusters, notice, *this),
+      decider_(tasks_, config, clusters, notes_, notice),
+      searches_(tasks_, decider_, notes_, *this),
+      tombstones_(owner.io(), clusters.source(),
                   {config.source.client, config.accepted_keys,
-                   std::make_unique<KeyMarkGroup>(io, config, clusters.source(), clusters.target()),
-                   [this] { return ListCopies(); }, notice, /*may_repair=*/true}) {}
-
-void CopyControl::Start(TaskGroup& tasks) {
-  tasks.Spawn(searches_.Run());
-  tasks.Spawn(notes_.Run());
-  tasks.Spawn(pump_.Run());
-  tasks.Spawn(tombstones_.Run());
+                   std::make_unique<KeyMarkGroup>(owner.io(), config, clusters.source(), clusters.target()),
+                   [this] { return ListCopies(); }, notice, /*may_repair=*/true}) {
+  tasks_.CloseOnCancel(pump_);
+  tasks_.CloseOnCancel(tombstones_);
 }
 
-void CopyControl::Close() {
-  searches_.Close();
-  decider_.Close();
-  notes_.Close();
-  pump_.Close();
-  tombstones_.Close();
+void CopyControl::Start() {
+  tasks_.Spawn(searches_.Run());
+  tasks_.Spawn(notes_.Run());
+  tasks_.Spawn(pump_.Run());
+  tasks_.Spawn(tombstones_.Run());
 }
 
 CopyControl::Controlled& CopyControl::Of(const MirroredPartition& partition) {

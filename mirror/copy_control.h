@@ -20,7 +20,7 @@ namespace slipstream {
 class CopyControl final : private RecordPump::Owner, private PositionNotes::Owner, private PositionSearches::Owner {
  public:
   // All outlive this.
-  CopyControl(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, const TopicOrigins& origins,
+  CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters, const TopicOrigins& origins,
               const MirrorNotices& notice);
 
   void LookForPosition(MirroredPartition& partition, LostPosition lost) override;
@@ -61,8 +61,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   // Waits until nothing is on its way any more, and then notes where the next mirror continues.
   asio::awaitable<void> EndCopying();
 
-  void Start(TaskGroup& tasks);  // they run until Close
-  void Close();
+  void Start();  // its tasks run until the owner is cancelled
 
   RecordPump& pump() { return pump_; }
   PositionNotes& notes() { return notes_; }
@@ -98,6 +97,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   void ReportDoubles(const MirroredPartition& partition, const MirrorPosition& position);
   std::vector<TombstoneWatch::Copy> ListCopies() const;
 
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   MirrorClusters& clusters_;
   const TopicOrigins& origins_;

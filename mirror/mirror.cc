@@ -25,14 +25,14 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       config_(std::move(config)),
       notice_(std::move(notice)),
       clusters_(tasks_, config_, notice_),
-      origins_(io, config_, clusters_.source(), clusters_.target(), notice_),
+      origins_(tasks_, config_, clusters_.source(), clusters_.target(), notice_),
       naming_(config_, notice_),
-      control_(io, config_, clusters_, origins_, notice_),
-      preparer_(io, config_, clusters_, origins_, partitions_, control_, notice_),
+      control_(tasks_, config_, clusters_, origins_, notice_),
+      preparer_(tasks_, config_, clusters_, origins_, partitions_, control_, notice_),
       roster_(tasks_, config_, clusters_, partitions_, control_, preparer_, notice_),
       mirror_maker_topics_(
-          io, config_, clusters_.target(), [this] { clusters_.WantRefresh(); }, notice_),
-      groups_(io, config_, clusters_.source(), clusters_.target(),
+          tasks_, config_, clusters_.target(), [this] { clusters_.WantRefresh(); }, notice_),
+      groups_(tasks_, config_, clusters_.source(), clusters_.target(),
               {.find =
                    [this](const TopicPartition& name) {
                      const auto found = partitions_.find(name);
@@ -40,13 +40,10 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
                    },
                .note_of = [this](const MirroredPartition& partition) { return control_.notes().NoteNow(partition); }},
               mirror_maker_topics_, notice_),
-      purges_(io, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
-      repair_(io, config_, clusters_, partitions_, control_, notice_),
-      pause_(io.get_executor()),
-      end_pause_(io.get_executor()) {
-  const auto close_on_cancel = [this](auto&... parts) { (tasks_.CloseOnCancel(parts), ...); };
-  close_on_cancel(groups_, purges_, repair_, mirror_maker_topics_, origins_, preparer_, control_);
-}
+      purges_(tasks_, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
+      repair_(tasks_, config_, clusters_, partitions_, control_, notice_),
+      pause_(tasks_),
+      end_pause_(tasks_) {}
 
 Mirror::~Mirror() = default;
 
@@ -96,7 +93,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   if (config_.waits_for_clusters && is_ending()) result = absl::OkStatus();
   if (result.ok() && !is_ending()) {
     phase_ = Phase::kRunning;
-    control_.Start(tasks_);
+    control_.Start();
     if (config_.groups.size() > 0) tasks_.Spawn(groups_.Run());
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
     roster_.Start();
@@ -127,7 +124,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
 
 asio::awaitable<absl::Status> Mirror::OnRefresh(const SourceUpdate& update) {
   const absl::Status refreshed = co_await Refresh(update);
-  if (phase_ != Phase::kClosed) clusters_.Report(refreshed);
+  if (!tasks_.cancelled()) clusters_.Report(refreshed);
   if (const Membership* const group = roster_.membership(); until_caught_up_ && group != nullptr)
     cannot_catch_up_.Update(group->CheckAgreement());
   if (refreshed.ok() && roster_.awaits_creation()) co_return absl::UnavailableError("topics are being created");
@@ -146,7 +143,7 @@ bool Mirror::IsRead(const TopicPartition& name) const {
 
 asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   const absl::Status refreshed = co_await clusters_.Refresh(update);
-  if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
+  if (tasks_.cancelled()) co_return absl::CancelledError("stopped");
   if (clusters_.is_replaced()) {
     const absl::Status replaced =
         Restate(refreshed, absl::StatusCode::kFailedPrecondition,
@@ -168,7 +165,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   std::erase_if(without_circles, [this](const auto& topic) { return origins_.CircleOf(topic.first) != Circle::kNone; });
   const bool may_write = roster_.membership() == nullptr || roster_.membership()->agrees_on_names();
   if (may_write) SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_circles));
-  if (phase_ == Phase::kClosed) co_return absl::CancelledError("stopped");
+  if (tasks_.cancelled()) co_return absl::CancelledError("stopped");
   roster_.Update(topics, naming_.refused());
   ReportIdlePatterns(selected);
   ReportOnlyReturning(wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty());
@@ -231,8 +228,7 @@ void Mirror::Stop() {
   if (is_ending()) return;
   roster_.BeginNothingMore();
   clusters_.subscription().Stop();
-  pause_.Interrupt();
-  if (std::exchange(phase_, Phase::kEnding) == Phase::kStarting) return Close();
+  if (std::exchange(phase_, Phase::kEnding) == Phase::kStarting) return tasks_.Cancel();
   tasks_.Spawn(CloseLater());
   tasks_.Spawn(NoteAndClose());
 }
@@ -248,11 +244,6 @@ asio::awaitable<void> Mirror::NoteAndClose() {
 
 asio::awaitable<void> Mirror::CloseLater() {
   co_await end_pause_.For(kEndMax);
-  Close();
-}
-
-void Mirror::Close() {
-  phase_ = Phase::kClosed;
   tasks_.Cancel();
 }
 
@@ -286,7 +277,7 @@ absl::StatusOr<size_t> Mirror::SetPaused(const TopicPatterns& topics, bool pause
   std::vector<MirroredPartition*> chosen;
   for (const auto& [name, partition] : partitions_) {
     SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(name.topic));
-    if (matches && phase_ != Phase::kClosed) chosen.push_back(partition.get());
+    if (matches && !tasks_.cancelled()) chosen.push_back(partition.get());
   }
   for (MirroredPartition* const partition : chosen) control_.SetPaused(*partition, paused);
   if (!paused) control_.UseLeaders();

@@ -50,7 +50,7 @@ class Mirror final : private Subscription::Events {
   void Apply(const MirrorConfig& config);
 
   bool has_begun() const { return phase_ != Phase::kStarting; }
-  bool is_ending() const { return phase_ >= Phase::kEnding; }
+  bool is_ending() const { return phase_ == Phase::kEnding; }
   MirrorTotals Totals() const { return roster_.Totals(); }
   // Returns why the metadata of source or target cannot be read now; "": it can. All other figures may be old then.
   const absl::Status& cluster_trouble() const { return clusters_.trouble(); }
@@ -69,8 +69,7 @@ class Mirror final : private Subscription::Events {
   enum class Phase : uint8_t {
     kStarting,
     kRunning,
-    kEnding,  // the last batches and notes are on their way
-    kClosed,
+    kEnding,  // the last batches and notes are on their way, until tasks_ is cancelled
   };
 
   // Finds both clusters, and decides the names of the copies.
@@ -96,7 +95,6 @@ class Mirror final : private Subscription::Events {
   bool Done();
   asio::awaitable<void> NoteAndClose();
   asio::awaitable<void> CloseLater();
-  void Close();  // ends all that runs, at once
 
   TaskGroup tasks_;
   MirrorConfig config_;

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "log/status.h"
-#include "log/task_group.h"
 #include "mirror/groups/commit_metadata.h"
 #include "mirror/groups/group_choice.h"
 #include "mirror/groups/group_refusal.h"
@@ -36,20 +35,24 @@ const MirroredGroup::Carried* MirroredGroup::Find(const TopicPartition& partitio
   return is_this ? &carried->second : nullptr;
 }
 
-GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+GroupSync::GroupSync(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& source,
                      const ClusterMetadata& target, PartitionLookup partitions, MirrorMakerTopics& checkpoints,
                      const std::function<void(const FollowNotice&)>& notice)
-    : io_(io),
+    : tasks_(owner),
       config_(config),
       partitions_(std::move(partitions)),
       checkpoints_(checkpoints),
       notice_(notice),
-      source_(io, config.source.client, source, "source"),
-      target_(io, config.target.client, target, "target"),
-      source_records_(io, config.source.client, source, "source"),
-      target_records_(io, config.target.client, target, "target"),
-      pause_(io.get_executor()),
+      source_(owner.io(), config.source.client, source, "source"),
+      target_(owner.io(), config.target.client, target, "target"),
+      source_records_(owner.io(), config.source.client, source, "source"),
+      target_records_(owner.io(), config.target.client, target, "target"),
+      pause_(tasks_),
       failure_(notice, "offsets of consumer groups are not up to date") {
+  tasks_.CloseOnCancel(source_);
+  tasks_.CloseOnCancel(target_);
+  tasks_.CloseOnCancel(source_records_);
+  tasks_.CloseOnCancel(target_records_);
   const auto warn = [this](const std::string& line) {
     notice_({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
   };
@@ -59,7 +62,7 @@ GroupSync::GroupSync(asio::io_context& io, const MirrorConfig& config, const Clu
 
 asio::awaitable<void> GroupSync::Run() {
   std::chrono::steady_clock::time_point look_at_target_at;
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     ++passes_begun_;
     const auto now = std::chrono::steady_clock::now();
     if (std::exchange(begin_soon_, false) || now >= look_at_target_at) {
@@ -69,7 +72,7 @@ asio::awaitable<void> GroupSync::Run() {
     GroupsWithOffsets found = co_await ReadGroups();
     const bool are_none = found.groups.empty();
     absl::Status result = co_await SyncGroups(std::move(found.groups));
-    if (closed_) co_return;
+    if (tasks_.cancelled()) co_return;
     const bool is_done = !IsRetriable(result) && !IsRetriable(found.incomplete);
     if (!found.incomplete.ok()) result = found.incomplete;
     has_found_all_ = found.incomplete.ok();
@@ -110,15 +113,6 @@ void GroupSync::BeginPassSoon() {
   pause_.Interrupt();
 }
 
-void GroupSync::Close() {
-  closed_ = true;
-  source_.Close();
-  target_.Close();
-  source_records_.Close();
-  target_records_.Close();
-  pause_.Interrupt();
-}
-
 absl::StatusOr<bool> GroupSync::IsWanted(const ListedGroup& group) const { return IsCopiedGroup(group, config_); }
 
 asio::awaitable<GroupsWithOffsets> GroupSync::ReadGroups() {
@@ -150,7 +144,7 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
   const auto carry = [&](std::string id, std::vector<Commit> commits,
                          absl::Status untranslated) -> asio::awaitable<void> {
     absl::StatusOr<GroupState> state = co_await Carry(id, std::move(commits));
-    if (closed_) co_return;
+    if (tasks_.cancelled()) co_return;
     if (state.ok() && !untranslated.ok()) state = untranslated;
     if (!state.ok() && IsRetriable(state.status())) {
       result = state.status();
@@ -162,7 +156,7 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
           *state == GroupState::kActiveAtTarget ? "it reads at the target now, and commits its own offsets there" : "");
     }
   };
-  TaskGroup carries(io_);
+  TaskGroup carries(tasks_);
   std::set<std::string> begun;
   for (const FetchedOffsetsOfGroup& group : groups) {
     // A group that moves may be listed by two brokers.
@@ -170,14 +164,14 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
       co_await carries.WaitForAll();
       begun.clear();
     }
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     begun.insert(group.group_id);
     std::vector<Commit> commits;
     absl::Status untranslated = co_await TranslateGroup(group, commits);
     carries.Spawn(carry(group.group_id, std::move(commits), std::move(untranslated)));
   }
   co_await carries.WaitForAll();
-  co_return closed_ ? absl::CancelledError("closed") : result;
+  co_return tasks_.cancelled() ? absl::CancelledError("closed") : result;
 }
 
 asio::awaitable<absl::Status> GroupSync::TranslateGroup(const FetchedOffsetsOfGroup& group,

@@ -12,7 +12,7 @@
 
 #include "fetcher/client/partition_reader.h"
 #include "fetcher/follow_notice.h"
-#include "log/async_event.h"
+#include "log/task_group.h"
 #include "mirror/failure_notice.h"
 #include "mirror/mirror_config.h"
 #include "mirror/mirrored_partition.h"
@@ -65,13 +65,12 @@ class GroupSync {
   };
 
   // All outlive this. `checkpoints` gets each translated offset.
-  GroupSync(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
-            const ClusterMetadata& target, PartitionLookup partitions, MirrorMakerTopics& checkpoints,
+  GroupSync(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& source, const ClusterMetadata& target,
+            PartitionLookup partitions, MirrorMakerTopics& checkpoints,
             const std::function<void(const FollowNotice&)>& notice);
 
-  // Runs until Close.
+  // Runs until the owner is cancelled.
   asio::awaitable<void> Run();
-  void Close();
   // Begins a pass when the running one is done, not at the next interval. It first looks at what the target has.
   void BeginPassSoon();
   const std::map<std::string, MirroredGroup>& groups() const { return groups_; }
@@ -110,7 +109,7 @@ class GroupSync {
   void ReportNoGroups(bool are_none);
   void SetState(const std::string& group, GroupState state, std::string reason = "");
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   PartitionLookup partitions_;
   MirrorMakerTopics& checkpoints_;
@@ -129,7 +128,6 @@ class GroupSync {
   bool has_asked_target_ = false;
   bool lacks_groups_ = false;  // the last pass has found none
   bool begin_soon_ = false;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -41,7 +41,8 @@ class KeyRepair::Removal final : public StaleKeys::Sink {
       : repair_(repair),
         name_(partition.source),
         target_(partition.target),
-        writer_(repair.io_, repair.config_, repair.clusters_, target_, HeaderFor(partition), partition.target_end) {}
+        writer_(repair.tasks_.io(), repair.config_, repair.clusters_, target_, HeaderFor(partition),
+                partition.target_end) {}
 
   void OnStaleKey(const Record& last) override { writer_.Add(*last.key); }
   asio::awaitable<absl::Status> AfterBatch() override {
@@ -89,22 +90,16 @@ class KeyRepair::Removal final : public StaleKeys::Sink {
   TombstoneWriter writer_;
 };
 
-KeyRepair::KeyRepair(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+KeyRepair::KeyRepair(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                      const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice)
-    : io_(io),
+    : tasks_(owner),
       config_(config),
       clusters_(clusters),
       partitions_(partitions),
       control_(control),
       notice_(notice),
-      keys_(io, config, clusters),
-      pause_(io.get_executor()) {}
-
-void KeyRepair::Close() {
-  closed_ = true;
-  keys_.Close();
-  pause_.Interrupt();
-}
+      keys_(tasks_, config, clusters),
+      pause_(tasks_) {}
 
 bool KeyRepair::IsDue(const MirroredPartition& partition) const {
   return partition.is_copied_here() && !ended_.contains(partition.source) &&
@@ -128,7 +123,7 @@ MirroredPartition* KeyRepair::Next(const HasSettings& has_settings) {
 }
 
 asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     const MirroredPartition* const next = Next(has_settings);
     if (next == nullptr) {
       const auto is_due = [this](const auto& each) { return IsDue(*each.second); };
@@ -138,7 +133,7 @@ asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
     }
     const TopicPartition name = last_tried_ = next->source;
     const absl::Status repaired = co_await Repair(name);
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     if (IsRetriable(repaired) || absl::IsAborted(repaired)) {
       if (!absl::IsAborted(repaired) && std::exchange(waits_[name], repaired) != repaired)
         Report(name, NoticeSeverity::kWarning, absl::StrCat("the repair will begin again: ", repaired.message()));
@@ -174,7 +169,7 @@ asio::awaitable<absl::Status> KeyRepair::Repair(TopicPartition name) {
     if (result.ok()) end = removal.end();
     removed = removal.end() - copy.target_end;
   }
-  if (closed_) co_return absl::AbortedError("stopped");
+  if (tasks_.cancelled()) co_return absl::AbortedError("stopped");
   if (!CheckHeld(name).ok()) result = CheckHeld(name);  // which may be why a request has failed
   if (partitions_.contains(name)) control_.Release(*partitions_.at(name), end);
   const std::string keys = absl::StrCat(removed, removed == 1 ? " key" : " keys");
@@ -191,7 +186,7 @@ absl::Status KeyRepair::CheckHeld(const TopicPartition& name) const {
   const auto found = partitions_.find(name);
   const auto topic = clusters_.source().topics.find(name.topic);
   // The readers follow the metadata at once, and the partition only after a whole refresh.
-  const bool is_held = !closed_ && found != partitions_.end() && control_.IsHeld(*found->second) &&
+  const bool is_held = !tasks_.cancelled() && found != partitions_.end() && control_.IsHeld(*found->second) &&
                        topic != clusters_.source().topics.end() &&
                        topic->second.topic_id == found->second->source_topic_id &&
                        clusters_.TopicIdAtTarget(found->second->target) == found->second->target_topic_id;

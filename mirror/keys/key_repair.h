@@ -19,13 +19,12 @@ using StaleKeySink = std::function<void(const TopicPartition& source, const Reco
 class KeyRepair {
  public:
   // All outlive this.
-  KeyRepair(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+  KeyRepair(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
             const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice);
 
-  // Runs until Close. A copy is repaired once `has_settings` says that it has got those of its source.
+  // Runs until the owner is cancelled. A copy is repaired once `has_settings` says that it has got those of its source.
   using HasSettings = std::function<bool(const std::string& topic_at_target)>;
   asio::awaitable<void> Run(HasSettings has_settings);
-  void Close();
   bool IsDue(const MirroredPartition& partition) const;
   const absl::Status& refusal() const { return refusal_; }  // of the first partition that cannot be repaired
 
@@ -43,7 +42,7 @@ class KeyRepair {
   asio::awaitable<absl::Status> WaitWhileHeld(TopicPartition name, std::function<bool()> is_over);
   void Report(const TopicPartition& name, NoticeSeverity severity, absl::string_view what);
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;
   const MirroredPartitions& partitions_;
@@ -55,7 +54,6 @@ class KeyRepair {
   TopicPartition last_tried_;                     // one that keeps failing must not hold up the others
   absl::Status refusal_;
   InterruptibleSleep pause_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

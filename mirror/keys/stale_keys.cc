@@ -43,22 +43,19 @@ bool IsStaleKey(const KeyEntry& key, Offset copied_to) {
 
 }  // namespace
 
-StaleKeys::StaleKeys(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters)
-    : config_(config),
+StaleKeys::StaleKeys(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters)
+    : tasks_(owner),
+      config_(config),
       clusters_(clusters),
-      source_admin_(io, config.source.client, clusters.source(), "source"),
-      target_admin_(io, config.target.client, clusters.target(), "target"),
-      source_(io, config.source.client, clusters.source(), "source"),
-      target_(io, config.target.client, clusters.target(), "target"),
-      pause_(io.get_executor()) {}
-
-void StaleKeys::Close() {
-  closed_ = true;
-  source_admin_.Close();
-  target_admin_.Close();
-  source_.Close();
-  target_.Close();
-  pause_.Interrupt();
+      source_admin_(owner.io(), config.source.client, clusters.source(), "source"),
+      target_admin_(owner.io(), config.target.client, clusters.target(), "target"),
+      source_(owner.io(), config.source.client, clusters.source(), "source"),
+      target_(owner.io(), config.target.client, clusters.target(), "target"),
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(source_admin_);
+  tasks_.CloseOnCancel(target_admin_);
+  tasks_.CloseOnCancel(source_);
+  tasks_.CloseOnCancel(target_);
 }
 
 asio::awaitable<absl::Status> StaleKeys::CheckTopics(TopicPartition source, TopicPartition target) {
@@ -134,7 +131,7 @@ asio::awaitable<absl::Status> StaleKeys::Read(PartitionReader& reader, TopicPart
       SLIP_CO_RETURN_IF_ERROR(batches->CheckNoneIsOpenBelow(*end));
     }
     if (!failure.ok()) {
-      if (!IsRetriable(failure) || ++failures == kKeyReadTries || closed_) co_return failure;
+      if (!IsRetriable(failure) || ++failures == kKeyReadTries || tasks_.cancelled()) co_return failure;
       batches.reset();
       clusters_.WantRefresh();
       co_await pause_.For(kKeyReadAgain);

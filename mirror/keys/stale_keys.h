@@ -28,7 +28,7 @@ class StaleKeys {
   };
 
   // All outlive this.
-  StaleKeys(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters);
+  StaleKeys(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters);
 
   // Returns kFailedPrecondition unless compaction alone has removed records of the source, and will remove the copy's.
   asio::awaitable<absl::Status> CheckTopics(TopicPartition source, TopicPartition target);
@@ -37,7 +37,6 @@ class StaleKeys {
   asio::awaitable<absl::Status> Find(Copy copy, Sink& sink);
 
   PartitionReader& target() { return target_; }
-  void Close();
 
  private:
   using Visit = std::function<void(const Record&)>;
@@ -47,12 +46,12 @@ class StaleKeys {
   asio::awaitable<absl::Status> Read(PartitionReader& reader, TopicPartition partition, Offset start,
                                      std::optional<Offset> end, Visit visit, Sink& sink);
 
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;
   Admin source_admin_, target_admin_;
   PartitionReader source_, target_;
   InterruptibleSleep pause_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -8,13 +8,13 @@
 
 namespace slipstream {
 
-Failback::Failback(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
-                   MirrorReaders& readers, const MirrorNotices& notice)
+Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
+                   const MirrorNotices& notice)
     : config_(config),
       clusters_(clusters),
       readers_(readers),
       notice_(notice),
-      opposite_positions_(io, config.source, clusters.target(), clusters.source(), no_notice_),
+      opposite_positions_(owner, config.source, clusters.target(), clusters.source(), no_notice_),
       uncopied_(config.uncopied_dir) {}
 
 void Failback::ReportWait(const TopicPartition& partition, const absl::Status& why) {

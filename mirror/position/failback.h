@@ -22,7 +22,7 @@ struct MirrorReaders {
 class Failback {
  public:
   // All outlive this.
-  Failback(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
+  Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
            const MirrorNotices& notice);
 
   // `noted`: the source offset in this direction's note; -1: there is none. Returns nullopt unless a mirror in the
@@ -32,7 +32,6 @@ class Failback {
   // Stores the records that only the target has. Nothing may be copied after them before.
   asio::awaitable<absl::Status> KeepUncopied(const MirroredPartition& partition, MirrorPosition position);
   bool lacks_notes() const { return opposite_positions_.is_refused(); }
-  void Close() { opposite_positions_.Close(); }
 
  private:
   void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once

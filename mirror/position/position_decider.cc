@@ -16,27 +16,23 @@
 
 namespace slipstream {
 
-PositionDecider::PositionDecider(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+PositionDecider::PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                                  PositionNotes& notes, const MirrorNotices& notice)
-    : io_(io),
+    : tasks_(owner),
       config_(config),
       clusters_(clusters),
       notes_(notes),
       notice_(notice),
-      readers_{{io, config.source.client, clusters.source(), "source"},
-               {io, config.target.client, clusters.target(), "target"}},
-      failback_(io, config, clusters, readers_, notice) {
+      readers_{{owner.io(), config.source.client, clusters.source(), "source"},
+               {owner.io(), config.target.client, clusters.target(), "target"}},
+      failback_(tasks_, config, clusters, readers_, notice) {
+  tasks_.CloseOnCancel(readers_.source);
+  tasks_.CloseOnCancel(readers_.target);
   const auto warn = [this](const std::string& line) {
     notice_({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
   };
   readers_.source.OnHeldBack(warn);
   readers_.target.OnHeldBack(warn);
-}
-
-void PositionDecider::Close() {
-  readers_.source.Close();
-  readers_.target.Close();
-  failback_.Close();
 }
 
 void PositionDecider::CheckNote(SearchedPartition& searched) {
@@ -63,7 +59,7 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
   const auto ask_target = [&]() -> asio::awaitable<void> {
     target_ends = co_await readers_.target.ReplicatedEndsOf(std::move(there));
   };
-  TaskGroup target(io_);  // while the source is asked
+  TaskGroup target(tasks_);  // while the source is asked
   target.Spawn(ask_target());
   const PartitionReader::Offsets source_starts = co_await readers_.source.StartsOf(here);
   const PartitionReader::Offsets source_ends = co_await readers_.source.EndsOf(std::move(here));

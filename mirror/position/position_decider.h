@@ -36,8 +36,8 @@ struct PositionSearch {
 class PositionDecider {
  public:
   // All outlive this.
-  PositionDecider(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
-                  PositionNotes& notes, const MirrorNotices& notice);
+  PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, PositionNotes& notes,
+                  const MirrorNotices& notice);
 
   // Loads the partition's note, and compares its topic ids. Call it when a search begins.
   void CheckNote(SearchedPartition& searched);
@@ -48,7 +48,6 @@ class PositionDecider {
 
   // From now on --start-at holds only for the topics that it names.
   void EndFirstStart() { is_first_start_ = false; }
-  void Close();
 
  private:
   // Adds the finding that `choice` needs to the evidence.
@@ -62,7 +61,7 @@ class PositionDecider {
                                                               const PositionChoice& choice);
   StartAnswers AnswersFor(const MirroredPartition& partition) const;
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirrorClusters& clusters_;
   PositionNotes& notes_;

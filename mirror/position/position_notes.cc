@@ -19,14 +19,14 @@ constexpr std::chrono::seconds kReadNotesAgain{10};  // while the mirror does wi
 
 }  // namespace
 
-PositionNotes::PositionNotes(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+PositionNotes::PositionNotes(TaskGroup& parent, const MirrorConfig& config, MirrorClusters& clusters,
                              const MirrorNotices& notice, Owner& owner)
-    : clusters_(clusters),
+    : tasks_(parent),
+      clusters_(clusters),
       owner_(owner),
-      store_(io, config.target, clusters.source(), clusters.target(), notice),
-      pause_(io.get_executor()),
-      last_pause_(io.get_executor()),
-      last_stores_(io) {}
+      store_(tasks_, config.target, clusters.source(), clusters.target(), notice),
+      pause_(tasks_),
+      last_pause_(tasks_) {}
 
 PositionNotes::Noted& PositionNotes::Of(MirroredPartition& partition) {
   return partitions_.try_emplace(partition.source, Noted{.partition = partition}).first->second;
@@ -154,7 +154,7 @@ void PositionNotes::BeforeDetach(MirroredPartition& partition) {
 asio::awaitable<void> PositionNotes::Run() {
   store_all_at_ = std::chrono::steady_clock::now() + kNoteInterval;
   auto look_at = std::chrono::steady_clock::now() + kLookForDeletedInterval;
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     const auto now = std::chrono::steady_clock::now();
     if (now >= look_at) {
       co_await FindDeleted();
@@ -170,11 +170,11 @@ asio::awaitable<void> PositionNotes::Run() {
       co_await pause_.For(kNoteRetry);
     }
   }
-  co_await last_stores_.WaitForAll();
+  co_await tasks_.WaitForAll();
 }
 
 asio::awaitable<bool> PositionNotes::Store(bool all) {
-  if (!owner_.IsHeardByGroup()) co_return closed_;
+  if (!owner_.IsHeardByGroup()) co_return tasks_.cancelled();
   struct Sent {
     TopicPartition source;
     uint64_t detaches;
@@ -215,13 +215,13 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
     has_begun = true;
   }
   if (has_begun) owner_.UseLeaders();
-  co_return have_all || closed_;
+  co_return have_all || tasks_.cancelled();
 }
 
 asio::awaitable<void> PositionNotes::StoreLast() {
-  if (closed_) co_return;
+  if (tasks_.cancelled()) co_return;
   is_storing_last_ = true;
-  last_stores_.Spawn(StoreAllAndWake());  // which returns at once if nothing is new
+  tasks_.Spawn(StoreAllAndWake());  // which returns at once if nothing is new
   if (is_storing_last_) co_await last_pause_.For(kLastNotesMax);
 }
 
@@ -234,7 +234,7 @@ asio::awaitable<void> PositionNotes::StoreAllAndWake() {
 }
 
 asio::awaitable<bool> PositionNotes::FindDeleted() {
-  if (closed_ || store_.is_refused() || partitions_.empty()) co_return false;
+  if (tasks_.cancelled() || store_.is_refused() || partitions_.empty()) co_return false;
   const absl::StatusOr<NotesByPartition> present = co_await store_.Look();
   bool has_lost = false;
   for (auto& [name, noted] : partitions_) {
@@ -245,13 +245,6 @@ asio::awaitable<bool> PositionNotes::FindDeleted() {
     has_lost = true;
   }
   co_return has_lost;
-}
-
-void PositionNotes::Close() {
-  closed_ = true;
-  pause_.Interrupt();
-  last_pause_.Interrupt();
-  store_.Close();
 }
 
 }  // namespace slipstream

@@ -26,7 +26,7 @@ class PositionNotes {
   };
 
   // All outlive this.
-  PositionNotes(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, const MirrorNotices& notice,
+  PositionNotes(TaskGroup& parent, const MirrorConfig& config, MirrorClusters& clusters, const MirrorNotices& notice,
                 Owner& owner);
 
   // Reads the stored notes, unless they are read, or a failed try was too recent.
@@ -57,11 +57,10 @@ class PositionNotes {
   bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch);
   void BeforeDetach(MirroredPartition& partition);
 
-  // Runs until Close.
+  // Runs until `parent` is cancelled.
   asio::awaitable<void> Run();
   // Stores all notes, and waits up to 2 seconds for that.
   asio::awaitable<void> StoreLast();
-  void Close();
 
  private:
   struct Noted {
@@ -91,6 +90,7 @@ class PositionNotes {
   asio::awaitable<bool> FindDeleted();
   void NoteAvailable(bool are_available);
 
+  TaskGroup tasks_;
   MirrorClusters& clusters_;
   Owner& owner_;
   PositionStore store_;
@@ -99,8 +99,7 @@ class PositionNotes {
   std::chrono::steady_clock::time_point store_all_at_, read_at_;
   std::optional<std::chrono::steady_clock::time_point> lost_at_;  // nullopt: notes can be read and written
   InterruptibleSleep pause_, last_pause_;
-  TaskGroup last_stores_;
-  bool are_read_ = false, is_wanted_ = false, is_storing_last_ = false, is_renewing_id_ = false, closed_ = false;
+  bool are_read_ = false, is_wanted_ = false, is_storing_last_ = false, is_renewing_id_ = false;
 };
 
 }  // namespace slipstream

@@ -30,13 +30,15 @@ CopyEvidence EvidenceIn(const MirrorPosition& position) {
 
 }  // namespace
 
-PositionSearches::PositionSearches(asio::io_context& io, PositionDecider& decider, PositionNotes& notes, Owner& owner)
+PositionSearches::PositionSearches(TaskGroup& parent, PositionDecider& decider, PositionNotes& notes, Owner& owner)
     : decider_(decider),
       notes_(notes),
       owner_(owner),
-      tasks_(io),
-      news_(io.get_executor()),
-      pause_(io.get_executor()) {}
+      tasks_(parent),
+      news_(parent.io().get_executor()),
+      pause_(tasks_) {
+  tasks_.OnCancel([this] { news_.NotifyAll(); });
+}
 
 SearchedPartition& PositionSearches::Of(MirroredPartition& partition) {
   return partitions_.try_emplace(partition.source, SearchedPartition{.partition = partition}).first->second;
@@ -78,13 +80,13 @@ bool PositionSearches::Forget(MirroredPartition& partition) {
 }
 
 asio::awaitable<void> PositionSearches::Run() {
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     if (std::exchange(has_failed_, false)) {
       ++failures_;
       co_await pause_.For(BackoffAfter(failures_, kSearchPause, kSearchPauseMax, kNoJitter));
     } else if (!waiting_.empty()) {
       if (!notes_.are_read()) co_await ReadNotes();
-      if (closed_ || has_failed_) continue;
+      if (tasks_.cancelled() || has_failed_) continue;
       ++running_;
       tasks_.Spawn(DecideByEnds(TakeWaiting()));
     } else if (!undecided_.empty() && decisions_ < kDecisionsAtOnce) {
@@ -102,7 +104,7 @@ asio::awaitable<void> PositionSearches::Run() {
 asio::awaitable<void> PositionSearches::ReadNotes() {
   const absl::Status read = co_await notes_.ReadIfDue();
   if (!notes_.store().is_known_to_be_empty()) decider_.EndFirstStart();
-  if (read.ok() || closed_) co_return;
+  if (read.ok() || tasks_.cancelled()) co_return;
   for (SearchedPartition* const searched : waiting_)
     if (searched->partition.state() == MirrorState::kFindingPosition) searched->partition.BecomeFindingPosition(read);
   if (!notes_.HasToDoWithout()) NoteFailure();
@@ -152,7 +154,7 @@ void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPo
   SearchedPartition& searched = *search.of;
   --searched.running_searches;
   if (position.ok()) position->CheckInvariants();
-  if (closed_ || !search.is_newest()) return;
+  if (tasks_.cancelled() || !search.is_newest()) return;
   const bool may_pass = IsRetriable(position.status());
   if (!may_pass) searched.evidence = position.ok() ? EvidenceIn(*position) : CopyEvidence::kUnclear;
   if (searched.partition.state() != MirrorState::kFindingPosition) return;
@@ -169,12 +171,6 @@ void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPo
     searched.deleted_copy_of = -1;
   }
   owner_.OnPosition(searched.partition, std::move(position));
-}
-
-void PositionSearches::Close() {
-  closed_ = true;
-  news_.NotifyAll();
-  pause_.Interrupt();
 }
 
 }  // namespace slipstream

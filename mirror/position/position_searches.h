@@ -23,7 +23,7 @@ class PositionSearches {
   };
 
   // All outlive this.
-  PositionSearches(asio::io_context& io, PositionDecider& decider, PositionNotes& notes, Owner& owner);
+  PositionSearches(TaskGroup& parent, PositionDecider& decider, PositionNotes& notes, Owner& owner);
 
   // Keeps what has happened for the partition's next search.
   void KeepReason(MirroredPartition& partition, const LostPosition& lost);
@@ -39,9 +39,8 @@ class PositionSearches {
   // Returns false, and forgets nothing, while a search uses the partition.
   bool Forget(MirroredPartition& partition);
 
-  // Runs until Close.
+  // Runs until `parent` is cancelled.
   asio::awaitable<void> Run();
-  void Close();
 
  private:
   SearchedPartition& Of(MirroredPartition& partition);
@@ -60,7 +59,7 @@ class PositionSearches {
   std::deque<PositionSearch> undecided_;  // by their ends
   size_t running_ = 0, decisions_ = 0;    // calls of DecideByEnds, and of Decide
   int failures_ = 0;                      // in a row
-  bool has_failed_ = false, closed_ = false;
+  bool has_failed_ = false;
   TaskGroup tasks_;
   AsyncEvent news_;
   InterruptibleSleep pause_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "fetcher/follow_notice.h"
+#include "log/task_group.h"
 #include "mirror/mirror_config.h"
 #include "mirror/position/position_note.h"
 #include "session/admin/admin.h"
@@ -26,13 +27,15 @@ asio::awaitable<absl::StatusOr<NotesByPartition>> ReadPositionNotes(Admin& targe
 // Used on one thread; calls may overlap.
 class PositionStore {
  public:
-  // All outlive this.
-  PositionStore(asio::io_context& io, const MirroredCluster& target, const ClusterMetadata& source_metadata,
+  // All outlive this. `owner` is the group of the object that this is a member of.
+  PositionStore(TaskGroup& owner, const MirroredCluster& target, const ClusterMetadata& source_metadata,
                 const ClusterMetadata& target_metadata, const std::function<void(const FollowNotice&)>& notice)
       : source_(source_metadata),
         target_(target_metadata),
         notice_(notice),
-        admin_(io, target.client, target_metadata, "target") {}
+        admin_(owner.io(), target.client, target_metadata, "target") {
+    owner.CloseOnCancel(admin_);
+  }
 
   // Reads all notes. OK also if the target keeps none, or does not show them: a notice says so. Other errors may pass.
   asio::awaitable<absl::Status> Read();
@@ -50,7 +53,6 @@ class PositionStore {
   // Returns the partitions whose notes are stored, or never will be because the target refuses them. The others may be
   // tried again.
   asio::awaitable<std::set<TopicPartition>> Store(std::vector<Entry> entries);
-  void Close() { admin_.Close(); }
 
  private:
   std::string GroupId() const { return PositionsGroup(source_.cluster_id, target_.cluster_id); }

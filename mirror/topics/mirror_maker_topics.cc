@@ -49,20 +49,17 @@ MirrorMakerRecord EncodeHeartbeat(const std::string& source, const std::string& 
   return record;
 }
 
-MirrorMakerTopics::MirrorMakerTopics(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& target,
+MirrorMakerTopics::MirrorMakerTopics(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& target,
                                      std::function<void()> refresh,
                                      const std::function<void(const FollowNotice&)>& notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       target_(target),
       refresh_(std::move(refresh)),
-      admin_(io, config.target.client, target, "target"),
-      pause_(io.get_executor()),
-      failure_(notice, "MirrorMaker's topics are not up to date") {}
-
-void MirrorMakerTopics::Close() {
-  closed_ = true;
-  admin_.Close();
-  pause_.Interrupt();
+      admin_(owner.io(), config.target.client, target, "target"),
+      pause_(tasks_),
+      failure_(notice, "MirrorMaker's topics are not up to date") {
+  tasks_.CloseOnCancel(admin_);
 }
 
 void MirrorMakerTopics::Add(Checkpoint checkpoint) {
@@ -74,9 +71,9 @@ void MirrorMakerTopics::Add(Checkpoint checkpoint) {
 }
 
 asio::awaitable<void> MirrorMakerTopics::Run() {
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     const absl::Status written = co_await WriteAll();
-    if (closed_) co_return;
+    if (tasks_.cancelled()) co_return;
     failure_.Note(written);
     if (!written.ok()) refresh_();  // the leader may have moved
     co_await pause_.For(kInterval);
@@ -142,11 +139,11 @@ asio::awaitable<absl::Status> MirrorMakerTopics::Create(std::string topic) {
   for (const CreatableTopicResult& created : results)
     if (created.error_code != KafkaError::kNone && created.error_code != KafkaError::kTopicAlreadyExists)
       co_return absl::UnavailableError(absl::StrCat("cannot create ", topic, ": ", KafkaErrorName(created.error_code)));
-  while (!closed_ && !target_.LeaderOf({topic, 0})) {
+  while (!tasks_.cancelled() && !target_.LeaderOf({topic, 0})) {
     refresh_();
     co_await pause_.For(kCreationPause);
   }
-  co_return closed_ ? absl::CancelledError("closed") : absl::OkStatus();
+  co_return tasks_.cancelled() ? absl::CancelledError("closed") : absl::OkStatus();
 }
 
 }  // namespace slipstream

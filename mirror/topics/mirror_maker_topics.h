@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "log/async_event.h"
 #include "log/offset.h"
+#include "log/task_group.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
 #include "mirror/mirror_config.h"
@@ -40,14 +40,13 @@ MirrorMakerRecord EncodeHeartbeat(const std::string& source, const std::string& 
 class MirrorMakerTopics {
  public:
   // All outlive this. `refresh` asks the owner of `target` for fresh metadata.
-  MirrorMakerTopics(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& target,
+  MirrorMakerTopics(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& target,
                     std::function<void()> refresh, const std::function<void(const FollowNotice&)>& notice);
 
-  // Writes every second, until Close.
+  // Writes every second, until the owner is cancelled.
   asio::awaitable<void> Run();
   void Add(Checkpoint checkpoint);
   bool has_written_all() const { return unwritten_.empty(); }
-  void Close();
 
  private:
   using Records = std::vector<MirrorMakerRecord>;
@@ -57,6 +56,7 @@ class MirrorMakerTopics {
   asio::awaitable<absl::Status> Write(std::string topic, Records records);
   asio::awaitable<absl::Status> Create(std::string topic);
 
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const ClusterMetadata& target_;
   const std::function<void()> refresh_;
@@ -65,7 +65,6 @@ class MirrorMakerTopics {
   std::map<std::pair<std::string, TopicPartition>, Checkpoint> newest_;  // by group and partition
   std::vector<Checkpoint> unwritten_;
   FailureNotice failure_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -15,31 +15,27 @@ constexpr std::chrono::milliseconds kLookAtGroupPasses{50};
 
 }  // namespace
 
-PurgeFollower::PurgeFollower(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+PurgeFollower::PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                              const MirroredPartitions& partitions, const PositionNotes& notes, GroupSync& groups,
                              const MirrorNotices& notice)
-    : io_(io),
+    : tasks_(owner),
       config_(config),
       partitions_(partitions),
       notes_(notes),
       groups_(groups),
-      source_(io, config.source.client, clusters.source(), "source"),
-      target_(io, config.target.client, clusters.target(), "target"),
-      pause_(io.get_executor()),
-      failure_(notice, "the copies keep records that the source has deleted") {}
-
-asio::awaitable<void> PurgeFollower::Run() {
-  while (!closed_) {
-    co_await pause_.For(kPurgeInterval);
-    if (!closed_) co_await Follow();
-  }
+      source_(owner.io(), config.source.client, clusters.source(), "source"),
+      target_(owner.io(), config.target.client, clusters.target(), "target"),
+      pause_(tasks_),
+      failure_(notice, "the copies keep records that the source has deleted") {
+  tasks_.CloseOnCancel(source_);
+  tasks_.CloseOnCancel(target_);
 }
 
-void PurgeFollower::Close() {
-  closed_ = true;
-  source_.Close();
-  target_.Close();
-  pause_.Interrupt();
+asio::awaitable<void> PurgeFollower::Run() {
+  while (!tasks_.cancelled()) {
+    co_await pause_.For(kPurgeInterval);
+    if (!tasks_.cancelled()) co_await Follow();
+  }
 }
 
 asio::awaitable<void> PurgeFollower::Follow() {
@@ -54,21 +50,21 @@ asio::awaitable<void> PurgeFollower::Follow() {
   const bool has_groups = co_await AwaitGroups();
   if (!has_groups) result = absl::FailedPreconditionError("a group reads at the target, or its offsets are not copied");
   for (const auto& [leader, earlier] : before) {
-    if (!has_groups || closed_) break;
+    if (!has_groups || tasks_.cancelled()) break;
     Starts starts = Plan(source_starts)[leader];  // a partition may have stopped, or begun again, meanwhile
     for (auto& [name, start] : starts) start = earlier.contains(name) ? std::min(start, earlier.at(name)) : Offset{0};
     const absl::Status deleted = co_await Delete(leader, std::move(starts));
     result.Update(deleted);
   }
-  if (!closed_ && !IsRetriable(result)) failure_.Note(result);
+  if (!tasks_.cancelled() && !IsRetriable(result)) failure_.Note(result);
 }
 
 asio::awaitable<bool> PurgeFollower::AwaitGroups() {
   if (config_.groups.size() == 0) co_return true;
-  InterruptibleSleep pause(io_.get_executor());
+  InterruptibleSleep pause(tasks_);
   const uint64_t begun = groups_.passes_begun();
   groups_.BeginPassSoon();
-  while (!closed_ && groups_.passes_done() <= begun) co_await pause.For(kLookAtGroupPasses);
+  while (!tasks_.cancelled() && groups_.passes_done() <= begun) co_await pause.For(kLookAtGroupPasses);
   co_return groups_.has_found_all() && std::ranges::none_of(groups_.groups(), [](const auto& each) {
     return each.second.state == GroupState::kFailed || each.second.state == GroupState::kActiveAtTarget;
   });

@@ -13,15 +13,14 @@ namespace slipstream {
 class PurgeFollower {
  public:
   // All outlive this.
-  PurgeFollower(asio::io_context& io, const MirrorConfig& config, const MirrorClusters& clusters,
+  PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                 const MirroredPartitions& partitions, const PositionNotes& notes, GroupSync& groups,
                 const MirrorNotices& notice);
 
-  // Calls Follow every 10 seconds, until Close.
+  // Calls Follow every 10 seconds, until the owner is cancelled.
   asio::awaitable<void> Run();
   // Moves the log start of each running partition once. Reports a refusal, which stops nothing else.
   asio::awaitable<void> Follow();
-  void Close();
 
  private:
   using Starts = std::map<TopicPartition, Offset>;
@@ -32,7 +31,7 @@ class PurgeFollower {
   std::map<BrokerId, Starts> Plan(const PartitionReader::Offsets& source_starts) const;
   asio::awaitable<absl::Status> Delete(BrokerId leader, Starts starts);
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirroredPartitions& partitions_;
   const PositionNotes& notes_;
@@ -41,7 +40,6 @@ class PurgeFollower {
   Admin target_;
   InterruptibleSleep pause_;
   FailureNotice failure_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

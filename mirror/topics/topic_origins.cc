@@ -80,21 +80,18 @@ TopicNote ParseNote(absl::string_view text) {
   return note;
 }
 
-TopicOrigins::TopicOrigins(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+TopicOrigins::TopicOrigins(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& source,
                            const ClusterMetadata& target, const std::function<void(const FollowNotice&)>& notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       source_(source),
       target_(target),
       notice_(notice),
-      pause_(io.get_executor()),
-      source_groups_(io, config.source.client, source, "source"),
-      target_groups_(io, config.target.client, target, "target") {}
-
-void TopicOrigins::Close() {
-  closed_ = true;
-  pause_.Interrupt();
-  source_groups_.Close();
-  target_groups_.Close();
+      pause_(tasks_),
+      source_groups_(owner.io(), config.source.client, source, "source"),
+      target_groups_(owner.io(), config.target.client, target, "target") {
+  tasks_.CloseOnCancel(source_groups_);
+  tasks_.CloseOnCancel(target_groups_);
 }
 
 asio::awaitable<void> TopicOrigins::Look() {
@@ -195,7 +192,8 @@ asio::awaitable<void> TopicOrigins::StoreEnd(const MirroredTopics& topics) {
 asio::awaitable<absl::Status> TopicOrigins::Try(const Attempt& attempt, bool& tried_before) {
   absl::Status result = co_await attempt();
   const auto deadline = std::chrono::steady_clock::now() + kFirstTime;
-  while (!tried_before && absl::IsUnavailable(result) && std::chrono::steady_clock::now() < deadline && !closed_) {
+  while (!tried_before && absl::IsUnavailable(result) && std::chrono::steady_clock::now() < deadline &&
+         !tasks_.cancelled()) {
     co_await pause_.For(kRetryInterval);
     result = co_await attempt();
   }
@@ -204,7 +202,7 @@ asio::awaitable<absl::Status> TopicOrigins::Try(const Attempt& attempt, bool& tr
 }
 
 void TopicOrigins::Report(const absl::Status& result) {
-  if (result.ok() || absl::IsUnavailable(result) || absl::IsUnimplemented(result) || closed_ ||
+  if (result.ok() || absl::IsUnavailable(result) || absl::IsUnimplemented(result) || tasks_.cancelled() ||
       std::exchange(reported_, true))
     return;
   notice_({.text = absl::StrCat("circles of mirrors over a third cluster are not recognised: ", result.message())});

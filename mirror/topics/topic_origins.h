@@ -17,7 +17,7 @@
 #include <string>
 
 #include "fetcher/follow_notice.h"
-#include "log/async_event.h"
+#include "log/task_group.h"
 #include "mirror/mirror_config.h"
 #include "mirror/topics/copied_settings.h"
 #include "mirror/topics/topic_sync.h"
@@ -62,7 +62,7 @@ TopicOwners OwnersIn(const NotesByTopic& notes, const ClusterMetadata& source, c
 class TopicOrigins {
  public:
   // All outlive this.
-  TopicOrigins(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
+  TopicOrigins(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& source,
                const ClusterMetadata& target, const std::function<void(const FollowNotice&)>& notice);
 
   // Looks up where the records of the source's topics come from; the first time it waits up to 10 seconds for that.
@@ -95,7 +95,6 @@ class TopicOrigins {
   }
   // Returns true if its records came from the target, and would arrive there in yet another topic.
   bool IsLeftOut(const std::string& topic) const { return left_out_.contains(topic); }
-  void Close();
 
  private:
   asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster) const {
@@ -111,6 +110,7 @@ class TopicOrigins {
   asio::awaitable<absl::Status> Try(const Attempt& attempt, bool& tried_before);
   void Report(const absl::Status& result);
 
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   const ClusterMetadata& source_;
   const ClusterMetadata& target_;
@@ -129,7 +129,7 @@ class TopicOrigins {
   NotesByTopic stored_;                             // by the target's topics
   std::chrono::steady_clock::time_point store_at_;  // next, if nothing changes
   bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;
-  bool reported_ = false, changes_nothing_ = false, closed_ = false;
+  bool reported_ = false, changes_nothing_ = false;
 };
 
 }  // namespace slipstream

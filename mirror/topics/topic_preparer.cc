@@ -10,10 +10,11 @@
 
 namespace slipstream {
 
-TopicPreparer::TopicPreparer(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters,
+TopicPreparer::TopicPreparer(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters,
                              TopicOrigins& origins, const MirroredPartitions& partitions, CopyControl& control,
                              const MirrorNotices& notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       clusters_(clusters),
       origins_(origins),
       partitions_(partitions),
@@ -21,11 +22,8 @@ TopicPreparer::TopicPreparer(asio::io_context& io, const MirrorConfig& config, M
       topics_(config, clusters.source_admin(), clusters.target_admin(), notice),
       settings_(config, clusters.source_admin(), clusters.target_admin(), notice),
       acls_(clusters.source_admin(), clusters.target_admin(), notice),
-      target_partitions_(io, config.target.client, clusters.target(), "target") {}
-
-void TopicPreparer::Close() {
-  closed_ = true;
-  target_partitions_.Close();
+      target_partitions_(owner.io(), config.target.client, clusters.target(), "target") {
+  tasks_.CloseOnCancel(target_partitions_);
 }
 
 asio::awaitable<absl::Status> TopicPreparer::Create(MirroredTopics topics) {
@@ -159,7 +157,7 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   }
   if (!all_are_described) clusters_.WantRefresh();
   co_await origins_.Store(known_copies);
-  if (closed_) co_return absl::CancelledError("stopped");
+  if (tasks_.cancelled()) co_return absl::CancelledError("stopped");
   for (const auto& [from, to] : may_write) control_.SetWritable(to, true);
   for (const auto& [from, to] : topics) BeginWaiting(from, may_write.contains(from));
   if (config_.copy_acls && (settings_are_due || has_new)) co_await acls_.Sync(may_change);

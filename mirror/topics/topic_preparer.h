@@ -18,7 +18,7 @@ namespace slipstream {
 class TopicPreparer {
  public:
   // All outlive this.
-  TopicPreparer(asio::io_context& io, const MirrorConfig& config, MirrorClusters& clusters, TopicOrigins& origins,
+  TopicPreparer(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters, TopicOrigins& origins,
                 const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice);
 
   // Creates the topics that the target lacks, and refreshes its metadata then.
@@ -35,7 +35,6 @@ class TopicPreparer {
   // Returns why a partition that the target lacks is not created there; OK: it will be.
   absl::Status RefusalOf(const MirroredPartition& partition) const;
   void ForgetCopy(const std::string& topic);  // of the target, which was deleted there
-  void Close();
 
  private:
   // `from`, `to`: the topic's names at the source and at the target.
@@ -52,6 +51,7 @@ class TopicPreparer {
   // or if they were no copies, which the user may have fixed since.
   void LookAtOthers(const std::string& topic, bool also_foreign);
 
+  TaskGroup tasks_;
   const MirrorConfig& config_;
   MirrorClusters& clusters_;
   TopicOrigins& origins_;
@@ -64,7 +64,7 @@ class TopicPreparer {
   std::chrono::steady_clock::time_point settings_at_;          // when the topics' settings are compared next
   std::set<std::string> has_settings_;                         // topics of the target
   std::map<TopicPartition, CopyEvidence> further_partitions_;  // of the target; the source's topics lack them
-  bool are_prepared_ = false, closed_ = false;
+  bool are_prepared_ = false;
 };
 
 }  // namespace slipstream
