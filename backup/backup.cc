@@ -39,7 +39,7 @@ struct Backup::Parts {
         copier(spool, backup.reporter_, backup.store_),
         source(backup.source_tasks_, backup.config_, backup.source_, catalog.head(),
                {spool, copier, backup.reporter_, backup.store_, backup.pool_.get()}),
-        moments(backup.io_, backup.config_, source, spool, copier, catalog) {}
+        moments(backup.source_tasks_, backup.config_, source, spool, copier, catalog) {}
 
   Catalog catalog;  // the uploader's, once it runs
   Uploader uploader;
@@ -62,7 +62,7 @@ Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, st
       source_(source_tasks_, SubscriptionOf(config_), notice_),
       pool_(kStoreThreads),
       watch_sleep_(io.get_executor()),
-      prune_sleep_(io.get_executor()),
+      prune_sleep_(source_tasks_),
       abort_timer_(io) {}
 
 Backup::~Backup() {
@@ -93,11 +93,8 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   source_tasks_.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
   result = co_await Watch();
 
-  closed_ = true;
   if (!parts_->uploader.failure().ok()) abort_ = true;
-  parts_->moments.Close();
   source_tasks_.Cancel();
-  prune_sleep_.Interrupt();
   co_await source_tasks_.WaitForAll();
   reporter_.Flush();
   parts_->spool.Seal();
@@ -254,7 +251,7 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
     return absl::OkStatus();
   };
   const absl::Status found = co_await OnPool(pool_.get(), find);
-  if (closed_ || absl::IsCancelled(found)) co_return;
+  if (source_tasks_.cancelled() || absl::IsCancelled(found)) co_return;
   if (reads_records) recheck_ = found;
   if (!found.ok())
     notice_({.severity = NoticeSeverity::kWarning,
@@ -277,11 +274,11 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
 asio::awaitable<void> Backup::PruneRegularly() {
   std::chrono::milliseconds pause = std::min(kIntervalsBeforeFirstPrune * config_.interval, kFirstPruneMax);
   if (!until_caught_up_) co_await Heal(config_.rechecks);
-  for (; !closed_ && !until_caught_up_; pause = kBetweenPrunes) {
+  for (; !source_tasks_.cancelled() && !until_caught_up_; pause = kBetweenPrunes) {
     co_await prune_sleep_.For(pause);
-    if (!closed_) co_await Heal(/*reads_records=*/!recheck_.ok());
-    if (!closed_) co_await Prune();
-    if (!closed_ && config_.keep.count() < 0) co_await WatchOtherPrunes();
+    if (!source_tasks_.cancelled()) co_await Heal(/*reads_records=*/!recheck_.ok());
+    if (!source_tasks_.cancelled()) co_await Prune();
+    if (!source_tasks_.cancelled() && config_.keep.count() < 0) co_await WatchOtherPrunes();
   }
 }
 

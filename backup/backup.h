@@ -80,7 +80,7 @@ class Backup {
 
   bool until_caught_up_ = false, caught_up_ = false;
   std::optional<std::chrono::steady_clock::time_point> stopped_at_;
-  bool has_named_share_groups_ = false, closed_ = false;
+  bool has_named_share_groups_ = false;
   size_t moments_held_ = 0;
   uint64_t lost_ranges_ = 0;
   absl::Status recheck_;                                           // why it has not read all objects

@@ -22,29 +22,25 @@ std::chrono::milliseconds UntilNextMoment(Timestamp now, std::chrono::millisecon
 
 }  // namespace
 
-MomentTaker::MomentTaker(asio::io_context& io, const BackupConfig& config, SourceTopics& source, Spool& spool,
+MomentTaker::MomentTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Spool& spool,
                          PartitionCopier& copier, const Catalog& catalog)
-    : config_(config),
+    : owner_(owner),
+      config_(config),
       source_(source),
       spool_(spool),
       copier_(copier),
       store_(catalog.store()),
       asker_(config, source, store_, catalog.head().moment),
-      sleep_(io.get_executor()) {}
+      sleep_(owner) {}
 
 asio::awaitable<void> MomentTaker::Run(std::function<void()> on_asked) {
-  while (!closed_) {
+  while (!owner_.cancelled()) {
     if (!wants_moment_) co_await sleep_.For(UntilNextMoment(TimeOf(store_), config_.interval));
     is_asking_ = true;
     co_await AskWithRetries();
     is_asking_ = false;
     on_asked();
   }
-}
-
-void MomentTaker::Close() {
-  closed_ = true;
-  sleep_.Interrupt();
 }
 
 void MomentTaker::TakeSoon() {
@@ -57,11 +53,11 @@ std::chrono::steady_clock::duration MomentTaker::failing_for() const {
 }
 
 asio::awaitable<void> MomentTaker::AskWithRetries() {
-  for (int failures = 1; !closed_; ++failures) {
+  for (int failures = 1; !owner_.cancelled(); ++failures) {
     wants_moment_ = false;
     const uint64_t forks = copier_.totals().forks;
     absl::StatusOr<AskedMoment> asked = co_await asker_.Ask(/*accepts_part=*/failing_for() >= kPatienceWithPartition);
-    if (closed_) break;
+    if (owner_.cancelled()) break;
     if (asked.ok() && forks != copier_.totals().forks) continue;
     if (asked.ok()) co_return AddPending(*std::move(asked));
     if (!failing_since_) failing_since_ = std::chrono::steady_clock::now();

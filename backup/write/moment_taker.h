@@ -15,12 +15,11 @@ namespace slipstream {
 class MomentTaker {
  public:
   // All outlive this. `store` tells the time.
-  MomentTaker(asio::io_context& io, const BackupConfig& config, SourceTopics& source, Spool& spool,
-              PartitionCopier& copier, const Catalog& catalog);
+  MomentTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Spool& spool, PartitionCopier& copier,
+              const Catalog& catalog);
 
-  // Asks the source for moments until Close. Calls `on_asked` after each.
+  // Asks the source for moments until the owner is cancelled. Calls `on_asked` after each.
   asio::awaitable<void> Run(std::function<void()> on_asked);
-  void Close();
   // Takes the next moment now.
   void TakeSoon();
   // Seals the moments that are complete. Call it often while is_busy(). `stored`: how many of the sealed ones the store
@@ -40,6 +39,7 @@ class MomentTaker {
   void DropMomentsBeforeForks();
   void CopyOutgrownAgain();
 
+  const TaskGroup& owner_;
   const BackupConfig& config_;
   SourceTopics& source_;
   Spool& spool_;
@@ -48,7 +48,7 @@ class MomentTaker {
   MomentAsker asker_;
   PendingMoments pending_;
   InterruptibleSleep sleep_;
-  bool wants_moment_ = true, is_asking_ = false, closed_ = false;
+  bool wants_moment_ = true, is_asking_ = false;
   uint64_t forks_ = 0, elections_ = 0;  // as far as pending_ knows
   int64_t sealed_ = 0;
   std::optional<std::chrono::steady_clock::time_point> failing_since_;
