@@ -51,14 +51,19 @@ std::vector<std::vector<TopicPartition>> ShareOut(const std::vector<std::vector<
   return shares;
 }
 
-Membership::Membership(asio::io_context& io, ClientConfig client, const ClusterMetadata& target,
+Membership::Membership(TaskGroup& owner, ClientConfig client, const ClusterMetadata& target,
                        const std::function<void(const FollowNotice&)>& notice, Events& events,
                        const TopicRenaming& names)
-    : admin_(io, std::move(client), target, "target"),
+    : tasks_(owner),
+      admin_(owner.io(), std::move(client), target, "target"),
       notice_(notice),
       events_(events),
       names_(names),
-      pause_(io.get_executor()) {}
+      pause_(tasks_) {
+  tasks_.OnCancel([this] {
+    if (joining_) admin_.Close();  // or it would wait for the others to join
+  });
+}
 
 asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
   group_id_ = std::move(group_id);
@@ -66,12 +71,12 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
   FailureNotice failure(notice_,
                         absl::StrCat("this mirror gets no partitions, because it cannot join group ", group_id_));
   auto last_joined = std::chrono::steady_clock::now();
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     joining_ = true;
     absl::Status joined = co_await FindCoordinator();
-    if (joined.ok() && !closed_) joined = co_await Join();
+    if (joined.ok() && !tasks_.cancelled()) joined = co_await Join();
     joining_ = false;
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     if (may_go_alone && (absl::IsPermissionDenied(joined) || absl::IsUnimplemented(joined)))
       co_return co_await CopyAlone(joined);
     const bool lasts = std::chrono::steady_clock::now() - last_joined > kSessionTimeout;
@@ -82,7 +87,7 @@ asio::awaitable<void> Membership::Run(std::string group_id, bool may_go_alone) {
     }
     co_await StayAlive();
     last_joined = std::chrono::steady_clock::now();
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     has_share_ = false;
     co_await events_.EndCopying();
     events_.OnAssigned({});  // others may copy them once this mirror joins again
@@ -100,19 +105,13 @@ asio::awaitable<void> Membership::CopyAlone(const absl::Status& why) {
            absl::IsPermissionDenied(why)
                ? absl::StrCat("; to let several share the work, allow their user to READ group ", group_id_, " there")
                : "")});
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     share_again_ = false;
     has_share_ = true;
     events_.OnAssigned(events_.PartitionsOf(""));
-    while (!closed_ && !share_again_) co_await pause_.For(kSessionTimeout);
+    while (!tasks_.cancelled() && !share_again_) co_await pause_.For(kSessionTimeout);
   }
   admin_.Close();
-}
-
-void Membership::Close() {
-  closed_ = true;
-  if (joining_) admin_.Close();  // or it would wait for the others to join
-  pause_.Interrupt();
 }
 
 void Membership::ShareAgain() {
@@ -230,9 +229,9 @@ asio::awaitable<absl::Status> Membership::GetAssignment(const JoinGroupResponse&
 }
 
 asio::awaitable<void> Membership::StayAlive() {
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     if (!share_again_) co_await pause_.For(kHeartbeatInterval);
-    if (closed_) co_return;
+    if (tasks_.cancelled()) co_return;
     if (share_again_) {
       if (!is_only_member_) co_return;
       // Nobody waits for a share: a new member ends this with the next heartbeat. So what is copied already goes on.
@@ -251,7 +250,7 @@ asio::awaitable<void> Membership::StayAlive() {
       heard_at_ = sent_at;
       continue;
     }
-    if (closed_) co_return;
+    if (tasks_.cancelled()) co_return;
     if (called.ok() && response.error_code != KafkaError::kNotCoordinator) co_return;  // it rebalances
     admin_.ForgetCoordinator(group_id_);
     called = co_await FindCoordinator();

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "log/async_event.h"
+#include "log/task_group.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
 #include "mirror/topic_renaming.h"
@@ -48,13 +48,12 @@ class Membership {
 
   // `target`, `notice`, `events` and `names` outlive this. Only mirrors with the same rules for names get into one
   // group.
-  Membership(asio::io_context& io, ClientConfig client, const ClusterMetadata& target,
+  Membership(TaskGroup& owner, ClientConfig client, const ClusterMetadata& target,
              const std::function<void(const FollowNotice&)>& notice, Events& events, const TopicRenaming& names);
 
-  // Runs until Close, then leaves the group. `may_go_alone`: if the target does not allow the group, this mirror copies
-  // everything, and a notice says so.
+  // Runs until the owner is cancelled, then leaves the group. `may_go_alone`: if the target does not allow the group,
+  // this mirror copies everything, and a notice says so.
   asio::awaitable<void> Run(std::string group_id, bool may_go_alone);
-  void Close();
   // Shares the partitions again. Call it when there are new ones.
   void ShareAgain();
   // Shares them again if there are new ones that only other members select. Call it after each look at the source.
@@ -80,7 +79,8 @@ class Membership {
   asio::awaitable<void> StayAlive();
   asio::awaitable<void> Leave();
 
-  Admin admin_;
+  TaskGroup tasks_;
+  Admin admin_;  // stays open after Cancel, to leave the group
   std::string group_id_;
   const std::function<void(const FollowNotice&)>& notice_;
   Events& events_;
@@ -97,7 +97,6 @@ class Membership {
   bool joining_ = false;
   bool is_only_member_ = false, is_alone_ = false;
   bool share_again_ = false, has_share_ = false;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -44,8 +44,7 @@ PartitionRoster::PartitionRoster(TaskGroup& owner, const MirrorConfig& config, M
                          [&clusters] { clusters.WantRefresh(); }) {
   if (config.group_id.empty() && !config.may_share) return;
   Membership::Events& events = *this;
-  membership_.emplace(owner.io(), config.target.client, clusters.target(), notice, events, config.names);
-  tasks_.CloseOnCancel(*membership_);
+  membership_.emplace(tasks_, config.target.client, clusters.target(), notice, events, config.names);
   control.ShareWith([this] { return membership_->is_heard(); });
 }
 
