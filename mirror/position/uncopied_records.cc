@@ -5,15 +5,13 @@
 #include <algorithm>
 #include <array>
 #include <optional>
-#include <utility>
 
 #include "fetcher/client/aborted_batches.h"
+#include "fetcher/client/same_topic.h"
 #include "log/directory_lock.h"
 #include "log/log_offsets.h"
 #include "log/status.h"
 #include "log/trouble.h"
-#include "mirror/position/position_note.h"
-#include "mirror/position/record_stretch.h"
 
 namespace slipstream {
 namespace {
