@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <numeric>
-#include <utility>
 
 #include "backup/format/backup_file.h"
 #include "backup/format/lost_entries.h"

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <vector>
 
 #include "backup/format/json_forms.h"
 #include "broker/topic_settings_table.h"

@@ -4,7 +4,6 @@
 #include <absl/strings/str_replace.h>
 
 #include <array>
-#include <utility>
 
 #include "embed/import/import_settings.h"
 #include "embed/status_code.h"

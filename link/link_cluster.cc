@@ -1,7 +1,5 @@
 #include "link/link_cluster.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 
 #include "broker/requests/error_responses.h"

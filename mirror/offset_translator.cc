@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <utility>
 
 #include "fetcher/client/same_topic.h"
 #include "log/status.h"

@@ -1,6 +1,5 @@
 #include "backup/read/committed_reader.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "log/status.h"

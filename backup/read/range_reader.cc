@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "log/crc32c.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -3,7 +3,6 @@
 #include <absl/strings/match.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "backup/moment_order.h"

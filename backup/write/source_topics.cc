@@ -1,9 +1,7 @@
 #include "backup/write/source_topics.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "backup/topic_history.h"

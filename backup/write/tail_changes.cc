@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "fetcher/client/fetched_batches.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {

@@ -1,7 +1,6 @@
 // The functions of slipstream/c/replicas.h.
 #include <iterator>
 #include <mutex>
-#include <utility>
 
 #include "embed/c/replicas_handle.h"
 

@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <new>
-#include <span>
 #include <utility>
 
 #include "embed/c/replicas_handle.h"

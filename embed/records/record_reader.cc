@@ -3,7 +3,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <exception>
-#include <utility>
 
 #include "log/compression.h"
 #include "log/record.h"

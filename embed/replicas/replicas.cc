@@ -10,7 +10,6 @@
 
 #include "embed/replicas/conversions.h"
 #include "embed/replicas/engine.h"
-#include "log/clock.h"
 #include "log/record_batch_writer.h"
 
 namespace slipstream {

@@ -4,8 +4,6 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
-#include <algorithm>
-
 #include "fetcher/client/same_topic.h"
 
 namespace slipstream {

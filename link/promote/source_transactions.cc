@@ -1,11 +1,6 @@
 #include "link/promote/source_transactions.h"
 
 #include <absl/strings/match.h>
-#include <absl/strings/str_cat.h>
-
-#include <utility>
-
-#include "log/status.h"
 
 namespace slipstream {
 

@@ -1,7 +1,5 @@
 #include "link/records/linked_log.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 #include <array>
 

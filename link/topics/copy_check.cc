@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 
 #include "link/records/linked_log.h"
 #include "log/status.h"

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <map>
 
-#include "log/status.h"
 #include "mirror/records/source_consumer.h"
 
 namespace slipstream {

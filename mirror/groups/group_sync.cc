@@ -1,6 +1,5 @@
 #include "mirror/groups/group_sync.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -11,7 +10,6 @@
 #include "mirror/groups/group_choice.h"
 #include "mirror/groups/group_refusal.h"
 #include "mirror/groups/target_place.h"
-#include "mirror/position/position_store.h"
 #include "session/wire/entry_of.h"
 
 namespace slipstream {

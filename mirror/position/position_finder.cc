@@ -1,7 +1,6 @@
 #include "mirror/position/position_finder.h"
 
 #include <absl/container/flat_hash_map.h>
-#include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <array>

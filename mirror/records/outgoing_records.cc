@@ -1,7 +1,5 @@
 #include "mirror/records/outgoing_records.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 #include <functional>
 #include <iterator>

@@ -43,7 +43,6 @@ class RestoreTarget {
   asio::awaitable<absl::Status> ForgetEmptiedTopics(Notes notes);
   // A refusal is no error: the user hears once that this run cannot be resumed.
   asio::awaitable<absl::Status> StoreNotes(Notes notes);
-  bool refuses_notes() const { return refuses_notes_; }
 
   const ClusterMetadata& metadata() const { return cluster_.metadata(); }
   Admin& admin() { return admin_; }

@@ -3,7 +3,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "log/status.h"

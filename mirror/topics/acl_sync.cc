@@ -1,9 +1,5 @@
 #include "mirror/topics/acl_sync.h"
 
-#include <absl/strings/str_cat.h>
-
-#include <utility>
-
 #include "log/status.h"
 #include "session/admin/topic_facts.h"
 

@@ -2,8 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "mirror/topics/topic_sync.h"

@@ -12,7 +12,6 @@
 #include "mirror/topics/setting_changes.h"
 #include "mirror/topics/topic_creation.h"
 #include "session/admin/request_parts.h"
-#include "session/reopening_connection.h"
 #include "session/wire/error_status.h"
 
 namespace slipstream {
