@@ -99,7 +99,7 @@ class TopicFollower final : public LogOwner {
   asio::awaitable<void> ReplaceOldCopies();
   asio::awaitable<void> Assign(std::span<const Assignment> assignments);  // REQUIRES: no fetcher has them
   asio::awaitable<void> RemoveDeleted();
-  void AddForbidden();  // lets the copies of earlier runs fail whose topics the source hides
+  void AddForbidden();  // marks earlier copies as failed if the source now forbids their topics
   asio::awaitable<void> TendMoves();
   asio::awaitable<void> FinishMove(TopicPartition partition);
 

@@ -123,6 +123,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
 }
 
 asio::awaitable<absl::Status> Mirror::OnRefresh(const SourceUpdate& update) {
+  has_all_topics_ = has_all_topics_ && update.events.empty() && clusters_.subscription().is_settled();
   const absl::Status refreshed = co_await Refresh(update);
   if (!tasks_.cancelled()) clusters_.Report(refreshed);
   if (const Membership* const group = roster_.membership(); until_caught_up_ && group != nullptr)
@@ -167,6 +168,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   if (may_write) SLIP_CO_RETURN_IF_ERROR(co_await preparer_.Create(without_circles));
   if (tasks_.cancelled()) co_return absl::CancelledError("stopped");
   roster_.Update(topics, naming_.refused());
+  has_all_topics_ = clusters_.subscription().is_settled();
   ReportIdlePatterns(selected);
   ReportOnlyReturning(wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty());
   if (!may_write) co_return absl::OkStatus();
@@ -176,9 +178,9 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   co_return prepared;
 }
 
-void Mirror::ReportOnlyReturning(bool is_so) {
+void Mirror::ReportOnlyReturning(bool is_every_topic) {
   constexpr char kWhy[] = "source: every topic that matches came from the target, and is not copied back";
-  if (std::exchange(has_only_returning_, is_so) || !is_so) return;
+  if (std::exchange(has_only_returning_, is_every_topic) || !is_every_topic) return;
   if (until_caught_up_)
     cannot_catch_up_.Update(absl::NotFoundError(kWhy));
   else
@@ -316,8 +318,7 @@ bool Mirror::Done() {
 }
 
 bool Mirror::RecordsAreDone() {
-  if (!has_share() || !preparer_.are_prepared() || partitions_.empty()) return false;
-  if (!clusters_.subscription().is_settled()) return false;
+  if (!has_all_topics_ || !has_share() || !preparer_.are_prepared() || partitions_.empty()) return false;
   const auto is_done = [this](const auto& entry) {
     const MirroredPartition& partition = *entry.second;
     return (partition.caught_up() && !repair_.IsDue(partition)) || partition.needs_help() ||

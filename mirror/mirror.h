@@ -82,8 +82,8 @@ class Mirror final : private Subscription::Events {
   asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override;
   bool IsRead(const TopicPartition& name) const override;
   asio::awaitable<absl::Status> Refresh(const SourceUpdate& update);
-  // Says that all selected topics came from the target, if `is_so`.
-  void ReportOnlyReturning(bool is_so);
+  // Warns once if every selected topic came from the target, or ends a run with `until_caught_up`.
+  void ReportOnlyReturning(bool is_every_topic);
   // Returns an error if a pattern of --repair-keys matches none of the topics.
   absl::Status CheckTopicsOfFlag(const char* flag, const TopicPatterns& patterns, const MirroredTopics& topics) const;
   void ReportIdlePatterns(const MirroredTopics& topics);
@@ -118,6 +118,7 @@ class Mirror final : private Subscription::Events {
   absl::Status cannot_catch_up_;                       // ends a run with `until_caught_up`
   std::set<std::string> with_other_offsets_;           // topics that were reported
   std::map<std::string, absl::Status> idle_patterns_;  // by flag, as reported
+  bool has_all_topics_ = false;  // the roster has taken every change of the source, and no topic is in doubt
   bool until_caught_up_ = false, has_only_returning_ = false;
 };
 

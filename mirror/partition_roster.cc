@@ -258,7 +258,7 @@ std::vector<TopicPartition> PartitionRoster::PartitionsOf(const std::string& sel
   }
   for (const auto& [topic, copy] : *topics)
     for (const auto& [index, leader] : clusters_.source().topics.at(topic).partitions) all.emplace_back(topic, index);
-  // Topics that the source does not list now keep a mirror, which shows why and resumes when they are back.
+  // An unlisted topic stays assigned, so that one mirror reports why and resumes when the topic is back.
   for (const auto& [name, partition] : partitions_)
     if (clusters_.subscription().FateOf(name.topic) != TopicFate::kDeleted && !topics->contains(name.topic) &&
         IsWanted(name.topic, *other).value_or(false))

@@ -15,8 +15,9 @@
 namespace slipstream {
 namespace {
 
-// For connecting to another broker while the present connection still works.
-constexpr std::chrono::seconds kTurnTimeout{1};
+// For connecting to another broker while the present connection still works. TLS and a login take several round trips.
+constexpr std::chrono::seconds kTurnTimeoutMin{1};
+constexpr int kTurnRoundTrips = 12;
 
 // For a first connection to each broker. One that needs longer is treated as down.
 constexpr std::chrono::seconds kIntroductionTimeout{3};
@@ -203,11 +204,13 @@ asio::awaitable<void> ClusterClient::OpenAnother() {
   // comes last.
   if (const auto present = std::ranges::find(learned_, turned_from_->endpoint()); present != learned_.end())
     std::rotate(learned_.begin(), present, learned_.end());
+  const auto timeout =
+      std::max<std::chrono::nanoseconds>(kTurnTimeoutMin, kTurnRoundTrips * turned_from_->round_trip());
   const std::vector<Endpoint> candidates = Candidates();
   for (const Endpoint& endpoint : candidates) {
     if (endpoint == turned_from_->endpoint()) continue;
     connection_ = Connection::Create(io_.get_executor(), endpoint, config_);
-    connection_->NotAfter(std::chrono::steady_clock::now() + kTurnTimeout);
+    connection_->NotAfter(std::chrono::steady_clock::now() + timeout);
     const absl::Status opened = co_await connection_->Open();
     if (closed_) co_return;
     connection_->NotAfter(kNever);

@@ -99,7 +99,7 @@ asio::awaitable<absl::Status> RemoteLeaderEndpoint::Fetch(FetchExchange& exchang
   exchange.request.replica_state.replica_id = replica_id_;
   if (replica_epoch_ != nullptr) exchange.request.replica_state.replica_epoch = *replica_epoch_;
   exchange.request.rack_id = rack_named_ == nullptr || *rack_named_ ? config_.client_rack : "";
-  if (exchange.request.max_wait_ms <= 0) {  // some brokers would read nothing in no time
+  if (exchange.request.max_wait_ms <= 0) {  // some brokers return no records then
     exchange.request.max_wait_ms = 1;
     exchange.request.min_bytes = 0;
   }

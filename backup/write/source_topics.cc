@@ -69,7 +69,7 @@ SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscri
 }
 
 asio::awaitable<void> SourceTopics::Run() {
-  source_.RefreshSoon();  // the metadata is as old as the wait for another writer was long
+  source_.RefreshSoon();  // the wait for another writer may have made the metadata stale
   const absl::Status ended = co_await source_.Run(*this);
   SLIP_CHECK(ended.ok());  // the selection is checked already
   co_await intake_.WaitForEnd();
@@ -77,7 +77,17 @@ asio::awaitable<void> SourceTopics::Run() {
 
 asio::awaitable<absl::Status> SourceTopics::AwaitRefresh(bool with_settings) {
   wants_settings_ |= with_settings;
-  return source_.AwaitRefresh();
+  absl::Status refreshed = co_await source_.AwaitRefresh();
+  // A restore point would leave out a topic that was created again, and count as whole.
+  const auto give_up_at = std::chrono::steady_clock::now() + 2 * kNewTopicMin;
+  InterruptibleSleep pause(tasks_);
+  while (refreshed.ok() && !source_.is_settled()) {
+    if (std::chrono::steady_clock::now() > give_up_at) co_return absl::AbortedError("brokers disagree about a topic");
+    co_await pause.For(kRetryBackoff);
+    wants_settings_ |= with_settings;
+    refreshed = co_await source_.AwaitRefresh();
+  }
+  co_return refreshed;
 }
 
 asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update) {

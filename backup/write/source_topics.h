@@ -29,7 +29,8 @@ class SourceTopics final : private Subscription::Events {
 
   // Runs the subscription until the owner is cancelled. Returns when all fetches have ended.
   asio::awaitable<void> Run();
-  // Waits for a refresh that begins after this call. `with_settings`: of all topics, not only of new ones.
+  // Waits for a refresh that begins after this call and leaves no topic in doubt. `with_settings`: of all topics, not
+  // only of new ones.
   asio::awaitable<absl::Status> AwaitRefresh(bool with_settings);
 
   const std::map<std::string, DescribedTopic>& topics() const { return topics_; }

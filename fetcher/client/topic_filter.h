@@ -37,11 +37,6 @@ struct TopicFilter {
     return selected;
   }
 
-  // Returns a sentence for each of `topics` that selects no topic, with what was probably meant.
-  absl::StatusOr<std::vector<std::string>> ExplainMisses(const ClusterMetadata& cluster) const {
-    return topics.ExplainMisses({.offered = Offered(cluster)}, exclude);
-  }
-
   static std::vector<std::string> Offered(const ClusterMetadata& cluster) {
     std::vector<std::string> names;
     for (const auto& [name, topic] : cluster.topics)

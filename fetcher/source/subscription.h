@@ -53,7 +53,7 @@ class Subscription {
     virtual asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) = 0;
     // Does the command's work that must not overlap with OnRefresh. Returns when to call it again at the latest.
     virtual asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes();
-    // Returns true if the user should be told when the partition stays without a leader.
+    // Returns true if a partition that stays without a leader needs a warning.
     virtual bool IsRead(const TopicPartition& /*partition*/) const { return false; }
   };
 
@@ -76,7 +76,7 @@ class Subscription {
 
   // Says that the metadata is in doubt. If such calls continue for kBrokerPatience, another broker is asked.
   void RefreshSoon();
-  // The same when a leader has just been lost: the pause between two refreshes is left out.
+  // Refreshes without the usual pause. Call it when a leader was just lost.
   void RefreshNow();
   bool wants_refresh() const { return schedule_.wanted(); }
   // Waits for a refresh that begins after this call, and returns its error or that of OnRefresh.

@@ -157,11 +157,10 @@ void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPo
   if (tasks_.cancelled() || !search.is_newest()) return;
   const bool may_pass = IsRetriable(position.status());
   if (!may_pass) searched.evidence = position.ok() ? EvidenceIn(*position) : CopyEvidence::kUnclear;
-  if (searched.partition.state() != MirrorState::kFindingPosition) return;
-  if (may_pass)
-    NoteFailure();
-  else
-    failures_ = 0;
+  const bool is_own = searched.partition.state() == MirrorState::kFindingPosition;
+  if (may_pass && (is_own || searched.partition.state() == MirrorState::kElsewhere)) NoteFailure();
+  if (!is_own) return;
+  if (!may_pass) failures_ = 0;
   if (position.ok()) {
     searched.question = OpenQuestion::kNone;
     searched.lost_from = {};

@@ -64,7 +64,7 @@ asio::awaitable<absl::Status> LookUpCoordinators(asio::io_context& io, Connectio
   co_return co_await AskAtOnce(io, DivideAmongRequests(std::move(groups), per_request), ask);
 }
 
-// An error that may pass wins, so that the caller tries again.
+// Keeps a retriable error over any other, so that the caller retries.
 void KeepIncomplete(const absl::Status& result, absl::Status& incomplete) {
   if (!result.ok() && !IsRetriable(incomplete)) incomplete = result;
 }

@@ -5,7 +5,17 @@ from dataclasses import replace
 from messages import EPOCH_END, METADATA, partitions_of
 from records import log
 from table import Cell, Entry, NotApplicable, all_continue, only, row, slow
-from troubles import CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER, READS, UNKNOWN_TOPIC, hide_topics, hold_high_watermark, refuse, refuse_writes
+from troubles import (
+    CLUSTER_AUTHORIZATION_FAILED,
+    NOT_LEADER,
+    READS,
+    UNKNOWN_TOPIC,
+    hide_topics,
+    hold_high_watermark,
+    list_replica,
+    refuse,
+    refuse_writes,
+)
 
 KEEPS_NOTHING = NotApplicable("it keeps nothing between two runs")
 CANNOT_COMPARE = NotApplicable("it has no copy to compare the source with")
@@ -53,6 +63,22 @@ def topic_without_id_is_recreated(scene):
 def topic_is_recreated_between_runs(scene):
     scene.copy()
     recreate_while_stopped(scene)
+
+
+@slow
+@row(1, RECREATED_WHILE_STOPPED)
+def topic_is_recreated_between_runs_with_two_brokers(scene):
+    """A new id counts only after 6 seconds then. A run must not end before, although its other topic is caught up."""
+    scene.command.topics = "o.*"
+    scene.copy()
+    scene.stop()
+    scene.source.serve(NEW_TOPIC, topic_id="second")
+    scene.source.create_topic("other")
+    second = scene.workspace.start_proxy()
+    second.rules = list_replica(second.port)
+    second.connect_to(scene.source.broker_port)
+    scene.apply(second.rules)
+    scene.start_until_caught_up()
 
 
 @row(1, RECREATED_WHILE_STOPPED)

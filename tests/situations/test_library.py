@@ -59,6 +59,7 @@ LOST = Cell("delivers a truncation", says="lost records.*offsets 3 to 4", status
 FORBIDDEN = Cell("says so, waits and resumes", says="TOPIC_AUTHORIZATION_FAILED", status={"failed": 1}, has="abcdefg")
 CONTINUES = all_continue("abcde")["follow"]
 OWN_CELLS = {
+    "01_topic_is_recreated_between_runs_with_two_brokers": NotApplicable("the program under test shows only one partition"),
     "02_unclean_election": LOST,
     "02_unclean_election_without_diverging_epoch": LOST,
     "04_marker_is_compacted_unread": NotApplicable("it delivers no open transaction"),

@@ -107,6 +107,8 @@ absl::Status ConsumedTopic::TakeTopic(const std::vector<TopicEvent>& events) {
       found == source_.metadata().topics.end() || found->second.error == KafkaError::kUnknownTopicOrPartition;
   if (is_missing && source_.FateOf(config_.topic) == TopicFate::kDeleted)
     return absl::NotFoundError(absl::StrCat("there is no topic ", config_.topic));
+  if (is_missing && !source_.is_settled())
+    return absl::UnavailableError(absl::StrCat("topic ", config_.topic, " has another id; asking another broker"));
   if (is_missing)
     return absl::UnavailableError(absl::StrCat("the cluster does not know topic ", config_.topic, " now"));
   const TopicMetadata& topic = found->second;
