@@ -154,7 +154,7 @@ asio::awaitable<void> Link::TendTarget() {
     if (!has_source() && std::chrono::steady_clock::now() >= place_at) {
       ForgetPromoted();
       co_await PlaceTopics(MirroredTopics());
-      place_at = std::chrono::steady_clock::now() + config_.refresh_interval;
+      place_at = std::chrono::steady_clock::now() + config_.intervals.refresh;
     }
     // GiveCopiesAway may have been called meanwhile.
     co_await wake_.For(hands_over || !leadership_.given_away().empty() ? kGiveAwayPause : kLookAnyway);

@@ -295,8 +295,8 @@ void Mirror::Apply(const MirrorConfig& config) {
   }
   config_.setting_rules = config.setting_rules;
   preparer_.CompareSettingsSoon();
-  clusters_.subscription().SetRefreshInterval(config_.refresh_interval = config.refresh_interval);
-  config_.group_interval = config.group_interval;
+  clusters_.subscription().SetRefreshInterval(config_.intervals.refresh = config.intervals.refresh);
+  config_.intervals.groups = config.intervals.groups;
   control_.pump().SetRate(config.bytes_per_second);
   if (std::exchange(config_.selection, config.selection) != config.selection) {
     clusters_.subscription().Select(config.topics, config.exclude);

@@ -50,6 +50,21 @@ using FlowSources = std::map<std::pair<std::string, std::string>, std::string>;
 inline constexpr char kHeartbeatsTopic[] = "heartbeats";  // of MirrorMaker 2
 inline constexpr int32_t kProduceBytesMax = 8 << 20;
 
+struct MirrorIntervals {
+  std::chrono::milliseconds refresh{5'000};    // for new topics, partitions and settings
+  std::chrono::milliseconds settings{60'000};  // for changed settings of topics
+  std::chrono::milliseconds retry{30'000};     // of a failed partition
+  std::chrono::milliseconds groups{1'000};
+};
+
+struct MirrorLimits {
+  int64_t buffer_bytes = 48 << 20;           // fetched, but not yet confirmed by the target
+  int32_t fetch_bytes = 8 << 20;             // per response
+  int32_t produce_bytes = kProduceBytesMax;  // max.request.size; more counts as kProduceBytesMax
+  size_t join_threads_max = 4;               // that compress batches again; 0: the mirror's own thread does
+  size_t repair_keys_max = 0;                // that a repair compares at once; 0: KeyTable's default
+};
+
 struct MirrorConfig {
   MirroredCluster source, target;
   TopicPatterns topics, exclude;
@@ -74,17 +89,10 @@ struct MirrorConfig {
   std::vector<StartAt> start_at;
   std::string uncopied_dir = "uncopied";  // where records are kept that only the target has, after a failover
   int16_t replication_factor = -1;        // of new topics; -1: the target's default
-  std::chrono::milliseconds refresh_interval{5'000};    // for new topics, partitions and settings
-  std::chrono::milliseconds settings_interval{60'000};  // for changed settings of topics
-  std::chrono::milliseconds failed_partition_backoff{30'000};
-  std::chrono::milliseconds group_interval{1'000};
+  MirrorIntervals intervals;
   bool waits_for_clusters = false;  // at the start, without end; else a cluster that does not respond ends the run
   int64_t bytes_per_second = kUnlimitedRate;  // fetched from the source
-  int64_t buffer_bytes = 48 << 20;            // fetched, but not yet confirmed by the target
-  int32_t fetch_bytes = 8 << 20;              // per response
-  int32_t produce_bytes = kProduceBytesMax;   // max.request.size; more counts as kProduceBytesMax
-  size_t join_threads_max = 4;                // that compress batches again; 0: the mirror's own thread does
-  size_t repair_keys_max = 0;                 // that a repair compares at once; 0: KeyTable's default
+  MirrorLimits limits;
 
   bool PassesGaps(const std::string& topic) const {
     return gap_policy == MirrorGapPolicy::kContinue || with_gaps.Matches(topic).value_or(false) ||

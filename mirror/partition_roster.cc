@@ -106,7 +106,7 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
   } else if (is_copied_again) {
     control_.LookForPosition(partition, {});
   } else if (partition.state() == MirrorState::kFailed &&
-             std::chrono::system_clock::now() - partition.since() > config_.failed_partition_backoff) {
+             std::chrono::system_clock::now() - partition.since() > config_.intervals.retry) {
     control_.LookForPosition(partition, {.why = partition.reason()});
   }
 }

@@ -137,7 +137,7 @@ std::optional<FilePosition> RecordPath::PlaceOfRecords(const Cursor& cursor) {
 }
 
 asio::awaitable<void> RecordPath::WaitForRoom(size_t /*bytes*/) {
-  while (!tasks_.cancelled() && in_memory_->count >= config_.buffer_bytes) {
+  while (!tasks_.cancelled() && in_memory_->count >= config_.limits.buffer_bytes) {
     if (!std::exchange(is_freeing_room_, true)) tasks_.Spawn(FreeRoom());
     co_await in_memory_->released.Wait();
   }
@@ -146,10 +146,10 @@ asio::awaitable<void> RecordPath::WaitForRoom(size_t /*bytes*/) {
 // The copying goes no faster than followers that are about as fast: else they would read all records from the disk.
 // Those that are down or slow do not hold it up.
 asio::awaitable<void> RecordPath::FreeRoom() {
-  while (!tasks_.cancelled() && in_memory_->count >= config_.buffer_bytes) {
+  while (!tasks_.cancelled() && in_memory_->count >= config_.limits.buffer_bytes) {
     const int64_t released = in_memory_->released_bytes;
     co_await room_pause_.For(kFollowersWait);
-    if (tasks_.cancelled() || in_memory_->released_bytes - released > config_.buffer_bytes / 4) continue;
+    if (tasks_.cancelled() || in_memory_->released_bytes - released > config_.limits.buffer_bytes / 4) continue;
     for (const auto& [name, partition] : partitions_.all())
       if (HostedPartition* const hosted = leadership_.Led(partition->copy.target)) hosted->recent.Clear();
   }

@@ -97,7 +97,7 @@ asio::awaitable<void> SettingsKeeper::Run() {
     }
     due = std::chrono::steady_clock::now() + (failures > 0
                                                   ? BackoffAfter(failures, kLookForNewCopies, kStoreAgainMax, kNoJitter)
-                                                  : config_.settings_interval);
+                                                  : config_.intervals.settings);
   }
 }
 

@@ -30,7 +30,7 @@ class SettingsKeeper {
                  const ClusterMetadata& target, const LinkedTopics& linked, MayChange may_change,
                  const std::function<void(const FollowNotice&)>& notice);
 
-  // Stores the settings of new copies at once, and compares all at each MirrorConfig::settings_interval, until `tasks`
+  // Stores the settings of new copies at once, and compares all at each MirrorIntervals::settings, until `tasks`
   // are cancelled.
   asio::awaitable<void> Run();
 

@@ -73,9 +73,8 @@ void TopicRoster::AddPartitions(const MirroredTopics& topics) {
                 "and created again, or the source is another cluster; ", partitions_.HowToCopyAgain(to))));
       const bool has_first_id = partition->copy.state() == MirrorState::kRunning &&
                                 partition->copy.source_topic_id.IsZero() && !topic->second.topic_id.IsZero();
-      const bool is_to_retry =
-          partition->copy.state() == MirrorState::kFailed && !is_another &&
-          std::chrono::system_clock::now() - partition->copy.since() > config_.failed_partition_backoff;
+      const bool is_to_retry = partition->copy.state() == MirrorState::kFailed && !is_another &&
+                               std::chrono::system_clock::now() - partition->copy.since() > config_.intervals.retry;
       if (has_first_id || is_to_retry) partition->SearchAgain(partition->copy.reason());
     }
     StoreFirstId(to, topic->second);

@@ -78,7 +78,7 @@ asio::awaitable<void> GroupSync::Run() {
     ReportNoGroups(is_done && result.ok() && are_none);
     failure_.Note(result);
     if (begin_soon_) continue;
-    co_await pause_.For(is_done ? config_.group_interval : std::min(config_.group_interval, kPassPause));
+    co_await pause_.For(is_done ? config_.intervals.groups : std::min(config_.intervals.groups, kPassPause));
   }
 }
 

@@ -79,7 +79,7 @@ asio::awaitable<absl::Status> StaleKeys::CheckSourceHasAll(const Copy& copy) {
 }
 
 asio::awaitable<absl::Status> StaleKeys::Find(Copy copy, Sink& sink) {
-  KeyTable table(config_.repair_keys_max > 0 ? config_.repair_keys_max : KeyTable::kKeysMax);
+  KeyTable table(config_.limits.repair_keys_max > 0 ? config_.limits.repair_keys_max : KeyTable::kKeysMax);
   const Visit add_copied = [&](const Record& record) { table.Add(KeyTable::Side::kCopy, record); };
   const Visit add_of_source = [&](const Record& record) { table.Add(KeyTable::Side::kSource, record); };
   const Visit name_stale = [&](const Record& record) {

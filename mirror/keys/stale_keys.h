@@ -32,7 +32,7 @@ class StaleKeys {
 
   // Returns kFailedPrecondition unless compaction alone has removed records of the source, and will remove the copy's.
   asio::awaitable<absl::Status> CheckTopics(TopicPartition source, TopicPartition target);
-  // Reads both logs once for each MirrorConfig::repair_keys_max keys, and gives each stale key to `sink` once.
+  // Reads both logs once for each MirrorLimits::repair_keys_max keys, and gives each stale key to `sink` once.
   // REQUIRES: CheckTopics has succeeded.
   asio::awaitable<absl::Status> Find(Copy copy, Sink& sink);
 

@@ -29,7 +29,7 @@ TombstoneWriter::TombstoneWriter(asio::io_context& io, const MirrorConfig& confi
       partition_(std::move(partition)),
       header_(std::move(header)),
       end_(end),
-      batch_bytes_max_(std::min(kTombstoneBatchBytes, static_cast<size_t>(config.produce_bytes) / 2)),
+      batch_bytes_max_(std::min(kTombstoneBatchBytes, static_cast<size_t>(config.limits.produce_bytes) / 2)),
       pause_(io.get_executor()),
       sender_(io, config.target.client,
               {.request_timeout = config.target.client.request_timeout, .owner_finds_position = true}, *this) {}

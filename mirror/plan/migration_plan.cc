@@ -113,13 +113,13 @@ void PlanRecordSizeOf(const MovedTopic& topic, const MirrorConfig& config, PlanL
   const std::string limit = absl::StrCat(is_known ? "the target takes " : "the target probably takes ", taken);
   const std::string remedy = absl::StrCat("Raise ", kLargestBatchSetting, " with --topic-config, or at the target");
   // The mirror splits a batch only to fit it into max.request.size.
-  const bool splits = config.produce_bytes < kProduceBytesMax && config.produce_bytes <= taken;
+  const bool splits = config.limits.produce_bytes < kProduceBytesMax && config.limits.produce_bytes <= taken;
   if (const int64_t seen = splits ? sample.record_bytes_max : sample.batch_bytes_max; seen > taken)
     lines.Add(topic.target, {.health = is_known ? Health::kFailed : Health::kWarning,
                              .what = "the source has records that are too large, at which a partition stops",
                              .example = absl::StrCat("a batch of ", seen, " bytes; ", limit),
                              .remedy = remedy});
-  else if (config.produce_bytes < kProduceBytesMax && sample.record_bytes_max > config.produce_bytes)
+  else if (config.limits.produce_bytes < kProduceBytesMax && sample.record_bytes_max > config.limits.produce_bytes)
     lines.Add(topic.target, {.what = "the source has records that are larger than max.request.size",
                              .example = absl::StrCat(sample.record_bytes_max, " bytes"),
                              .remedy = "They are sent all the same, and the target may close the connection"});

@@ -28,7 +28,7 @@ constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the cli
 
 size_t JoinThreadsOf(const MirrorConfig& config) {
   const size_t spare_cores = std::max<size_t>(UsableCores(), 2) - 1;
-  return std::min(config.join_threads_max, spare_cores);
+  return std::min(config.limits.join_threads_max, spare_cores);
 }
 
 ConsumerConfig PumpConsumerOf(const MirrorConfig& config, FixedSource* fixed_source) {
@@ -38,7 +38,7 @@ ConsumerConfig PumpConsumerOf(const MirrorConfig& config, FixedSource* fixed_sou
 }
 
 BatchSenderConfig SenderConfig(const MirrorConfig& config) {
-  return {.max_request_size = std::min(config.produce_bytes, kProduceBytesMax),
+  return {.max_request_size = std::min(config.limits.produce_bytes, kProduceBytesMax),
           .request_timeout = std::min(config.target.client.request_timeout, kFollowersTimeout),
           .keeps_timestamps = true,
           .owner_finds_position = true,
@@ -50,7 +50,7 @@ BatchSenderConfig SenderConfig(const MirrorConfig& config) {
 
 RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const Clusters& clusters,
                        const MirrorNotices& notice, Owner& owner)
-    : buffer_bytes_(config.buffer_bytes),
+    : buffer_bytes_(config.limits.buffer_bytes),
       target_(clusters.target),
       notice_(notice),
       owner_(owner),

@@ -13,7 +13,7 @@ inline SubscriptionConfig SubscriptionOf(const MirrorConfig& config) {
       .bootstrap = config.source.bootstrap,
       .client = config.source.client,
       .selection = {.topics = config.topics, .exclude = config.exclude, .is_unfit = IsInternal, .prefix = "source: "},
-      .refresh_interval = config.refresh_interval};
+      .refresh_interval = config.intervals.refresh};
 }
 
 // Returns the selected topics that the source lists now, with their names at the target.
@@ -28,14 +28,14 @@ inline ConsumerConfig SourceConsumerOf(const MirrorConfig& config, ReadMode mode
   return {.client = config.source.client,
           .mode = mode,
           .bytes_per_second = config.bytes_per_second,
-          .responses_bytes = config.buffer_bytes,
-          .response_bytes_max = config.fetch_bytes,
-          .far_response_bytes_max = 4 * config.fetch_bytes,
+          .responses_bytes = config.limits.buffer_bytes,
+          .response_bytes_max = config.limits.fetch_bytes,
+          .far_response_bytes_max = 4 * config.limits.fetch_bytes,
           // A Produce request takes one batch of each partition, so the more partitions have records, the better. A
           // link writes to files, where one long run costs less.
           .shares_responses = mode != ReadMode::kExactBatches,
           // A response stays in memory until its last batch is confirmed, and about half of the others are by then.
-          .kept_bytes = 2 * config.buffer_bytes + config.fetch_bytes};
+          .kept_bytes = 2 * config.limits.buffer_bytes + config.limits.fetch_bytes};
 }
 
 }  // namespace slipstream

@@ -111,7 +111,7 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   const bool all_have_begun = all_are_compared && (membership == nullptr || has_share) && are_idle;
   const auto now = std::chrono::steady_clock::now();
   const bool settings_are_due = now >= settings_at_;
-  if (settings_are_due) settings_at_ = now + config_.settings_interval;
+  if (settings_are_due) settings_at_ = now + config_.intervals.settings;
   MirroredTopics may_write, known_copies, may_change, to_change;
   SettingSync::TargetTopics known;
   bool has_new = false;

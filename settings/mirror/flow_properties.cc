@@ -312,7 +312,7 @@ PropertyTable FlowProperties(WrittenFlow& flow, MirrorConfig& config) {
   AddFlowSwitch(table, "emit.heartbeats.enabled", "write MirrorMaker's topic of heartbeats",
                 config.mirror_maker.heartbeats);
   AddBootstrapTimeoutProperty(table, flow.bootstrap_timeout);
-  AddRequestSizeProperty(table, "producer.max.request.size", config.produce_bytes);
+  AddRequestSizeProperty(table, "producer.max.request.size", config.limits.produce_bytes);
   return table;
 }
 

@@ -387,8 +387,8 @@ class FlowReader {
       SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written.groups));
       SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written.groups_exclude));
     }
-    config.refresh_interval = std::chrono::seconds(written.refresh_seconds);
-    config.group_interval = std::chrono::seconds(written.group_seconds);
+    config.intervals.refresh = std::chrono::seconds(written.refresh_seconds);
+    config.intervals.groups = std::chrono::seconds(written.group_seconds);
     return flow;
   }
 

@@ -37,7 +37,7 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   config.target.bootstrap = *std::move(brokers);
   SLIP_RETURN_IF_ERROR(RefuseOtherProperties(flags.properties, {ClusterRole::kOnlyTarget}));
   const ClientOptions options{ClusterRole::kOnlyTarget, flags.target_config, flags.properties};
-  SLIP_ASSIGN_OR_RETURN(const ClientSettings target, ReadClientSettings(options, &config.produce_bytes));
+  SLIP_ASSIGN_OR_RETURN(const ClientSettings target, ReadClientSettings(options, &config.limits.produce_bytes));
   if (!target.notice.empty()) PrintTrouble(target.notice);
   config.target.client = target.client;
   return config;

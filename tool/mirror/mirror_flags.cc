@@ -27,8 +27,8 @@ absl::Status Take(absl::string_view flag, absl::StatusOr<T> parsed, T& field) {
 }  // namespace
 
 void FitBuffersToMemory(MirrorConfig& config, size_t flows) {
-  config.buffer_bytes = FitToMemory(config.buffer_bytes, flows);
-  config.fetch_bytes = static_cast<int32_t>(FitToMemory(config.fetch_bytes, flows));
+  config.limits.buffer_bytes = FitToMemory(config.limits.buffer_bytes, flows);
+  config.limits.fetch_bytes = static_cast<int32_t>(FitToMemory(config.limits.fetch_bytes, flows));
 }
 
 absl::Status ReadCluster(const std::string& brokers, const ClientOptions& options, MirroredCluster& cluster,

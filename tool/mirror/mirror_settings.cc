@@ -104,7 +104,7 @@ absl::Status ReadClustersOfFlags(const MirrorFlags& flags, MirrorConfig& config)
   SLIP_RETURN_IF_ERROR(ReadCluster(flags.source, source, config.source));
   if (is_link) return absl::OkStatus();
   const ClientOptions target{ClusterRole::kTarget, flags.target_config, flags.properties};
-  SLIP_RETURN_IF_ERROR(ReadCluster(flags.target, target, config.target, &config.produce_bytes));
+  SLIP_RETURN_IF_ERROR(ReadCluster(flags.target, target, config.target, &config.limits.produce_bytes));
   return config.topics.size() == 0 ? MissingMirrorFlag("--topic") : absl::OkStatus();
 }
 
@@ -139,8 +139,8 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const MirrorFlags& flags)
   SLIP_RETURN_IF_ERROR(AppendFile("source", ListClientSettings(source, !flags.source.empty()), settings));
   if (flags.mode != "link") {
     const ClientOptions target{ClusterRole::kTarget, flags.target_config, flags.properties};
-    SLIP_RETURN_IF_ERROR(
-        AppendFile("target", ListClientSettings(target, !flags.target.empty(), &checked.produce_bytes), settings));
+    SLIP_RETURN_IF_ERROR(AppendFile(
+        "target", ListClientSettings(target, !flags.target.empty(), &checked.limits.produce_bytes), settings));
     return settings;
   }
   if (flags.target_config.empty())

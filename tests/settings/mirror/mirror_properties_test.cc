@@ -211,7 +211,7 @@ TEST(MirrorProperties, TheFlowsOwnSettingWins) {
   EXPECT_FALSE(*config.topics.Matches("a1"));
   EXPECT_EQ(config.replication_factor, 3);
   EXPECT_EQ(config.names.prefix(), "");
-  EXPECT_EQ(config.refresh_interval, std::chrono::seconds(60));
+  EXPECT_EQ(config.intervals.refresh, std::chrono::seconds(60));
   EXPECT_TRUE(*config.groups.Matches("readers"));
   EXPECT_TRUE(*config.groups_exclude.Matches("console-consumer-1"));
   EXPECT_THAT(read.notices, ElementsAre(HasSubstr("line 8: tasks.max is not supported. MirrorMaker 2 would")));

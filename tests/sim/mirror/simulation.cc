@@ -144,9 +144,9 @@ class Simulation {
     config.copy_settings = false;
     config.gap_policy = MirrorGapPolicy::kContinue;
     config.waits_for_clusters = true;
-    config.join_threads_max = 0;
+    config.limits.join_threads_max = 0;
     if (repairs) config.repaired_keys = config.topics;
-    config.repair_keys_max = static_cast<size_t>(options_.repair_keys_max);
+    config.limits.repair_keys_max = static_cast<size_t>(options_.repair_keys_max);
     return config;
   }
 
