@@ -13,6 +13,7 @@
 #include "fetcher/topic_patterns.h"
 #include "log/status.h"
 #include "session/client_bounds.h"
+#include "session/endpoint.h"
 #include "settings/log_properties.h"
 #include "settings/paths.h"
 #include "settings/printable.h"
@@ -328,7 +329,8 @@ void AddRunProperties(PropertyTable& table, RunOptions& run) {
       .AddText("http",
                "HOST:PORT: serve a page with the state of every partition, /status as JSON and /metrics for Prometheus",
                run.http)
-      .Flag("--http");
+      .Flag("--http")
+      .check = [](const std::string& address) { return ParseEndpoint(address, /*allow_any_port=*/true).status(); };
   table.AddWord("format", "human or json", {"human", "json"}, run.format)
       .Flag("--format")
       .Variable(VariableUse::kNamed);

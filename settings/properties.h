@@ -172,6 +172,8 @@ class PropertyTable {
   std::string OneLetterOff(absl::string_view key) const;
   absl::Status Set(WrittenSetting setting, const Replace& replace);
   absl::Status SetFromVariable(const Setting& setting, const WrittenSetting& variable);
+  // Checks a setting that a variable has just set. On error the setting has its default again.
+  absl::Status CheckOrReset(const Setting& setting);
 
   std::vector<Setting> properties_;
   std::vector<std::function<void(PropertyTable&, const std::string&)>> add_on_demand_;

@@ -91,14 +91,25 @@ absl::Status PropertyTable::SetFromVariable(const Setting& setting, const Writte
     return absl::OkStatus();
   }
   warnings_.erase(setting.name);
-  const absl::Status set = Set(variable, [](absl::string_view value) { return std::string(value); });
+  absl::Status set = Set(variable, [](absl::string_view value) { return std::string(value); });
   if (setting.variable != VariableUse::kNamed) return set;
   // A script may have a variable of this name for itself, so a value that does not fit is no error.
+  if (set.ok()) set = CheckOrReset(setting);
   std::string& warning = warnings_[setting.name];
   absl::StrAppend(&warning, warning.empty() ? "" : ". ",
                   set.ok() ? absl::StrCat(variable.place, " sets ", setting.name, "; earlier releases ignored it here")
                            : absl::StrCat(set.message(), "; the variable has no effect"));
   return absl::OkStatus();
+}
+
+absl::Status PropertyTable::CheckOrReset(const Setting& setting) {
+  absl::Status valid = setting.check == nullptr ? setting.CheckBounds() : setting.check(setting.get());
+  if (valid.ok()) return valid;
+  valid = Blame(setting.name, valid);
+  setting.set(setting.by_default).IgnoreError();
+  places_.erase(setting.name);
+  references_.erase(setting.name);
+  return valid;
 }
 
 std::vector<std::string> PropertyTable::FindVariables(const std::vector<std::string>& prefixes) const {

@@ -89,6 +89,8 @@ struct Setting {
   VariableUse variable = VariableUse::kTaken;
   std::optional<std::string> link_refusal;
   std::string (*warn)(absl::string_view value) = nullptr;  // as WarnOf, for a warning that is no Doubt
+  // Finds a wrong value that `set` takes because it is parsed later, so that a kNamed variable can be ignored in time.
+  absl::Status (*check)(const std::string& value) = nullptr;
   ValueKind kind = ValueKind::kPlain;
   DoubtFinder find_doubt = nullptr;
   std::function<bool()> is_set_indirectly;  // by another written setting, which then wins over a variable

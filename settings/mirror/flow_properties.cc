@@ -106,9 +106,9 @@ std::string WarnOfStartPlaces(absl::string_view text) {
 }
 
 void AddSelectionOptions(PropertyTable& table, WrittenFlow& flow) {
-  // An empty pattern matches nothing.
-  AddTopicsProperty(table, flow.topics).Live().MayBeEmpty();
-  AddExcludeProperty(table, flow.topics_exclude).Live().MayBeEmpty();
+  const auto check = [](const std::string& text) { return ParseFlowPatterns(text).status(); };
+  AddTopicsProperty(table, flow.topics).Live().MayBeEmpty().check = check;
+  AddExcludeProperty(table, flow.topics_exclude).Live().MayBeEmpty().check = check;
   table
       .AddText("groups",
                "copy the committed offsets of these consumer groups, except while a group has members at the target; "
@@ -117,13 +117,20 @@ void AddSelectionOptions(PropertyTable& table, WrittenFlow& flow) {
       .RepeatedFlag("--group")
       .Holds(ValueKind::kPatterns)
       .Live()
-      .MayBeEmpty();
+      .MayBeEmpty()
+      .check = check;
+}
+
+absl::Status CheckTopicPrefix(const std::string& prefix) {
+  if (FitsInTopicName(prefix)) return absl::OkStatus();
+  return absl::InvalidArgumentError("a prefix may have only letters, digits, '.', '_' and '-'");
 }
 
 void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
   table.AddText("topic.prefix", "prefix for topic names at the target, such as east.", flow.topic_prefix)
       .Flag("--topic-prefix")
-      .Variable(VariableUse::kNamed);
+      .Variable(VariableUse::kNamed)
+      .check = CheckTopicPrefix;
   table
       .AddText("topics.rename",
                "OLD=NEW, or a regular expression as in 'prod-(.*)=$1': a topic's name at the target. The "
@@ -132,7 +139,8 @@ void AddTargetOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
       .RepeatedFlag("--rename")
       .Variable(VariableUse::kNamed)
       .Holds(ValueKind::kVerbatim)
-      .MayBeEmpty();
+      .MayBeEmpty()
+      .check = [](const std::string& rules) { return ParseFlowRenames(rules, "").status(); };
   AddFlowSwitch(table, "sync.topic.acls.enabled",
                 "copy the rules about who may use a topic, but no permission to write to it", config.copy_acls)
       .Flag("--acls")
@@ -270,6 +278,17 @@ std::string DefaultUncopiedDir() {
   const std::filesystem::path path = std::filesystem::path(first) / "uncopied";
   const std::filesystem::path absolute = std::filesystem::absolute(path, unknown);
   return (unknown ? path : absolute).string();
+}
+
+absl::StatusOr<TopicPatterns> ParseFlowPatterns(const std::string& text) {
+  if (text.empty()) return TopicPatterns();
+  return TopicPatterns::Parse({text});
+}
+
+absl::StatusOr<TopicRenaming> ParseFlowRenames(const std::string& text, const std::string& prefix) {
+  std::vector<std::string> rules = SplitPatterns(text);
+  std::erase(rules, "");
+  return TopicRenaming::Parse(rules, prefix);
 }
 
 PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run) {

@@ -34,6 +34,10 @@ struct WrittenFlow {
 
 std::string DefaultUncopiedDir();
 
+// These parse lists that are separated by commas. An empty text matches or renames nothing.
+absl::StatusOr<TopicPatterns> ParseFlowPatterns(const std::string& text);
+absl::StatusOr<TopicRenaming> ParseFlowRenames(const std::string& text, const std::string& prefix);
+
 // Returns the settings that have a flag, with the defaults of a mirror without a file. REQUIRES: all three outlive the
 // table.
 PropertyTable MirrorOptions(WrittenFlow& flow, MirrorConfig& config, RunOptions& run);

@@ -342,8 +342,7 @@ class FlowReader {
   }
 
   absl::StatusOr<TopicPatterns> ReadPatterns(const WrittenFlow& flow, const char* key, const std::string& text) {
-    if (text.empty()) return TopicPatterns();
-    absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse({text});
+    absl::StatusOr<TopicPatterns> patterns = ParseFlowPatterns(text);
     if (!patterns.ok()) return Wrong(&flow, key, patterns.status().message());
     return patterns;
   }
@@ -366,9 +365,7 @@ class FlowReader {
     const CopyNames names = NamesOfCopies(written, written.source_alias);
     if (!written.topic_prefix.empty()) with_own_prefix_.insert(flow.name);
     if (written.source_alias != from) config.names_without_alias = NamesOfCopies(written, from);
-    std::vector<std::string> rules = SplitPatterns(written.renames);
-    std::erase(rules, "");
-    absl::StatusOr<TopicRenaming> renaming = TopicRenaming::Parse(rules, names.topic_prefix);
+    absl::StatusOr<TopicRenaming> renaming = ParseFlowRenames(written.renames, names.topic_prefix);
     if (!renaming.ok()) return Wrong(&written, "topics.rename", renaming.status().message());
     config.names = *std::move(renaming);
     config.mirror_maker.checkpoint_topic = names.checkpoint_topic;

@@ -92,6 +92,14 @@ class OptionsTest(WithLeadersTestCase):
     def test_a_variable_that_was_ignored_ends_no_run(self):
         for command in "follow", "mirror", "backup":
             self.assert_one_line(EXIT_DONE, ["'yaml'", "has no effect"], "config", command, **variables(FORMAT="yaml"))
+        with_file = ("--config", self.write("flow", *(line.format("127.0.0.1:1") for line in FLOW)))
+        never_read = {"TOPICS_RENAME": "orders", "TOPIC_PREFIX": "a/b", "REPLICATION_FACTOR": "0"}
+        for flags, wrong in ((), never_read), (with_file, {**never_read, "TOPICS": "(", "TOPICS_EXCLUDE": "(", "GROUPS": "(", "HTTP": "a:b"}):
+            defaults = self.check(EXIT_DONE, "config", "mirror", *flags).stdout
+            for name, value in wrong.items():
+                run = self.assert_one_line(EXIT_DONE, [f"SLIPSTREAM_{name}", "the variable has no effect"], "config", "mirror", *flags,
+                                           **variables(**{name: value}))
+                self.assertEqual(run.stdout, defaults)
         self.check(EXIT_DONE, "config", "mirror", "--mode", "link", "--target-config", self.write(
             "broker", "node.id=4", "controller.quorum.bootstrap.servers=127.0.0.1:1", "listeners=PLAINTEXT://127.0.0.1:9092",
             "controller.listener.names=CONTROLLER", f"log.dirs={self.work / 'link'}"), **variables(UNTIL="caught-up"))

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "fetcher/follow/name_pattern.h"
 #include "log/status.h"
 #include "session/endpoint.h"
 #include "settings/broker/join_settings.h"
@@ -49,7 +48,7 @@ absl::Status RefuseFlagsForLink(const MirrorFlags& flags, const PropertyTable& t
 
 absl::Status ParseWrittenFlow(const PropertyTable& table, const WrittenFlow& flow, MirrorConfig& config) {
   const auto parse = [&table](const char* name, const std::string& text, TopicPatterns& patterns) {
-    const absl::StatusOr<TopicPatterns> parsed = text.empty() ? TopicPatterns() : TopicPatterns::Parse({text});
+    const absl::StatusOr<TopicPatterns> parsed = ParseFlowPatterns(text);
     if (parsed.ok()) patterns = *parsed;
     return table.Blame(name, parsed.status());
   };
@@ -59,10 +58,8 @@ absl::Status ParseWrittenFlow(const PropertyTable& table, const WrittenFlow& flo
   SLIP_RETURN_IF_ERROR(parse("accept.keys", flow.accept_keys, config.accepted_keys));
   config.selection = absl::StrCat(flow.topics, "\n", flow.topics_exclude);
   config.replication_factor = static_cast<int16_t>(flow.replication_factor);
-  std::vector<std::string> rules = SplitPatterns(flow.renames);
-  std::erase(rules, "");
-  absl::StatusOr<TopicRenaming> names = TopicRenaming::Parse(rules, flow.topic_prefix);
-  if (!names.ok()) return table.Blame(rules.empty() ? "topic.prefix" : "topics.rename", names.status());
+  absl::StatusOr<TopicRenaming> names = ParseFlowRenames(flow.renames, flow.topic_prefix);
+  if (!names.ok()) return table.Blame("topics.rename", names.status());
   config.names = *std::move(names);
   absl::StatusOr<std::map<std::string, std::string>> of_target = ParseTopicConfigs(flow.topic_configs);
   if (!of_target.ok()) return table.Blame("topic.configs", of_target.status());
