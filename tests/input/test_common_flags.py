@@ -129,6 +129,7 @@ class FlagsWorkTest(WithLeadersTestCase):
         self.assertEqual(self.check(EXIT_DONE, "verify", *self.chosen, copy).complaints, [])
         self.check(EXIT_DONE, "verify", copy, f"kafka://{self.source}", "-t", "orders")
         self.assertEqual(self.check(EXIT_DONE, "verify", copy, self.work / "source", "-t", "orders").complaints, [])
+        self.assert_one_line(EXIT_DONE, ["'orders-test' is excluded by '.*-test'"], "verify", *self.chosen, "-t", "orders-test", copy)
         self.check(EXIT_DIVERGENCE, "verify", "-b", self.source, copy)
         self.assert_one_line(EXIT_USAGE, ["two sides", "given 3"], "verify", "-b", self.source, copy, copy)
 
@@ -140,7 +141,9 @@ class FlagsWorkTest(WithLeadersTestCase):
         for command in ("follow", "--log-dir", place), ("backup", "--to", place), ("mirror", "--mode", "link", "--target-config", broker):
             listed = self.lines(self.check(EXIT_DONE, *command, *self.chosen, "--dry-run", "--format", "json"), "topic")
             self.assertEqual([(line["source"], line["partitions"]) for line in listed], [("orders", 2)])
-            self.assert_one_line(EXIT_CANNOT_START, ["no topic"], *command, *self.chosen, "--exclude", "orders", "--dry-run")
+            warning, error = self.check(EXIT_CANNOT_START, *command, *self.chosen, "--exclude", "orders", "--dry-run").complaints
+            self.assertIn("'orders.*' is excluded by '.*-test' or 'orders'", warning)
+            self.assertIn("no topic", error)
             self.check(EXIT_CANNOT_START, *command, "-b", "127.0.0.1:1", "-t", "a", "--dry-run")
             self.assertFalse(place.exists())
 
@@ -148,6 +151,8 @@ class FlagsWorkTest(WithLeadersTestCase):
         flags = (*self.chosen, "--target", self.lead("mirrored"), "-X", "target.client.id=you")
         self.assertIn("source: topics: to copy: 1,", self.check(EXIT_DONE, "doctor", *flags).stdout)
         self.assertIn("topics: to copy: 1,", self.check(EXIT_DONE, "doctor", "--source", *self.chosen[1:]).stdout)
+        for words in flags, self.chosen:
+            self.assertIn("'orders-test' is excluded by '.*-test'", self.check(EXIT_DONE, "doctor", *words, "-t", "orders-test").stdout)
         self.check(EXIT_DONE, "mirror", *flags, "--accept-gaps", "--until", "caught-up")
         self.assertEqual(self.partitions("mirrored"), ["orders-0", "orders-1"])
         self.check(EXIT_DONE, "verify", *flags, "--records")

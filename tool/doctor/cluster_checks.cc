@@ -45,6 +45,10 @@ class TopicSearch {
                          .health = Health::kWarning,
                          .text = absl::StrCat(explained[i], "; topics that this client may not describe do not show: ",
                                               HowToAllow(checkup_.address(), checkup_.security(), {"TOPIC"}))});
+    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
+                             patterns.ExplainExclusions(names.offered, choice_.exclude, "topic"));
+    for (const std::string& sentence : excluded)
+      checkup_.Report({.check = "topics", .health = Health::kWarning, .text = sentence});
     if (!hidden.empty())
       checkup_.Report({.check = "describe",
                        .health = Health::kFailed,

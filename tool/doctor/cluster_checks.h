@@ -27,8 +27,8 @@ TopicChoice TopicChoiceOf(const FollowSettings& settings);
 // REQUIRES: the metadata has these topics.
 size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::string>& topics);
 
-// Returns the topics that are copied. Reports how many there are, patterns that match none, and topics that this client
-// may not describe.
+// Returns the topics that are copied. Reports how many there are, patterns that match none or only excluded ones, and
+// topics that this client may not describe.
 std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice& choice);
 
 // Blocks until everything is checked.

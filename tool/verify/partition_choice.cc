@@ -99,7 +99,10 @@ std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) con
     TopicNames names;
     for (const std::string& topic : topics)
       std::ranges::move(side.SpellingsOf(topic), std::back_inserter(names.offered));
-    for (const std::string& miss : side.patterns.ExplainMisses(names).value_or(std::vector<std::string>{}))
+    // Exclusions are written for the names before renaming.
+    const bool is_renamed = side.names != nullptr && side.names->has_rules();
+    const auto misses = is_renamed ? side.patterns.ExplainMisses(names) : side.patterns.ExplainMisses(names, exclude_);
+    for (const std::string& miss : misses.value_or(std::vector<std::string>{}))
       if (!absl::StrContains(text, miss)) absl::StrAppend(&text, "; ", miss);
   }
   return text;

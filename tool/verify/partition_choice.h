@@ -26,7 +26,7 @@ class SidePatterns {
   bool names_internal() const { return names_internal_; }
   // An error, with ExitCode::kUsage, says that a pattern cannot be applied to this name.
   absl::StatusOr<bool> Wants(const std::string& topic) const;
-  // Explains why the patterns match none of these topics.
+  // Explains why the patterns match none of these topics, or only excluded ones.
   std::string ExplainMisses(const std::set<std::string>& topics) const;
   void WarnOfMisses(const std::set<std::string>& topics) const;  // prints the same, if any pattern misses
 
