@@ -41,7 +41,7 @@ constexpr size_t kHiddenPartBytesMin = 4, kHiddenUnquotedBytesMin = 6;
 
 struct HiddenValues {
   std::mutex mutex;
-  std::map<std::string, Secret> by_shown;
+  std::multimap<std::string, Secret> by_shown;
 };
 
 HiddenValues& AllHiddenValues() {
@@ -108,7 +108,8 @@ void HideInMessages(absl::string_view value, const std::string& shown) {
   if (value.empty()) return;
   HiddenValues& hidden = AllHiddenValues();
   const std::lock_guard lock(hidden.mutex);
-  hidden.by_shown[shown] = Secret(value);
+  if (shown != kHiddenValue) hidden.by_shown.erase(shown);  // a reference stands for one value at a time
+  hidden.by_shown.emplace(shown, Secret(value));
 }
 
 std::string WithoutHiddenValues(absl::string_view message, Hiding hiding) {

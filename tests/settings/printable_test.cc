@@ -29,5 +29,12 @@ TEST(Printable, BytesThatAreNoTextAreShown) {
   EXPECT_EQ(Printable("\xed\xa0\x80\xf4\x90\x80\x80"), "\\xed\\xa0\\x80\\xf4\\x90\\x80\\x80");
 }
 
+TEST(Printable, EachOfSeveralSecretsIsHidden) {
+  HideInMessages("first secret of this test", kHiddenValue);
+  HideInMessages("second secret of this test", kHiddenValue);
+  EXPECT_EQ(WithoutHiddenValues("'first secret of this test', 'second secret of this test'"),
+            "'${hidden}', '${hidden}'");
+}
+
 }  // namespace
 }  // namespace slipstream
