@@ -18,7 +18,7 @@ TroubleText DescribeTrouble(TroubleKind kind) {
       return {"An error has stopped the partition.", "Look up its reason on the troubleshooting page."};
     case TroubleKind::kGap:
       return {"The source deleted or lost records that the copy needs.",
-              "To continue without them, set gap.policy for follow, or --on-gap continue for a mirror."};
+              "To continue without them, use --on-gap continue, or gap.policy=continue in the file."};
     case TroubleKind::kKeepsLess:
       return {"The copy has a setting that deletes records which the source keeps.",
               "Change it at the target, or give the topic its own mirror with that value as --topic-config."};
