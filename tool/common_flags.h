@@ -15,19 +15,17 @@
 
 namespace slipstream {
 
+// Adds a flag that may be repeated. A further word after it is a mistake, not another value.
+template <typename T>
+CLI::Option* AddListFlag(CLI::App& command, const std::string& names, std::vector<T>& values, const std::string& help) {
+  return command.add_option(names, values, help)->allow_extra_args(false);
+}
+
 inline CLI::Option* AddExcludeFlag(CLI::App& command, std::vector<std::string>& patterns) {
-  return command.add_option("--exclude", patterns, "topics to leave out, written as for --topic")
-      ->allow_extra_args(false)
-      ->check(NotEmpty());
+  return AddListFlag(command, "--exclude", patterns, "topics to leave out, written as for --topic")->check(NotEmpty());
 }
 
 inline constexpr char kPropertyOfTwoClusters[] = "KEY=VALUE: how to connect to the source; target.KEY for the target";
-
-// For a command that has no settings but those of its clusters. See settings/client_settings.h.
-inline CLI::Option* AddClientPropertyFlag(CLI::App& command, std::vector<std::string>& properties,
-                                          const std::string& help) {
-  return command.add_option("--property", properties, help)->allow_extra_args(false);
-}
 
 // REQUIRES: the command has --on-gap.
 inline void AddAcceptGapsFlag(CLI::App& command, std::function<void()> accept) {

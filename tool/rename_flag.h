@@ -11,17 +11,17 @@
 
 #include "log/status.h"
 #include "mirror/topic_renaming.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
 
 namespace slipstream {
 
 inline CLI::Option* AddRenameFlag(CLI::App& command, std::vector<std::string>& rules) {
-  return command
-      .add_option("--rename", rules,
-                  "OLD=NEW, or a regular expression as in 'prod[.](.*)=$1': a topic's name at the target. May be "
-                  "repeated; the first rule that matches a whole name wins, and --topic-prefix is for the other topics")
-      ->allow_extra_args(false);
+  return AddListFlag(
+      command, "--rename", rules,
+      "OLD=NEW, or a regular expression as in 'prod[.](.*)=$1': a topic's name at the target. May be "
+      "repeated; the first rule that matches a whole name wins, and --topic-prefix is for the other topics");
 }
 
 // An error names the flag, and has ExitCode::kUsage.

@@ -61,7 +61,7 @@ void AddSettingFlags(CLI::App& command, const PropertyTable& table, GivenFlags& 
 
 void AddPropertyAndConfigFlags(CLI::App& command, std::vector<std::string>& properties, std::string& config,
                                const std::string& config_help) {
-  command.add_option("--property", properties, "KEY=VALUE; --help-all lists the keys")->allow_extra_args(false);
+  AddListFlag(command, "--property", properties, "KEY=VALUE; --help-all lists the keys");
   command.add_option("--config", config, config_help)->check(NotEmpty());
 }
 

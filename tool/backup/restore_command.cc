@@ -23,23 +23,18 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       command.add_option("--target", flags.target, "HOST:PORT of brokers of a running cluster, to write there")
           ->check(NotEmpty())
           ->excludes(log_dir);
-  command
-      .add_option(
-          "--topic", flags.topics,
-          "regular expression for whole topic names, or several separated by commas; may be repeated (default: all)")
-      ->allow_extra_args(false)
+  AddListFlag(
+      command, "--topic", flags.topics,
+      "regular expression for whole topic names, or several separated by commas; may be repeated (default: all)")
       ->check(NotEmpty());
   AddExcludeFlag(command, flags.exclude);
-  command.add_option("--partition", flags.partitions, "only this partition of each topic; may be repeated")
-      ->allow_extra_args(false)
+  AddListFlag(command, "--partition", flags.partitions, "only this partition of each topic; may be repeated")
       ->delimiter(',')
       ->check(NotEmpty())
       ->check(NotNegative());
   CLI::Option* const group =
-      command
-          .add_option("--group", flags.groups,
-                      "the consumer groups, as for --topic (default: all, but none under another topic name)")
-          ->allow_extra_args(false)
+      AddListFlag(command, "--group", flags.groups,
+                  "the consumer groups, as for --topic (default: all, but none under another topic name)")
           ->check(NotEmpty());
   CLI::Option* const accepts_gaps = command.add_flag(
       "--accept-gaps", flags.accepts_gaps, "restore a moment even if some of its records are missing or damaged");
@@ -58,7 +53,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
       ->transform(Path())
       ->needs(target);
-  AddClientPropertyFlag(command, flags.properties, "KEY=VALUE: how to connect to the target")->needs(target);
+  AddListFlag(command, "--property", flags.properties, "KEY=VALUE: how to connect to the target")->needs(target);
   command.add_option("--topic-prefix", flags.topic_prefix, "prefix for topic names at the target, such as restored.")
       ->check(NotEmpty())
       ->needs(target);

@@ -5,6 +5,7 @@
 
 #include "settings/broker/join_settings.h"
 #include "tool/broker/broker_run.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/output/print.h"
@@ -23,7 +24,7 @@ void AddJoinFlags(CLI::App& command, JoinFlags& flags) {
   command.add_option("--config", flags.config, "the server.properties of a Kafka broker")
       ->required()
       ->transform(Path());
-  command.add_option("--property", flags.properties, "KEY=VALUE; wins over the file")->allow_extra_args(false);
+  AddListFlag(command, "--property", flags.properties, "KEY=VALUE; wins over the file");
   command
       .add_option(
           "--mode", flags.mode,

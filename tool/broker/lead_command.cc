@@ -15,6 +15,7 @@
 #include "settings/log_properties.h"
 #include "settings/throttled_topics.h"
 #include "tool/broker/generate_flags.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
@@ -227,11 +228,9 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
                   "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if "
                   "--listen is 0.0.0.0)")
       ->check(NotEmpty());
-  command
-      .add_option("--generate", flags.generate,
-                  "TOPIC:PARTITIONS:BYTES: write generated records to a topic before serving it, such as demo:4:1GB; "
-                  "may be repeated")
-      ->allow_extra_args(false);
+  AddListFlag(command, "--generate", flags.generate,
+              "TOPIC:PARTITIONS:BYTES: write generated records to a topic before serving it, such as demo:4:1GB; "
+              "may be repeated");
   command.add_option("--generate-batch-bytes", options.generate_options.batch_bytes, "size of a generated batch")
       ->transform(Size())
       ->capture_default_str();
@@ -239,15 +238,13 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
       .add_option("--generate-epochs", options.generate_options.epochs,
                   "number of leader epochs among the generated records")
       ->capture_default_str();
-  command
-      .add_option(
-          "--cut", flags.cut,
-          "TOPIC:BYTES: remove the last BYTES of each partition before serving it, so that followers have to truncate")
-      ->allow_extra_args(false);
+  AddListFlag(
+      command, "--cut", flags.cut,
+      "TOPIC:BYTES: remove the last BYTES of each partition before serving it, so that followers have to truncate");
   command.add_option("--segment-bytes", flags.segment_bytes, "maximum size of a log segment")
       ->transform(Size())
       ->default_str(absl::StrCat(options.log.segment_bytes));
-  command.add_option("--property", flags.properties, "KEY=VALUE; --help-all lists the keys")->allow_extra_args(false);
+  AddListFlag(command, "--property", flags.properties, "KEY=VALUE; --help-all lists the keys");
   command.add_option("--config", flags.config, "file of KEY=VALUE lines; --property wins")->transform(Path());
   command.add_flag("--controller", options.cluster.is_controller,
                    "begin a cluster of several lead processes; this one chooses the leader of each partition");

@@ -177,14 +177,10 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
               "what to do if records were deleted before they were read; stop: exit with code 5; continue: print the "
               "records after them (default)");
   command.add_option("--isolation-level", flags.isolation_level, "same as isolation.level")->check(NotEmpty());
-  command
-      .add_option("--property,--formatter-property", flags.formatter_properties,
-                  "KEY=VALUE: how records are printed; --help-all lists the keys")
-      ->allow_extra_args(false);
-  command
-      .add_option("--consumer-property,--command-property", flags.consumer_properties,
-                  "KEY=VALUE: how records are read; --help-all lists the keys")
-      ->allow_extra_args(false);
+  AddListFlag(command, "--property,--formatter-property", flags.formatter_properties,
+              "KEY=VALUE: how records are printed; --help-all lists the keys");
+  AddListFlag(command, "--consumer-property,--command-property", flags.consumer_properties,
+              "KEY=VALUE: how records are read; --help-all lists the keys");
   command.add_option(
       "--config,--consumer.config,--command-config", flags.config,
       "file of KEY=VALUE lines, as for --consumer-property, which wins; TLS and SASL settings as for follow");

@@ -208,14 +208,10 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
       "--skip-open-transactions", flags.skips_open_transactions,
       "leave out transactions that have no end in the log dir, and write what is behind them: for a log dir "
       "that gets no more records");
-  command
-      .add_option("--property,--reader-property", flags.reader_properties,
-                  "KEY=VALUE: how lines are read; --help-all lists the keys")
-      ->allow_extra_args(false);
-  command
-      .add_option("--producer-property,--command-property", flags.producer_properties,
-                  "KEY=VALUE: how records are sent; --help-all lists the keys")
-      ->allow_extra_args(false);
+  AddListFlag(command, "--property,--reader-property", flags.reader_properties,
+              "KEY=VALUE: how lines are read; --help-all lists the keys");
+  AddListFlag(command, "--producer-property,--command-property", flags.producer_properties,
+              "KEY=VALUE: how records are sent; --help-all lists the keys");
   command.add_option(
       "--config,--producer.config,--command-config", flags.config,
       "file of KEY=VALUE lines, as for --producer-property, which wins; TLS and SASL settings as for follow");

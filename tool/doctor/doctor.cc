@@ -17,6 +17,7 @@
 #include "settings/mirror/mirror_properties.h"
 #include "settings/paths.h"
 #include "settings/printable.h"
+#include "tool/common_flags.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/disk_checks.h"
 #include "tool/doctor/mirror_checks.h"
@@ -167,8 +168,7 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
   CLI::Option* const log_dir =
       command.get_option("--log-dir")->description("checks the disk of this directory; may be repeated");
   const std::vector<CLI::Option*> of_mirror = AddPlanFlags(command, flags.mirror);
-  command.add_option("--property", options.properties, "KEY=VALUE, as for follow; with --target as for mirror")
-      ->allow_extra_args(false);
+  AddListFlag(command, "--property", options.properties, "KEY=VALUE, as for follow; with --target as for mirror");
   AddSettingFlags(command, table, options.given, {"--topic"});
   command.get_option("--topic")->description("topics to check, as for follow and mirror (default: all)");
   CLI::Option* const config =

@@ -52,12 +52,10 @@ void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
   CLI::Option* const without_source =
       command.add_flag("--without-source", flags.without_source,
                        "the source is lost: hand over what was copied, without waiting for more");
-  command
-      .add_option("--topic", flags.topics,
-                  "hand over only these topics, written as for mirror --topic, while the link goes on for the others; "
-                  "may be repeated")
+  AddListFlag(command, "--topic", flags.topics,
+              "hand over only these topics, written as for mirror --topic, while the link goes on for the others; "
+              "may be repeated")
       ->excludes(without_source)
-      ->allow_extra_args(false)
       ->check(NotEmpty());
   command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
 }
@@ -97,7 +95,7 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
                   "that this process becomes there")
       ->excludes(config)
       ->transform(Path());
-  AddClientPropertyFlag(command, flags.properties, kPropertyOfTwoClusters)->excludes(config);
+  AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters)->excludes(config);
   flags.reader = VariableReader::kRun;
   WrittenFlow flow;
   MirrorConfig defaults;

@@ -114,7 +114,7 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
       ->needs(source);
   command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
       ->transform(Path());
-  AddClientPropertyFlag(command, flags.properties, kPropertyOfTwoClusters);
+  AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters);
   command.add_option("--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names")
       ->check(NotEmpty());
   AddRenameFlag(command, flags.renames);

@@ -11,6 +11,7 @@
 
 #include "log/status.h"
 #include "session/endpoint.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/http_client.h"
@@ -208,12 +209,10 @@ void AddControlCommands(CLI::App& app, ControlFlags& flags,
                                   : "resume paused topics of a running mirror, and retry failed ones");
     add_http(*command);
     command->footer(absl::StrCat("Example:\n  slipstream ", action, " --http 127.0.0.1:8080 --topic 'orders.*'\n"));
-    command
-        ->add_option("--topic", flags.topics,
-                     "regular expression for whole topic names at the source, or several separated by commas; may be "
-                     "repeated")
+    AddListFlag(*command, "--topic", flags.topics,
+                "regular expression for whole topic names at the source, or several separated by commas; may be "
+                "repeated")
         ->required()
-        ->allow_extra_args(false)
         ->check(NotEmpty());
     command->callback(
         [&flags, choose, action] { choose([&flags, action] { return RunPauseCommand(flags, action); }); });

@@ -108,10 +108,8 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
   command.add_option("--bootstrap-server", options.source, "HOST:PORT of one or more brokers, in place of A")
       ->check(NotEmpty());
   command.add_option("--target", options.target, "HOST:PORT of one or more brokers, in place of B")->check(NotEmpty());
-  command
-      .add_option("--topic", options.topics,
-                  "regular expression for whole topic names in A, or several separated by commas; may be repeated")
-      ->allow_extra_args(false)
+  AddListFlag(command, "--topic", options.topics,
+              "regular expression for whole topic names in A, or several separated by commas; may be repeated")
       ->check(NotEmpty());
   AddExcludeFlag(command, options.exclude);
   command
@@ -129,18 +127,15 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
       ->check(NotEmpty());
   AddRenameFlag(command, options.renames);
   CLI::Option* const config =
-      command
-          .add_option(
-              "--config", options.configs,
-              "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
-          ->allow_extra_args(false)
+      AddListFlag(command, "--config", options.configs,
+                  "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
           ->check(NotEmpty());
   command.add_option("THIRD", options.third)->transform(Path())->group("");
   command.parse_complete_callback([&command, config, &options] { TakeSecondConfig(command, *config, options); });
   command.add_option("--source-config", options.source_config, "as --config, only for A")->check(NotEmpty());
   command.add_option("--target-config", options.target_config, "as --config, only for B")->check(NotEmpty());
-  AddClientPropertyFlag(command, options.properties,
-                        "KEY=VALUE: how to connect to the first cluster; target.KEY for B");
+  AddListFlag(command, "--property", options.properties,
+              "KEY=VALUE: how to connect to the first cluster; target.KEY for B");
   AddAtFlag(command, options.at);
   AddMaxAgeFlag(command, options.age_max);
   AddStoreFlags(command, options.store);
