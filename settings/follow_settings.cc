@@ -239,11 +239,6 @@ absl::Status ReadSourceAndTarget(const FollowOptions& options, const PropertyTab
   return log_dir_flag ? Annotate(checked, options.names.log_dirs) : table.Blame("log.dirs", checked);
 }
 
-absl::Status ParseSecurity(const PropertyTable& table, FollowSettings& settings) {
-  SLIP_ASSIGN_OR_RETURN(settings.follow.client.security, ReadClientSecurity(table, settings.written_security));
-  return absl::OkStatus();
-}
-
 absl::Status ReadExclusions(const PropertyTable& table, FollowSettings& settings) {
   if (!settings.exclude.empty()) settings.follow.exclude = {settings.exclude};
   return table.Blame("topics.exclude", TopicPatterns::Parse(settings.follow.exclude).status());
@@ -470,7 +465,7 @@ absl::Status ReadAll(const FollowOptions& options, bool all_are_needed, FollowSe
   PropertyTable table = FollowProperties(settings);
   SLIP_RETURN_IF_ERROR(ApplyProperties(options, table));
   SLIP_RETURN_IF_ERROR(CheckRunOptions(options.given, settings.run));
-  SLIP_RETURN_IF_ERROR(ParseSecurity(table, settings));
+  SLIP_ASSIGN_OR_RETURN(settings.follow.client.security, ReadClientSecurity(table, settings.written_security));
   SLIP_RETURN_IF_ERROR(ReadSourceAndTarget(options, table, all_are_needed, settings));
   SLIP_RETURN_IF_ERROR(ReadExclusions(table, settings));
   if (settings.follow.num_replica_alter_log_dirs_threads == 0)

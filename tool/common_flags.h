@@ -33,13 +33,6 @@ inline void AddAcceptGapsFlag(CLI::App& command, std::function<void()> accept) {
       ->excludes(command.get_option("--on-gap"));
 }
 
-// Adds --on-gap and --accept-gaps. `choice` gets one of `choices`.
-inline void AddGapFlags(CLI::App& command, std::string& choice, std::vector<std::string> choices,
-                        const std::string& help) {
-  command.add_option("--on-gap", choice, help)->transform(OneOf(std::move(choices)));
-  AddAcceptGapsFlag(command, [&choice] { choice = "continue"; });
-}
-
 // Returns the words with each common flag replaced by the subcommand's own: "mirror -b H" becomes "mirror --source H".
 // kInvalidArgument: the subcommand does not take a common flag; the message says what to use instead.
 absl::StatusOr<std::vector<std::string>> TranslateCommonFlags(const CLI::App& app,

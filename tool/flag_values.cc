@@ -18,29 +18,27 @@ namespace {
 // Each of these returns the end of a sentence that begins with the value; empty: it has one meaning.
 
 template <DoubtFinder kFindDoubt>
-std::string WarnOfDoubt(const std::string& value) {
+std::string WarnOfDoubt(absl::string_view value) {
   const std::optional<Doubt> doubt = kFindDoubt(value);
   return doubt ? doubt->AsWarning() : "";
 }
 
-std::string WarnOfGeneratedBytes(const std::string& value) {
+std::string WarnOfGeneratedBytes(absl::string_view value) {
   return WarnOfDoubt<DoubtAboutBytes>(value.substr(value.rfind(':') + 1));
 }
 
 // The setting is called interval.ms, but the flag has no unit in its name.
-std::string WarnOfPlainInterval(const std::string& value) {
+std::string WarnOfPlainInterval(absl::string_view value) {
   return HasUnit(value) ? "" : Doubt{"milliseconds", "seconds", "add a unit, as in 60s"}.AsWarning();
 }
 
-std::string WarnOfNewLogDir(const std::string& value) { return WarnOfNewDirectory(value); }
-
 struct WatchedFlag {
   const char *command, *flag;
-  std::string (*warn)(const std::string& value);
+  std::string (*warn)(absl::string_view value);
 };
 constexpr std::array<WatchedFlag, 5> kWatchedFlags = {{
     {"backup", "--interval", WarnOfPlainInterval},
-    {"restore", "--log-dir", WarnOfNewLogDir},
+    {"restore", "--log-dir", WarnOfNewDirectory},
     {"lead", "--segment-bytes", WarnOfDoubt<DoubtAboutBytes>},
     {"lead", "--generate-batch-bytes", WarnOfDoubt<DoubtAboutBytes>},
     {"lead", "--generate", WarnOfGeneratedBytes},

@@ -260,16 +260,6 @@ void AddFlowTopicSettings(PropertyTable& table, WrittenFlow& flow, MirrorConfig&
       .Live();
 }
 
-void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
-  config.uncopied_dir = DefaultUncopiedDir();
-  AddSelectionOptions(table, flow);
-  AddTargetOptions(table, flow, config);
-  AddLossOptions(table, flow, config);
-  AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
-}
-
-}  // namespace
-
 std::string DefaultUncopiedDir() {
   // systemd names the directories, separated by colons.
   const char* const state = std::getenv("STATE_DIRECTORY");  // NOLINT(concurrency-mt-unsafe): nothing changes it
@@ -279,6 +269,16 @@ std::string DefaultUncopiedDir() {
   const std::filesystem::path absolute = std::filesystem::absolute(path, unknown);
   return (unknown ? path : absolute).string();
 }
+
+void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& config) {
+  config.uncopied_dir = DefaultUncopiedDir();
+  AddSelectionOptions(table, flow);
+  AddTargetOptions(table, flow, config);
+  AddLossOptions(table, flow, config);
+  AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
+}
+
+}  // namespace
 
 absl::StatusOr<TopicPatterns> ParseFlowPatterns(const std::string& text) {
   if (text.empty()) return TopicPatterns();

@@ -32,8 +32,6 @@ struct WrittenFlow {
   std::string own_separator() const { return own_topics_have_separator ? separator : "."; }
 };
 
-std::string DefaultUncopiedDir();
-
 // These parse lists that are separated by commas. An empty text matches or renames nothing.
 absl::StatusOr<TopicPatterns> ParseFlowPatterns(const std::string& text);
 absl::StatusOr<TopicRenaming> ParseFlowRenames(const std::string& text, const std::string& prefix);

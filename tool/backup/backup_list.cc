@@ -19,6 +19,7 @@
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
+#include "tool/setting_flags.h"
 
 namespace slipstream {
 namespace {
@@ -197,7 +198,8 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
 void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
   flags.backup.use = BackupUse::kPrune;
   AddBackupReaderFlags(command, flags.backup);
-  AddKeepFlag(command, flags.backup, "keep the moments of this time, such as 30d (default: the backup's --keep)");
+  AddGivenFlag(command, "--keep", "keep the moments of this time, such as 30d (default: the backup's --keep)",
+               flags.backup.given);
   const auto check = [](const std::string& text) { return std::string(ParseGrace(text).status().message()); };
   command
       .add_option(

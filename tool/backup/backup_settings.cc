@@ -201,10 +201,6 @@ void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
   AddStoreFlags(command, flags);
 }
 
-void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help) {
-  AddGivenFlag(command, "--keep", help, flags.given);
-}
-
 void AddBackupFlags(CLI::App& command, BackupFlags& flags) {
   flags.use = BackupUse::kWrite;
   AddBackupSettingFlags(command, flags, {});

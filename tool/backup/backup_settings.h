@@ -50,7 +50,6 @@ void AddLocationAndFormat(CLI::App& command, BackupFlags& flags);
 bool NamesLocation(const BackupFlags& flags);
 // Adds all these and --config, for a command that reads a backup.
 void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags);
-void AddKeepFlag(CLI::App& command, BackupFlags& flags, const std::string& help);
 
 // Flags win over properties, those over the config file, and that over variables. kInvalidArgument names what is wrong,
 // and where. Brokers and location may be missing.

@@ -173,9 +173,13 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
       ->default_str("-1");
   command.add_option("--timeout-ms", flags.timeout_ms, "end when no record has come for this time; -1: no limit")
       ->default_str("-1");
-  AddGapFlags(command, flags.on_gap, {"stop", "continue"},
-              "what to do if records were deleted before they were read; stop: exit with code 5; continue: print the "
-              "records after them (default)");
+  command
+      .add_option(
+          "--on-gap", flags.on_gap,
+          "what to do if records were deleted before they were read; stop: exit with code 5; continue: print the "
+          "records after them (default)")
+      ->transform(OneOf({"stop", "continue"}));
+  AddAcceptGapsFlag(command, [&flags] { flags.on_gap = "continue"; });
   command.add_option("--isolation-level", flags.isolation_level, "same as isolation.level")->check(NotEmpty());
   AddListFlag(command, "--property,--formatter-property", flags.formatter_properties,
               "KEY=VALUE: how records are printed; --help-all lists the keys");

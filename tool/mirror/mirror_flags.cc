@@ -2,8 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <utility>
-
 #include "log/machine_limits.h"
 #include "log/status.h"
 #include "session/endpoint.h"
@@ -14,17 +12,6 @@
 #include "tool/setting_flags.h"
 
 namespace slipstream {
-namespace {
-
-// Puts what was parsed into its field. An error names the flag.
-template <typename T>
-absl::Status Take(absl::string_view flag, absl::StatusOr<T> parsed, T& field) {
-  if (!parsed.ok()) return Annotate(parsed.status(), flag);
-  field = *std::move(parsed);
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 void FitBuffersToMemory(MirrorConfig& config, size_t flows) {
   config.limits.buffer_bytes = FitToMemory(config.limits.buffer_bytes, flows);
@@ -34,7 +21,11 @@ void FitBuffersToMemory(MirrorConfig& config, size_t flows) {
 absl::Status ReadCluster(const std::string& brokers, const ClientOptions& options, MirroredCluster& cluster,
                          int32_t* request_bytes) {
   const char* const flag = options.role == ClusterRole::kSource ? "--source" : "--target";
-  if (!brokers.empty()) SLIP_RETURN_IF_ERROR(Take(flag, ParseEndpoints(brokers), cluster.bootstrap));
+  const auto parse = [&cluster](const std::string& servers) {
+    SLIP_ASSIGN_OR_RETURN(cluster.bootstrap, ParseEndpoints(servers));
+    return absl::OkStatus();
+  };
+  if (!brokers.empty()) SLIP_RETURN_IF_ERROR(Annotate(parse(brokers), flag));
   SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(options, request_bytes));
   if (!read.notice.empty()) PrintTrouble(read.notice);
   cluster.client = read.client;
@@ -42,7 +33,7 @@ absl::Status ReadCluster(const std::string& brokers, const ClientOptions& option
   if (!brokers.empty()) return absl::OkStatus();
   if (read.bootstrap_servers.empty())
     return absl::InvalidArgumentError(absl::StrCat(flag, " is missing (see slipstream mirror --help)"));
-  return Take(read.bootstrap_place, ParseEndpoints(read.bootstrap_servers), cluster.bootstrap);
+  return Annotate(parse(read.bootstrap_servers), read.bootstrap_place);
 }
 
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
