@@ -21,62 +21,51 @@ bool IsTopicName(const std::string& pattern) {
       pattern, [](unsigned char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; });
 }
 
-class TopicSearch {
- public:
-  TopicSearch(const ClusterCheckup& checkup, const TopicChoice& choice) : checkup_(checkup), choice_(choice) {}
+// A broker leaves out the topics that a client may not describe, unless it is asked for them by name.
+asio::awaitable<absl::StatusOr<std::vector<std::string>>> FindHidden(ClusterClient& cluster,
+                                                                     const std::vector<std::string>& patterns) {
+  std::set<std::string> names;
+  std::ranges::copy_if(patterns, std::inserter(names, names.end()), IsTopicName);
+  std::vector<std::string> hidden;
+  if (names.empty()) co_return hidden;
+  SLIP_CO_ASSIGN_OR_RETURN(const ClusterMetadata found, co_await cluster.LookUp(names));
+  for (const auto& [name, topic] : found.topics)
+    if (topic.error == KafkaError::kTopicAuthorizationFailed) hidden.push_back(name);
+  co_return hidden;
+}
 
-  asio::awaitable<absl::Status> Run(ClusterClient& cluster) {
-    SLIP_CO_RETURN_IF_ERROR(choice_.patterns.status());
-    const TopicPatterns& patterns = *choice_.patterns;
-    TopicNames names;
-    for (const auto& [name, topic] : checkup_.metadata().topics)
-      (topic.internal && choice_.exclude_internal_topics ? names.internal : names.offered).push_back(name);
-    for (const std::string& name : names.offered) {
-      SLIP_CO_ASSIGN_OR_RETURN(const bool matches, patterns.Matches(name));
-      SLIP_CO_ASSIGN_OR_RETURN(const bool is_excluded, choice_.exclude.Matches(name));
-      if (matches && !is_excluded) chosen_.push_back(name);
-    }
-    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> misses, patterns.FindMisses(names.offered));
-    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> explained, patterns.ExplainMisses(names));
-    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHidden(cluster, misses));
-    for (size_t i = 0; i < misses.size(); ++i)
-      if (std::ranges::find(hidden, misses[i]) == hidden.end())
-        checkup_.Report({.check = "topics",
-                         .health = Health::kWarning,
-                         .text = absl::StrCat(explained[i], "; topics that this client may not describe do not show: ",
-                                              HowToAllow(checkup_.address(), checkup_.security(), {"TOPIC"}))});
-    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
-                             patterns.ExplainExclusions(names.offered, choice_.exclude, "topic"));
-    for (const std::string& sentence : excluded)
-      checkup_.Report({.check = "topics", .health = Health::kWarning, .text = sentence});
-    if (!hidden.empty())
-      checkup_.Report({.check = "describe",
-                       .health = Health::kFailed,
-                       .text = absl::StrCat("this client may not describe ", ListTopics(hidden), ": ",
-                                            HowToAllow(checkup_.address(), checkup_.security(), hidden))});
-    co_return absl::OkStatus();
+asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const ClusterCheckup& checkup,
+                                           const TopicChoice& choice, std::vector<std::string>& chosen) {
+  SLIP_CO_RETURN_IF_ERROR(choice.patterns.status());
+  const TopicPatterns& patterns = *choice.patterns;
+  TopicNames names;
+  for (const auto& [name, topic] : checkup.metadata().topics)
+    (topic.internal && choice.exclude_internal_topics ? names.internal : names.offered).push_back(name);
+  for (const std::string& name : names.offered) {
+    SLIP_CO_ASSIGN_OR_RETURN(const bool matches, patterns.Matches(name));
+    SLIP_CO_ASSIGN_OR_RETURN(const bool is_excluded, choice.exclude.Matches(name));
+    if (matches && !is_excluded) chosen.push_back(name);
   }
-
-  std::vector<std::string> TakeChosen() { return std::move(chosen_); }
-
- private:
-  // A broker leaves out the topics that a client may not describe, unless it is asked for them by name.
-  static asio::awaitable<absl::StatusOr<std::vector<std::string>>> FindHidden(
-      ClusterClient& cluster, const std::vector<std::string>& patterns) {
-    std::set<std::string> names;
-    std::ranges::copy_if(patterns, std::inserter(names, names.end()), IsTopicName);
-    std::vector<std::string> hidden;
-    if (names.empty()) co_return hidden;
-    SLIP_CO_ASSIGN_OR_RETURN(const ClusterMetadata found, co_await cluster.LookUp(names));
-    for (const auto& [name, topic] : found.topics)
-      if (topic.error == KafkaError::kTopicAuthorizationFailed) hidden.push_back(name);
-    co_return hidden;
-  }
-
-  const ClusterCheckup& checkup_;
-  const TopicChoice& choice_;
-  std::vector<std::string> chosen_;
-};
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> misses, patterns.FindMisses(names.offered));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> explained, patterns.ExplainMisses(names));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHidden(cluster, misses));
+  for (size_t i = 0; i < misses.size(); ++i)
+    if (std::ranges::find(hidden, misses[i]) == hidden.end())
+      checkup.Report({.check = "topics",
+                      .health = Health::kWarning,
+                      .text = absl::StrCat(explained[i], "; topics that this client may not describe do not show: ",
+                                           HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}))});
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
+                           patterns.ExplainExclusions(names.offered, choice.exclude, "topic"));
+  for (const std::string& sentence : excluded)
+    checkup.Report({.check = "topics", .health = Health::kWarning, .text = sentence});
+  if (!hidden.empty())
+    checkup.Report({.check = "describe",
+                    .health = Health::kFailed,
+                    .text = absl::StrCat("this client may not describe ", ListTopics(hidden), ": ",
+                                         HowToAllow(checkup.address(), checkup.security(), hidden))});
+  co_return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -103,9 +92,9 @@ size_t CountPartitions(const ClusterMetadata& metadata, const std::vector<std::s
 }
 
 std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice& choice) {
-  TopicSearch search(checkup, choice);
-  const absl::Status searched = checkup.Ask([&search](ClusterClient& cluster) { return search.Run(cluster); });
-  std::vector<std::string> chosen = search.TakeChosen();
+  std::vector<std::string> chosen;
+  const absl::Status searched =
+      checkup.Ask([&](ClusterClient& cluster) { return SearchTopics(cluster, checkup, choice, chosen); });
   if (!searched.ok())
     checkup.Report({.check = "topics", .health = Health::kFailed, .text = std::string(searched.message())});
   else if (!chosen.empty())
