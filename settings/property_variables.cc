@@ -6,8 +6,6 @@
 #include <absl/strings/str_split.h>
 #include <unistd.h>
 
-#include <algorithm>
-
 #include "log/nearest.h"
 #include "log/status.h"
 #include "settings/properties.h"

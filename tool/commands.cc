@@ -1,7 +1,6 @@
 #include "tool/commands.h"
 
 #include <absl/strings/match.h>
-#include <absl/strings/str_cat.h>
 
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>

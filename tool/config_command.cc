@@ -9,14 +9,12 @@
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "settings/broker/join_settings.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
 #include "settings/properties.h"
-#include "settings/security_properties.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/mirror/mirror_settings.h"

@@ -7,9 +7,7 @@
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
-#include <algorithm>
 #include <array>
-#include <map>
 #include <set>
 #include <utility>
 

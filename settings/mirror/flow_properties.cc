@@ -1,7 +1,6 @@
 #include "settings/mirror/flow_properties.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 

@@ -1,7 +1,5 @@
 #include "tool/broker/broker_run.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <boost/asio/co_spawn.hpp>
 
 #include <exception>

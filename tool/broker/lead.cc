@@ -1,7 +1,5 @@
 #include "tool/broker/lead.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <algorithm>
 #include <chrono>
 #include <memory>

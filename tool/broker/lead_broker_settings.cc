@@ -4,7 +4,6 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "broker/topic_settings_table.h"
 #include "controller/controller_service.h"

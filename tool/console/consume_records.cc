@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <utility>
 
 #include "fetcher/client/aborted_batches.h"
 #include "fetcher/client/fetched_batches.h"

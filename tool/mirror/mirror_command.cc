@@ -22,7 +22,6 @@
 #include "settings/printable.h"
 #include "tool/doctor/doctor.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/http/status_server.h"
 #include "tool/mirror/flow_conflicts.h"
 #include "tool/mirror/link_command.h"

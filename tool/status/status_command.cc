@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <limits>
 #include <tuple>
-#include <utility>
 
 #include "log/status.h"
 #include "session/endpoint.h"

@@ -2,8 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <algorithm>
-
 #include "tool/output/json_line.h"
 #include "tool/status/diagnosis.h"
 

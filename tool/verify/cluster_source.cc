@@ -1,7 +1,5 @@
 #include "tool/verify/cluster_source.h"
 
-#include <absl/strings/str_cat.h>
-
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
 

@@ -1,6 +1,5 @@
 #include "tool/verify/log_dir_source.h"
 
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
