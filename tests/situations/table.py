@@ -64,7 +64,7 @@ HEALTHY = {"failed": 0, "lag": 0, "lag_unknown": 0}
 IDENTICAL = Cell("compares all records", says=r" 5 records.*identical", ends=True)
 
 
-def all_continue(has: str) -> dict[str, Entry]:
+def all_continue(has: str) -> dict[str, Cell]:
     copies = Cell("continues", status=HEALTHY, has=has, never=FALSE_ALARM)
     return {"follow": copies, "mirror": copies, "link": copies, "backup": copies, "verify": IDENTICAL,
             "consume": Cell("continues", has=has, never=FALSE_ALARM)}
