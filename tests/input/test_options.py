@@ -23,7 +23,7 @@ VALUES = {"--bootstrap-server": ("127.0.0.1:1", "127.0.0.1:2"), "--until": ("cau
           "--format": ("human", "json"), "--log-format": ("journald", "text"), "--throttle": ("1MB/s", "2MB/s"), "--interval": ("2s", "3s"),
           "--keep": ("1d", "2d"), "--spool": ("16MiB", "32MiB"), "--rename": ("a=b", "a=c"), "--replication-factor": ("2", "3"),
           "--topic-config": ("segment.ms=1", "segment.ms=2"), "--start-at": ("beginning", "end"), "--on-gap": ("stop", "continue"),
-          ("follow", "--on-gap"): ("stop", "restart"), ("backup", "--on-gap"): ("continue",) * 2}
+          ("follow", "--on-gap"): ("stop", "restart"), ("backup", "--on-gap"): ("continue",) * 2, "--http": ("127.0.0.1:1", "127.0.0.1:2")}
 FLOW = ("clusters=a,b", "a.bootstrap.servers={}", "b.bootstrap.servers={}", "a->b.enabled=true")
 
 
