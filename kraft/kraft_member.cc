@@ -108,6 +108,7 @@ TopicConfig KraftMember::ConfigOf(const std::string& topic) {
 
 asio::awaitable<absl::Status> KraftMember::Join() {
   SLIP_CO_RETURN_IF_ERROR(co_await FindCluster());
+  if (tasks_.cancelled()) co_return absl::CancelledError("closed");
   ReplicaManagerConfig replicas = config_.replicas;
   replicas.broker = config_.broker;
   replicas.fetcher.replica_epoch = &epoch_;
@@ -305,9 +306,11 @@ asio::awaitable<void> KraftMember::Leave(bool for_good) {
     lease_->SetWantedState(BrokerLease::WantedState::kShutDown);
     const auto end = std::chrono::steady_clock::now() + kShutdownMax;
     InterruptibleSleep pause(io_.get_executor());
-    while (!lease_->state().may_shut_down && failure().ok() && std::chrono::steady_clock::now() < end)
+    // Close may end the lease meanwhile.
+    while (lease_ != nullptr && !lease_->state().may_shut_down && failure().ok() &&
+           std::chrono::steady_clock::now() < end)
       co_await pause.For(std::chrono::milliseconds(20));
-    if (for_good && failure_.ok()) co_await Unregister();  // else the id may be a successor's
+    if (for_good && failure_.ok() && lease_ != nullptr) co_await Unregister();  // else the id may be a successor's
   }
   while (stops_replicas_) co_await changed_.Wait();
   Close();
