@@ -14,7 +14,13 @@ namespace {
 
 constexpr std::chrono::milliseconds kGiveAwayPause{200};  // between two tries to hand partitions over
 constexpr std::chrono::seconds kLookAnyway{1};            // at all partitions, if nothing changes in the cluster
-constexpr std::chrono::seconds kFindClusterAgain{1};
+constexpr std::chrono::seconds kFindClusterAgain{1}, kRefreshPatience{60};
+
+SubscriptionConfig SubscriptionOfLink(const LinkConfig& config) {
+  SubscriptionConfig subscription = SubscriptionOf(config);
+  subscription.pause_min = std::chrono::milliseconds(500);  // each refresh also places the topics at the target
+  return subscription;
+}
 
 }  // namespace
 
@@ -24,7 +30,7 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       notice_(std::move(notice)),
       tasks_(parts.io),
       leadership_(parts.self, parts.member.image(), parts.catalog, parts.linked),
-      source_(tasks_, SubscriptionOf(config_), notice_),
+      source_(tasks_, SubscriptionOfLink(config_), notice_),
       target_(tasks_, config_, parts.member, source_.metadata(), parts.linked, notice_,
               [this] { source_.RefreshSoon(); }),
       source_partitions_(parts.io, config_.source.client, source_.metadata(), "source"),
@@ -243,7 +249,7 @@ void Link::ForgetPromoted() {
 
 asio::awaitable<absl::Status> Link::RefreshSource() {
   SLIP_CHECK(has_source() && has_stopped_copying());
-  return source_.AwaitRefresh();
+  return source_.AwaitRefresh(kRefreshPatience);
 }
 
 void Link::PauseCopying(ChosenCopies copies) {

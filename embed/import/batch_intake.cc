@@ -213,7 +213,10 @@ void BatchIntake::OnEvent(Cursor& cursor, const ReadEvent& event) {
 }
 
 void BatchIntake::OnHeldBack(const std::string& line) {
-  sinks_.reporter.Report({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
+  sinks_.reporter.Report({.kind = NoticeKind::kLeader,
+                          .severity = NoticeSeverity::kWarning,
+                          .text = line,
+                          .trouble = TroubleKind::kRetrying});
 }
 
 void BatchIntake::OnOutOfRange(ImportedPartition& partition, Offset log_start) {

@@ -70,7 +70,7 @@ class PartitionReader {
   asio::awaitable<absl::StatusOr<const PartitionData*>> Read(TopicPartition partition, Offset offset,
                                                              FetchExchange& exchange, int32_t bytes_max = kReadBytes);
 
-  // Of the responses to Read. A caller that fetches from the same cluster by itself shares it.
+  // Returns the size limit of Read's responses. A caller with its own fetches from this cluster shares it.
   ResponseLimit& response_limit() { return response_limit_; }
 
   void Close();

@@ -1,6 +1,9 @@
 #include "fetcher/source/subscription.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -93,7 +96,7 @@ asio::awaitable<absl::Status> Subscription::Run(Events& events, bool needs_topic
     if (own_failures > 0)
       pause = std::max<std::chrono::nanoseconds>(
           pause, BackoffAfter(own_failures, kRetryBackoff, kRetryBackoffMax, kNoJitter));
-    co_await AwaitTurn(events, pause);
+    co_await AwaitTurn(events, std::max<std::chrono::nanoseconds>(pause, config_.pause_min));
   }
   Stop();
   co_await loop_.WaitForAll();
@@ -166,10 +169,17 @@ void Subscription::RefreshNow() {
   sleep_.Interrupt();
 }
 
-asio::awaitable<absl::Status> Subscription::AwaitRefresh() {
+asio::awaitable<absl::Status> Subscription::AwaitRefresh(std::chrono::seconds patience) {
   const uint64_t awaited = refresh_awaited_ = refreshes_begun_ + 1;
   sleep_.Interrupt();
-  while (!is_stopped() && refreshes_ended_ < awaited) co_await refreshed_.Wait();
+  const Clock::TimePoint end = clock_.Now() + patience;
+  const std::unique_ptr<Alarm> alarm = clock_.MakeAlarm(tasks_.io().get_executor());
+  alarm->Set(end, [this] { refreshed_.NotifyAll(); });
+  while (!is_stopped() && refreshes_ended_ < awaited) {
+    if (clock_.Now() >= end)
+      co_return absl::DeadlineExceededError(absl::StrCat("no metadata after ", patience.count(), " s"));
+    co_await refreshed_.Wait();
+  }
   if (is_stopped()) co_return absl::CancelledError("stopped");
   co_return last_refresh_;
 }

@@ -25,10 +25,11 @@ struct SubscriptionConfig {
   ClientConfig client;
   SelectionRules selection;
   std::chrono::milliseconds refresh_interval = client.metadata_max_age;  // while nothing is in doubt
-  std::string cluster = "source";                                        // for messages
-  std::string cluster_id = {};   // the one that must respond; "": the first one that does
-  bool lists_all_topics = true;  // false: asks only for selection.also
-  bool doubts_new_ids = true;    // see WatchedTopics::Compare
+  std::chrono::milliseconds pause_min{0};  // between two refreshes, for a command that does much after each
+  std::string cluster = "source";          // for messages
+  std::string cluster_id = {};             // the one that must respond; "": the first one that does
+  bool lists_all_topics = true;            // false: asks only for selection.also
+  bool doubts_new_ids = true;              // see WatchedTopics::Compare
   Clock* clock = &SystemClock();
 };
 
@@ -79,8 +80,8 @@ class Subscription {
   // Refreshes without the usual pause. Call it when a leader was just lost.
   void RefreshNow();
   bool wants_refresh() const { return schedule_.wanted(); }
-  // Waits for a refresh that begins after this call, and returns its error or that of OnRefresh.
-  asio::awaitable<absl::Status> AwaitRefresh();
+  // Waits for a refresh that begins after this call, and returns its error or that of OnRefresh, or kDeadlineExceeded.
+  asio::awaitable<absl::Status> AwaitRefresh(std::chrono::seconds patience = std::chrono::hours(1));
   void Wake();  // BetweenRefreshes is called soon
   void Select(TopicPatterns topics, TopicPatterns exclude);
   void SetRefreshInterval(std::chrono::milliseconds interval) { config_.refresh_interval = interval; }

@@ -90,7 +90,7 @@ class CutOver {
   // Copies the offsets of groups for the last time, and warns of those that will miss some. `dry_run`: only warns.
   asio::awaitable<absl::Status> CopyGroups(bool dry_run);
   // Returns once the committed offsets of groups are copied that were there at the call. An error says which are not,
-  // but for the groups `ignored`.
+  // except for the groups in `ignored`.
   asio::awaitable<absl::Status> WaitForGroups(std::set<std::string> ignored);
   PromotedTopics DescribePromoted() const;
   // Calls `attempt` until its result is no error that may pass.

@@ -11,8 +11,8 @@ constexpr std::chrono::seconds kAskLeaders{5};
 
 }  // namespace
 
-// The fetches do not show it soon enough. One without a response fails only after request.timeout.ms, and a partition
-// without new records is in no response.
+// Checks that each leader responds. A fetch shows that too late: it fails only after request.timeout.ms, and a
+// partition without new records is in no response.
 void SourceEnds::AskLeaders() {
   const auto now = std::chrono::steady_clock::now();
   if (now < ask_leaders_at_) return;

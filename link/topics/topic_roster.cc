@@ -104,7 +104,9 @@ absl::Status TopicRoster::CheckTopics(const TopicPatterns* only) const {
           "or has grown, try again; if the source has deleted the topic, or hides it from this client, allow the ",
           "client to describe it or start the link with --exclude to hand this topic over as it is"));
   }
-  for (const auto& [from, to] : ListedTopics(source_, config_))
+  // Not ListedTopics, which leaves out a topic that a pattern takes too long for.
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics wanted, SelectTopics(source_.metadata(), config_));
+  for (const auto& [from, to] : wanted)
     if (counts(from, to) && !leadership_.IsLinked(to) &&
         !partitions_.all().contains({from, 0}))  // else it was given back
       return absl::FailedPreconditionError(

@@ -14,7 +14,7 @@ void NoteRights(const MetadataResponseTopic& topic, const std::vector<AclOperati
   } else if (topic.error_code == KafkaError::kUnknownTopicOrPartition) {
     rights.missing.push_back(name);
   } else if (topic.topic_authorized_operations == kAuthorizedOperationsNotAsked) {
-    rights.are_told = false;
+    rights.are_reported = false;
   } else {
     for (const AclOperation operation : operations)  // one bit for each
       if ((topic.topic_authorized_operations >> static_cast<int>(operation) & 1) == 0)

@@ -16,7 +16,7 @@ struct TopicRights {
   std::vector<std::string> hidden;                           // this client may not even describe them
   std::vector<std::string> missing;                          // they do not exist
   std::map<AclOperation, std::vector<std::string>> refused;  // by what this client may not do with them
-  bool are_told = true;  // false: the brokers are older than Kafka 2.3, or have no ACLs
+  bool are_reported = true;  // false: the brokers are older than Kafka 2.3, or have no ACLs
 };
 // Asks for the rights to do `operations` with these topics.
 asio::awaitable<absl::Status> AskForRights(Admin& cluster, std::vector<std::string> topics,

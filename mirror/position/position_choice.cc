@@ -111,7 +111,7 @@ PositionFinding AddKnown(const PositionEvidence& evidence, PositionChoice& choic
 const StartAt* FindAnswer(const StartAnswers& answers, const MirrorPosition& position) {
   if (position.question == OpenQuestion::kNone) return position.is_empty ? answers.ForNewCopy() : nullptr;
   const std::optional<StartAt>& start = answers.start;
-  // What was said before the question came up would double records, or leave some out.
+  // A --start-at that was given before the question arose would duplicate or skip records.
   const bool is_answer = start && !start->name.empty() && !answers.has_copied;
   if (position.question == OpenQuestion::kNoPlace || position.question == OpenQuestion::kNewTopic ||
       position.question == OpenQuestion::kOtherRecords)

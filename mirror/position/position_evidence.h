@@ -50,7 +50,7 @@ struct AskedOffsets {
 struct PositionEvidence {
   TopicPartition source;
   std::optional<PositionNote> note;
-  bool must_compare = false;  // last records, because the topic ids do not prove that the source is the same
+  bool must_compare = false;  // the topic ids do not prove that the source is the same, so last records must
   // The last finding so far. The fields of later ones mean nothing yet.
   PositionFinding gathered = PositionFinding::kNone;
 

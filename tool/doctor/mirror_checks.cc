@@ -239,8 +239,8 @@ class MirrorCheckup {
     const size_t there = copies.size() - rights.missing.size() - rights.hidden.size();
     if (there > 0 && !rights.refused.contains(AclOperation::kWrite))
       target_.Report({.check = "write",
-                      .text = rights.are_told ? absl::StrCat("allowed for all copies that are there: ", there)
-                                              : "this cluster does not tell clients what they may do"});
+                      .text = rights.are_reported ? absl::StrCat("allowed for all copies that are there: ", there)
+                                                  : "this cluster does not tell clients what they may do"});
     hidden_ = {rights.hidden.begin(), rights.hidden.end()};
   }
 
