@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "log/topic_partition.h"
+
 namespace slipstream {
 namespace {
 
