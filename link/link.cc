@@ -249,6 +249,7 @@ void Link::ForgetPromoted() {
 
 asio::awaitable<absl::Status> Link::RefreshSource() {
   SLIP_CHECK(has_source() && has_stopped_copying());
+  source_.client().TurnToAnother();  // the present broker may have been fenced since it was chosen
   return source_.AwaitRefresh(kRefreshPatience);
 }
 

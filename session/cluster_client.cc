@@ -62,6 +62,50 @@ absl::StatusOr<ClusterMetadata> Read(const MetadataResponse& response, const End
   return metadata;
 }
 
+std::chrono::steady_clock::time_point EndOfTurn(const Connection& present) {
+  return std::chrono::steady_clock::now() +
+         std::max<std::chrono::nanoseconds>(kTurnTimeoutMin, kTurnRoundTrips * present.round_trip());
+}
+
+// Returns metadata without topics.
+asio::awaitable<absl::StatusOr<ClusterMetadata>> AskForBrokers(Connection& broker, std::string cluster_id) {
+  const MetadataRequest request = AskFor(std::vector<std::string>());
+  MetadataResponse response;
+  const absl::Status called = co_await broker.Call(request, response);
+  if (!called.ok()) co_return called;
+  co_return Read(response, broker.endpoint(), cluster_id);
+}
+
+// A broker that has lost its controller is fenced. The others then stop listing it, while it keeps its old list.
+bool LacksBrokerOf(const ClusterMetadata& metadata, const ClusterMetadata& other) {
+  return std::ranges::any_of(other.brokers,
+                             [&](const auto& broker) { return !metadata.brokers.contains(broker.first); });
+}
+
+// Returns a connection to another broker if that one shows that `known` is stale; else nullptr. `present` has sent
+// `known`. The new connections are in `open` while this runs.
+asio::awaitable<std::shared_ptr<Connection>> FindFresherBroker(asio::io_context& io, const ClientConfig& config,
+                                                               const Connection& present, const ClusterMetadata& known,
+                                                               std::vector<std::shared_ptr<Connection>>& open) {
+  // Two, because one may be dead, or be the present broker under another name.
+  for (const auto& [id, endpoint] : known.brokers)
+    if (known.brokers.size() > 1 && endpoint != present.endpoint() && open.size() < 2)
+      open.push_back(Connection::Create(io.get_executor(), endpoint, config));
+  const auto is_present = [&](const auto& broker) { return broker.second == present.endpoint(); };
+  std::shared_ptr<Connection> fresher;
+  for (const std::shared_ptr<Connection>& other : open) {
+    other->NotAfter(EndOfTurn(present));
+    const absl::Status opened = co_await other->Open();
+    if (!opened.ok()) continue;
+    const absl::StatusOr<ClusterMetadata> found = co_await AskForBrokers(*other, known.cluster_id);
+    if (found.ok() && LacksBrokerOf(*found, known)) fresher = other;
+    if (fresher != nullptr || (found.ok() && std::ranges::any_of(known.brokers, is_present))) break;
+  }
+  for (const std::shared_ptr<Connection>& other : std::exchange(open, {}))
+    if (other != fresher) other->Close();
+  co_return fresher;
+}
+
 }  // namespace
 
 ClusterClient::ClusterClient(asio::io_context& io, std::vector<Endpoint> bootstrap, ClientConfig config)
@@ -204,17 +248,21 @@ asio::awaitable<void> ClusterClient::OpenAnother() {
   // comes last.
   if (const auto present = std::ranges::find(learned_, turned_from_->endpoint()); present != learned_.end())
     std::rotate(learned_.begin(), present, learned_.end());
-  const auto timeout =
-      std::max<std::chrono::nanoseconds>(kTurnTimeoutMin, kTurnRoundTrips * turned_from_->round_trip());
   const std::vector<Endpoint> candidates = Candidates();
   for (const Endpoint& endpoint : candidates) {
     if (endpoint == turned_from_->endpoint()) continue;
     connection_ = Connection::Create(io_.get_executor(), endpoint, config_);
-    connection_->NotAfter(std::chrono::steady_clock::now() + timeout);
+    connection_->NotAfter(EndOfTurn(*turned_from_));
     const absl::Status opened = co_await connection_->Open();
+    bool is_fenced = false;
+    if (opened.ok() && std::ranges::find(learned_, endpoint) == learned_.end()) {
+      const absl::StatusOr<ClusterMetadata> found = co_await AskForBrokers(*connection_, metadata_.cluster_id);
+      is_fenced = !found.ok() || (LacksBrokerOf(metadata_, *found) && !LacksBrokerOf(*found, metadata_));
+    }
     if (closed_) co_return;
     connection_->NotAfter(kNever);
-    if (!opened.ok()) continue;
+    if (is_fenced) connection_->Close();
+    if (!opened.ok() || is_fenced) continue;
     std::exchange(turned_from_, nullptr)->Close();
     co_return;
   }
@@ -243,7 +291,15 @@ asio::awaitable<absl::Status> ClusterClient::Bootstrap(TroubleSink trouble) {
   trouble_timer_.cancel();
   give_up_at_ = kNever;
   if (connection_ != nullptr) connection_->NotAfter(kNever);
-  co_return found;
+  if (!found.ok()) co_return found;
+  // A short run would never doubt stale metadata that only lacks topics or partitions.
+  const std::shared_ptr<Connection> fresher =
+      co_await FindFresherBroker(io_, config_, *connection_, metadata_, introductions_);
+  if (closed_) co_return absl::CancelledError("cluster client closed");
+  if (fresher == nullptr) co_return found;
+  fresher->NotAfter(kNever);
+  std::exchange(connection_, fresher)->Close();
+  co_return co_await Refresh();
 }
 
 // Connects to all brokers at once, so that a wrong certificate of one ends the start, and not only the copying of its
