@@ -216,6 +216,7 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   const MomentSummary* const newest = stored > moments_before_loss_ ? &*parts_->uploader.newest_moment() : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
     caught_up_ = true;
+    if (!parts_->source.loss().ok() && !config_.accepts_gaps) return parts_->source.loss();
     if (parts_->copier.totals().gaps == 0 || config_.accepts_gaps)
       return Annotate(recheck_, "the backup has caught up, but --recheck failed");
     return absl::OutOfRangeError(

@@ -18,6 +18,17 @@ constexpr std::chrono::milliseconds kLookForEnd{20};
 constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
 constexpr std::chrono::milliseconds kStartAgain{5'000};
 
+// Returns an error if the source has deleted the partition before this run had copied it.
+absl::Status CheckDeletion(const MirroredPartition& partition, const Subscription& source, const MirrorConfig& config) {
+  const std::string& topic = partition.source.topic;
+  const bool is_deleted = partition.state() == MirrorState::kLeftOut && source.FateOf(topic) == TopicFate::kDeleted &&
+                          IsWanted(topic, config).value_or(true);
+  if (!is_deleted || partition.reached_goal() || config.PassesGaps(topic)) return absl::OkStatus();
+  return WithTrouble(absl::NotFoundError(absl::StrCat(partition.source.ToString(),
+                                                      ": deleted at the source before all of it was copied")),
+                     TroubleKind::kGap);
+}
+
 }  // namespace
 
 Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
@@ -111,6 +122,8 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   }
   for (const auto& [name, partition] : partitions_)
     if (result.ok() && partition->needs_help()) result = Annotate(partition->reason(), name.ToString());
+  for (const auto& [name, partition] : partitions_)
+    if (result.ok() && until_caught_up) result = CheckDeletion(*partition, clusters_.subscription(), config_);
   if (result.ok() && clusters_.is_replaced())
     result = Restate(clusters_.trouble(), absl::StatusCode::kFailedPrecondition);
   for (const auto& [name, partition] : partitions_)

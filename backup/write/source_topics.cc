@@ -146,6 +146,9 @@ void SourceTopics::Remove(std::string topic, const std::string& why) {
   auto partition = partitions_.lower_bound({topic, 0});
   for (; partition != partitions_.end() && partition->first.topic == topic; partition = partitions_.erase(partition)) {
     SourcePartition& removed = *partition->second;
+    if (removed.tail.end < removed.high_watermark && !IsInternalTopic(topic))
+      loss_.Update(absl::OutOfRangeError(
+          absl::StrCat(removed.name.ToString(), ": deleted at the source before all of it was copied")));
     removed.cursor.Withdraw();
     removed.step = CopyStep::kGone;
     spool_.Remove(removed);

@@ -39,6 +39,8 @@ class SourceTopics final : private Subscription::Events {
   // epoch.
   uint64_t changes() const { return changes_; }
   uint64_t elections() const { return elections_; }
+  // Returns kOutOfRange if a topic was deleted while this run still lacked some of its records.
+  const absl::Status& loss() const { return loss_; }
   SourceDescriber& describer() { return describer_; }
   PartitionReader& offsets() { return offsets_; }
 
@@ -64,6 +66,7 @@ class SourceTopics final : private Subscription::Events {
   RecordIntake intake_;
   PartitionReader offsets_;
   uint64_t changes_ = 0, elections_ = 0;
+  absl::Status loss_;
   bool wants_settings_ = false;
 };
 

@@ -76,6 +76,7 @@ void WatchedTopics::TakeFates(absl::FunctionRef<TopicFate(const std::string&)> f
         break;
       case TopicFate::kDeleted:
         events.push_back({TopicEvent::Kind::kDeleted, name});
+        remembered_.insert(name);  // its copy is still there, but needs no second look
         topics_.erase(name);
         break;
     }

@@ -10,6 +10,7 @@ from troubles import (
     NOT_LEADER,
     READS,
     UNKNOWN_TOPIC,
+    compact_away,
     hide_topics,
     hold_high_watermark,
     list_replica,
@@ -188,6 +189,19 @@ def topic_stays_unknown(scene):
     scene.apply(hide_topics(UNKNOWN_TOPIC))
 
 
+DELETED_TOO_EARLY = Cell("fails", says="deleted at the source before all of it was copied", exit=5, ends=True)
+
+
+@slow
+@row(7, only("it has no --until", follow=DELETED_TOO_EARLY, mirror=DELETED_TOO_EARLY, backup=DELETED_TOO_EARLY))
+def topic_is_deleted_before_it_is_copied(scene):
+    scene.serve()
+    scene.apply(compact_away(range(3, 5)))  # holds the last two records back
+    scene.start_until_caught_up()
+    scene.wait_for_status({"lag": 2})
+    scene.apply(hide_topics(UNKNOWN_TOPIC))
+
+
 WAITS_FOR_ITS_CLUSTER = Cell("copies nothing", says="belongs to cluster", status={"caught_up": 0}, has="abcde")
 MIRROR_FAILS = replace(WAITS_FOR_ITS_CLUSTER, says="belongs to cluster.*nothing is mirrored", exit=1,
                        status={"caught_up": 0, "failed": 1, "trouble": "other-cluster"})
@@ -260,3 +274,20 @@ def metadata_of_target_is_stale(scene):
     scene.copy()
     cut_off_bootstrap_server(scene, scene.command.target)
     scene.append("fg")
+
+
+@slow
+@row(18, all_continue("abcde"))
+def stale_metadata_has_an_older_topic_at_start(scene):
+    scene.serve()
+    cut_off_bootstrap_server(scene, scene.source, stale_topic_id=bytes(range(1, 17)))
+
+
+@row(18, {column: replace(cell, ends=column not in ("link", "consume"), status={}) for column, cell in all_continue("abcde").items()})
+def stale_metadata_lacks_the_topic_at_start(scene):
+    """No request fails, so only a second broker can tell."""
+    scene.serve()
+    cut_off_bootstrap_server(scene, scene.source)
+    stale = scene.source.proxy.rules[METADATA]
+    scene.apply({METADATA: lambda call: stale(call) | {"topics": []}})
+    scene.start_until_caught_up()

@@ -61,7 +61,7 @@ int64_t CountKeysInDoubt(const RunStatus& status) {
 
 absl::Status WithTroubleExitCode(const absl::Status& error) {
   const std::optional<TroubleKind> kind = TroubleOfCode(error.code(), NoticeSeverity::kError);
-  if (kind == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
+  if (kind == TroubleKind::kGap || TroubleOf(error) == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
   if (kind == TroubleKind::kAuthentication) return WithExitCode(error, ExitCode::kAuthentication);
   return error;
 }

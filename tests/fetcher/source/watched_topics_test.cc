@@ -90,7 +90,7 @@ TEST_F(WatchedTopicsTest, ARememberedTopicIsUnsettledUntilABrokerResponds) {
 }
 
 TEST_F(WatchedTopicsTest, ADeletedTopicIsNotRememberedAgain) {
-  topics_.Remember("t", {});
+  EXPECT_EQ(Refresh({1, 1}), Kind::kAdded);
   EXPECT_EQ(Refresh({.fate = TopicFate::kDeleted}), Kind::kDeleted);
   topics_.Remember("t", {});
   EXPECT_THAT(topics_.all(), testing::IsEmpty());
