@@ -24,9 +24,8 @@ absl::Status CheckDeletion(const MirroredPartition& partition, const Subscriptio
   const bool is_deleted = partition.state() == MirrorState::kLeftOut && source.FateOf(topic) == TopicFate::kDeleted &&
                           IsWanted(topic, config).value_or(true);
   if (!is_deleted || partition.reached_goal() || config.PassesGaps(topic)) return absl::OkStatus();
-  return WithTrouble(absl::NotFoundError(absl::StrCat(partition.source.ToString(),
-                                                      ": deleted at the source before all of it was copied")),
-                     TroubleKind::kGap);
+  const absl::Status deleted = absl::FailedPreconditionError("deleted at the source before all of it was copied");
+  return WithTrouble(Annotate(deleted, partition.source.ToString()), TroubleKind::kGap);
 }
 
 }  // namespace
