@@ -121,7 +121,8 @@ class MirrorRun {
     }
     io_.run();
     const RunStatus end = status_.Summary();
-    const bool started = end.counts.partitions > 0;
+    // Partitions of deleted topics are not counted.
+    const bool started = end.counts.partitions > 0 || TroubleOf(result) == TroubleKind::kGap;
     if (interrupted_ && !started) return until_caught_up_ ? absl::CancelledError("interrupted") : absl::OkStatus();
     ReportFailedGroups();
     if (started)
