@@ -38,14 +38,16 @@ void ConvertOldFormats(FetchExchange& exchange) {
   if (converted != nullptr) converted->frame = std::exchange(exchange.frame, converted);
 }
 
-// Returns nullopt if the leader cannot tell; -1: there is no such offset.
+// Returns nullopt if the request has failed; -1: there is no such offset, or the leader knows nothing of tiers.
 asio::awaitable<std::optional<Offset>> LookUpForProof(LeaderEndpoint& leader, const TopicPartition& partition,
                                                       Timestamp timestamp) {
   const LeaderEpoch any_epoch{-1};
   const auto found = co_await leader.ListOffset(partition, any_epoch, timestamp);
   const std::optional<OffsetAnswer> answer = found.value_or(std::nullopt);
-  if (!answer || answer->error != KafkaError::kNone) co_return std::nullopt;
-  co_return answer->offset;
+  if (!answer) co_return std::nullopt;
+  if (answer->error == KafkaError::kNone) co_return answer->offset;
+  if (timestamp == kEarliestLocalTimestamp && !IsRetriable(answer->error)) co_return Offset{-1};
+  co_return std::nullopt;
 }
 
 // Returns whether the leader sends a batch for this offset; nullopt: it refuses, or its log ends there by now.
@@ -109,8 +111,8 @@ FetchRequest FetchOfOne(const TopicPartition& partition, const Uuid& topic_id, O
 asio::awaitable<bool> ProveNoBatches(LeaderEndpoint& leader, TopicPartition partition, Uuid topic_id, Offset from,
                                      Offset end, ReadMode mode) {
   const std::optional<Offset> local_start = co_await LookUpForProof(leader, partition, kEarliestLocalTimestamp);
-  if (local_start > from) co_return false;
-  if (local_start < Offset{0}) {  // or nullopt
+  if (!local_start || *local_start > from) co_return false;
+  if (*local_start < Offset{0}) {
     const Timestamp any_time{0};
     const std::optional<Offset> oldest = co_await LookUpForProof(leader, partition, any_time);
     if (!oldest || (*oldest >= from && *oldest < end)) co_return false;

@@ -15,7 +15,7 @@ namespace {
 // A fetch at offset 10 got no records, and the log ends at 20.
 TEST(ProveNoBatches, NeedsLocalOffsetsOrTheOldestRecord) {
   struct Case {
-    std::optional<int64_t> local_start, oldest;  // nullopt: the leader refuses the question
+    std::optional<int64_t> local_start, oldest;  // nullopt: the leader refuses the question; -2: it is busy
     std::string_view responses;                  // to the fetches of the proof: records, empty, or an error
     bool is_proved;
   };
@@ -24,13 +24,15 @@ TEST(ProveNoBatches, NeedsLocalOffsetsOrTheOldestRecord) {
        {Case{0, 0, "ee", true}, Case{10, 0, "ee", true}, Case{11, 0, "", false}, Case{0, 0, "r", false},
         Case{0, 0, "er", false}, Case{0, 0, "!", false}, Case{0, 0, "e!", false}, Case{{}, 0, "ree", true},
         Case{-1, 0, "ree", true}, Case{{}, 0, "e", false}, Case{{}, 0, "rr", false}, Case{{}, 10, "", false},
-        Case{{}, 19, "", false}, Case{{}, 20, "ee", true}, Case{{}, -1, "ee", true}, Case{{}, {}, "", false}}) {
+        Case{{}, 19, "", false}, Case{{}, 20, "ee", true}, Case{{}, -1, "ee", true}, Case{{}, {}, "", false},
+        Case{-2, -1, "", false}}) {
     SCOPED_TRACE(testing::Message() << each.local_start.value_or(-9) << " " << each.oldest.value_or(-9) << " "
                                     << each.responses);
     asio::io_context io;
     ScriptedLeader leader(io, BrokerId{1});
     leader.on_list_offset = [&](Timestamp timestamp) {
       const std::optional<int64_t> offset = timestamp == kEarliestLocalTimestamp ? each.local_start : each.oldest;
+      if (offset == -2) return OffsetAnswer{.error = KafkaError::kRequestTimedOut};
       return OffsetAnswer{.error = offset ? KafkaError::kNone : KafkaError::kUnsupportedVersion,
                           .offset = Offset{offset.value_or(-1)}};
     };
