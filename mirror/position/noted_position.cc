@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "fetcher/client/committed_batches.h"
+#include "fetcher/client/same_topic.h"
 #include "log/status.h"
 #include "mirror/position/record_stretch.h"
 
@@ -50,26 +51,12 @@ asio::awaitable<absl::StatusOr<Writers>> ReadWriters(PartitionReader& reader, To
   co_return read;
 }
 
-// Returns the last record before `end` that a mirror copies; nullopt: none is left near it.
-asio::awaitable<absl::StatusOr<std::optional<RecordFingerprint>>> ReadLastRecord(PartitionReader& reader,
-                                                                                 TopicPartition partition, Offset end) {
-  constexpr int64_t kNear = 100;
-  const absl::StatusOr<Offset> start = co_await reader.StartOf(partition);
-  if (!start.ok()) co_return start.status();
-  const absl::StatusOr<Stretch> near = co_await ReadRecords(reader, partition, std::max(*start, end + -kNear), end);
-  if (!near.ok()) co_return near.status();
-  if (near->records.empty()) co_return std::nullopt;
-  co_return near->records.back();
-}
-
 // Returns false if the records before these two places differ. Where one is gone, nothing speaks against the places.
 asio::awaitable<absl::StatusOr<bool>> EndAlike(PartitionReader& source, TopicPartition from, Offset source_end,
                                                PartitionReader& target, TopicPartition to, Offset target_end) {
-  const absl::StatusOr<std::optional<RecordFingerprint>> here = co_await ReadLastRecord(source, from, source_end);
-  if (!here.ok()) co_return here.status();
-  const absl::StatusOr<std::optional<RecordFingerprint>> there = co_await ReadLastRecord(target, to, target_end);
-  if (!there.ok()) co_return there.status();
-  co_return !*here || !*there || **here == **there;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<LastRecord> here, co_await ReadLastCommitted(source, from, source_end));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<LastRecord> there, co_await ReadLastCommitted(target, to, target_end));
+  co_return CompareContents(there, here) != Sameness::kDifferent;
 }
 
 MirrorPosition AtNote(const PositionNote& note) {
