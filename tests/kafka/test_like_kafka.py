@@ -219,11 +219,24 @@ class MissingDiskTest(LikeKafkaTestCase):
     def test_one_of_two_disks_is_not_mounted(self):
         return self.unmount(2)
 
+    def elect_where_leaderless(self, topic):
+        """Kafka's broker may report a new log dir only after it is unfenced. The next election is then up to 5 minutes away."""
+
+        def have_leaders():
+            leaderless = [number for number, one in enumerate(self.ledger.describe(topic)) if not one["address"]]
+            for number in leaderless:
+                self.ledger.elect_preferred(topic, number)
+            return not leaderless
+
+        wait_until(have_leaders, lambda: f"leaders of {topic}: {self.ledger.describe(topic)}")
+
     def replace(self, count):
         broker, log_dir = self.with_log_dirs(count)
         shutil.rmtree(log_dir)
         broker.format(log_dir)
         broker.start()
+        if not broker.is_ours:
+            self.elect_where_leaderless(self.topics["alone"])
         lost = self.lost_after_repair(count)
         self.assertEqual(lost, {"alone"})
         return lost
