@@ -20,21 +20,25 @@ const char* NameOf(TroubleKind kind) {
     case TroubleKind::kDiverged: return "diverged";
     case TroubleKind::kFailed: return "failed";
     case TroubleKind::kGap: return "gap";
+    case TroubleKind::kIncomplete: return "incomplete";
     case TroubleKind::kKeepsLess: return "keeps-less";
     case TroubleKind::kLeftOut: return "left-out";
     case TroubleKind::kLogOffline: return "log-offline";
     case TroubleKind::kMissedTombstones: return "missed-tombstones";
     case TroubleKind::kNoLeader: return "no-leader";
+    case TroubleKind::kNoTopics: return "no-topics";
     case TroubleKind::kOldFormat: return "old-format";
     case TroubleKind::kOpenTransaction: return "open-transaction";
     case TroubleKind::kOtherCluster: return "other-cluster";
     case TroubleKind::kOutOfSync: return "out-of-sync";
+    case TroubleKind::kPaused: return "paused";
     case TroubleKind::kPermission: return "permission";
     case TroubleKind::kRecordTooLarge: return "record-too-large";
     case TroubleKind::kRetrying: return "retrying";
     case TroubleKind::kSourceSilent: return "source-silent";
     case TroubleKind::kStoreStalled: return "store-stalled";
     case TroubleKind::kUnderMinIsr: return "under-min-isr";
+    case TroubleKind::kUnproven: return "unproven";
     case TroubleKind::kWrittenAfterPromote: return "written-after-promote";
   }
   return "failed";

@@ -10,7 +10,7 @@ enum class ExitCode : int {
   kRuntime = 1,         // failed while running: disk full, the cluster went away, a partition cannot be copied
   kUsage = 2,           // wrong flag, property or config
   kCannotStart = 3,     // no broker responds, log dir unreadable or in use
-  kDivergence = 4,      // verify found a difference
+  kDivergence = 4,      // verify found a difference, or an audit cannot prove the copy
   kGap = 5,             // records were deleted at the source before they were copied
   kAuthentication = 6,  // a broker or we refuse the other's certificate, user or password
 };

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "audit/group_members.h"
 #include "link/promote/cut_over.h"
 #include "log/status.h"
 #include "mirror/groups/group_choice.h"
-#include "mirror/groups/group_members.h"
 
 namespace slipstream {
 namespace {

@@ -5,9 +5,9 @@
 #include <map>
 #include <vector>
 
+#include "audit/group_members.h"
 #include "log/status.h"
 #include "mirror/groups/commit_metadata.h"
-#include "mirror/groups/group_members.h"
 #include "mirror/groups/group_refusal.h"
 #include "mirror/restore/record_restore.h"
 

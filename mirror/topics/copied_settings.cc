@@ -1,13 +1,7 @@
 #include "mirror/topics/copied_settings.h"
 
-#include <absl/strings/match.h>
-#include <absl/strings/numbers.h>
-#include <absl/strings/str_split.h>
-#include <absl/strings/strip.h>
-
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <set>
 #include <utility>
 
@@ -44,20 +38,6 @@ bool IsAmong(const Names& names, absl::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
-int64_t NumberOf(const std::optional<std::string>& value) {
-  int64_t number = 0;
-  if (!absl::SimpleAtoi(value.value_or(""), &number)) return 0;
-  return number < 0 ? std::numeric_limits<int64_t>::max() : number;
-}
-
-std::set<std::string> PoliciesOf(const std::optional<std::string>& value) {
-  std::set<std::string> policies;
-  const std::string text = value.value_or("");
-  for (const absl::string_view policy : absl::StrSplit(text, ',', absl::SkipWhitespace()))
-    policies.emplace(absl::StripAsciiWhitespace(policy));
-  return policies;
-}
-
 // What the plan wants for one setting.
 struct Wish {
   enum class Kind : uint8_t { kLeave, kSet, kInherit } kind = Kind::kLeave;
@@ -84,13 +64,7 @@ bool Changes(const Wish& wish, const DescribedSetting& source, const DescribedSe
 }
 
 bool LowersLimit(const std::string& name, const Wish& wish, const DescribedSetting& target) {
-  return IsAmong(kLimits, name) && (wish.kind == Wish::Kind::kInherit || NumberOf(wish.value) < NumberOf(target.value));
-}
-
-// Returns true if a topic with these policies uses the setting.
-bool Applies(const std::string& setting, const std::set<std::string>& policies) {
-  if (setting == kCleanupPolicy || policies.empty()) return true;
-  return policies.contains(absl::StartsWith(setting, "retention.") ? "delete" : "compact");
+  return IsAmong(kLimits, name) && (wish.kind == Wish::Kind::kInherit || LimitOf(wish.value) < LimitOf(target.value));
 }
 
 // Returns the source's deletion settings that the rules leave to the source, and that `topic` uses.
@@ -100,7 +74,8 @@ absl::StatusOr<DescribedSettings> FollowedLimits(const DescribedSettings& source
   const std::set<std::string> policies = PoliciesOf(policy == topic.end() ? std::nullopt : policy->second.value);
   DescribedSettings followed;
   for (const auto& [name, setting] : source) {
-    if (!DecidesAboutDeletion(name) || !setting.value || !Applies(name, policies) || rules.of_target.contains(name))
+    if (!DecidesAboutDeletion(name) || !setting.value || !AppliesToPolicies(name, policies) ||
+        rules.of_target.contains(name))
       continue;
     SLIP_ASSIGN_OR_RETURN(const bool is_copied, IsCopied(name, rules));
     if (is_copied && (setting.is_dynamic || rules.defaults_from != DefaultsFrom::kTarget)) followed[name] = setting;
@@ -158,7 +133,7 @@ class Planner {
 
   SettingPlan Finish() && {
     for (CopiedSettings* const differences : {&plan_.kept_shorter, &plan_.kept_longer})
-      std::erase_if(*differences, [this](const auto& setting) { return !Applies(setting.first, policies_); });
+      std::erase_if(*differences, [this](const auto& setting) { return !AppliesToPolicies(setting.first, policies_); });
     const auto type = target_.find(kTimestampType);
     if (type == target_.end() || type->second.value != kCreateTime) Set(kTimestampType, kCreateTime);
     return std::move(plan_);
@@ -192,13 +167,6 @@ DescribedSettings ReadSettings(const DescribeConfigsResult& topic) {
     if (setting.is_own && below != config.synonyms.end()) setting.inherited = AsValueOfKafka(config.name, below->value);
   }
   return settings;
-}
-
-bool DeletesMore(absl::string_view setting, const std::optional<std::string>& value,
-                 const std::optional<std::string>& other) {
-  if (setting != kCleanupPolicy) return LimitsRetention(setting) && NumberOf(value) < NumberOf(other);
-  const std::set<std::string> policies = PoliciesOf(value), others = PoliciesOf(other);
-  return !std::ranges::includes(others, policies);
 }
 
 std::optional<std::string> ValueAfter(const IncrementalAlterableConfig& change, const DescribedSetting& before) {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "audit/deletion_rules.h"
 #include "fetcher/topic_patterns.h"
 #include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/incremental_alter_configs.h"
@@ -50,10 +51,6 @@ DescribedSettings ReadSettings(const DescribeConfigsResult& topic);
 
 // Values by name. nullopt, which few settings have, is a value like others.
 using CopiedSettings = std::map<std::string, std::optional<std::string>>;
-
-// Returns true if a topic with `value` loses records that it would keep with `other`.
-bool DeletesMore(absl::string_view setting, const std::optional<std::string>& value,
-                 const std::optional<std::string>& other);
 
 // Returns the value that a setting has after the change; nullopt: not known.
 std::optional<std::string> ValueAfter(const IncrementalAlterableConfig& change, const DescribedSetting& before);

@@ -62,6 +62,8 @@ int64_t CountKeysInDoubt(const RunStatus& status) {
 absl::Status WithTroubleExitCode(const absl::Status& error) {
   const std::optional<TroubleKind> kind = TroubleOfCode(error.code(), NoticeSeverity::kError);
   if (kind == TroubleKind::kGap || TroubleOf(error) == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
+  if (TroubleOf(error) == TroubleKind::kIncomplete || TroubleOf(error) == TroubleKind::kUnproven)
+    return WithExitCode(error, ExitCode::kDivergence);
   if (kind == TroubleKind::kAuthentication) return WithExitCode(error, ExitCode::kAuthentication);
   return error;
 }

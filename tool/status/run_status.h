@@ -6,10 +6,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "audit/audit_watch.h"
 #include "fetcher/follow_notice.h"
 #include "fetcher/topic_patterns.h"
 #include "log/topic_partition.h"
@@ -87,6 +89,17 @@ struct FollowFigures {
   uint64_t truncations = 0, truncated_offsets = 0;
 };
 
+// The audits of one flow, link, backup or log dir.
+struct AuditStatus {
+  std::string flow;
+  std::optional<std::chrono::system_clock::time_point> at;  // of the last one; nullopt: none has ended yet
+  std::map<Verdict, size_t> counts;                         // of its items
+  std::vector<AuditItem> troubles;
+  std::vector<AuditLine> named;  // what is excused, not checked, or no trouble for a running command
+
+  static AuditStatus Of(const AuditWatch& watch, std::string flow = "");
+};
+
 struct RunStatus {
   absl::string_view command;  // "mirror", "follow", "lead" or "backup"
   std::chrono::system_clock::time_point started;
@@ -94,6 +107,7 @@ struct RunStatus {
   CopyCounts counts;
   std::vector<PartitionStatus> partitions;  // by name
   std::vector<GroupStatus> groups;
+  std::vector<AuditStatus> audits;
   std::vector<CopiedClusters> clusters;                      // a line for each flow; empty: it copies from none
   std::vector<std::pair<absl::string_view, double>> gauges;  // further metrics, by their names in Prometheus
   bool has_source = true;                                    // it copies, so its partitions can be behind

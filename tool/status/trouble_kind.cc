@@ -19,6 +19,9 @@ TroubleText DescribeTrouble(TroubleKind kind) {
     case TroubleKind::kGap:
       return {"The source deleted or lost records that the copy needs.",
               "To continue without them, use --on-gap continue, or gap.policy=continue in the file."};
+    case TroubleKind::kIncomplete:
+      return {"An audit has found records, offsets or settings that are missing, doubled or different in the copy.",
+              "Read its cause in the status, and do not move applications before it is gone."};
     case TroubleKind::kKeepsLess:
       return {"The copy has a setting that deletes records which the source keeps.",
               "Change it at the target, or give the topic its own mirror with that value as --topic-config."};
@@ -35,6 +38,9 @@ TroubleText DescribeTrouble(TroubleKind kind) {
     case TroubleKind::kNoLeader:
       return {"A leader is missing, does not respond, or refuses the request.",
               "Check the brokers and the network; copying resumes by itself."};
+    case TroubleKind::kNoTopics:
+      return {"No topic is selected, so nothing is copied.",
+              "Check the topic patterns, the exclusions and the DESCRIBE permission."};
     case TroubleKind::kOldFormat:
       return {"The source has records in a message format from before Kafka 0.11.",
               "Leave the topic out, or copy it with mirror, which converts the records."};
@@ -46,6 +52,7 @@ TroubleText DescribeTrouble(TroubleKind kind) {
     case TroubleKind::kOutOfSync:
       return {"This broker's replica is outside the ISR.",
               "If its lag does not shrink, check the throttle, the network and the disk."};
+    case TroubleKind::kPaused: return {"Somebody has paused the partition.", "Resume it with slipstream resume."};
     case TroubleKind::kPermission:
       return {"A cluster denies this client a permission.", "Add the missing ACL for this client's user."};
     case TroubleKind::kRecordTooLarge:
@@ -61,6 +68,9 @@ TroubleText DescribeTrouble(TroubleKind kind) {
               "Check the store and its free space; the backup resumes by itself."};
     case TroubleKind::kUnderMinIsr:
       return {"Fewer replicas are in sync than min.insync.replicas.", "Bring the other brokers back."};
+    case TroubleKind::kUnproven:
+      return {"A side does not respond to the audit, or refuses it.",
+              "Check the brokers and this client's permissions."};
     case TroubleKind::kWrittenAfterPromote:
       return {"The source's topic has got records since it was promoted; the target lacks them.",
               "Move the producer to the target, and write these records there."};

@@ -1,4 +1,4 @@
-#include "mirror/groups/group_members.h"
+#include "audit/group_members.h"
 
 #include "log/status.h"
 

@@ -1,0 +1,191 @@
+#include "audit/audit_report.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <tuple>
+
+namespace slipstream {
+namespace {
+
+struct CauseRow {
+  Cause cause;
+  absl::string_view name;
+  Verdict verdict;
+  absl::string_view what, remedy;
+};
+
+constexpr absl::string_view kCopyAgain =
+    "check what deletes or writes at the copy, and whether the two sides are swapped; then make a new copy";
+
+constexpr std::array kCauses = std::to_array<CauseRow>({
+    {Cause::kNotAsked, "not-asked", Verdict::kUnknown, "nobody was asked", "run it again"},
+    {Cause::kAgrees, "agrees", Verdict::kProven, "both sides agree", ""},
+    {Cause::kFlag, "flag", Verdict::kExcused, "a flag or setting explains the difference", ""},
+    {Cause::kDeletedAtSource, "deleted-at-source", Verdict::kExcused, "the source has deleted the topic", ""},
+    {Cause::kAcceptedStart, "accepted-start", Verdict::kExcused, "older records were left out on purpose", ""},
+    {Cause::kRetention, "retention", Verdict::kExcused, "the copy has deleted records past its retention", ""},
+    {Cause::kLag, "lag", Verdict::kBehind, "the copy lacks the newest records",
+     "stop the producers, end open transactions, and let the copy catch up"},
+    {Cause::kGroupLag, "group-lag", Verdict::kBehind, "the copy lacks the newest commits",
+     "stop the consumers, and let their offsets be copied"},
+    {Cause::kNothingSelected, "nothing-selected", Verdict::kShort, "no topic is selected",
+     "check the patterns, the exclusions and the DESCRIBE permission"},
+    {Cause::kNotAtSource, "not-at-source", Verdict::kShort, "the source has none of this name", "check the name"},
+    {Cause::kTopicMissing, "topic-missing", Verdict::kShort, "the copy lacks the topic",
+     "check its name at the copy, and copy it"},
+    {Cause::kTopicReplaced, "topic-replaced", Verdict::kShort, "the topic was deleted and created again",
+     "find out which side has the records that you need, and copy from there"},
+    {Cause::kMorePartitions, "more-partitions", Verdict::kShort, "the copy has more partitions, so keys would move",
+     "copy into a topic with as many partitions as the source"},
+    {Cause::kFewerReplicas, "fewer-replicas", Verdict::kShort, "the copy has fewer replicas than were asked for",
+     "add some with kafka-reassign-partitions"},
+    {Cause::kKeepsLess, "keeps-less", Verdict::kShort, "a setting of the copy deletes records too early",
+     "change it at the copy"},
+    {Cause::kUnprotected, "unprotected", Verdict::kShort, "a setting that protects the copy was changed",
+     "set it back, and stop what manages this topic"},
+    {Cause::kPartitionMissing, "partition-missing", Verdict::kShort, "the copy lacks the partition",
+     "add it at the copy, or let the running command do so"},
+    {Cause::kStartLost, "start-lost", Verdict::kShort, "the copy lacks older records that the source still has",
+     kCopyAgain},
+    {Cause::kEndLost, "end-lost", Verdict::kShort, "the copy has lost records that it had confirmed",
+     "check the copy's disks and elections, then start the command again"},
+    {Cause::kForeignRecords, "foreign-records", Verdict::kShort, "the copy has records that this job did not write",
+     kCopyAgain},
+    {Cause::kSourceLost, "source-lost", Verdict::kShort, "the copy has records that the source lacks",
+     "check the source for an unclean election, and whether the two sides are swapped"},
+    {Cause::kGap, "gap", Verdict::kShort, "the source deleted records before they were copied",
+     "accept that with --on-gap continue"},
+    {Cause::kGroupRefused, "group-refused", Verdict::kShort, "the copy refuses the offsets",
+     "allow READ on the group and its topics there"},
+    {Cause::kGroupAhead, "group-ahead", Verdict::kShort, "the group is ahead at the copy, and would skip records",
+     "unless it has moved already, delete its offsets there and copy them again"},
+    {Cause::kGroupRuns, "group-runs", Verdict::kShort, "the group has members at the copy",
+     "unless it has moved already, stop them"},
+    {Cause::kAclsMissing, "acls-missing", Verdict::kShort, "the copy lacks ACLs", "allow ALTER on its cluster"},
+    {Cause::kSourceUnknown, "source-unknown", Verdict::kUnknown, "the source did not respond, or refused",
+     "check its brokers and this client's permissions"},
+    {Cause::kCopyUnknown, "copy-unknown", Verdict::kUnknown, "the copy did not respond, or refused",
+     "check its brokers or disks, and this client's permissions"},
+    {Cause::kNoNote, "no-note", Verdict::kUnknown, "no note says how far the copy is",
+     "compare the records with verify --records"},
+    {Cause::kStartInDoubt, "start-in-doubt", Verdict::kUnknown,
+     "offsets alone do not show if the oldest record is there", "compare the records with verify --records"},
+});
+
+constexpr bool AreInOrder() {
+  for (size_t i = 0; i < kCauses.size(); ++i)
+    if (static_cast<size_t>(kCauses[i].cause) != i) return false;
+  return kCauses.back().cause == Cause::kStartInDoubt;
+}
+static_assert(AreInOrder());
+
+const CauseRow& RowOf(Cause cause) { return kCauses[static_cast<size_t>(cause)]; }
+
+std::string NameInText(const AuditItem& item) {
+  return item.kind == ItemKind::kPartition ? absl::StrCat(item.name, "-", item.partition) : item.name;
+}
+
+std::string CountInText(ItemKind kind, size_t count) {
+  if (kind == ItemKind::kAcls) return "ACLs";
+  if (kind == ItemKind::kSettings) return absl::StrCat("settings of ", CountInText(ItemKind::kTopic, count));
+  return absl::StrCat(count, " ", NameOf(kind), count == 1 ? "" : "s");
+}
+
+std::string WithRemedy(const AuditLine& line) { return absl::StrCat(line.Describe(), "; ", line.Remedy()); }
+
+}  // namespace
+
+absl::string_view NameOf(Verdict verdict) {
+  constexpr std::array<absl::string_view, 5> kNames = {"proven", "excused", "behind", "short", "unknown"};
+  return kNames[static_cast<size_t>(verdict)];
+}
+
+absl::string_view NameOf(ItemKind kind) {
+  constexpr std::array<absl::string_view, 5> kNames = {"topic", "settings", "partition", "group", "acls"};
+  return kNames[static_cast<size_t>(kind)];
+}
+
+absl::string_view NameOf(Cause cause) { return RowOf(cause).name; }
+Verdict VerdictOf(Cause cause) { return RowOf(cause).verdict; }
+
+TroubleKind AuditItem::trouble() const {
+  if (cause == Cause::kNothingSelected) return TroubleKind::kNoTopics;
+  if (cause == Cause::kKeepsLess) return TroubleKind::kKeepsLess;
+  if (cause == Cause::kGap) return TroubleKind::kGap;
+  return verdict() == Verdict::kUnknown ? TroubleKind::kUnproven : TroubleKind::kIncomplete;
+}
+
+std::string AuditItem::Label() const {
+  if (kind == ItemKind::kAcls) return "acls";
+  return absl::StrCat(NameOf(kind), ":", name.empty() ? "*" : NameInText(*this));
+}
+
+std::string AuditLine::Describe() const {
+  const absl::string_view what = RowOf(example.cause).what;
+  const std::string detail = example.detail.empty() ? "" : absl::StrCat(" (", example.detail, ")");
+  if (example.name.empty()) return absl::StrCat(example.kind == ItemKind::kGroup ? "groups: " : "", what, detail);
+  if (items > 1)
+    return absl::StrCat(CountInText(example.kind, items), ": ", what, ", such as ", NameInText(example), detail);
+  return absl::StrCat(NameOf(example.kind), example.kind == ItemKind::kSettings ? " of " : " ", NameInText(example),
+                      ": ", what, detail);
+}
+
+absl::string_view AuditLine::Remedy() const { return RowOf(example.cause).remedy; }
+
+std::vector<AuditLine> SummarizeItems(const std::vector<AuditItem>& items) {
+  std::map<std::tuple<bool, Cause, ItemKind, std::string>, AuditLine> by_cause;
+  for (const AuditItem& item : items) {
+    if (item.cause == Cause::kAgrees) continue;
+    const bool is_flag = item.cause == Cause::kFlag || item.cause == Cause::kAcceptedStart;
+    AuditLine& line = by_cause[{!item.fails, item.cause, item.kind, is_flag ? item.detail : ""}];
+    if (line.items++ == 0) line.example = item;
+    line.offsets += item.offsets;
+  }
+  std::vector<AuditLine> lines;
+  lines.reserve(by_cause.size());
+  for (auto& [key, line] : by_cause) lines.push_back(std::move(line));
+  return lines;
+}
+
+bool AuditReport::holds() const { return !items.empty() && std::ranges::none_of(items, &AuditItem::fails); }
+
+bool AuditReport::is_only_behind() const {
+  return std::ranges::any_of(items, &AuditItem::fails) && std::ranges::all_of(items, [](const AuditItem& item) {
+           return !item.fails || item.verdict() == Verdict::kBehind;
+         });
+}
+
+size_t AuditReport::Count(Verdict verdict) const {
+  return static_cast<size_t>(std::ranges::count(items, verdict, &AuditItem::verdict));
+}
+
+size_t AuditReport::Count(ItemKind kind, Verdict verdict) const {
+  return static_cast<size_t>(std::ranges::count_if(
+      items, [&](const AuditItem& item) { return item.kind == kind && item.verdict() == verdict; }));
+}
+
+absl::Status AuditReport::Conclude() const {
+  if (holds()) return absl::OkStatus();
+  std::vector<AuditLine> lines = SummarizeItems(items);
+  std::erase_if(lines, [](const AuditLine& line) { return !line.example.fails; });
+  if (lines.empty()) lines.emplace_back();
+  const auto append = [](std::string* text, const AuditLine& line) { text->append(WithRemedy(line)); };
+  return WithTrouble(absl::FailedPreconditionError(absl::StrJoin(lines, "\n", append)),
+                     lines.front().example.trouble());
+}
+
+std::vector<std::string> AuditReport::Warnings() const {
+  std::vector<std::string> warnings;
+  for (const AuditLine& line : SummarizeItems(items)) {
+    if (line.example.fails) continue;
+    if (line.example.verdict() == Verdict::kShort) warnings.push_back(WithRemedy(line));
+    if (line.example.verdict() == Verdict::kUnknown) warnings.push_back(absl::StrCat("not checked: ", line.Describe()));
+  }
+  return warnings;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,107 @@
+// The result of an audit: one verdict for each item, and how to say it.
+#pragma once
+
+#include <absl/status/status.h>
+#include <absl/strings/string_view.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "log/trouble.h"
+
+namespace slipstream {
+
+enum class Verdict : uint8_t {
+  kProven,   // both sides were asked just now, and agree
+  kExcused,  // a flag or setting of the user explains the difference
+  kBehind,   // only the newest records or commits are missing
+  kShort,    // something is missing, doubled or different
+  kUnknown,  // a side did not respond, or refused
+};
+
+enum class ItemKind : uint8_t { kTopic, kSettings, kPartition, kGroup, kAcls };
+
+// Why an item has its verdict. Each has one verdict, and one row in audit_report.cc.
+enum class Cause : uint8_t {
+  kNotAsked,
+  kAgrees,
+  kFlag,
+  kDeletedAtSource,
+  kAcceptedStart,
+  kRetention,
+  kLag,
+  kGroupLag,
+  kNothingSelected,
+  kNotAtSource,
+  kTopicMissing,
+  kTopicReplaced,
+  kMorePartitions,
+  kFewerReplicas,
+  kKeepsLess,
+  kUnprotected,
+  kPartitionMissing,
+  kStartLost,
+  kEndLost,
+  kForeignRecords,
+  kSourceLost,
+  kGap,
+  kGroupRefused,
+  kGroupAhead,
+  kGroupRuns,
+  kAclsMissing,
+  kSourceUnknown,
+  kCopyUnknown,
+  kNoNote,
+  kStartInDoubt,
+};
+
+// These names are those of JSON and metrics, so they never change.
+absl::string_view NameOf(Verdict verdict);
+absl::string_view NameOf(ItemKind kind);
+absl::string_view NameOf(Cause cause);
+Verdict VerdictOf(Cause cause);
+
+struct AuditItem {
+  ItemKind kind = ItemKind::kTopic;
+  std::string name;        // of the topic or group at the source; "": the selection as a whole
+  int32_t partition = -1;  // of kPartition
+  Cause cause = Cause::kNotAsked;
+  bool fails = true;    // the promise does not hold because of it
+  std::string detail;   // the offsets, the error, or the flag that excuses it
+  int64_t offsets = 0;  // how many are missing, too many, or repeated by a group
+
+  Verdict verdict() const { return VerdictOf(cause); }
+  TroubleKind trouble() const;  // if it fails
+  std::string Label() const;    // as --excuse takes it: "partition:orders-3"
+};
+
+// All items of one kind that have the same cause.
+struct AuditLine {
+  AuditItem example;
+  size_t items = 0;
+  int64_t offsets = 0;
+
+  // "3 partitions: the copy lacks records that the source still has, such as orders-0 (it starts at offset 100...)"
+  std::string Describe() const;
+  absl::string_view Remedy() const;  // "": there is nothing to do
+};
+
+// Returns a line for each cause but kAgrees, those that fail first. An excuse has its own line for each flag.
+std::vector<AuditLine> SummarizeItems(const std::vector<AuditItem>& items);
+
+struct AuditReport {
+  std::vector<AuditItem> items;
+
+  bool holds() const;  // there are items, and none fails
+  // Returns true if it does not hold only because of items that are behind, so that copying on may help.
+  bool is_only_behind() const;
+  size_t Count(Verdict verdict) const;
+  size_t Count(ItemKind kind, Verdict verdict) const;
+  // Returns OK if it holds. Else the message has a line for each cause, and the trouble is that of the first.
+  absl::Status Conclude() const;
+  // Returns what a command that ends with success still has to say: what was not checked, and what it only names.
+  std::vector<std::string> Warnings() const;
+};
+
+}  // namespace slipstream

@@ -1,0 +1,85 @@
+#include "audit/audit_watch.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace slipstream {
+namespace {
+
+constexpr int kRefreshesBetweenAudits = 12;
+constexpr int kPausePerAudit = 9;  // times as long as it took
+constexpr std::chrono::milliseconds kUntilAuditable{500};
+
+}  // namespace
+
+std::vector<AuditItem> AuditFindings::Take(AuditReport report) {
+  std::set<std::string> failed_before, unknown_topics, judged;
+  for (const AuditItem& item : last_.items)
+    if (item.fails) failed_before.insert(item.Label());
+  std::map<std::string, AuditItem> before;
+  for (AuditItem& item : std::exchange(troubles_, {})) before.emplace(item.Label(), std::move(item));
+  std::vector<AuditItem> added;
+  has_suspects_ = false;
+  for (const AuditItem& item : report.items) {
+    const std::string label = item.Label();
+    const auto old = before.find(label);
+    const bool is_unknown = item.verdict() == Verdict::kUnknown;
+    judged.insert(label);
+    if (is_unknown && item.kind == ItemKind::kTopic) unknown_topics.insert(item.name);
+    if (old != before.end() && is_unknown && old->second.verdict() == Verdict::kShort) {
+      troubles_.push_back(old->second);
+    } else if (item.fails && (old != before.end() || failed_before.contains(label))) {
+      troubles_.push_back(item);
+      if (old == before.end() || old->second.cause != item.cause) added.push_back(item);
+    } else {
+      has_suspects_ |= item.fails;
+    }
+  }
+  // A topic that is unknown has no items for its partitions and settings.
+  for (const auto& [label, item] : before)
+    if (!judged.contains(label) && (unknown_topics.contains(item.name) || unknown_topics.contains("")))
+      troubles_.push_back(item);
+  last_ = std::move(report);
+  return added;
+}
+
+void AuditWatch::Take(AuditReport report) {
+  audited_at_ = std::chrono::system_clock::now();
+  AuditReport news;
+  std::set<std::pair<ItemKind, Cause>> named;
+  for (const AuditItem& item : report.items) {
+    if (item.fails || item.verdict() < Verdict::kShort) continue;
+    named.emplace(item.kind, item.cause);
+    if (!named_.contains({item.kind, item.cause})) news.items.push_back(item);
+  }
+  named_ = std::move(named);
+  for (std::string& warning : news.Warnings())
+    notice_({.severity = NoticeSeverity::kWarning, .text = std::move(warning)});
+  for (const AuditLine& line : SummarizeItems(findings_.Take(std::move(report)))) {
+    const bool is_short = line.example.verdict() == Verdict::kShort;
+    notice_({.severity = is_short ? NoticeSeverity::kError : NoticeSeverity::kWarning,
+             .text = absl::StrCat("audit: ", line.Describe(), "; ", line.Remedy())});
+  }
+}
+
+asio::awaitable<void> AuditWatch::Run(Audit audit, std::chrono::milliseconds refresh) {
+  while (!tasks_.cancelled()) {
+    const auto began = std::chrono::steady_clock::now();
+    std::optional<AuditReport> report = co_await audit();
+    std::chrono::nanoseconds pause = kUntilAuditable;
+    if (report && !tasks_.cancelled()) {
+      Take(*std::move(report));
+      const std::chrono::nanoseconds paced = kPausePerAudit * (std::chrono::steady_clock::now() - began);
+      const std::chrono::nanoseconds usual = kRefreshesBetweenAudits * refresh;
+      // An audit that waits for a silent broker takes long, and costs the cluster little.
+      pause = findings_.has_suspects() ? std::clamp<std::chrono::nanoseconds>(paced, refresh, usual)
+                                       : std::max(paced, usual);
+    }
+    co_await pause_.For(pause);
+  }
+}
+
+}  // namespace slipstream

@@ -1,0 +1,279 @@
+#include "audit/audited_cluster.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "audit/deletion_rules.h"
+#include "audit/group_members.h"
+#include "audit/judge.h"
+#include "fetcher/client/read_connection.h"
+#include "log/deletion_settings.h"
+#include "session/admin/ask_at_once.h"
+#include "session/admin/setting_values.h"
+#include "session/admin/topic_facts.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kAskAgainAfter{250};
+constexpr int64_t kClockSkewMs = 60'000;  // by which the copy's clock may be ahead of ours
+
+// Adds what another broker knows better: the topic itself, further partitions, and newer leaders.
+void MergeView(TopicMetadata& known, const TopicMetadata& other) {
+  if (known.error != KafkaError::kNone && other.error == KafkaError::kNone) known = other;
+  if (known.topic_id != other.topic_id) return;
+  for (const auto& [index, leader] : other.partitions)
+    if (PartitionLeader& own = known.partitions.try_emplace(index, leader).first->second;
+        leader.leader_epoch > own.leader_epoch)
+      own = leader;
+}
+
+absl::Status RefusalOfTopic(KafkaError error, const std::string& topic, const std::string& cluster) {
+  if (error == KafkaError::kUnknownTopicOrPartition)
+    return absl::NotFoundError(absl::StrCat("the ", cluster, " has no topic ", topic));
+  return StatusOfRefusal(error, topic, cluster);
+}
+
+bool MayChange(const absl::StatusOr<TopicSide>& topic) {
+  if (!topic.ok()) return IsRetriable(topic.status());
+  return std::ranges::any_of(topic->partitions, [](const auto& entry) { return IsRetriable(entry.second.status()); });
+}
+
+std::set<std::string> NamesOf(const AuditFacts& facts, std::string TopicOrder::*name) {
+  std::set<std::string> names;
+  for (const TopicFacts& topic : facts.topics)
+    if (topic.excuse.empty()) names.insert(topic.*name);
+  return names;
+}
+
+}  // namespace
+
+AuditedCluster::AuditedCluster(TaskGroup& owner, const ClientConfig& client, const ClusterMetadata& known,
+                               std::string name, std::chrono::milliseconds patience)
+    : tasks_(owner),
+      name_(std::move(name)),
+      patience_(patience),
+      metadata_{.cluster_id = known.cluster_id, .controller_id = known.controller_id, .brokers = known.brokers},
+      admin_(owner.io(), client, metadata_, name_),
+      reader_(owner.io(), client, metadata_, name_),
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(admin_);
+  tasks_.CloseOnCancel(reader_);
+}
+
+asio::awaitable<bool> AuditedCluster::PauseBefore(Deadline deadline) {
+  if (std::chrono::steady_clock::now() >= deadline) co_return false;
+  co_return co_await pause_.For(kAskAgainAfter);
+}
+
+asio::awaitable<absl::Status> AuditedCluster::LookUp(const std::set<std::string>& names) {
+  const std::vector<BrokerId> live = admin_.LiveBrokers();
+  if (live.empty()) co_return absl::UnavailableError(absl::StrCat("the ", name_, " has no brokers"));
+  std::vector<BrokerId> asked;
+  for (size_t i = 0; i < std::min<size_t>(2, live.size()); ++i) asked.push_back(live[(next_broker_ + i) % live.size()]);
+  ++next_broker_;
+  std::map<BrokerId, ClusterMetadata> views;
+  const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(ClusterMetadata view, co_await admin_.LookUpTopics(broker, names));
+    views[broker] = std::move(view);
+    co_return absl::OkStatus();
+  };
+  const absl::Status failure = co_await AskAtOnce(tasks_.io(), asked, ask);
+  if (views.empty()) co_return failure;
+  for (const std::string& name : names) metadata_.topics.erase(name);
+  metadata_.brokers.clear();
+  for (const BrokerId broker : asked) {
+    metadata_.brokers.insert(views[broker].brokers.begin(), views[broker].brokers.end());
+    for (const auto& [name, topic] : views[broker].topics)
+      MergeView(metadata_.topics.try_emplace(name, topic).first->second, topic);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> AuditedCluster::AskEnds(const std::set<std::string>& names, Topics& topics) {
+  std::vector<TopicPartition> partitions;
+  for (const std::string& name : names) {
+    const auto found = metadata_.topics.find(name);
+    const KafkaError error =
+        found == metadata_.topics.end() ? KafkaError::kUnknownTopicOrPartition : found->second.error;
+    if (error != KafkaError::kNone) {
+      topics[name] = RefusalOfTopic(error, name, name_);
+      continue;
+    }
+    topics[name] = TopicSide{.id = found->second.topic_id};
+    for (const auto& [index, leader] : found->second.partitions) partitions.push_back({name, index});
+  }
+  const PartitionReader::Offsets starts = co_await reader_.StartsOf(partitions);
+  const PartitionReader::Offsets ends = co_await reader_.EndsOf(partitions);
+  for (const TopicPartition& partition : partitions) {
+    const absl::StatusOr<Offset>&start = starts.at(partition), &end = ends.at(partition);
+    absl::StatusOr<LogEnds>& fact = topics[partition.topic]->partitions[partition.partition];
+    if (start.ok() && end.ok())
+      fact = LogEnds{*start, *end};
+    else
+      fact = start.ok() ? end.status() : start.status();
+  }
+}
+
+asio::awaitable<AuditedCluster::Topics> AuditedCluster::AskTopics(std::set<std::string> names) {
+  Topics topics;
+  for (const Deadline deadline = NewDeadline(); !names.empty();) {
+    const absl::Status found = co_await LookUp(names);
+    if (found.ok())
+      co_await AskEnds(names, topics);
+    else
+      for (const std::string& name : names) topics[name] = found;
+    std::erase_if(names, [&](const std::string& name) { return !MayChange(topics[name]); });
+    if (names.empty()) break;
+    if (const bool goes_on = co_await PauseBefore(deadline); !goes_on) break;
+  }
+  co_return topics;
+}
+
+asio::awaitable<AuditedCluster::Settings> AuditedCluster::AskSettings(std::set<std::string> names) {
+  Settings settings;
+  for (const Deadline deadline = NewDeadline(); !names.empty();) {
+    std::vector<std::string> asked(names.begin(), names.end());
+    const auto described = co_await admin_.DescribeSettings(std::move(asked));
+    for (const std::string& name : names)
+      settings[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
+    for (size_t i = 0; described.ok() && i < described->size(); ++i) {
+      const DescribeConfigsResult& topic = (*described)[i];
+      TopicSettings values;
+      for (const DescribeConfigsResourceResult& config : topic.configs)
+        if (config.value) values[config.name] = *AsValueOfKafka(config.name, config.value);
+      if (topic.error_code == KafkaError::kNone)
+        settings[topic.resource_name] = std::move(values);
+      else if (IsRetriable(topic.error_code))
+        settings[topic.resource_name] = absl::UnavailableError(KafkaErrorName(topic.error_code));
+      else
+        settings[topic.resource_name] =
+            absl::PermissionDeniedError(absl::StrCat("DescribeConfigs: ", KafkaErrorName(topic.error_code)));
+    }
+    std::erase_if(names, [&](const std::string& name) { return !IsRetriable(settings[name].status()); });
+    if (names.empty()) break;
+    if (const bool goes_on = co_await PauseBefore(deadline); !goes_on) break;
+  }
+  co_return settings;
+}
+
+asio::awaitable<absl::Status> AuditedCluster::AskGroup(GroupFacts& group) {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(group.copy_name));
+  std::map<TopicPartition, Offset> committed;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& offset : topic.partitions)
+      if (offset.committed_offset.value >= 0) committed[{topic.name, offset.partition_index}] = offset.committed_offset;
+  for (GroupOffset& offset : *group.offsets)
+    if (const auto found = committed.find(offset.partition); found != committed.end()) offset.copy = found->second;
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> AuditedCluster::AskGroups(std::vector<GroupFacts>& groups) {
+  std::vector<GroupFacts*> open;
+  for (GroupFacts& group : groups)
+    if (group.excuse.empty() && group.offsets.ok()) open.push_back(&group);
+  const auto ask = [this](GroupFacts* group) -> asio::awaitable<absl::Status> {
+    group->copy_read = co_await AskGroup(*group);
+    co_return group->copy_read;
+  };
+  for (const Deadline deadline = NewDeadline(); !open.empty();) {
+    (co_await AskAtOnce(tasks_.io(), open, ask)).IgnoreError();  // each group has its own
+    std::set<std::string> names;
+    for (const GroupFacts* const group : open) names.insert(group->copy_name);
+    const absl::StatusOr<std::set<std::string>> running = co_await FindGroupsWithMembers(admin_, std::move(names));
+    for (GroupFacts* const group : open)
+      group->runs_at_copy = running.ok() ? absl::StatusOr<bool>(running->contains(group->copy_name)) : running.status();
+    if (!IsRetriable(running.status()))
+      std::erase_if(open, [](const GroupFacts* group) { return !IsRetriable(group->copy_read); });
+    if (open.empty()) break;
+    if (const bool goes_on = co_await PauseBefore(deadline); !goes_on) break;
+    const std::set<std::string> no_topics;
+    (co_await LookUp(no_topics)).IgnoreError();  // only for the live brokers
+  }
+}
+
+asio::awaitable<void> AuditedCluster::AskAsCopy(AuditFacts& facts) {
+  Topics topics = co_await AskTopics(NamesOf(facts, &TopicOrder::copy_name));
+  std::set<std::string> described;
+  bool counts_replicas = false;
+  for (TopicFacts& topic : facts.topics) {
+    topic.copy = topics[topic.copy_name];
+    if (topic.copy.ok() && topic.judges_settings) described.insert(topic.copy_name);
+    counts_replicas |= topic.replicas > 0;
+  }
+  Settings settings = co_await AskSettings(std::move(described));
+  absl::StatusOr<std::map<std::string, int16_t>> replicas;
+  if (counts_replicas) replicas = co_await ReadReplicaCounts(admin_);
+  for (TopicFacts& topic : facts.topics) {
+    topic.copy_settings = settings[topic.copy_name];
+    if (topic.replicas == 0 || !topic.copy.ok()) continue;
+    if (!replicas.ok())
+      topic.copy = replicas.status();
+    else if (const auto found = replicas->find(topic.copy_name); found != replicas->end())
+      topic.copy->replicas = found->second;
+  }
+  co_await AskGroups(facts.groups);
+}
+
+asio::awaitable<void> AuditedCluster::AskAsSource(AuditFacts& facts) {
+  Topics topics = co_await AskTopics(NamesOf(facts, &TopicOrder::name));
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  const int64_t now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+  std::vector<std::pair<TopicFacts*, int32_t>> late;
+  for (TopicFacts& topic : facts.topics) {
+    topic.source = topics[topic.name];
+    if (topic.asked.ok() && RetentionOf(*topic.asked).ms)
+      for (const LateStart& start : FindLateStarts(topic)) late.emplace_back(&topic, start.partition);
+  }
+  const auto ask = [&](const std::pair<TopicFacts*, int32_t>& one) -> asio::awaitable<absl::Status> {
+    TopicFacts& topic = *one.first;
+    const TopicPartition partition{topic.name, one.second};
+    const Timestamp oldest{std::max<int64_t>(0, now_ms + kClockSkewMs - *RetentionOf(*topic.asked).ms)};
+    const absl::StatusOr<std::optional<Offset>> found = co_await reader_.OffsetAt(partition, oldest);
+    const Offset end = topic.source->partitions.at(one.second)->end;
+    topic.retained_from[one.second] = found.ok() ? absl::StatusOr<Offset>(found->value_or(end)) : found.status();
+    co_return found.status();
+  };
+  (co_await AskAtOnce(tasks_.io(), std::move(late), ask)).IgnoreError();  // each partition has its own
+}
+
+asio::awaitable<void> AuditedCluster::AskSizes(AuditFacts& facts) {
+  std::map<TopicPartition, absl::StatusOr<int64_t>*> wanted;
+  std::map<BrokerId, std::vector<TopicPartition>> by_leader;
+  for (TopicFacts& topic : facts.topics) {
+    if (!topic.asked.ok() || !RetentionOf(*topic.asked).bytes) continue;
+    const bool is_tiered = topic.copy_settings.ok() && topic.copy_settings->contains("remote.storage.enable") &&
+                           topic.copy_settings->at("remote.storage.enable") == "true";
+    for (const LateStart& start : FindLateStarts(topic)) {
+      const TopicPartition partition{topic.copy_name, start.partition};
+      topic.copy_bytes[start.partition] = absl::UnimplementedError("it does not show the size of the log");
+      wanted[partition] = &topic.copy_bytes[start.partition];
+      if (const auto leader = metadata_.LeaderOf(partition); leader && !is_tiered)
+        by_leader[leader->leader].push_back(partition);
+    }
+  }
+  std::vector<BrokerId> leaders;
+  leaders.reserve(by_leader.size());
+  for (const auto& [leader, partitions] : by_leader) leaders.push_back(leader);
+  const auto ask = [&](BrokerId leader) -> asio::awaitable<absl::Status> {
+    const auto sizes = co_await admin_.ReadLogSizes(leader, by_leader[leader]);
+    for (const TopicPartition& partition : by_leader[leader]) {
+      if (!sizes.ok())
+        *wanted[partition] = sizes.status();
+      else if (sizes->contains(partition))
+        *wanted[partition] = sizes->at(partition);
+    }
+    co_return sizes.status();
+  };
+  (co_await AskAtOnce(tasks_.io(), std::move(leaders), ask)).IgnoreError();  // each partition has its own
+}
+
+asio::awaitable<void> AskBothClusters(AuditedCluster& source, AuditedCluster& copy, AuditFacts& facts) {
+  co_await copy.AskAsCopy(facts);
+  co_await source.AskAsSource(facts);
+  co_await copy.AskSizes(facts);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,72 @@
+// Asks one cluster for the facts of an audit, with a few requests for each broker, and reads no records.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "audit/facts.h"
+#include "fetcher/client/partition_reader.h"
+#include "log/async_event.h"
+#include "log/task_group.h"
+#include "session/admin/admin.h"
+
+namespace slipstream {
+
+// Make one for each audit: its connections end with it. Used on one thread, one call at a time. An error that may pass
+// is tried again for `patience`, and then becomes the fact.
+//
+// Ask in this order, so that records which arrive or expire meanwhile cause no finding: take the positions from the
+// job, AskAsCopy, take CopyNote::sent_to from the job, AskAsSource, AskSizes.
+class AuditedCluster {
+ public:
+  // `known` names the cluster and its brokers. `name`: "source" or "target", for messages. Cancelling `owner` ends
+  // calls.
+  AuditedCluster(TaskGroup& owner, const ClientConfig& client, const ClusterMetadata& known, std::string name,
+                 std::chrono::milliseconds patience = std::chrono::seconds(15));
+  ~AuditedCluster() { tasks_.Cancel(); }
+
+  // Fills `copy` and `copy_settings` of the topics, and what the copy says of the groups.
+  asio::awaitable<void> AskAsCopy(AuditFacts& facts);
+  // Fills `source` and `retained_from` of the topics. REQUIRES: `copy`, `notes` and `asked` are filled.
+  asio::awaitable<void> AskAsSource(AuditFacts& facts);
+  // Fills `copy_bytes`, where a size may excuse a start. Call it at the copy.
+  asio::awaitable<void> AskSizes(AuditFacts& facts);
+
+  // The following are for callers that put the facts together in another way.
+  using Topics = std::map<std::string, absl::StatusOr<TopicSide>>;
+  using Settings = std::map<std::string, absl::StatusOr<TopicSettings>>;
+  // Both have a result for each name.
+  asio::awaitable<Topics> AskTopics(std::set<std::string> names);
+  asio::awaitable<Settings> AskSettings(std::set<std::string> names);
+  // These know the leaders of the topics that were asked for last.
+  Admin& admin() { return admin_; }
+  PartitionReader& reader() { return reader_; }
+
+ private:
+  using Deadline = std::chrono::steady_clock::time_point;
+
+  // Takes the topics into metadata_. Asks two brokers, since one may be cut off from its controller.
+  asio::awaitable<absl::Status> LookUp(const std::set<std::string>& names);
+  asio::awaitable<void> AskEnds(const std::set<std::string>& names, Topics& topics);
+  asio::awaitable<void> AskGroups(std::vector<GroupFacts>& groups);
+  asio::awaitable<absl::Status> AskGroup(GroupFacts& group);
+  Deadline NewDeadline() const { return std::chrono::steady_clock::now() + patience_; }
+  asio::awaitable<bool> PauseBefore(Deadline deadline);  // false: give up
+
+  TaskGroup tasks_;
+  const std::string name_;
+  const std::chrono::milliseconds patience_;
+  ClusterMetadata metadata_;
+  Admin admin_;
+  PartitionReader reader_;
+  InterruptibleSleep pause_;
+  size_t next_broker_ = 0;
+};
+
+// Asks both clusters in the right order, for notes that do not change meanwhile.
+asio::awaitable<void> AskBothClusters(AuditedCluster& source, AuditedCluster& copy, AuditFacts& facts);
+
+}  // namespace slipstream

@@ -1,0 +1,24 @@
+#include "audit/copy_note.h"
+
+#include <algorithm>
+
+namespace slipstream {
+
+CopyNote CopyNote::SameOffsets(Offset begin, Offset confirmed, Offset sent) {
+  begin = std::min(begin, confirmed);
+  return {.pairs = {{confirmed, confirmed}, {begin, begin}}, .sent_to = sent};
+}
+
+CopyBounds CopyNote::PlaceOf(Offset source) const {
+  CopyPair later = position();
+  if (source >= later.source) return {later.copy, later.copy};
+  for (const CopyPair& pair : pairs) {
+    if (pair.source <= source)
+      return {std::max(pair.copy, later.copy + -(later.source - source)),
+              std::min(later.copy, pair.copy + (source - pair.source))};
+    later = pair;
+  }
+  return {later.copy, later.copy};
+}
+
+}  // namespace slipstream

@@ -1,0 +1,43 @@
+// What a job's notes say about the copy of one partition, in a form that all jobs share. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/offset.h"
+
+namespace slipstream {
+
+// The first record from `source` on lies at `copy`, or will.
+struct CopyPair {
+  Offset source, copy;
+};
+
+// A record lies at one of these offsets of the copy, or between them.
+struct CopyBounds {
+  Offset lowest, highest;
+};
+
+struct CopyNote {
+  // For a copy with the source's offsets, which is to have all records from `begin` on.
+  static CopyNote SameOffsets(Offset begin, Offset confirmed, Offset sent);
+
+  // Returns where the first record from `source` on lies. Each copied record takes one offset of the copy, and at least
+  // one of the source. Offsets outside the pairs get the nearest one.
+  CopyBounds PlaceOf(Offset source) const;
+  const CopyPair& position() const { return pairs.front(); }
+  const CopyPair& origin() const { return pairs.back(); }
+
+  // The newest first, and at least one. The first is what was confirmed before the copy was asked. The proof begins at
+  // the last one.
+  std::vector<CopyPair> pairs;
+  Offset sent_to;              // at the copy: the end of all that was sent, read after the copy was asked
+  std::optional<Offset> goal;  // at the source; nullopt: its present end
+  std::string start_excuse;    // why the copy may lack the records before origin(), such as "--start-at"
+  std::string gap_excuse;      // the flag that accepts records which the source deletes before they are copied
+  // Where the first record that the copy needs lies, if somebody has searched for it: see FindStartsInDoubt.
+  std::optional<Offset> first_place;
+};
+
+}  // namespace slipstream

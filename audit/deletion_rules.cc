@@ -1,0 +1,53 @@
+#include "audit/deletion_rules.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "log/deletion_settings.h"
+
+namespace slipstream {
+
+int64_t LimitOf(const std::optional<std::string>& value) {
+  int64_t number = 0;
+  if (!absl::SimpleAtoi(value.value_or(""), &number)) return 0;
+  return number < 0 ? std::numeric_limits<int64_t>::max() : number;
+}
+
+std::set<std::string> PoliciesOf(const std::optional<std::string>& cleanup_policy) {
+  std::set<std::string> policies;
+  const std::string text = cleanup_policy.value_or("");
+  for (const absl::string_view policy : absl::StrSplit(text, ',', absl::SkipWhitespace()))
+    policies.emplace(absl::StripAsciiWhitespace(policy));
+  return policies;
+}
+
+bool AppliesToPolicies(const std::string& setting, const std::set<std::string>& policies) {
+  if (setting == kCleanupPolicy || policies.empty()) return true;
+  return policies.contains(absl::StartsWith(setting, "retention.") ? "delete" : "compact");
+}
+
+bool DeletesMore(absl::string_view setting, const std::optional<std::string>& value,
+                 const std::optional<std::string>& other) {
+  if (setting != kCleanupPolicy) return LimitsRetention(setting) && LimitOf(value) < LimitOf(other);
+  const std::set<std::string> policies = PoliciesOf(value), others = PoliciesOf(other);
+  return !std::ranges::includes(others, policies);
+}
+
+RetentionLimits RetentionOf(const TopicSettings& settings) {
+  const auto policy = settings.find(std::string(kCleanupPolicy));
+  const std::set<std::string> policies = PoliciesOf(policy == settings.end() ? "delete" : policy->second);
+  const auto limit = [&](const char* name) -> std::optional<int64_t> {
+    const auto found = settings.find(name);
+    int64_t number = 0;
+    if (found == settings.end() || !absl::SimpleAtoi(found->second, &number) || number < 0) return std::nullopt;
+    return policies.contains("delete") ? std::optional(number) : std::nullopt;
+  };
+  return {limit("retention.ms"), limit("retention.bytes"), policies.contains("compact")};
+}
+
+}  // namespace slipstream

@@ -1,0 +1,105 @@
+// All that an audit knows: what the notes of a job say to expect, and what both sides said just now. Plain data.
+//
+// A StatusOr that nobody has filled is an error, so nothing is proven unless somebody has asked.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "audit/copy_note.h"
+#include "log/topic_partition.h"
+#include "log/uuid.h"
+
+namespace slipstream {
+
+// What the one who asks is going to claim.
+enum class Promise : uint8_t {
+  kRunning,   // nothing is lost so far; the newest records may be missing
+  kGoal,      // the copy has all that the source had at the start of the run
+  kRestore,   // the same, and no further partitions
+  kComplete,  // applications can move now
+};
+
+struct LogEnds {
+  Offset start, end;  // the log start offset and the high watermark
+};
+
+// A topic as one side has it. In a StatusOr, kNotFound means that the side calls it unknown.
+struct TopicSide {
+  Uuid id;  // zero: the side has no ids
+  std::map<int32_t, absl::StatusOr<LogEnds>> partitions;
+  std::optional<int16_t> replicas;  // of the partition with the fewest
+};
+
+using TopicSettings = std::map<std::string, std::string>;
+
+// What the job knows of a topic before anybody is asked.
+struct TopicOrder {
+  std::string name, copy_name;
+  std::string excuse;       // the flag for which the topic is not copied; "": it is
+  bool was_copied = false;  // by this run or an earlier one; false: it is only selected or named
+  // Clients may have written to the copy, so a longer log is no finding.
+  bool is_handed_over = false;
+  Uuid source_id, copy_id;  // zero: any
+  int16_t replicas = 0;     // that the job has created it with; 0: any
+  std::map<int32_t, CopyNote> notes;
+  std::optional<std::set<int32_t>> share;  // the partitions to judge; nullopt: all
+
+  // The deletion settings that the copy is to have: the source's, with what the user has changed. They excuse a later
+  // start. Empty: the copy keeps all records.
+  absl::StatusOr<TopicSettings> asked = TopicSettings();
+  bool judges_settings = false;  // the copy is in a cluster, and must delete nothing earlier than `asked`
+  std::string settings_excuse;   // the flag by which `asked` deletes earlier than the source
+  TopicSettings protecting;      // values that the copy must have
+};
+
+struct TopicFacts : TopicOrder {
+  absl::StatusOr<TopicSide> source, copy;
+  absl::StatusOr<TopicSettings> copy_settings;
+  // The following are asked only for partitions whose copy may start too late.
+  std::map<int32_t, absl::StatusOr<Offset>> retained_from;  // the source's first offset within the asked retention.ms
+  std::map<int32_t, absl::StatusOr<int64_t>> copy_bytes;
+};
+
+struct GroupOffset {
+  TopicPartition partition;    // by the copy's name
+  CopyBounds place;            // of the offset that the group has committed at the source
+  bool is_copied = true;       // false: the copy has not reached that offset yet, so `place` is its end
+  int64_t lacking = 0;         // offsets that the group has not read, and that lie before the copy's accepted start
+  std::optional<Offset> copy;  // nullopt: the group has none there
+};
+
+struct GroupFacts {
+  std::string name, copy_name;
+  std::string excuse;           // the flag for which its offsets are not copied; "": they are
+  bool is_handed_over = false;  // it may have advanced at the copy
+  // From the source. kNotFound: the user has named it, and it has no offsets there.
+  absl::StatusOr<std::vector<GroupOffset>> offsets;
+  absl::Status refusal;  // why the copy has refused the job's last commit
+  absl::Status copy_read = absl::UnknownError("not asked");
+  absl::StatusOr<bool> runs_at_copy;
+};
+
+// ACLs as text, such as "ALLOW READ on topic orders for User:app".
+struct AclFacts {
+  absl::StatusOr<std::set<std::string>> wanted, present;
+};
+
+struct AuditFacts {
+  Promise promise = Promise::kRunning;
+  // Why `topics` or `groups` may lack some that are selected, such as a coordinator that does not respond.
+  absl::Status topics_listed, groups_listed;
+  std::vector<TopicFacts> topics;
+  std::vector<GroupFacts> groups;
+  std::optional<AclFacts> acls;
+  bool is_share = false;             // other processes copy the rest, so `topics` may be empty
+  std::vector<std::string> excused;  // the values of --excuse
+};
+
+}  // namespace slipstream

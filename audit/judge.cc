@@ -1,0 +1,333 @@
+#include "audit/judge.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "audit/deletion_rules.h"
+#include "log/deletion_settings.h"
+
+namespace slipstream {
+namespace {
+
+// A verdict, before the promise says whether it fails.
+struct Judgement {
+  Cause cause = Cause::kNotAsked;
+  std::string detail{};
+  int64_t offsets = 0;
+  bool is_optional = false;  // a check that was refused, and that copying itself does not need
+};
+
+Judgement Unanswered(Cause side, const absl::Status& why) { return {side, std::string(why.message())}; }
+
+Judgement UnansweredOptional(Cause side, const absl::Status& why) {
+  const bool is_refused =
+      absl::IsPermissionDenied(why) || absl::IsUnimplemented(why) || absl::IsFailedPrecondition(why);
+  return {side, std::string(why.message()), 0, is_refused};
+}
+
+bool Fails(const Judgement& judgement, Promise promise) {
+  const Verdict verdict = VerdictOf(judgement.cause);
+  if (verdict == Verdict::kProven || verdict == Verdict::kExcused) return false;
+  if (promise == Promise::kComplete) return true;
+  if (verdict == Verdict::kBehind) return promise != Promise::kRunning;
+  switch (judgement.cause) {
+    case Cause::kMorePartitions: return promise == Promise::kRestore;
+    case Cause::kNotAtSource:
+    case Cause::kGroupAhead:
+    case Cause::kGroupRuns:
+    case Cause::kStartInDoubt: return false;
+    default: return !judgement.is_optional;
+  }
+}
+
+// The facts of one partition, if both sides have responded and it has a note.
+struct NotedPartition {
+  int32_t index;
+  LogEnds source, copy;
+  const CopyNote& note;
+
+  Offset first() const { return std::max(source.start, note.origin().source); }  // that the copy needs
+  CopyBounds FirstPlace() const {
+    return note.first_place ? CopyBounds{*note.first_place, *note.first_place} : note.PlaceOf(first());
+  }
+  bool MayStartLate() const { return first() < note.position().source && copy.start > FirstPlace().lowest; }
+};
+
+template <class Value>
+absl::StatusOr<Value> FactOf(const std::map<int32_t, absl::StatusOr<Value>>& facts, int32_t partition) {
+  const auto found = facts.find(partition);
+  return found == facts.end() ? absl::UnknownError("not asked") : found->second;
+}
+
+// Returns nullopt if the retention that was asked for does not explain the copy's start.
+std::optional<Judgement> JudgeByRetention(const TopicFacts& topic, const NotedPartition& partition) {
+  if (!topic.asked.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.asked.status());
+  const RetentionLimits limits = RetentionOf(*topic.asked);
+  const int64_t lacking = std::max<int64_t>(0, partition.copy.start - partition.FirstPlace().highest);
+  std::optional<Judgement> open;
+  if (limits.ms) {
+    const absl::StatusOr<Offset> retained = FactOf(topic.retained_from, partition.index);
+    if (!retained.ok())
+      open = UnansweredOptional(Cause::kSourceUnknown, retained.status());
+    else if (*retained > partition.first() && (*retained >= partition.note.position().source ||
+                                               partition.copy.start <= partition.note.PlaceOf(*retained).highest))
+      return Judgement{Cause::kRetention, absl::StrCat("retention.ms=", *limits.ms), lacking};
+  }
+  if (limits.bytes) {
+    // A broker deletes a segment only if the rest still has this size. Compaction may shrink the rest afterwards.
+    const absl::StatusOr<int64_t> bytes = FactOf(topic.copy_bytes, partition.index);
+    if (limits.compacts || (bytes.ok() && *bytes >= *limits.bytes))
+      return Judgement{Cause::kRetention, absl::StrCat("retention.bytes=", *limits.bytes), lacking};
+    if (!bytes.ok()) open = UnansweredOptional(Cause::kCopyUnknown, bytes.status());
+  }
+  return open;
+}
+
+Judgement JudgeStart(const TopicFacts& topic, const NotedPartition& partition) {
+  const CopyNote& note = partition.note;
+  const int64_t left_out = note.origin().source - partition.source.start;
+  if (left_out > 0 && note.start_excuse.empty() && note.origin().copy == Offset{0})
+    return {Cause::kStartLost, absl::StrCat("it begins with the source's offset ", note.origin().source.value),
+            left_out};
+  if (partition.MayStartLate()) {
+    if (const std::optional<Judgement> by_retention = JudgeByRetention(topic, partition)) return *by_retention;
+    const Offset needed = partition.FirstPlace().highest;
+    const std::string starts = absl::StrCat("it starts at offset ", partition.copy.start.value);
+    if (partition.copy.start <= needed) return {Cause::kStartInDoubt, starts};
+    return {Cause::kStartLost, absl::StrCat(starts, " instead of ", needed.value), partition.copy.start - needed};
+  }
+  if (left_out > 0 && !note.start_excuse.empty()) return {Cause::kAcceptedStart, note.start_excuse, left_out};
+  return {Cause::kAgrees};
+}
+
+Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Promise promise) {
+  const auto& [index, source, copy, note] = partition;
+  const CopyPair position = note.position();
+  const auto ends = [](Offset at, Offset expected) {
+    return absl::StrCat("it ends at offset ", at.value, " instead of ", expected.value);
+  };
+  if (copy.end < position.copy) return {Cause::kEndLost, ends(copy.end, position.copy), position.copy - copy.end};
+  if (copy.end > note.sent_to && !topic.is_handed_over)
+    return {Cause::kForeignRecords, ends(copy.end, note.sent_to), copy.end - note.sent_to};
+  if (source.end < position.source)
+    return {Cause::kSourceLost, absl::StrCat("the source ends at offset ", source.end.value),
+            position.source - source.end};
+  const Offset goal = promise == Promise::kComplete ? source.end : note.goal.value_or(source.end);
+  if (position.source >= goal) return {Cause::kAgrees};
+  // Records that were sent after the position may have filled the gap.
+  const int64_t deleted = std::min(source.start, goal) - position.source;
+  if (deleted > 0 && note.gap_excuse.empty() && note.sent_to == position.copy)
+    return {Cause::kGap, absl::StrCat("from offset ", position.source.value), deleted};
+  if (source.start >= goal && !note.gap_excuse.empty()) return {Cause::kAcceptedStart, note.gap_excuse, deleted};
+  const int64_t lag = goal - position.source;
+  return {Cause::kLag, absl::StrCat(lag, lag == 1 ? " offset" : " offsets"), lag};
+}
+
+// Returns the one that fails, else the one that says more.
+Judgement Worse(const Judgement& one, const Judgement& other, Promise promise) {
+  const auto weight = [promise](const Judgement& judgement) {
+    const Verdict verdict = VerdictOf(judgement.cause);
+    return std::tuple(Fails(judgement, promise), verdict == Verdict::kShort, verdict);
+  };
+  return weight(other) > weight(one) ? other : one;
+}
+
+// REQUIRES: both sides have the topic.
+std::optional<NotedPartition> FindNoted(const TopicFacts& topic, int32_t index) {
+  const absl::StatusOr<LogEnds> source = FactOf(topic.source->partitions, index);
+  const absl::StatusOr<LogEnds> copy = FactOf(topic.copy->partitions, index);
+  const auto note = topic.notes.find(index);
+  if (!source.ok() || !copy.ok() || note == topic.notes.end() || note->second.pairs.empty()) return std::nullopt;
+  return NotedPartition{index, *source, *copy, note->second};
+}
+
+// REQUIRES: both sides have the topic.
+Judgement JudgePartition(const TopicFacts& topic, int32_t index, Promise promise) {
+  if (const std::optional<NotedPartition> noted = FindNoted(topic, index))
+    return Worse(JudgeEnd(topic, *noted, promise), JudgeStart(topic, *noted), promise);
+  const absl::StatusOr<LogEnds> source = FactOf(topic.source->partitions, index);
+  const absl::StatusOr<LogEnds> copy = FactOf(topic.copy->partitions, index);
+  if (!topic.copy->partitions.contains(index)) return {Cause::kPartitionMissing};
+  if (!source.ok()) return Unanswered(Cause::kSourceUnknown, source.status());
+  if (!copy.ok()) return Unanswered(Cause::kCopyUnknown, copy.status());
+  const int64_t records = source->end - source->start;
+  if (records == 0 && (copy->start == copy->end || topic.is_handed_over)) return {Cause::kAgrees};
+  if (copy->end == Offset{0}) return {Cause::kLag, "nothing is copied yet", records};
+  return {Cause::kNoNote};
+}
+
+Judgement JudgeSettings(const TopicFacts& topic) {
+  if (!topic.copy_settings.ok()) return UnansweredOptional(Cause::kCopyUnknown, topic.copy_settings.status());
+  const TopicSettings& has = *topic.copy_settings;
+  const auto differs = [](const std::string& name, const std::string& value, const std::string& wanted) {
+    return absl::StrCat(name, "=", value, " instead of ", wanted);
+  };
+  for (const auto& [name, wanted] : topic.protecting)
+    if (const auto found = has.find(name); found != has.end() && found->second != wanted)
+      return {Cause::kUnprotected, differs(name, found->second, wanted)};
+  if (!topic.asked.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.asked.status());
+  const auto policy = has.find(std::string(kCleanupPolicy));
+  const std::set<std::string> policies = PoliciesOf(policy == has.end() ? "" : policy->second);
+  for (const auto& [name, wanted] : *topic.asked)
+    if (const auto found = has.find(name);
+        found != has.end() && AppliesToPolicies(name, policies) && DeletesMore(name, found->second, wanted))
+      return {Cause::kKeepsLess, differs(name, found->second, wanted)};
+  if (policy == has.end()) return {Cause::kCopyUnknown, "it does not describe cleanup.policy", 0, true};
+  return topic.settings_excuse.empty() ? Judgement{Cause::kAgrees} : Judgement{Cause::kFlag, topic.settings_excuse};
+}
+
+// Returns nullopt if both sides have the topic that the notes are about.
+std::optional<Judgement> JudgeIdentity(const TopicFacts& topic) {
+  if (!topic.excuse.empty()) return Judgement{Cause::kFlag, topic.excuse};
+  if (absl::IsNotFound(topic.source.status()))
+    return Judgement{topic.was_copied ? Cause::kDeletedAtSource : Cause::kNotAtSource};
+  if (!topic.source.ok()) return Unanswered(Cause::kSourceUnknown, topic.source.status());
+  if (absl::IsNotFound(topic.copy.status()))
+    return Judgement{Cause::kTopicMissing, topic.copy_name == topic.name ? "" : absl::StrCat("as ", topic.copy_name)};
+  if (!topic.copy.ok()) return Unanswered(Cause::kCopyUnknown, topic.copy.status());
+  const auto differ = [](const Uuid& noted, const Uuid& now) {
+    return noted != Uuid() && now != Uuid() && noted != now;
+  };
+  if (differ(topic.source_id, topic.source->id)) return Judgement{Cause::kTopicReplaced, "at the source"};
+  if (differ(topic.copy_id, topic.copy->id)) return Judgement{Cause::kTopicReplaced, "at the copy"};
+  if (topic.source->partitions.empty()) return Judgement{Cause::kSourceUnknown, "it lists no partitions"};
+  return std::nullopt;
+}
+
+// REQUIRES: both sides have the topic.
+Judgement JudgeShape(const TopicFacts& topic) {
+  const size_t wanted = topic.source->partitions.size(), has = topic.copy->partitions.size();
+  if (topic.copy->replicas.value_or(topic.replicas) < topic.replicas)
+    return {Cause::kFewerReplicas, absl::StrCat(*topic.copy->replicas, " instead of ", topic.replicas)};
+  if (has > wanted && !topic.is_handed_over) return {Cause::kMorePartitions, absl::StrCat(has, " instead of ", wanted)};
+  return {Cause::kAgrees};
+}
+
+Judgement JudgeOffset(const GroupFacts& group, const GroupOffset& offset) {
+  const std::string at = offset.partition.ToString();
+  if (offset.copy && *offset.copy > offset.place.highest) {
+    if (group.is_handed_over) return {Cause::kAgrees};
+    return {Cause::kGroupAhead,
+            absl::StrCat(at, " at offset ", offset.copy->value, " instead of ", offset.place.highest.value),
+            *offset.copy - offset.place.highest};
+  }
+  if (!offset.copy || *offset.copy < offset.place.lowest || !offset.is_copied) {
+    if (*group.runs_at_copy) return {Cause::kGroupRuns};
+    if (!group.refusal.ok()) return Unanswered(Cause::kGroupRefused, group.refusal);
+    if (!offset.copy) return {Cause::kGroupLag, absl::StrCat("it has no offset of ", at)};
+    return {Cause::kGroupLag, absl::StrCat(at, " at offset ", offset.copy->value), offset.place.lowest - *offset.copy};
+  }
+  if (offset.lacking > 0) return {Cause::kAcceptedStart, "they lie before the start of the copy", offset.lacking};
+  return {Cause::kAgrees, "", offset.place.highest - *offset.copy};
+}
+
+Judgement JudgeGroup(GroupFacts group, Promise promise) {
+  if (!group.excuse.empty()) return {Cause::kFlag, group.excuse};
+  if (absl::IsNotFound(group.offsets.status())) return {Cause::kNotAtSource};
+  if (!group.offsets.ok()) return Unanswered(Cause::kSourceUnknown, group.offsets.status());
+  if (!group.copy_read.ok())
+    return group.refusal.ok() ? Unanswered(Cause::kCopyUnknown, group.copy_read)
+                              : Unanswered(Cause::kGroupRefused, group.refusal);
+  Judgement worst{Cause::kAgrees};
+  if (!group.runs_at_copy.ok()) {
+    worst = UnansweredOptional(Cause::kCopyUnknown, group.runs_at_copy.status());
+    group.runs_at_copy = false;
+  }
+  if (*group.runs_at_copy && !group.is_handed_over) worst = {Cause::kGroupRuns};
+  std::map<Cause, int64_t> offsets;
+  for (const GroupOffset& offset : *group.offsets) {
+    const Judgement one = JudgeOffset(group, offset);
+    offsets[one.cause] += one.offsets;
+    worst = Worse(worst, one, promise);
+  }
+  worst.offsets = offsets[worst.cause];
+  return worst;
+}
+
+Judgement JudgeAcls(const AclFacts& acls) {
+  if (!acls.wanted.ok()) return UnansweredOptional(Cause::kSourceUnknown, acls.wanted.status());
+  if (!acls.present.ok()) return UnansweredOptional(Cause::kCopyUnknown, acls.present.status());
+  for (const std::string& acl : *acls.wanted)
+    if (!acls.present->contains(acl)) return {Cause::kAclsMissing, absl::StrCat("such as ", acl)};
+  return {Cause::kAgrees};
+}
+
+// Excusing a topic also excuses its settings and partitions.
+bool IsExcused(const AuditItem& item, const std::string& excuse) {
+  const bool is_of_topic = item.kind == ItemKind::kSettings || item.kind == ItemKind::kPartition;
+  return excuse == item.Label() || excuse == absl::StrCat(NameOf(item.kind), ":*") ||
+         (is_of_topic && excuse == absl::StrCat("topic:", item.name));
+}
+
+template <class Predicate>
+std::vector<LateStart> FindStarts(const TopicFacts& topic, const Predicate& is_wanted) {
+  std::vector<LateStart> starts;
+  if (JudgeIdentity(topic)) return starts;
+  for (const auto& [index, note] : topic.notes)
+    if (const std::optional<NotedPartition> noted = FindNoted(topic, index); noted && is_wanted(*noted))
+      starts.push_back({index, noted->first()});
+  return starts;
+}
+
+}  // namespace
+
+AuditReport Judge(const AuditFacts& facts) {
+  AuditReport report;
+  const auto add = [&](ItemKind kind, const std::string& name, Judgement judgement, int32_t partition = -1) {
+    AuditItem item{kind,
+                   name,
+                   partition,
+                   judgement.cause,
+                   Fails(judgement, facts.promise),
+                   std::move(judgement.detail),
+                   judgement.offsets};
+    const auto excuses = [&](const std::string& excuse) { return IsExcused(item, excuse); };
+    const auto excuse = item.fails ? std::ranges::find_if(facts.excused, excuses) : facts.excused.end();
+    if (excuse != facts.excused.end())
+      item = {kind, name, partition, Cause::kFlag, false, absl::StrCat("--excuse ", *excuse), item.offsets};
+    report.items.push_back(std::move(item));
+  };
+  if (!facts.topics_listed.ok()) add(ItemKind::kTopic, "", Unanswered(Cause::kSourceUnknown, facts.topics_listed));
+  if (!facts.groups_listed.ok()) add(ItemKind::kGroup, "", Unanswered(Cause::kSourceUnknown, facts.groups_listed));
+  bool has_topics = facts.is_share || !facts.topics_listed.ok();
+  for (const TopicFacts& topic : facts.topics) {
+    const std::optional<Judgement> identity = JudgeIdentity(topic);
+    add(ItemKind::kTopic, topic.name, identity ? *identity : JudgeShape(topic));
+    has_topics |= !identity || (identity->cause != Cause::kFlag && identity->cause != Cause::kNotAtSource);
+    if (identity) continue;
+    if (topic.judges_settings) add(ItemKind::kSettings, topic.name, JudgeSettings(topic));
+    for (const auto& [index, ends] : topic.source->partitions)
+      if (!topic.share || topic.share->contains(index))
+        add(ItemKind::kPartition, topic.name, JudgePartition(topic, index, facts.promise), index);
+  }
+  if (!has_topics) add(ItemKind::kTopic, "", {Cause::kNothingSelected});
+  for (const GroupFacts& group : facts.groups) add(ItemKind::kGroup, group.name, JudgeGroup(group, facts.promise));
+  if (facts.acls) add(ItemKind::kAcls, "", JudgeAcls(*facts.acls));
+  if (report.items.empty()) add(ItemKind::kTopic, "", {Cause::kFlag, "other processes copy all partitions"});
+  return report;
+}
+
+std::vector<LateStart> FindLateStarts(const TopicFacts& topic) {
+  return FindStarts(topic, [](const NotedPartition& partition) { return partition.MayStartLate(); });
+}
+
+std::vector<LateStart> FindStartsInDoubt(const TopicFacts& topic) {
+  return FindStarts(topic, [&](const NotedPartition& partition) {
+    return JudgeStart(topic, partition).cause == Cause::kStartInDoubt;
+  });
+}
+
+absl::Status CheckExcuse(absl::string_view text) {
+  for (const absl::string_view kind : {"topic:", "settings:", "partition:", "group:"})
+    if (absl::StartsWith(text, kind) && text.size() > kind.size()) return absl::OkStatus();
+  if (text == "acls") return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "'", text, "' names no item; use topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or acls"));
+}
+
+}  // namespace slipstream

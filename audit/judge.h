@@ -1,0 +1,31 @@
+// Gives each item of an audit its verdict. Pure. The README has the rules.
+#pragma once
+
+#include <absl/status/status.h>
+#include <absl/strings/string_view.h>
+
+#include <cstdint>
+#include <vector>
+
+#include "audit/audit_report.h"
+#include "audit/facts.h"
+
+namespace slipstream {
+
+AuditReport Judge(const AuditFacts& facts);
+
+// A partition whose copy may start after the first record that it needs.
+struct LateStart {
+  int32_t partition = 0;
+  Offset first;  // at the source
+};
+// Returns those for which the verdict depends on `retained_from` and `copy_bytes`.
+std::vector<LateStart> FindLateStarts(const TopicFacts& topic);
+// Returns those that no retention excuses, and whose notes only give bounds. The caller may search the copy for the
+// first record from `first` on, and set CopyNote::first_place.
+std::vector<LateStart> FindStartsInDoubt(const TopicFacts& topic);
+
+// Checks a value of --excuse: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or acls. NAME may be *.
+absl::Status CheckExcuse(absl::string_view text);
+
+}  // namespace slipstream

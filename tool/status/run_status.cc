@@ -1,0 +1,16 @@
+#include "tool/status/run_status.h"
+
+#include <utility>
+
+namespace slipstream {
+
+AuditStatus AuditStatus::Of(const AuditWatch& watch, std::string flow) {
+  const AuditReport& last = watch.findings().last();
+  AuditStatus status{std::move(flow), watch.audited_at(), {}, watch.findings().troubles(), SummarizeItems(last.items)};
+  for (const AuditItem& item : last.items) ++status.counts[item.verdict()];
+  std::erase_if(status.named,
+                [](const AuditLine& line) { return line.example.fails || line.example.verdict() == Verdict::kBehind; });
+  return status;
+}
+
+}  // namespace slipstream
