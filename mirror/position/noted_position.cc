@@ -159,7 +159,7 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
   co_return place;
 }
 
-std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const LogEnds& ends) {
+std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const EndsOfBothLogs& ends) {
   if (ends.target_end != note.next.target || ends.source_end < note.next.source) return std::nullopt;
   MirrorPosition position = AtNote(note);
   if (ends.source_start > note.next.source) {

@@ -54,12 +54,12 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
                                                           Offset start, int64_t count);
 
 // The ends of both logs, for a partition with a note.
-struct LogEnds {
+struct EndsOfBothLogs {
   Offset source_start, source_end;
   Offset target_end;  // all in-sync replicas have it
 };
 // Returns the position if it follows from the ends alone, without reading a record; nullopt: see FindNotedPosition.
-std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const LogEnds& ends);
+std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const EndsOfBothLogs& ends);
 // nullopt: the note does not count, so the logs have to be compared.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
                                                                                  TopicPartition from,
