@@ -165,7 +165,7 @@ asio::awaitable<absl::Status> AuditedCluster::AskGroup(GroupFacts& group) {
   for (const FetchedOffsetsOfTopic& topic : topics)
     for (const FetchedOffset& offset : topic.partitions)
       if (offset.committed_offset.value >= 0) committed[{topic.name, offset.partition_index}] = offset.committed_offset;
-  for (GroupOffset& offset : *group.offsets)
+  for (AuditedOffset& offset : *group.offsets)
     if (const auto found = committed.find(offset.partition); found != committed.end()) offset.copy = found->second;
   co_return absl::OkStatus();
 }

@@ -6,6 +6,7 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -37,7 +38,7 @@ struct TopicSide {
   std::optional<int16_t> replicas;  // of the partition with the fewest
 };
 
-using TopicSettings = std::map<std::string, std::string>;
+using TopicSettings = std::map<std::string, std::string, std::less<>>;  // the same as the broker has
 
 // What the job knows of a topic before anybody is asked.
 struct TopicOrder {
@@ -67,7 +68,7 @@ struct TopicFacts : TopicOrder {
   std::map<int32_t, absl::StatusOr<int64_t>> copy_bytes;
 };
 
-struct GroupOffset {
+struct AuditedOffset {
   TopicPartition partition;    // by the copy's name
   CopyBounds place;            // of the offset that the group has committed at the source
   bool is_copied = true;       // false: the copy has not reached that offset yet, so `place` is its end
@@ -80,7 +81,7 @@ struct GroupFacts {
   std::string excuse;           // the flag for which its offsets are not copied; "": they are
   bool is_handed_over = false;  // it may have advanced at the copy
   // From the source. kNotFound: the user has named it, and it has no offsets there.
-  absl::StatusOr<std::vector<GroupOffset>> offsets;
+  absl::StatusOr<std::vector<AuditedOffset>> offsets;
   absl::Status refusal;  // why the copy has refused the job's last commit
   absl::Status copy_read = absl::UnknownError("not asked");
   absl::StatusOr<bool> runs_at_copy;

@@ -208,7 +208,7 @@ Judgement JudgeShape(const TopicFacts& topic) {
   return {Cause::kAgrees};
 }
 
-Judgement JudgeOffset(const GroupFacts& group, const GroupOffset& offset) {
+Judgement JudgeOffset(const GroupFacts& group, const AuditedOffset& offset) {
   const std::string at = offset.partition.ToString();
   if (offset.copy && *offset.copy > offset.place.highest) {
     if (group.is_handed_over) return {Cause::kAgrees};
@@ -240,7 +240,7 @@ Judgement JudgeGroup(GroupFacts group, Promise promise) {
   }
   if (*group.runs_at_copy && !group.is_handed_over) worst = {Cause::kGroupRuns};
   std::map<Cause, int64_t> offsets;
-  for (const GroupOffset& offset : *group.offsets) {
+  for (const AuditedOffset& offset : *group.offsets) {
     const Judgement one = JudgeOffset(group, offset);
     offsets[one.cause] += one.offsets;
     worst = Worse(worst, one, promise);
