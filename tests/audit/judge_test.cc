@@ -32,7 +32,7 @@ AuditFacts WholeCopy(Promise promise) {
   topic.judges_settings = true;
   topic.source = TopicSide{topic.source_id, {{0, LogEnds{Offset{0}, Offset{200}}}}, 2};
   topic.copy = TopicSide{topic.copy_id, {{0, LogEnds{Offset{0}, Offset{100}}}}, 2};
-  const GroupOffset offset{.partition = {"orders", 0}, .place = {Offset{100}, Offset{100}}, .copy = Offset{100}};
+  const AuditedOffset offset{.partition = {"orders", 0}, .place = {Offset{100}, Offset{100}}, .copy = Offset{100}};
   const GroupFacts group{
       .name = "app", .offsets = std::vector{offset}, .copy_read = absl::OkStatus(), .runs_at_copy = false};
   const std::set<std::string> acls = {"ALLOW READ"};
@@ -51,7 +51,7 @@ struct Parts {
   LogEnds &source = *topic.source->partitions[0], &copy = *topic.copy->partitions[0];
   CopyNote& note = topic.notes[0];
   GroupFacts& group = all.groups[0];
-  GroupOffset& offset = group.offsets->front();
+  AuditedOffset& offset = group.offsets->front();
 };
 
 struct JudgedCase {
