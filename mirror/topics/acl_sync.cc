@@ -1,28 +1,164 @@
 #include "mirror/topics/acl_sync.h"
 
+#include <absl/strings/str_cat.h>
+
+#include <boost/asio/this_coro.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "log/async_event.h"
 #include "log/status.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
+namespace {
+
+// A broker shows a new ACL only after the controller has sent it there.
+constexpr int kAclReadTries = 4;
+constexpr std::chrono::milliseconds kAclReadAgain{250};
+constexpr size_t kAclsNamedMax = 3;
+
+const char* AclOperationText(AclOperation operation) {
+  switch (operation) {
+    case AclOperation::kAny: return "ANY";
+    case AclOperation::kAll: return "ALL";
+    case AclOperation::kRead: return "READ";
+    case AclOperation::kWrite: return "WRITE";
+    case AclOperation::kCreate: return "CREATE";
+    case AclOperation::kDelete: return "DELETE";
+    case AclOperation::kAlter: return "ALTER";
+    case AclOperation::kDescribe: return "DESCRIBE";
+    case AclOperation::kClusterAction: return "CLUSTER_ACTION";
+    case AclOperation::kDescribeConfigs: return "DESCRIBE_CONFIGS";
+    case AclOperation::kAlterConfigs: return "ALTER_CONFIGS";
+    case AclOperation::kIdempotentWrite: return "IDEMPOTENT_WRITE";
+  }
+  return "UNKNOWN";
+}
+
+AclCreation AclOfTopic(const std::string& topic, const AclDescription& acl) {
+  return {.resource_type = AclResourceType::kTopic,
+          .resource_name = topic,
+          .principal = acl.principal,
+          .host = acl.host,
+          .operation = acl.operation,
+          .permission_type = acl.permission_type};
+}
+
+// Returns all rules of the source's topics, with the names of their copies.
+std::set<AclCreation> RenamedAcls(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics) {
+  std::set<AclCreation> all;
+  for (const auto& [from, to] : topics)
+    for (const DescribeAclsResource& resource : source)
+      if (AppliesToTopic(resource, from))
+        for (const AclDescription& acl : resource.acls) all.insert(AclOfTopic(to, acl));
+  return all;
+}
+
+// Returns the rules that name one of the copies literally, as those of a mirror do.
+std::set<AclCreation> AclsOfCopies(const std::vector<DescribeAclsResource>& target, const MirroredTopics& topics) {
+  std::set<std::string> copies;
+  for (const auto& [from, to] : topics) copies.insert(to);
+  std::set<AclCreation> all;
+  for (const DescribeAclsResource& resource : target)
+    if (resource.resource_type == AclResourceType::kTopic && resource.pattern_type == AclPatternType::kLiteral &&
+        copies.contains(resource.resource_name))
+      for (const AclDescription& acl : resource.acls) all.insert(AclOfTopic(resource.resource_name, acl));
+  return all;
+}
+
+bool AllowsWriting(const AclCreation& acl) {
+  return acl.permission_type == AclPermission::kAllow &&
+         (acl.operation == AclOperation::kWrite || acl.operation == AclOperation::kAll);
+}
+
+std::string NameSomeAcls(const std::vector<AclCreation>& acls) {
+  std::string text;
+  for (size_t i = 0; i < std::min(acls.size(), kAclsNamedMax); ++i)
+    absl::StrAppend(&text, i == 0 ? "" : ", ", PrintAcl(acls[i]));
+  if (acls.size() > kAclsNamedMax) absl::StrAppend(&text, " and ", acls.size() - kAclsNamedMax, " more");
+  return text;
+}
+
+}  // namespace
 
 std::vector<AclCreation> AclsForTarget(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics) {
   std::set<AclCreation> wanted;
-  for (const auto& [from, to] : topics) {
-    for (const DescribeAclsResource& resource : source) {
-      if (!AppliesToTopic(resource, from)) continue;
-      for (const AclDescription& acl : resource.acls) {
-        const bool allows = acl.permission_type == AclPermission::kAllow;
-        if (allows && acl.operation == AclOperation::kWrite) continue;
-        wanted.insert({.resource_type = AclResourceType::kTopic,
-                       .resource_name = to,
-                       .principal = acl.principal,
-                       .host = acl.host,
-                       .operation = allows && acl.operation == AclOperation::kAll ? AclOperation::kRead : acl.operation,
-                       .permission_type = acl.permission_type});
-      }
-    }
+  for (AclCreation acl : RenamedAcls(source, topics)) {
+    if (acl.operation == AclOperation::kWrite) continue;
+    if (AllowsWriting(acl)) acl.operation = AclOperation::kRead;
+    wanted.insert(std::move(acl));
   }
   return {wanted.begin(), wanted.end()};
+}
+
+std::string PrintAcl(const AclCreation& acl) {
+  return absl::StrCat(acl.permission_type == AclPermission::kAllow ? "ALLOW " : "DENY ",
+                      AclOperationText(acl.operation), " on topic ", acl.resource_name, " for ", acl.principal,
+                      acl.host == "*" ? "" : " from " + acl.host);
+}
+
+std::set<std::string> WantedAcls(const std::vector<DescribeAclsResource>& source, const MirroredTopics& topics) {
+  std::set<std::string> wanted;
+  for (const AclCreation& acl : AclsForTarget(source, topics)) wanted.insert(PrintAcl(acl));
+  return wanted;
+}
+
+asio::awaitable<AclFacts> ReadAclFacts(Admin& source, Admin& target, MirroredTopics topics) {
+  AclFacts facts;
+  const absl::StatusOr<std::vector<DescribeAclsResource>> here = co_await source.DescribeTopicAcls();
+  if (!here.ok() && !absl::IsUnimplemented(here.status())) {
+    facts.wanted = here.status();
+    co_return facts;
+  }
+  facts.wanted = facts.present = std::set<std::string>();
+  if (here.ok()) facts.wanted = WantedAcls(*here, topics);
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  InterruptibleSleep pause(executor);
+  for (int tries = 0; tries < kAclReadTries && !std::ranges::includes(*facts.present, *facts.wanted); ++tries) {
+    if (tries > 0) co_await pause.For(kAclReadAgain);
+    const absl::StatusOr<std::vector<DescribeAclsResource>> there = co_await target.DescribeTopicAcls();
+    if (!there.ok()) {
+      facts.present = there.status();
+      break;
+    }
+    for (const AclCreation& acl : AclsOfCopies(*there, topics)) facts.present->insert(PrintAcl(acl));
+  }
+  co_return facts;
+}
+
+std::vector<FollowNotice> ExplainLeftAcls(const std::vector<DescribeAclsResource>& source,
+                                          const std::vector<DescribeAclsResource>& target, const MirroredTopics& topics,
+                                          const std::set<AclCreation>& created) {
+  const std::set<AclCreation> here = RenamedAcls(source, topics), there = AclsOfCopies(target, topics);
+  const std::vector<AclCreation> wanted = AclsForTarget(source, topics);
+  std::vector<AclCreation> writers, fences, copied_fences, revoked, further;
+  for (const AclCreation& acl : here) {
+    if (AllowsWriting(acl) && !there.contains(acl)) writers.push_back(acl);
+    if (acl.operation == AclOperation::kWrite && !AllowsWriting(acl))
+      (there.contains(acl) ? copied_fences : fences).push_back(acl);
+  }
+  for (const AclCreation& acl : there)
+    if (!AllowsWriting(acl) && !here.contains(acl) && !std::ranges::binary_search(wanted, acl))
+      (created.contains(acl) ? revoked : further).push_back(acl);
+  std::vector<FollowNotice> notices;
+  const auto add = [&](const std::vector<AclCreation>& acls, NoticeSeverity severity, const char* what,
+                       const char* advice) {
+    if (acls.empty()) return;
+    notices.push_back({.severity = severity, .text = absl::StrCat(what, ": ", NameSomeAcls(acls), "; ", advice)});
+  };
+  add(writers, NoticeSeverity::kInfo, "permissions to write are not copied",
+      "grant them at the target before producers move");
+  add(fences, NoticeSeverity::kWarning, "rules that deny writing are not copied",
+      "add those at the target that are no fence for the cut-over");
+  add(copied_fences, NoticeSeverity::kWarning, "the target denies writing as the source does",
+      "remove these ACLs there before producers move");
+  add(revoked, NoticeSeverity::kWarning, "the target keeps ACLs that the source has revoked", "remove them there too");
+  add(further, NoticeSeverity::kInfo, "the target keeps ACLs that the source lacks",
+      "remove those that the source has revoked");
+  return notices;
 }
 
 asio::awaitable<void> AclSync::Sync(const MirroredTopics& topics) {
@@ -32,14 +168,22 @@ asio::awaitable<void> AclSync::Sync(const MirroredTopics& topics) {
 }
 
 asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
-  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await source_.DescribeTopicAcls());
-  std::vector<AclCreation> missing = AclsForTarget(described, topics);
-  std::erase_if(missing, [this](const AclCreation& acl) { return created_.contains(acl); });
+  SLIP_CO_ASSIGN_OR_RETURN(const auto here, co_await source_.DescribeTopicAcls());
+  const absl::StatusOr<std::vector<DescribeAclsResource>> there = co_await target_.DescribeTopicAcls();
+  const std::set<AclCreation> present = there.ok() ? AclsOfCopies(*there, topics) : created_;
+  std::vector<AclCreation> missing = AclsForTarget(here, topics);
+  std::erase_if(missing, [&](const AclCreation& acl) { return present.contains(acl); });
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateAcls(missing));
   absl::Status result;
   for (size_t i = 0; i < missing.size(); ++i) {
     if (results[i].ok()) created_.insert(missing[i]);
     result.Update(results[i]);
+  }
+  if (!there.ok()) co_return result;
+  const std::set<std::string> before = std::exchange(reported_, {});
+  for (const FollowNotice& left : ExplainLeftAcls(here, *there, topics, created_)) {
+    if (!before.contains(left.text)) notice_(left);
+    reported_.insert(left.text);
   }
   co_return result;
 }
