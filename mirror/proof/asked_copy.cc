@@ -1,0 +1,113 @@
+#include "mirror/proof/asked_copy.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "audit/deletion_rules.h"
+#include "log/deletion_settings.h"
+#include "session/admin/setting_values.h"
+
+namespace slipstream {
+namespace {
+
+// The policy comes first, since it says which of the others apply.
+constexpr const char* kAuditedSettings[] = {kCleanupPolicy, "delete.retention.ms", "min.compaction.lag.ms",
+                                            "retention.bytes", "retention.ms"};
+
+}  // namespace
+
+TopicFacts AskedTopic(const std::string& name, const MirrorConfig& config) {
+  TopicFacts topic;
+  topic.name = name;
+  topic.copy_name = config.names.Of(name);
+  topic.judges_settings = true;
+  return topic;
+}
+
+std::vector<TopicFacts> NamedTopics(const MirrorConfig& config) {
+  std::vector<TopicFacts> topics;
+  for (const std::string& name : config.topics.LiteralNames()) {
+    if (IsInternalTopic(name)) continue;
+    TopicFacts& topic = topics.emplace_back(AskedTopic(name, config));
+    if (config.exclude.Matches(name).value_or(false)) topic.excuse = "--exclude";
+  }
+  return topics;
+}
+
+CopyNote CopyNoteOf(const PositionNote& note, const std::string& topic, const MirrorConfig& config) {
+  CopyNote copy;
+  copy.pairs.reserve(note.older.size() + 1);
+  copy.pairs.push_back({note.next.source, note.next.target});
+  for (const OffsetPair& pair : note.older) copy.pairs.push_back({pair.source, pair.target});
+  copy.sent_to = note.next.target;
+  // A new copy begins at the source's log start offset, which only rises, unless the user has chosen another place.
+  if (copy.origin().copy == Offset{0}) copy.start_excuse = "--start-at";
+  if (config.PassesGaps(topic))
+    copy.gap_excuse = config.purged.Matches(topic).value_or(false) ? "--follow-deletes" : "--on-gap continue";
+  return copy;
+}
+
+asio::awaitable<SourceLimits> ReadSourceLimits(Admin& source, const AuditFacts& facts) {
+  std::vector<std::string> names;
+  for (const TopicFacts& topic : facts.topics)
+    if (topic.excuse.empty()) names.push_back(topic.name);
+  const auto described = co_await source.DescribeSettings(names, kAuditedSettings);
+  SourceLimits limits;
+  for (const std::string& name : names)
+    limits[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
+  if (!described.ok()) co_return limits;
+  for (const DescribeConfigsResult& topic : *described) {
+    const std::string error = absl::StrCat("DescribeConfigs: ", KafkaErrorName(topic.error_code));
+    absl::StatusOr<DescribedSettings>& settings = limits[topic.resource_name];
+    if (topic.error_code == KafkaError::kNone)
+      settings = ReadSettings(topic);
+    else if (topic.error_code == KafkaError::kUnknownTopicOrPartition)
+      settings = absl::NotFoundError(error);
+    else
+      settings = IsRetriable(topic.error_code) ? absl::UnavailableError(error) : absl::PermissionDeniedError(error);
+    if (settings.ok()) std::erase_if(*settings, [](const auto& each) { return !DecidesAboutDeletion(each.first); });
+  }
+  co_return limits;
+}
+
+void FillAskedSettings(const absl::StatusOr<DescribedSettings>& source, const ChosenSettings& chosen,
+                       TopicFacts& topic) {
+  if (!source.ok()) {
+    topic.asked = source.status();
+    return;
+  }
+  const SettingRules& rules = chosen.rules;
+  TopicSettings asked;
+  std::set<std::string> policies;
+  for (const std::string name : kAuditedSettings) {
+    const DescribedSetting at_source = source->contains(name) ? source->at(name) : DescribedSetting();
+    const bool follows_source = chosen.are_copied && IsCopied(name, rules).value_or(true) &&
+                                (at_source.is_dynamic || rules.defaults_from != DefaultsFrom::kTarget);
+    const auto given = chosen.given.find(name);
+    std::optional<std::string> value = at_source.value;
+    const char* chosen_by = "--topic-config";
+    if (rules.of_target.contains(name)) {
+      value = AsValueOfKafka(name, rules.of_target.at(name));
+    } else if (given != chosen.given.end() && given->second && DeletesMore(name, given->second, value)) {
+      value = given->second;
+      chosen_by = "the mirror has set";
+    } else if (!follows_source && !topic.copy_settings.ok()) {
+      topic.asked = topic.copy_settings.status();
+      return;
+    } else if (!follows_source && topic.copy_settings->contains(name)) {
+      value = topic.copy_settings->at(name);
+      chosen_by = "the target may keep its own";
+    }
+    if (!value) continue;
+    asked[name] = *value;
+    if (name == kCleanupPolicy) policies = PoliciesOf(value);
+    if (at_source.value && AppliesToPolicies(name, policies) && DeletesMore(name, value, at_source.value))
+      topic.settings_excuse = absl::StrCat(chosen_by, " ", name, "=", *value);
+  }
+  topic.asked = std::move(asked);
+}
+
+}  // namespace slipstream

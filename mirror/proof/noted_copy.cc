@@ -1,0 +1,314 @@
+#include "mirror/proof/noted_copy.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "audit/audited_cluster.h"
+#include "log/status.h"
+#include "mirror/position/noted_position.h"
+#include "mirror/position/position_store.h"
+#include "mirror/proof/asked_copy.h"
+#include "mirror/proof/group_places.h"
+#include "mirror/proof/record_searches.h"
+#include "mirror/topics/acl_sync.h"
+#include "mirror/topics/kept_names.h"
+#include "mirror/topics/topic_origins.h"
+#include "session/admin/ask_at_once.h"
+#include "session/admin/request_parts.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kGatherAgainAfter{250};
+constexpr std::chrono::seconds kNextNotesWithin{6};  // a mirror stores them every 5 seconds
+constexpr size_t kLastBatchesAtOnce = 32;            // for more, waiting for the notes costs less
+
+// One call of GatherNotedCopy.
+class NotedCopy {
+ public:
+  NotedCopy(TaskGroup& owner, MirrorConfig config, NotedCopyOrder order)
+      : tasks_(owner),
+        config_(std::move(config)),
+        order_(std::move(order)),
+        source_(owner.io(), config_.source.bootstrap, config_.source.client),
+        target_(owner.io(), config_.target.bootstrap, config_.target.client),
+        source_admin_(owner.io(), config_.source.client, source_.metadata(), "source"),
+        target_admin_(owner.io(), config_.target.client, target_.metadata(), "target"),
+        pause_(tasks_) {
+    tasks_.CloseOnCancel(source_);
+    tasks_.CloseOnCancel(target_);
+    tasks_.CloseOnCancel(source_admin_);
+    tasks_.CloseOnCancel(target_admin_);
+  }
+  ~NotedCopy() { tasks_.Cancel(); }
+
+  asio::awaitable<absl::StatusOr<AuditFacts>> Gather() {
+    SLIP_CO_RETURN_IF_ERROR(Annotate(co_await source_.Bootstrap(), "source"));
+    SLIP_CO_RETURN_IF_ERROR(Annotate(co_await target_.Bootstrap(), "target"));
+    KeepNamesOfCopies(source_.metadata(), target_.metadata(), config_);
+    for (const Deadline deadline = Now() + order_.patience;;) {
+      SLIP_CO_ASSIGN_OR_RETURN(const bool may_change, co_await ReadWhatIsAsked());
+      if (!may_change || Now() >= deadline || tasks_.cancelled()) break;
+      co_await pause_.For(kGatherAgainAfter);
+      (co_await source_.Refresh()).IgnoreError();  // the next try shows it
+      (co_await target_.Refresh()).IgnoreError();
+    }
+    AuditedCluster source(tasks_, config_.source.client, source_.metadata(), "source", order_.patience);
+    AuditedCluster copy(tasks_, config_.target.client, target_.metadata(), "target", order_.patience);
+    co_await copy.AskAsCopy(facts_);
+    const std::set<std::string> same_offsets = TakeWhatCopyHas();
+    co_await source.AskAsSource(facts_);
+    const bool have_moved = co_await AwaitNotes(copy.reader());
+    if (have_moved) co_await source.AskAsSource(facts_);
+    co_await copy.AskSizes(facts_);
+    std::vector<OpenPlace> open = PlaceGroups(groups_, groups_, same_offsets, facts_);
+    if (MayBeAhead(facts_)) {
+      const GroupsAtSource later =
+          co_await ReadGroupsAtSource(tasks_.io(), source_admin_, target_admin_, config_, copies_);
+      open = PlaceGroups(groups_, later, same_offsets, facts_);
+    }
+    if (order_.promise != Promise::kRunning) {
+      co_await SearchStarts(tasks_.io(), source.reader(), copy.reader(), facts_);
+      co_await SearchPlaces(tasks_.io(), source.reader(), copy.reader(), open);
+    }
+    if (config_.copy_acls) facts_.acls = co_await ReadAclFacts(source_admin_, target_admin_, copies_);
+    if (tasks_.cancelled()) co_return absl::CancelledError("interrupted");
+    co_return std::move(facts_);
+  }
+
+ private:
+  using Deadline = std::chrono::steady_clock::time_point;
+
+  // A partition whose note may be older than its copy.
+  struct Unsettled {
+    TopicFacts* topic;
+    int32_t index;
+    LogEnds source, copy;
+    bool is_foreign = false;  // the last batch is not the mirror's
+
+    TopicPartition name() const { return {topic->copy_name, index}; }
+    CopyNote& note() const { return topic->notes.at(index); }
+    bool is_longer() const { return copy.end > note().sent_to; }
+    bool is_settled() const {
+      return is_foreign || note().sent_to > copy.end || (!is_longer() && note().position().source >= source.end);
+    }
+  };
+
+  static Deadline Now() { return std::chrono::steady_clock::now(); }
+
+  // Asks only for a group that is listed, or that a cluster with groups may hide while its coordinator moves.
+  asio::awaitable<absl::Status> ReadPositions() {
+    const std::string id = PositionsGroup(source_.metadata().cluster_id, target_.metadata().cluster_id);
+    const Admin::GroupFilter has_notes = [&id](const ListedGroup& group) { return group.group_id == id; };
+    if (positions_.empty() && !target_.metadata().topics.contains("__consumer_offsets")) {
+      const GroupsOfCluster listed = co_await target_admin_.ListGroups(has_notes);
+      if (listed.ids.empty()) co_return listed.incomplete;
+    }
+    SLIP_CO_ASSIGN_OR_RETURN(positions_, co_await ReadPositionNotes(target_admin_, id));
+    co_return absl::OkStatus();
+  }
+
+  // Returns the topics of the source that a mirror leaves out, because they came from the target.
+  asio::awaitable<std::set<std::string>> FindReturning(const MirroredTopics& topics) {
+    std::set<std::string> returning;
+    if (!config_.names.has_rules() && config_.names.prefix().empty()) co_return returning;
+    const std::function<void(const FollowNotice&)> no_notices = [](const FollowNotice&) {};
+    TaskGroup connections(tasks_);
+    TopicOrigins origins(connections, config_, source_.metadata(), target_.metadata(), no_notices);
+    origins.ChangeNothing();
+    co_await origins.Look();
+    connections.Cancel();
+    for (const auto& [from, to] : topics)
+      if (origins.IsLeftOut(from)) returning.insert(from);
+    co_return returning;
+  }
+
+  // Returns the topics that earlier runs have copied under the present names, and that the patterns still select.
+  std::set<std::string> FindCopied() const {
+    TopicOwners owners = OwnersIn(origins_, source_.metadata(), target_.metadata());
+    for (const auto& [partition, note] : positions_)  // earlier releases have noted no names
+      owners.try_emplace(partition.topic, config_.names.WithoutPrefix(partition.topic).value_or(partition.topic));
+    std::set<std::string> copied;
+    for (const auto& [copy, topic] : owners)
+      if (config_.names.Of(topic) == copy && IsWanted(topic, config_).value_or(false)) copied.insert(topic);
+    return copied;
+  }
+
+  // Begins the facts again. Returns true if another try may have fewer errors.
+  asio::awaitable<absl::StatusOr<bool>> ReadWhatIsAsked() {
+    facts_ = AuditFacts();
+    facts_.promise = order_.promise;
+    const absl::Status positions = co_await ReadPositions();
+    // Otherwise a copy would pass for one without notes.
+    if (IsRetriable(positions)) facts_.topics_listed = Annotate(positions, "reading the mirror's positions");
+    absl::StatusOr<NotesByTopic> origins = co_await ReadTopicNotes(target_admin_, /*only_listed=*/true);
+    if (origins.ok()) origins_ = *std::move(origins);
+    SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(source_.metadata(), config_));
+    const std::set<std::string> returning = co_await FindReturning(selected);
+    std::map<std::string, TopicFacts> topics;
+    for (TopicFacts& topic : NamedTopics(config_)) topics[topic.name] = topic;
+    for (const auto& [from, to] : selected) topics[from] = AskedTopic(from, config_);
+    for (const std::string& name : FindCopied()) (topics[name] = AskedTopic(name, config_)).was_copied = true;
+    copies_.clear();
+    for (auto& [name, topic] : topics) {
+      if (returning.contains(name)) topic.excuse = kCameFromTarget;
+      if (topic.excuse.empty()) copies_[name] = topic.copy_name;
+      TakePositions(topic);
+      facts_.topics.push_back(std::move(topic));
+    }
+    limits_ = co_await ReadSourceLimits(source_admin_, facts_);
+    groups_ = co_await ReadGroupsAtSource(tasks_.io(), source_admin_, target_admin_, config_, copies_);
+    AddGroups(groups_, config_, facts_);
+    co_return IsRetriable(positions) || groups_.may_change() ||
+        std::ranges::any_of(limits_, [](const auto& topic) { return IsRetriable(topic.second.status()); });
+  }
+
+  void TakePositions(TopicFacts& topic) const {
+    // One note about another topic is enough for a finding.
+    const auto take_id = [](const Uuid& noted, const ClusterMetadata& cluster, const std::string& name, Uuid& id) {
+      const auto now = cluster.topics.find(name);
+      if (id.IsZero() || (!noted.IsZero() && now != cluster.topics.end() && now->second.topic_id == id)) id = noted;
+    };
+    for (auto each = positions_.lower_bound({topic.copy_name, 0});
+         each != positions_.end() && each->first.topic == topic.copy_name; ++each) {
+      topic.notes[each->first.partition] = CopyNoteOf(each->second, topic.name, config_);
+      take_id(each->second.source_topic_id, source_.metadata(), topic.name, topic.source_id);
+      take_id(each->second.target_topic_id, target_.metadata(), topic.copy_name, topic.copy_id);
+    }
+  }
+
+  // Fills what depends on the target's responses. Returns the topics that have got notes from the caller.
+  std::set<std::string> TakeWhatCopyHas() {
+    std::set<std::string> same_offsets;
+    for (TopicFacts& topic : facts_.topics) {
+      if (!topic.excuse.empty()) continue;
+      ChosenSettings chosen{config_.setting_rules, config_.copy_settings};
+      if (const auto noted = origins_.find(topic.copy_name);
+          noted != origins_.end() && noted->second.origins.contains(source_.metadata().cluster_id))
+        chosen.given = noted->second.given;
+      FillAskedSettings(limits_[topic.name], chosen, topic);
+      if (!topic.notes.empty() || !topic.copy.ok() || !order_.same_offsets) continue;
+      for (const auto& [index, ends] : topic.copy->partitions) {
+        std::optional<CopyNote> note = ends.ok() ? order_.same_offsets(topic, index, *ends) : std::nullopt;
+        if (!note) continue;
+        topic.notes[index] = *std::move(note);
+        same_offsets.insert(topic.name);
+      }
+    }
+    return same_offsets;
+  }
+
+  bool HasEnded(const TopicFacts& topic) const {
+    const auto noted = origins_.find(topic.copy_name);
+    return noted != origins_.end() && noted->second.ended.contains(source_.metadata().cluster_id);
+  }
+
+  std::vector<Unsettled> FindUnsettled() {
+    std::vector<Unsettled> unsettled;
+    for (TopicFacts& topic : facts_.topics) {
+      if (!topic.excuse.empty() || !topic.source.ok() || !topic.copy.ok()) continue;
+      for (const auto& [index, source] : topic.source->partitions) {
+        const auto copy = topic.copy->partitions.find(index);
+        if (!source.ok() || copy == topic.copy->partitions.end() || !copy->second.ok()) continue;
+        const Unsettled one{&topic, index, *source, *copy->second};
+        if (positions_.contains(one.name()) && !one.is_settled()) unsettled.push_back(one);
+      }
+    }
+    return unsettled;
+  }
+
+  // Returns true if the position has moved.
+  bool TakeNewerNote(const Unsettled& partition) const {
+    const auto found = positions_.find(partition.name());
+    if (found == positions_.end()) return false;
+    const OffsetPair next = found->second.next;
+    CopyNote& note = partition.note();
+    note.sent_to = std::max(note.sent_to, next.target);
+    if (next.target > partition.copy.end || next.target < note.sent_to || next.source <= note.position().source)
+      return false;
+    note = CopyNoteOf(found->second, partition.topic->name, config_);
+    return true;
+  }
+
+  // Lets the producer and the sequence of the last batch say who has written the records after the note.
+  asio::awaitable<absl::Status> ReadLastBatch(PartitionReader& target, Unsettled& partition) {
+    const TopicPartition name = partition.name();
+    const auto next = co_await ReadNextProducer(target, name, partition.copy.end);
+    if (!next.ok()) {
+      partition.topic->copy->partitions[partition.index] = next.status();
+      co_return next.status();
+    }
+    const auto stored = positions_.find(name);
+    if (stored == positions_.end()) co_return absl::OkStatus();
+    const CopiedSince since = CompareWithNote(stored->second, partition.copy.end, *next);
+    partition.is_foreign = since.what != SinceNote::kCopied;
+    if (!partition.is_foreign) partition.note().sent_to = partition.copy.end;
+    co_return absl::OkStatus();
+  }
+
+  // A running mirror stores its notes some seconds after its records. Returns true if a position has moved.
+  asio::awaitable<bool> AwaitNotes(PartitionReader& target) {
+    std::vector<Unsettled> open = FindUnsettled();
+    const bool may_run = std::ranges::any_of(open, [this](const Unsettled& each) { return !HasEnded(*each.topic); });
+    const Deadline deadline = may_run && order_.promise != Promise::kRunning ? Now() + kNextNotesWithin : Now();
+    const auto ask = [&](Unsettled* partition) { return ReadLastBatch(target, *partition); };
+    bool have_moved = false;
+    while (!open.empty()) {
+      const bool is_last = Now() >= deadline || tasks_.cancelled();
+      (co_await ReadPositions()).IgnoreError();  // the older ones stay
+      std::vector<Unsettled*> longer;
+      for (Unsettled& partition : open) {
+        have_moved |= TakeNewerNote(partition);
+        if (partition.is_longer()) longer.push_back(&partition);
+      }
+      if (longer.size() > kLastBatchesAtOnce && !is_last) longer.clear();
+      std::vector<std::vector<Unsettled*>> turns = DivideAmongRequests(std::move(longer), kLastBatchesAtOnce);
+      for (std::vector<Unsettled*>& some : turns)
+        (co_await AskAtOnce(tasks_.io(), std::move(some), ask)).IgnoreError();  // each partition has its own
+      std::erase_if(open, [](const Unsettled& each) {
+        return each.is_settled() || !each.topic->copy->partitions.at(each.index).ok();
+      });
+      for (const Unsettled& partition : open) have_moved |= CountToEnd(partition);
+      std::erase_if(open, [](const Unsettled& each) { return each.is_settled(); });
+      if (is_last || open.empty()) break;
+      co_await pause_.For(kGatherAgainAfter);
+    }
+    co_return have_moved;
+  }
+
+  // If the mirror has written as many records after its note as the source has offsets, it has copied all of them.
+  static bool CountToEnd(const Unsettled& partition) {
+    CopyNote& note = partition.note();
+    const int64_t copied = partition.copy.end - note.position().copy;
+    if (partition.is_longer() || copied <= 0 || copied != partition.source.end - note.position().source) return false;
+    note.pairs.insert(note.pairs.begin(), CopyPair{partition.source.end, partition.copy.end});
+    return true;
+  }
+
+  TaskGroup tasks_;
+  MirrorConfig config_;
+  const NotedCopyOrder order_;
+  ClusterClient source_, target_;
+  Admin source_admin_, target_admin_;
+  InterruptibleSleep pause_;
+  NotesByPartition positions_;
+  NotesByTopic origins_;
+  MirroredTopics copies_;  // the topics without an excuse
+  SourceLimits limits_;
+  GroupsAtSource groups_;
+  AuditFacts facts_;
+};
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<AuditFacts>> GatherNotedCopy(TaskGroup& owner, MirrorConfig config,
+                                                            NotedCopyOrder order) {
+  NotedCopy copy(owner, std::move(config), std::move(order));
+  co_return co_await copy.Gather();
+}
+
+}  // namespace slipstream

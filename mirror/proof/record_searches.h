@@ -1,0 +1,22 @@
+// Reads records where the notes of a copy give only bounds, since transactions or compaction lie between two pairs.
+#pragma once
+
+#include <vector>
+
+#include "audit/facts.h"
+#include "fetcher/client/partition_reader.h"
+#include "mirror/proof/group_places.h"
+
+namespace slipstream {
+
+// The arguments of both outlive the call.
+
+// Looks in the copy for the source's first record, and sets CopyNote::first_place. After an error the start stays in
+// doubt.
+asio::awaitable<void> SearchStarts(asio::io_context& io, PartitionReader& source, PartitionReader& target,
+                                   AuditFacts& facts);
+// Narrows the places as far as the records tell. An error becomes the group's `copy_read`.
+asio::awaitable<void> SearchPlaces(asio::io_context& io, PartitionReader& source, PartitionReader& target,
+                                   const std::vector<OpenPlace>& places);
+
+}  // namespace slipstream
