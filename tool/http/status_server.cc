@@ -13,6 +13,7 @@
 #include "tool/http/request_guard.h"
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
+#include "tool/status/diagnosis.h"
 #include "tool/status/metrics_text.h"
 #include "tool/status/status_json.h"
 #include "tool/systemd.h"
@@ -42,6 +43,7 @@ HttpResponse Readiness() {
 RunStatus StatusOf(StatusSource& source) {
   RunStatus status = source.Status();
   status.is_starting = service_state() == ServiceState::kStarting;
+  AddAuditTroubles(status);
   return status;
 }
 

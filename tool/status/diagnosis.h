@@ -14,8 +14,19 @@ namespace slipstream {
 // Returns the trouble that holds the partition up, if any, then kMissedTombstones if its keys are in doubt.
 absl::InlinedVector<TroubleKind, 2> TroublesOf(const PartitionStatus& partition);
 
-// Returns how many partitions have each trouble.
-std::map<TroubleKind, size_t> CountTroubles(const RunStatus& status);
+// Returns kError if the copy is short of something, and kWarning if it is only in danger, or could not be checked.
+NoticeSeverity SeverityOfTrouble(const AuditItem& trouble);
+// Gives what the audits found short to the partitions and groups, unless their own trouble is as severe. Troubles that
+// none of them shows or explains become `flow_troubles`. So each has one place, and raises one alert.
+void AddAuditTroubles(RunStatus& status);
+// Returns the summary of `source`, whose counts include the troubles of its audits.
+RunStatus ProgressOf(StatusSource& source);
+
+// Both are 0 for a trouble of a whole flow.
+struct TroubleCount {
+  size_t partitions = 0, groups = 0;
+};
+std::map<TroubleKind, TroubleCount> CountTroubles(const RunStatus& status);
 int64_t CountKeysInDoubt(const RunStatus& status);
 
 // Attaches the exit code of its trouble to the error that ended a run: kGap or kAuthentication. Others stay as they

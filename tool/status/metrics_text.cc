@@ -3,7 +3,10 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
+#include <chrono>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -71,15 +74,27 @@ class MetricsWriter {
       absl::StrAppend(&text_, kGroupName, "{", FlowLabels(group.flow), Label("group", group.group), ",state=\"",
                       group.state, "\"} 1\n");
   }
+  // Writes one line of a gauge, after its header if it is the first. `labels` may end with a comma.
+  template <typename Number>
+  void Labelled(absl::string_view name, absl::string_view help, absl::string_view labels, Number value) {
+    if (std::exchange(last_labelled_, name) != name) Begin(name, "gauge", help);
+    absl::ConsumeSuffix(&labels, ",");
+    absl::StrAppend(&text_, name, labels.empty() ? "" : absl::StrCat("{", labels, "}"), " ", value, "\n");
+  }
   void Troubles() {
-    constexpr absl::string_view kName = "slipstream_partition_trouble";
-    bool begun = false;
-    for (size_t i = 0; i < labels_.size(); ++i) {
-      for (const TroubleKind kind : TroublesOf(status_.partitions[i])) {
-        if (!std::exchange(begun, true)) Begin(kName, "gauge", "1 for each trouble that the partition has.");
-        absl::StrAppend(&text_, kName, labels_[i], ",trouble=\"", NameOf(kind), "\"} 1\n");
-      }
-    }
+    for (size_t i = 0; i < labels_.size(); ++i)
+      for (const TroubleKind kind : TroublesOf(status_.partitions[i]))
+        Labelled("slipstream_partition_trouble", "1 for each trouble that the partition has.",
+                 absl::StrCat(absl::StripPrefix(labels_[i], "{"), ",", Label("trouble", NameOf(kind))), 1);
+    for (const GroupStatus& group : status_.groups)
+      if (group.trouble)
+        Labelled("slipstream_group_trouble", "1 for the trouble that an audit has found with the consumer group.",
+                 absl::StrCat(FlowLabels(group.flow), Label("group", group.group), ",",
+                              Label("trouble", NameOf(*group.trouble))),
+                 1);
+    for (const auto& [flow, kind] : status_.flow_troubles)
+      Labelled("slipstream_trouble", "1 for each trouble that no partition or group shows.",
+               FlowLabels(flow) + Label("trouble", NameOf(kind)), 1);
   }
   std::string Take() { return std::move(text_); }
 
@@ -87,7 +102,29 @@ class MetricsWriter {
   const RunStatus& status_;
   std::vector<std::string> labels_;  // without the closing brace
   std::string text_;
+  absl::string_view last_labelled_;
 };
+
+// No label names an item, so the number of lines does not grow with the cluster.
+void WriteAuditMetrics(MetricsWriter& metrics, const RunStatus& status) {
+  const auto now = std::chrono::system_clock::now();
+  for (const AuditStatus& audit : status.audits)
+    metrics.Labelled("slipstream_audit_age_seconds", "Time since the last audit; without one, since the start.",
+                     FlowLabels(audit.flow), audit.AgeSeconds(status.started, now));
+  for (const AuditStatus& audit : status.audits)
+    for (const Verdict verdict : kAllVerdicts)
+      metrics.Labelled("slipstream_audit_items", "Items to which the last audit gave this verdict.",
+                       FlowLabels(audit.flow) + Label("verdict", NameOf(verdict)), audit.Count(verdict));
+  for (const AuditStatus& audit : status.audits) {
+    std::map<std::pair<ItemKind, Cause>, size_t> counts;
+    for (const AuditItem& item : audit.troubles) ++counts[{item.kind, item.cause}];
+    for (const auto& [key, count] : counts)
+      metrics.Labelled("slipstream_audit_troubles", "Items that two audits in a row found short or unknown.",
+                       absl::StrCat(FlowLabels(audit.flow), Label("kind", NameOf(key.first)), ",",
+                                    Label("cause", NameOf(key.second))),
+                       count);
+  }
+}
 
 void WriteTargetLag(MetricsWriter& metrics) {
   metrics.OfPartitions("slipstream_partition_lag_records", "gauge", "Offsets that the target lacks.",
@@ -193,6 +230,7 @@ std::string MetricsText(const RunStatus& status) {
   for (const auto& [name, value] : status.gauges) metrics.Single(name, "gauge", "As Kafka's metric.", value);
   metrics.States();
   metrics.Troubles();
+  WriteAuditMetrics(metrics, status);
   metrics.OfPartitions("slipstream_partition_awaits_leader", "gauge",
                        "1 while a leader does not respond, or refuses the records, else 0.",
                        &PartitionStatus::awaits_leader);

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <cstdio>
+#include <set>
 #include <utility>
 
 #include "settings/printable.h"
@@ -39,11 +40,21 @@ std::string HeldUpText(const RunStatus& status) {
   return text;
 }
 
+// Returns text such as ", audit: incomplete", or "" if the audits have no trouble.
+std::string AuditTroublesText(const RunStatus& status) {
+  std::set<TroubleKind> kinds;
+  for (const AuditStatus& audit : status.audits)
+    for (const AuditItem& item : audit.troubles) kinds.insert(item.trouble());
+  std::string text;
+  for (const TroubleKind kind : kinds) absl::StrAppend(&text, text.empty() ? ", audit: " : " and ", NameOf(kind));
+  return text;
+}
+
 // Returns the progress line after the rates: "1/2 partitions caught up, lag 500, ETA 3 s".
 std::string CountsText(const RunStatus& status, std::optional<double> eta_seconds) {
   const CopyCounts& counts = status.counts;
-  const std::string lag =
-      absl::StrCat(", lag ", HumanLag(counts.lag, counts.lag_unknown), EtaSuffix(eta_seconds), HeldUpText(status));
+  const std::string lag = absl::StrCat(", lag ", HumanLag(counts.lag, counts.lag_unknown), EtaSuffix(eta_seconds),
+                                       HeldUpText(status), AuditTroublesText(status));
   // A backup does not say "caught up": fetched records are safe only once a restore point has them.
   if (status.backup)
     return absl::StrCat(PartitionsAtTerminal(counts.partitions), lag, ", newest moment ",
@@ -66,6 +77,7 @@ void AddTotalFields(const RunStatus& status, nlohmann::json& line) {
   line["partitions"] = status.counts.partitions;
   line["caught_up"] = status.counts.caught_up;
   line["failed"] = status.counts.failed;
+  if (status.counts.elsewhere > 0) line["partitions_elsewhere"] = status.counts.elsewhere;
   if (!status.backup) return;
   const auto& newest = status.backup->newest_moment;
   line["newest_moment"] = newest ? nlohmann::json(JsonTime(*newest)) : nlohmann::json();
@@ -152,6 +164,9 @@ void ProgressPrinter::Finish(const RunStatus& status, absl::string_view outcome)
     if (status.follow)
       absl::StrAppend(&line, ", ", CountedAtTerminal(status.follow->truncated_offsets, "offset", "offsets"),
                       " truncated");
+    if (const CopyCounts& counts = status.counts; counts.elsewhere > 0)
+      absl::StrAppend(&line, "; a share of ", counts.partitions, " of ", counts.partitions + counts.elsewhere,
+                      " partitions: other mirrors copy the rest, and verify --complete checks all");
     PrintTo(stdout, "{}\n", line);
   }
   std::fflush(stdout);

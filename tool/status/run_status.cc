@@ -1,5 +1,6 @@
 #include "tool/status/run_status.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace slipstream {
@@ -11,6 +12,11 @@ AuditStatus AuditStatus::Of(const AuditWatch& watch, std::string flow) {
   std::erase_if(status.named,
                 [](const AuditLine& line) { return line.example.fails || line.example.verdict() == Verdict::kBehind; });
   return status;
+}
+
+double AuditStatus::AgeSeconds(std::chrono::system_clock::time_point started,
+                               std::chrono::system_clock::time_point now) const {
+  return std::max(std::chrono::duration<double>(now - at.value_or(started)).count(), 0.0);
 }
 
 }  // namespace slipstream

@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "audit/audit_watch.h"
@@ -58,6 +60,7 @@ struct GroupStatus {
   NoticeSeverity severity = NoticeSeverity::kInfo;
   std::string reason;
   std::optional<std::chrono::system_clock::time_point> since;
+  std::optional<TroubleKind> trouble;  // that an audit has found
 };
 
 struct BackupFigures {
@@ -82,12 +85,16 @@ struct CopyCounts {
   size_t partitions = 0, caught_up = 0, failed = 0;
   int64_t lag = 0;         // in offsets
   size_t lag_unknown = 0;  // partitions that `lag` leaves out
+  size_t elsewhere = 0;    // further partitions, which other mirrors of the same group copy
 };
 
 struct FollowFigures {
   size_t awaiting_leader = 0, delayed = 0, moving = 0;  // partitions
   uint64_t truncations = 0, truncated_offsets = 0;
 };
+
+inline constexpr Verdict kAllVerdicts[] = {Verdict::kProven, Verdict::kExcused, Verdict::kBehind, Verdict::kShort,
+                                           Verdict::kUnknown};
 
 // The audits of one flow, link, backup or log dir.
 struct AuditStatus {
@@ -98,6 +105,9 @@ struct AuditStatus {
   std::vector<AuditLine> named;  // what is excused, not checked, or no trouble for a running command
 
   static AuditStatus Of(const AuditWatch& watch, std::string flow = "");
+  // Returns the time since the last audit; without one, since `started`.
+  double AgeSeconds(std::chrono::system_clock::time_point started, std::chrono::system_clock::time_point now) const;
+  size_t Count(Verdict verdict) const { return counts.contains(verdict) ? counts.at(verdict) : 0; }
 };
 
 struct RunStatus {
@@ -118,6 +128,9 @@ struct RunStatus {
   std::optional<BackupFigures> backup;
   std::optional<ReplicaFigures> replicas;
   std::vector<std::string> not_enforced;  // the cluster's rules that do not hold where this broker leads
+  // A link lists its partitions by their names at the target, and an audit by those at the source.
+  std::map<std::string, std::string> source_topics;
+  std::set<std::pair<std::string, TroubleKind>> flow_troubles;  // of audits, if no partition or group shows them
 };
 
 // Used on one thread.

@@ -1,6 +1,7 @@
 #include "tool/status/status_command.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/strings/strip.h>
 #include <fmt/core.h>
 
@@ -19,6 +20,7 @@
 #include "tool/output/eta.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
+#include "tool/status/run_status.h"
 
 namespace slipstream {
 namespace {
@@ -55,8 +57,8 @@ absl::Status RunStatusCommand(const ControlFlags& flags) {
     PrintTo(stdout, "{}", response.body);
   else
     PrintTo(stdout, "{}", StatusTable(status, flags.all ? std::numeric_limits<size_t>::max() : kRowsMax));
-  if (status.value("failed", 0) == 0) return absl::OkStatus();
-  return MarkReported(absl::FailedPreconditionError("partitions have failed"));
+  if (!ShowsFailure(status)) return absl::OkStatus();
+  return MarkReported(absl::FailedPreconditionError("partitions have failed, or the copy is incomplete"));
 }
 
 absl::Status RunPauseCommand(const ControlFlags& flags, const std::string& action) {
@@ -124,11 +126,46 @@ std::string DescribeRun(const nlohmann::json& status) {
   return text + "\n";
 }
 
+std::string DescribeShare(const nlohmann::json& status) {
+  const size_t own = status["partition_states"].size(), elsewhere = status.value("partitions_elsewhere", size_t{0});
+  if (elsewhere == 0) return "";
+  return fmt::format(
+      "a share: this mirror has {} of {} partitions; ask the other mirrors for the rest, or run verify --complete\n",
+      own, own + elsewhere);
+}
+
+std::string DescribeAudit(const nlohmann::json& audit) {
+  const std::string name = audit.contains("flow") ? "audit of " + Cell(audit, "flow") : "audit";
+  if (!audit.contains("time")) return name + ": none has ended yet\n";
+  std::vector<std::string> counts;
+  for (const Verdict verdict : kAllVerdicts)
+    if (const size_t count = audit.value(std::string(NameOf(verdict)), size_t{0}); count > 0)
+      counts.push_back(absl::StrCat(count, " ", NameOf(verdict)));
+  std::string text = fmt::format("{}, {:.0f} s ago: {}\n", name, audit.value("age_seconds", 0.0),
+                                 counts.empty() ? "no items" : absl::StrJoin(counts, ", "));
+  for (const nlohmann::json& line : audit.value("troubles", nlohmann::json::array()))
+    text += fmt::format("  {}: {}; {}\n", Cell(line, "trouble"), Cell(line, "text"), Cell(line, "remedy"));
+  for (const nlohmann::json& line : audit.value("notes", nlohmann::json::array())) {
+    const std::string verdict = Cell(line, "verdict");
+    const char* const word = verdict == "excused" ? "excused" : verdict == "unknown" ? "not checked" : "note";
+    text += fmt::format("  {}: {}\n", word, Cell(line, "text"));
+  }
+  return text;
+}
+
+// Returns " (2 partitions, 1 group)", or "" for a trouble of the whole run.
+std::string DescribeAffected(const nlohmann::json& trouble) {
+  std::vector<std::string> parts;
+  if (const int partitions = trouble.value("partitions", 0); partitions > 0)
+    parts.push_back(Counted(partitions, "partition", "partitions"));
+  if (const int groups = trouble.value("groups", 0); groups > 0) parts.push_back(Counted(groups, "group", "groups"));
+  return parts.empty() ? "" : absl::StrCat(" (", absl::StrJoin(parts, ", "), ")");
+}
+
 std::string ExplainTroubles(const nlohmann::json& status) {
   std::string text;
   for (const nlohmann::json& trouble : status.value("troubles", nlohmann::json::array()))
-    text += fmt::format("\n{} ({}): {}\n  {}\n", Cell(trouble, "name"),
-                        Counted(trouble.value("partitions", 0), "partition", "partitions"), Cell(trouble, "cause"),
+    text += fmt::format("\n{}{}: {}\n  {}\n", Cell(trouble, "name"), DescribeAffected(trouble), Cell(trouble, "cause"),
                         Cell(trouble, "remedy"));
   return text;
 }
@@ -160,31 +197,38 @@ std::string StatusTable(const nlohmann::json& status, size_t rows_max) {
     return std::tuple(severity != "error", severity != "warning", !partition->contains("trouble"),
                       -partition->value("lag", int64_t{0}));
   });
-  std::string text = DescribeRun(status);
+  std::string text = DescribeRun(status) + DescribeShare(status);
   for (const nlohmann::json& clusters : status.value("clusters", nlohmann::json::array()))
     text += fmt::format("{}{} -> {}\n", clusters.contains("flow") ? clusters.value("flow", "") + ": " : "",
                         clusters.value("source", ""), clusters.value("target", "files"));
   if (partitions.empty() && status.value("starting", false))
-    text += "still starting: it has not reached its clusters yet; its log has the reason\n";
+    text += "still starting: it has found no partition to copy yet; its log has the reason\n";
   if (status.contains("newest_moment_age_seconds")) text += DescribeNewestMoment(status);
   if (status.contains("replicas")) text += DescribeReplicas(status["replicas"]);
   for (const nlohmann::json& rule : status.value("not_enforced", nlohmann::json::array()))
     text += fmt::format("not enforced: {}\n", Printable(rule.get<std::string>()));
-  if (partitions.empty()) return text;
+  for (const nlohmann::json& audit : status.value("audits", nlohmann::json::array())) text += DescribeAudit(audit);
   std::vector<Row> rows = {{"FLOW", "PARTITION", "STATE", "SINCE", "LAG", "LAG-SIZE", "LAG-TIME", "LOG END", "ISR",
                             "KEYS", "TROUBLE", "REASON"}};
   for (size_t i = 0; i < std::min(rows_max, partitions.size()); ++i) rows.push_back(RowOf(*partitions[i]));
-  text += Align(rows);
+  if (!partitions.empty()) text += Align(rows);
   if (partitions.size() > rows_max)
     text += fmt::format("and {} more; --all lists them\n", partitions.size() - rows_max);
   text += ExplainTroubles(status);
   const nlohmann::json groups = status.value("groups", nlohmann::json::array());
   if (groups.empty()) return text;
-  rows = {{"FLOW", "GROUP", "STATE", "SINCE", "REASON"}};
+  rows = {{"FLOW", "GROUP", "STATE", "SINCE", "TROUBLE", "REASON"}};
   for (const nlohmann::json& group : groups)
-    rows.push_back(
-        {Cell(group, "flow"), Cell(group, "group"), Cell(group, "state"), Cell(group, "since"), Cell(group, "reason")});
+    rows.push_back({Cell(group, "flow"), Cell(group, "group"), Cell(group, "state"), Cell(group, "since"),
+                    Cell(group, "trouble"), Cell(group, "reason")});
   return text + "\n" + Align(rows);
+}
+
+bool ShowsFailure(const nlohmann::json& status) {
+  for (const nlohmann::json& audit : status.value("audits", nlohmann::json::array()))
+    for (const nlohmann::json& line : audit.value("troubles", nlohmann::json::array()))
+      if (line.value("severity", "") == "error") return true;
+  return status.value("failed", 0) > 0;
 }
 
 void AddControlCommands(CLI::App& app, ControlFlags& flags,
@@ -200,7 +244,8 @@ void AddControlCommands(CLI::App& app, ControlFlags& flags,
   status->add_flag("--all", flags.all, "list every partition");
   status->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
   status->footer(
-      "Example:\n  slipstream status --http 127.0.0.1:8080\n\nThe exit code is 1 if a partition has failed.");
+      "Example:\n  slipstream status --http 127.0.0.1:8080\n\nThe exit code is 1 if a partition has failed, "
+      "or the audit has found the copy incomplete.");
   status->callback([&flags, choose] { choose([&flags] { return RunStatusCommand(flags); }); });
   for (const std::string action : {"pause", "resume"}) {
     CLI::App* const command = app.add_subcommand(

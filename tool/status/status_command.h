@@ -26,5 +26,7 @@ void AddControlCommands(CLI::App& app, ControlFlags& flags,
 // Returns the response of /status as a table for people: those in trouble first, then those furthest behind. `rows_max`
 // partitions at most.
 std::string StatusTable(const nlohmann::json& status, size_t rows_max);
+// Returns true if a partition has failed, or an audit has a trouble of the severity "error".
+bool ShowsFailure(const nlohmann::json& status);
 
 }  // namespace slipstream

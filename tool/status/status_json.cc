@@ -87,11 +87,12 @@ void WriteReplicaFigures(std::string& json, const ReplicaFigures& replicas) {
   object.Value("offline_log_dirs", replicas.offline_log_dirs);
 }
 
-void WriteTrouble(std::string& json, const std::pair<const TroubleKind, size_t>& counted) {
+void WriteTrouble(std::string& json, const std::pair<const TroubleKind, TroubleCount>& counted) {
   const TroubleText text = DescribeTrouble(counted.first);
   ObjectWriter object(json);
   object.Text("name", NameOf(counted.first));
-  object.Value("partitions", counted.second);
+  object.Value("partitions", counted.second.partitions);
+  object.Value("groups", counted.second.groups);
   object.Text("cause", text.cause);
   object.Text("remedy", text.remedy);
 }
@@ -103,6 +104,7 @@ void WriteGroup(std::string& json, const GroupStatus& group) {
   if (!group.flow.empty()) object.Text("flow", group.flow);
   object.Text("group", group.group);
   WriteState(object, group.state, group.severity, group.reason, group.since);
+  if (group.trouble) object.Text("trouble", NameOf(*group.trouble));
 }
 
 void WriteClusters(std::string& json, const CopiedClusters& clusters) {
@@ -132,6 +134,40 @@ void WriteList(std::string& json, const Items& items, void (*write)(std::string&
   json += ']';
 }
 
+void WriteAuditLine(std::string& json, const AuditLine& line) {
+  const AuditItem& example = line.example;
+  ObjectWriter object(json);
+  object.Text("verdict", NameOf(example.verdict()));
+  object.Text("kind", NameOf(example.kind));
+  object.Text("cause", NameOf(example.cause));
+  if (example.fails) {
+    object.Text("trouble", NameOf(example.trouble()));
+    object.Text("severity", NameOf(SeverityOfTrouble(example)));
+  }
+  object.Value("items", line.items);
+  object.Value("offsets", line.offsets);
+  object.Text("example", example.Label());
+  object.Text("text", line.Describe());
+  if (!line.Remedy().empty()) object.Text("remedy", line.Remedy());
+}
+
+void WriteAudits(std::string& json, const RunStatus& status, std::chrono::system_clock::time_point now) {
+  json += '[';
+  for (const AuditStatus& audit : status.audits) {
+    if (&audit != &status.audits.front()) json += ",\n";
+    ObjectWriter object(json);
+    if (!audit.flow.empty()) object.Text("flow", audit.flow);
+    if (audit.at) object.Time("time", *audit.at);
+    object.Value("age_seconds", audit.AgeSeconds(status.started, now));
+    for (const Verdict verdict : kAllVerdicts) object.Value(NameOf(verdict), audit.Count(verdict));
+    object.Name("troubles");
+    WriteList(json, SummarizeItems(audit.troubles), WriteAuditLine);
+    object.Name("notes");
+    WriteList(json, audit.named, WriteAuditLine);
+  }
+  json += ']';
+}
+
 }  // namespace
 
 std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_point now) {
@@ -156,6 +192,7 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
     object.Value("bytes", status.bytes);
     object.Value("records", status.records);
     object.Value("partitions", status.partitions.size());
+    if (status.counts.elsewhere > 0) object.Value("partitions_elsewhere", status.counts.elsewhere);
     if (status.has_source) {
       object.Value("caught_up", caught_up);
       object.Value("lag", lag);
@@ -166,6 +203,10 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
     object.Value("failed", failed);
     object.Name("troubles");
     WriteList(json, CountTroubles(status), WriteTrouble);
+    if (!status.audits.empty()) {
+      object.Name("audits");
+      WriteAudits(json, status, now);
+    }
     if (status.backup) {
       if (status.backup->newest_moment) object.Time("newest_moment", *status.backup->newest_moment);
       object.Value("newest_moment_age_seconds", status.backup->age_seconds);
