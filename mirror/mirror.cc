@@ -85,6 +85,14 @@ asio::awaitable<MirroredTopics> Mirror::WithoutReturning(MirroredTopics topics) 
   co_return topics;
 }
 
+size_t Mirror::CountElsewhere() const {
+  if (!has_share()) return 0;
+  size_t count = 0;
+  for (const auto& [name, partition] : partitions_)
+    if (partition->state() == MirrorState::kElsewhere && copied_.contains(name.topic)) ++count;
+  return count;
+}
+
 void Mirror::RememberCopies(const TopicOwners& noted) {
   Subscription& source = clusters_.subscription();
   for (const auto& [copy, topic] : noted)

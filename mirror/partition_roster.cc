@@ -179,8 +179,9 @@ void PartitionRoster::LeaveOutOthers(const MirroredTopics& topics) {
     }
     control_.Detach(*partition);
     partition->offsets = {};
-    partition->BecomeLeftOut(absl::NotFoundError(
-        absl::StrCat("topic ", name.topic, is_missing ? " was deleted at the source" : " is not selected any more")));
+    partition->BecomeLeftOut(
+        is_missing ? absl::NotFoundError(absl::StrCat("topic ", name.topic, " was deleted at the source"))
+                   : absl::FailedPreconditionError(absl::StrCat("topic ", name.topic, " is not selected any more")));
     if (left_out.insert(name.topic).second)
       notice_({.text = absl::StrCat(partition->reason().message(), "; the target keeps its copy")});
   }

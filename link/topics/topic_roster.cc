@@ -143,12 +143,14 @@ void TopicRoster::StopMissing() {
   AddForbidden();
   for (const auto& [name, partition] : partitions_.all()) {
     if (!partition->copy.name_refusal.ok()) continue;
+    partition->is_deleted_at_source = false;
     if (partition->copy.needs_help() || source_.metadata().topics.contains(name.topic)) continue;
     if (const TopicFate fate = source_.FateOf(name.topic); fate == TopicFate::kForbidden) {
       partitions_.Stop(*partition, MirrorState::kFailed, source_.Forbidden(name.topic));
     } else if (fate == TopicFate::kDeleted) {
       const absl::Status why = absl::NotFoundError(absl::StrCat("topic ", name.topic, " was deleted at the source"));
       partition->SearchAgain(why);
+      partition->is_deleted_at_source = true;
       if (name.partition == 0 && partition->copy.IsNewsToUser(why))
         notice_({.text = absl::StrCat(why.message(), "; the target keeps its copy")});
     }

@@ -31,7 +31,8 @@ void AddSilence(TimePoint last, TimePoint now, const std::string& known, Partiti
 }
 
 bool FailsBySilence(const LinkedPartition& linked, TimePoint listening_since, TimePoint now) {
-  return !linked.copy.needs_help() && now - linked.heard_at.value_or(listening_since) > kSilenceMax;
+  return !linked.copy.needs_help() && !linked.is_deleted_at_source &&
+         now - linked.heard_at.value_or(listening_since) > kSilenceMax;
 }
 
 }  // namespace
@@ -47,6 +48,11 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   status.records = of_copy.records;
   status.latency_seconds = of_copy.latency_seconds;
   if (status.severity == NoticeSeverity::kError) return;  // its own log has failed
+  if (linked.is_deleted_at_source && !linked.copy.needs_help()) {
+    status.reason = "the source has deleted the topic; the target keeps its copy";
+    status.awaits_leader = 0;
+    return;
+  }
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
   status.reason_code = of_copy.reason_code;
@@ -113,6 +119,7 @@ RunStatus LinkStatus::Status() {
   std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
   for (const auto& [name, partition] : link_.partitions())
     if (partition->copy.name_refusal.ok()) copies.emplace(partition->copy.target, partition.get());
+  for (const auto& [name, copy] : copies) status.source_topics.try_emplace(name.topic, copy->copy.source.topic);
   for (PartitionStatus& shown : status.partitions) {
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
       // During a cut-over nothing is copied, and the source is not asked.

@@ -17,6 +17,8 @@ absl::Status ReasonOf(const MirroredPartition& partition) {
 
 NoticeSeverity SeverityOf(const MirroredPartition& partition, const absl::Status& reason) {
   if (partition.needs_help()) return NoticeSeverity::kError;
+  // The source has deleted the topic, so there is nothing to copy.
+  if (partition.state() == MirrorState::kLeftOut && absl::IsNotFound(reason)) return NoticeSeverity::kInfo;
   const bool stands_still = partition.state() == MirrorState::kPaused || !reason.ok();
   return stands_still ? NoticeSeverity::kWarning : NoticeSeverity::kInfo;
 }
@@ -122,11 +124,9 @@ RunStatus MirrorStatus::Status() {
 RunStatus MirrorStatus::Summary() const {
   MirrorTotals all;
   for (const auto& [clusters, mirror] : mirrors_) all += mirror->Totals();
-  return {.command = "mirror",
-          .started = started_,
-          .bytes = all.bytes,
-          .records = all.records,
-          .counts = CopyCountsOf(all)};
+  CopyCounts counts = CopyCountsOf(all);
+  for (const auto& [clusters, mirror] : mirrors_) counts.elsewhere += mirror->CountElsewhere();
+  return {.command = "mirror", .started = started_, .bytes = all.bytes, .records = all.records, .counts = counts};
 }
 
 std::vector<LaggingPartition> MirrorStatus::Lagging() const {

@@ -45,6 +45,13 @@ TEST_F(LinkStatusTest, ASourceThatIsSilentForLongIsAnError) {
   EXPECT_THAT(status.reason, HasSubstr("the target lacked 7 records"));
 }
 
+TEST_F(LinkStatusTest, ATopicThatTheSourceHasDeletedIsNoTrouble) {
+  linked_.SearchAgain(absl::NotFoundError("deleted"));
+  linked_.is_deleted_at_source = true;
+  EXPECT_EQ(After(seconds(31)).severity, NoticeSeverity::kInfo);
+  EXPECT_EQ(After(seconds(31)).awaits_leader, 0);
+}
+
 TEST_F(LinkStatusTest, ACopyThatStoppedSaysWhy) {
   linked_.copy.BecomeTroubled(MirrorState::kDiverged, absl::FailedPreconditionError("other records"));
   const PartitionStatus status = After(seconds(31));

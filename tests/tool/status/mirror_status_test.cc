@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "mirror/mirrored_partition.h"
+#include "tool/status/diagnosis.h"
 
 namespace slipstream {
 namespace {
@@ -41,6 +42,14 @@ TEST_F(MirrorStatusTest, APartitionThatIsNotToBeCopiedNowAwaitsNoLeader) {
   EXPECT_EQ(AwaitsLeader(), 0);
   partition_.BecomeLeftOut(absl::NotFoundError("the topic was deleted"));
   EXPECT_EQ(AwaitsLeader(), 0);
+}
+
+TEST_F(MirrorStatusTest, OnlyADeletedTopicIsLeftOutWithoutTrouble) {
+  partition_.BecomeLeftOut(absl::NotFoundError("deleted"));
+  EXPECT_TRUE(TroublesOf(StatusOf(partition_, {})).empty());
+  partition_.BecomeFindingPosition();
+  partition_.BecomeLeftOut(absl::FailedPreconditionError("not selected"));
+  EXPECT_EQ(TroublesOf(StatusOf(partition_, {})).at(0), TroubleKind::kLeftOut);
 }
 
 }  // namespace
