@@ -45,6 +45,68 @@ groups:
           summary: "{{ $value }} partitions of {{ $labels.topic }}: the source deleted records before they were copied"
           runbook: "SlipstreamGap in /usr/share/doc/slipstream/operate/monitoring.md"
 
+      # Every trouble, and every state but the good ones, unless another alert names it. A partition that is left out has a trouble,
+      # unless the source has deleted its topic.
+      - alert: SlipstreamPartitionTrouble
+        expr: |
+          count without (partition) (
+            (slipstream_partition_trouble{trouble!="missed-tombstones"}
+              or ignoring (state, trouble) slipstream_partition_state{state!~"running|fetching|throttled|leading|promoted|left_out"})
+            unless ignoring (state, trouble) (
+              slipstream_partition_state{state=~"failed|offline|diverged|gap|stopped_by_gap"}
+              or slipstream_partition_trouble{trouble=~"incomplete|under-min-isr|written-after-promote"}
+              or slipstream_partition_awaits_leader == 1
+              or slipstream_partition_in_isr == 0)
+          ) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.topic }} need attention: {{ $labels.trouble }}{{ $labels.state }}"
+          runbook: "SlipstreamPartitionTrouble in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamCopyIncomplete
+        expr: |
+          count without (partition, group) (
+            slipstream_partition_trouble{trouble="incomplete"} or slipstream_group_trouble or slipstream_trouble{trouble="incomplete"}
+          ) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The audit of {{ $labels.instance }} finds the copy incomplete{{ with $labels.topic }}, in {{ . }}{{ end }}"
+          runbook: "SlipstreamCopyIncomplete in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamNoTopics
+        expr: slipstream_trouble{trouble="no-topics"}
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Slipstream on {{ $labels.instance }} selects no topic, and copies nothing"
+          runbook: "SlipstreamNoTopics in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      # The next two leave a cluster that does not respond to SlipstreamNoLeader and SlipstreamNotStarted.
+      - alert: SlipstreamAuditTrouble
+        expr: |
+          slipstream_trouble{trouble!~"incomplete|no-topics"}
+          unless (slipstream_trouble{trouble="unproven"} and on (job, instance) slipstream_partition_awaits_leader == 1)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The audit of {{ $labels.instance }} cannot prove the copy: {{ $labels.trouble }}"
+          runbook: "SlipstreamAuditTrouble in /usr/share/doc/slipstream/operate/monitoring.md"
+
+      - alert: SlipstreamNoAudit
+        expr: slipstream_audit_age_seconds > 1800 unless on (job, instance) (slipstream_starting == 1 or slipstream_partition_awaits_leader == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Slipstream on {{ $labels.instance }} has not audited its copy for {{ $value | humanizeDuration }}"
+          runbook: "SlipstreamNoAudit in /usr/share/doc/slipstream/operate/monitoring.md"
+
       - alert: SlipstreamMissedTombstones
         expr: slipstream_partitions_keys_in_doubt > 0
         labels:
@@ -134,7 +196,7 @@ groups:
           runbook: "SlipstreamLogDirOffline in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamGroupFailed
-        expr: slipstream_group_state{state="failed"} > 0
+        expr: slipstream_group_state{state!~"synced|active_at_target"} > 0
         for: 10m
         labels:
           severity: warning

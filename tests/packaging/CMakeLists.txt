@@ -1,12 +1,12 @@
 # The packages, and what they tell systemd, Prometheus and Grafana. tests/packaging/in_fresh_debian installs one for real.
 if(NOT SLIPSTREAM_SANITIZE)
   file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
-  list(REMOVE_ITEM modules test_monitoring.py)
+  list(REMOVE_ITEM modules test_alerts.py test_monitoring.py)
   slipstream_python_test(packaging 60 MODULES ${modules} LABELS all ENVIRONMENT CPACK_CONFIG=${PROJECT_BINARY_DIR}/CPackConfig.cmake)
   slipstream_keep_apart(packaging)
 endif()
 
-# With the parser of PromQL that scripts/setup installs. Only real brokers have the consumer groups that some metrics are about.
+# With the parser of PromQL and the promtool that scripts/setup installs. Only real brokers have the consumer groups that some metrics are about.
 execute_process(COMMAND ${PROJECT_SOURCE_DIR}/scripts/setup --tools OUTPUT_VARIABLE tools OUTPUT_STRIP_TRAILING_WHITESPACE)
-slipstream_python_test(packaging_monitoring 30 PYTHON ${tools}/python MODULES test_monitoring LABELS kafka all
+slipstream_python_test(packaging_monitoring 30 PYTHON ${tools}/python MODULES test_alerts test_monitoring LABELS kafka all
   ENVIRONMENT SLIPSTREAM_KAFKA_VERSION=4.4.0)

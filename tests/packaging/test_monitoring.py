@@ -9,7 +9,8 @@ from paths import PACKAGING, TESTS  # isort: skip
 import promql_parser
 import yaml
 from harness import KafkaTestCase, write_config
-from program_runs import wait_until
+from program_runs import EXIT_DONE, wait_until
+from test_alerts import GOOD_GROUP_STATES, GOOD_STATES
 
 DOCS = TESTS.parent / "docs"
 ALERTS = [rule for group in yaml.safe_load((PACKAGING / "monitoring" / "prometheus-rules.yml").read_text())["groups"] for rule in group["rules"]]
@@ -86,8 +87,15 @@ class MonitoringTest(KafkaTestCase):
         config = write_config(self.work, "linked", f"127.0.0.1:{self.cluster.port}", 3)
         _, linked = self.metrics_of("mirror", "--mode", "link", "--source", target, "--target-config", config, "--topic", "served",
                                     enough="slipstream_partition_lag_records{")
-        labels = {}
-        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", served + followed + mirrored + backed_up + joined + linked, re.MULTILINE):
+        _, idle = self.metrics_of("backup", "--bootstrap-server", source, "--topic", "misspelt", "--to", self.work / "idle",
+                                  enough="slipstream_trouble{")
+        paused, read = self.serve_metrics("mirror", "--source", source, "--target", target, "--topic", "orders", "--topic-prefix", "paused.")
+        wait_until(lambda: "_lag_records{" in read(), "a partition to pause")
+        self.check(EXIT_DONE, "pause", "--http", paused.wait_for_output(r"status on (http://\S+/)")[1], "--topic", "orders")
+        # No run here has a group in trouble. diagnosis_test.cc shows that this metric is served.
+        labels = {"slipstream_group_trouble": {"instance"}}
+        every_text = served + followed + mirrored + backed_up + joined + linked + idle + read()
+        for name, text in re.findall(r"^(\w+)(?:\{(.*)\})? ", every_text, re.MULTILINE):
             labels.setdefault(name, {"instance"}).update(re.findall(r'(\w+)="', text))
         for where, expression in expressions():
             for selector in selectors(expression):
@@ -111,7 +119,8 @@ class MonitoringTest(KafkaTestCase):
         states = set(re.findall(r"`(\w+)`", "\n".join(rows)))
         named = {state for _, expression in expressions() for selector in selectors(expression)
                  for matcher in selector.matchers.matchers if matcher.name == "state" for state in matcher.value.split("|")}
-        self.assertEqual(named, {"diverged", "failed", "gap", "offline", "stopped_by_gap"}, "alerts and panels look at these")
+        self.assertEqual(named, {"diverged", "failed", "gap", "offline", "stopped_by_gap", *GOOD_STATES, *GOOD_GROUP_STATES},
+                         "alerts and panels look at these")
         self.assertLessEqual(named, states)
 
     def test_the_manual_explains_every_alert(self):
