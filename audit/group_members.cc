@@ -11,7 +11,7 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(Adm
     if (!groups.contains(group.group_id)) return false;
     const std::string& state = group.group_state;
     if (!state.empty() && state != "Empty" && state != "Dead") with_members.insert(group.group_id);
-    return state.empty();
+    return state.empty() && !group.protocol_type.empty();  // members give it a type
   };
   const GroupsOfCluster unknown = co_await cluster.ListGroups(lacks_state);
   SLIP_CO_RETURN_IF_ERROR(unknown.incomplete);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "audit/group_members.h"
 #include "log/status.h"
 #include "mirror/groups/commit_metadata.h"
 #include "mirror/groups/group_choice.h"
@@ -65,7 +66,7 @@ asio::awaitable<void> GroupSync::Run() {
     const auto now = std::chrono::steady_clock::now();
     if (std::exchange(begin_soon_, false) || now >= look_at_target_at) {
       look_at_target_at = now + kLookAtTargetInterval;
-      if (config_.commit_group_offsets && !groups_.empty()) co_await MarkLostAtTarget();
+      if (config_.commit_group_offsets) co_await LookAtTarget();
     }
     GroupsWithOffsets found = co_await ReadGroups();
     const bool are_none = found.groups.empty();
@@ -141,18 +142,15 @@ asio::awaitable<absl::Status> GroupSync::SyncGroups(std::vector<FetchedOffsetsOf
   absl::Status result;
   const auto carry = [&](std::string id, std::vector<Commit> commits,
                          absl::Status untranslated) -> asio::awaitable<void> {
-    absl::StatusOr<GroupState> state = co_await Carry(id, std::move(commits));
+    absl::Status carried = co_await Carry(id, std::move(commits));
     if (tasks_.cancelled()) co_return;
-    if (state.ok() && !untranslated.ok()) state = untranslated;
-    if (!state.ok() && IsRetriable(state.status())) {
-      result = state.status();
-    } else if (!state.ok()) {
-      SetState(id, GroupState::kFailed, std::string(state.status().message()));
-    } else if (groups_.contains(id)) {  // it has offsets in mirrored topics
-      SetState(
-          id, *state,
-          *state == GroupState::kActiveAtTarget ? "it reads at the target now, and commits its own offsets there" : "");
-    }
+    carried.Update(untranslated);
+    if (IsRetriable(carried))
+      result = carried;
+    else if (!carried.ok())
+      SetState(id, GroupState::kFailed, std::string(carried.message()));
+    else if (groups_.contains(id))  // it has offsets in mirrored topics
+      SetStateByTarget(id);
   };
   TaskGroup carries(tasks_);
   std::set<std::string> begun;
@@ -183,6 +181,7 @@ asio::awaitable<absl::Status> GroupSync::TranslateGroup(const FetchedOffsetsOfGr
       const MirroredPartition* const partition = partitions_.find(name);  // may be gone after a co_await
       if (partition == nullptr || partition->state() != MirrorState::kRunning) continue;
       const TopicPartition target = partition->target;
+      groups_[group.group_id].topics.insert(topic.name);
       const absl::StatusOr<std::optional<MirroredGroup::Carried>> translated =
           co_await Translate(*partition, fetched, groups_[group.group_id]);
       if (!translated.ok()) untranslated = Annotate(translated.status(), name.ToString());
@@ -194,28 +193,27 @@ asio::awaitable<absl::Status> GroupSync::TranslateGroup(const FetchedOffsetsOfGr
   co_return untranslated;
 }
 
-asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Carry(std::string group, std::vector<Commit> commits) {
+asio::awaitable<absl::Status> GroupSync::Carry(std::string group, std::vector<Commit> commits) {
   if (!commits.empty() && config_.commit_group_offsets) {
     const absl::Status checked = co_await LeaveOutOlder(group, commits);
     if (!checked.ok()) co_return checked;
     if (!commits.empty()) co_return co_await Store(group, std::move(commits));
   }
   NoteCarried(group, commits);
-  // Nothing is new, so a group that has moved to the target is still there.
-  const auto known = groups_.find(group);
-  const bool has_moved = known != groups_.end() && known->second.state == GroupState::kActiveAtTarget;
-  co_return has_moved ? GroupState::kActiveAtTarget : GroupState::kSynced;
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync::Translate(
     const MirroredPartition& partition, const FetchedOffset& committed, const MirroredGroup& group) {
   // A group may be ahead of the copy. It then gets the end of the copy, and more at a later pass.
   const Offset source = std::min(committed.committed_offset, partition.copied_to);
-  MirroredGroup::Carried carried{.source = source, .target = {}, .target_topic_id = partition.target_topic_id};
+  MirroredGroup::Carried carried{
+      .source = source, .target = {}, .highest = {}, .target_topic_id = partition.target_topic_id};
   const int64_t not_read = partition.copied_to - source;  // `partition` may be gone after a co_await
   const Offset target_end = partition.target_end;
-  const auto to = [&](Offset target) {
+  const auto to = [&](Offset target, Offset highest) {
     carried.target = target;
+    carried.highest = source == committed.committed_offset ? highest : target + (committed.committed_offset - source);
     if (source == committed.committed_offset)
       carried.metadata = MetadataAtTarget(committed.metadata.value_or(""), target_end - target == not_read);
     return carried;
@@ -223,50 +221,118 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
   if (const MirroredGroup::Carried* const before = group.Find(partition.source, source, partition.target_topic_id)) {
     if (!before->may_be_lost && std::chrono::steady_clock::now() - before->at < kCarryAgainAfter)
       co_return std::nullopt;
-    co_return to(before->target);
+    co_return to(before->target, before->highest);
   }
-  if (const std::optional<Offset> target = partition.offsets.Translate(source)) co_return to(*target);
+  if (const std::optional<Offset> target = partition.offsets.Translate(source)) co_return to(*target, *target);
   std::optional<NotedPlace> noted;
   if (const std::optional<PositionNote> note = partitions_.note_of(partition)) noted = TranslateByNote(*note, source);
   const PlaceSearch search{source_records_, target_records_, partition.source, partition.target, kCountedOffsetsMax};
   SLIP_CO_ASSIGN_OR_RETURN(const TargetPlace place, co_await FindTargetPlace(search, source, noted));
-  co_return to(place.offset);
+  if (place.is_exact) co_return to(place.offset, place.offset);
+  co_return to(place.offset, noted ? noted->highest : std::max(place.offset, target_end));
 }
 
-asio::awaitable<void> GroupSync::MarkLostAtTarget() {
-  const Admin::GroupFilter is_carried = [this](const ListedGroup& group) { return groups_.contains(group.group_id); };
-  const GroupsWithOffsets found = co_await target_.ReadGroups(is_carried, std::set<std::string>());
-  std::map<std::string, std::set<TopicPartition>> present;
-  for (const FetchedOffsetsOfGroup& group : found.groups)
-    for (const FetchedOffsetsOfTopic& topic : group.topics)
-      for (const FetchedOffset& there : topic.partitions)
-        if (there.committed_offset >= Offset{0}) present[group.group_id].insert({topic.name, there.partition_index});
+asio::awaitable<void> GroupSync::LookAtTarget() {
+  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsWanted(group); };
+  const GroupsWithOffsets found = co_await target_.ReadGroups(is_wanted, std::set<std::string>());
+  absl::Status asked = found.incomplete;
+  std::set<std::string> listed;
+  for (const FetchedOffsetsOfGroup& group : found.groups) {
+    listed.insert(group.group_id);
+    if (group.error_code == KafkaError::kNone) at_target_[group.group_id].TakeOffsets(group.topics);
+    asked.Update(target_.GroupRefusal(group.group_id, "reading the group's offsets", group.error_code));
+  }
+  if (found.incomplete.ok())
+    std::erase_if(at_target_, [&](const auto& group) { return !listed.contains(group.first); });
   for (auto& [id, group] : groups_)
     for (auto& [name, carried] : group.offsets)
       if (const MirroredPartition* const partition = partitions_.find(name))
-        carried.may_be_lost = !present[id].contains(partition->target);
+        carried.may_be_lost = !listed.contains(id) || at_target_[id].Find(partition->target) == nullptr;
+  absl::StatusOr<std::set<std::string>> running = std::set<std::string>();
+  if (!listed.empty()) running = co_await FindGroupsWithMembers(target_, listed);
+  if (running.ok())
+    for (const std::string& id : listed) at_target_[id].has_members = running->contains(id);
+  asked.Update(running.status());
+  knows_target_ = asked.ok() || absl::IsUnimplemented(asked);
+}
+
+const MirroredPartition* GroupSync::FindCopy(const TopicPartition& source,
+                                             const MirroredGroup::Carried& carried) const {
+  const MirroredPartition* const partition = partitions_.find(source);
+  const bool is_copy = partition != nullptr && partition->state() == MirrorState::kRunning &&
+                       partition->target_topic_id == carried.target_topic_id;
+  return is_copy ? partition : nullptr;
+}
+
+bool GroupSync::HasMoved(const std::string& group, const std::string& topic) const {
+  return HasMoved(group, topic, config_.names.Of(topic));
+}
+
+std::vector<std::string> GroupSync::MovedGroups(const std::string& topic) const {
+  const std::string copy = config_.names.Of(topic);
+  std::vector<std::string> moved;
+  for (const auto& [id, there] : at_target_)
+    if (HasMoved(id, topic, copy)) moved.push_back(id);
+  return moved;
+}
+
+bool GroupSync::HasMoved(const std::string& group, const std::string& topic, const std::string& copy) const {
+  const auto there = at_target_.find(group);
+  if (there == at_target_.end()) return false;
+  const auto& [offsets, has_members] = there->second;
+  const MirroredGroup unknown;
+  const MirroredGroup& mirrored = groups_.contains(group) ? groups_.at(group) : unknown;
+  // Its members may keep the mirror from carrying any offset.
+  if (has_members && mirrored.topics.contains(topic)) return true;
+  for (auto each = offsets.lower_bound({copy, 0}); each != offsets.end() && each->first.topic == copy; ++each) {
+    if (has_members) return true;
+    const GroupAtTarget::Committed& committed = each->second;
+    const auto carried = mirrored.offsets.find({topic, each->first.partition});
+    if (carried == mirrored.offsets.end() || FindCopy(carried->first, carried->second) == nullptr) {
+      // Another mirror may carry it, as long as the source has the group.
+      if (committed.has_leader_epoch || (committed.has_changed && !expected_.contains(group))) return true;
+    } else if (committed.offset != carried->second.target) {
+      if (committed.has_leader_epoch || committed.has_changed || committed.offset > carried->second.highest)
+        return true;
+    }
+  }
+  return false;
+}
+
+void GroupSync::SetStateByTarget(const std::string& group) {
+  const GroupAtTarget& there = at_target_[group];
+  if (there.has_members)
+    return SetState(group, GroupState::kActiveAtTarget,
+                    "it reads at the target now, and commits its own offsets there");
+  for (const auto& [name, carried] : groups_[group].offsets) {
+    const MirroredPartition* const partition = FindCopy(name, carried);
+    const GroupAtTarget::Committed* const committed = partition == nullptr ? nullptr : there.Find(partition->target);
+    if (committed != nullptr && committed->offset > carried.highest)
+      return SetState(group, GroupState::kAhead,
+                      absl::StrCat("it is ahead at the target, and would skip records of ", partition->target.topic,
+                                   "; unless it has moved already, delete its offsets there"));
+  }
+  SetState(group, GroupState::kSynced);
 }
 
 asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(std::string group, std::vector<Commit>& commits) {
   SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.ReadOffsets(group));
-  std::map<TopicPartition, Offset> at_target;
-  for (const FetchedOffsetsOfTopic& topic : topics)
-    for (const FetchedOffset& there : topic.partitions)
-      if (there.committed_offset >= Offset{0}) at_target[{topic.name, there.partition_index}] = there.committed_offset;
+  GroupAtTarget& at_target = at_target_[group];
+  at_target.TakeOffsets(topics);
   MirroredGroup& mirrored = groups_[group];
   std::erase_if(commits, [&](const Commit& commit) {
-    const auto there = at_target.find(commit.target);
+    const GroupAtTarget::Committed* const there = at_target.Find(commit.target);
     // Carried before: somebody may have reset the group at the target since.
     const bool is_known =
         mirrored.Find(commit.source, commit.offsets.source, commit.offsets.target_topic_id) != nullptr;
-    const bool is_older = there != at_target.end() && (is_known || commit.offsets.target <= there->second);
+    const bool is_older = there != nullptr && (is_known || commit.offsets.target <= there->offset);
     if (is_older) mirrored.offsets[commit.source] = commit.offsets;  // not looked for again
     return is_older;
   });
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Store(std::string group, std::vector<Commit> commits) {
+asio::awaitable<absl::Status> GroupSync::Store(std::string group, std::vector<Commit> commits) {
   // The coordinator writes a request as one batch, which has a maximum size.
   for (size_t begin = 0; begin < commits.size(); begin += kCommitsMax) {
     const auto first = commits.begin() + static_cast<ptrdiff_t>(begin);
@@ -278,11 +344,17 @@ asio::awaitable<absl::StatusOr<GroupState>> GroupSync::Store(std::string group, 
       error = co_await StoreSome(group, some);
     }
     if (!error.ok()) co_return error.status();
-    if (IsForMembersOnly(*error)) co_return GroupState::kActiveAtTarget;
+    GroupAtTarget& at_target = at_target_[group];
+    if (IsForMembersOnly(*error)) {
+      at_target.has_members = true;
+      co_return absl::OkStatus();
+    }
     if (*error != KafkaError::kNone) co_return target_.GroupRefusal(group, "storing the group's offsets", *error);
+    at_target.has_members = false;
+    for (const Commit& commit : some) at_target.NoteWritten(commit.target, commit.offsets.target);
     NoteCarried(group, some);
   }
-  co_return GroupState::kSynced;
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::StatusOr<KafkaError>> GroupSync::StoreSome(const std::string& group,

@@ -14,6 +14,7 @@
 #include "fetcher/follow_notice.h"
 #include "log/task_group.h"
 #include "mirror/failure_notice.h"
+#include "mirror/groups/target_groups.h"
 #include "mirror/mirror_config.h"
 #include "mirror/mirrored_partition.h"
 #include "mirror/position/position_note.h"
@@ -26,12 +27,14 @@ namespace slipstream {
 enum class GroupState : uint8_t {
   kSynced,          // the target has its offsets, as far as their records are copied
   kActiveAtTarget,  // it has members there: its offsets are its own now
+  kAhead,           // it has no members there, and a later offset than at the source
   kFailed,
 };
 constexpr absl::string_view NameOf(GroupState state) {
   switch (state) {
     case GroupState::kSynced: return "synced";
     case GroupState::kActiveAtTarget: return "active_at_target";
+    case GroupState::kAhead: return "ahead";
     case GroupState::kFailed: return "failed";
   }
   return "unknown";
@@ -44,12 +47,14 @@ struct MirroredGroup {
   // The offsets that were carried last, by the source's partitions.
   struct Carried {
     Offset source, target;
+    Offset highest;                       // a group at a later offset of the target may skip records
     std::optional<Uuid> target_topic_id;  // the topic may have been created again since
     std::string metadata;                 // that the consumer stored beside its offset
     std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
     bool may_be_lost = false;  // the target did not list it
   };
   std::map<TopicPartition, Carried> offsets;
+  std::set<std::string> topics;  // of the source, in which it has had offsets
 
   // Returns what was carried for this offset of the source, to this topic; nullptr: nothing.
   const Carried* Find(const TopicPartition& partition, Offset source, const std::optional<Uuid>& target_topic_id) const;
@@ -77,7 +82,13 @@ class GroupSync {
   // A pass looks at every group once. It counts as done unless a leader or coordinator was unavailable.
   uint64_t passes_begun() const { return passes_begun_; }
   uint64_t passes_done() const { return passes_done_; }
-  bool has_found_all() const { return has_found_all_; }  // groups of the source, in the last pass
+  // Returns true if the last pass has found all groups of the source, and the target has responded about its own.
+  bool has_found_all() const { return has_found_all_ && knows_target_; }
+  // Returns true if the group reads this topic of the source, and has members at the target, or an offset of its copy
+  // that no mirror has written. The target is asked every 10 seconds, and after BeginPassSoon.
+  bool HasMoved(const std::string& group, const std::string& topic) const;
+  // Returns the selected groups for which HasMoved, also those that the source no longer has.
+  std::vector<std::string> MovedGroups(const std::string& topic) const;
   absl::StatusOr<bool> IsWanted(const ListedGroup& group) const;
 
  private:
@@ -91,18 +102,22 @@ class GroupSync {
   // Adds the offsets that can be translated, even if others cannot, and returns the error of the others.
   asio::awaitable<absl::Status> TranslateGroup(const FetchedOffsetsOfGroup& group, std::vector<Commit>& commits);
   // Stores the offsets at the target, unless the group is ahead there or has members.
-  asio::awaitable<absl::StatusOr<GroupState>> Carry(std::string group, std::vector<Commit> commits);
+  asio::awaitable<absl::Status> Carry(std::string group, std::vector<Commit> commits);
   // Returns the target's offset; nullopt: nothing new to carry.
   asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> Translate(const MirroredPartition& partition,
                                                                                    const FetchedOffset& committed,
                                                                                    const MirroredGroup& group);
   // Drops the commits that would move a group backwards.
   asio::awaitable<absl::Status> LeaveOutOlder(std::string group, std::vector<Commit>& commits);
-  asio::awaitable<absl::StatusOr<GroupState>> Store(std::string group, std::vector<Commit> commits);
+  asio::awaitable<absl::Status> Store(std::string group, std::vector<Commit> commits);
   // Returns the first error of the response. Both outlive the call.
   asio::awaitable<absl::StatusOr<KafkaError>> StoreSome(const std::string& group, const std::vector<Commit>& commits);
   void NoteCarried(const std::string& group, const std::vector<Commit>& commits);
-  asio::awaitable<void> MarkLostAtTarget();
+  asio::awaitable<void> LookAtTarget();
+  // Returns the partition if this mirror copies it, and into the topic that the offset was carried to; else nullptr.
+  const MirroredPartition* FindCopy(const TopicPartition& source, const MirroredGroup::Carried& carried) const;
+  bool HasMoved(const std::string& group, const std::string& topic, const std::string& copy) const;
+  void SetStateByTarget(const std::string& group);
   void ReportShareGroup(const std::string& group);
   // Warns once of each pattern whose groups are all excluded.
   void ReportExclusions(const std::vector<std::string>& listed);
@@ -118,9 +133,10 @@ class GroupSync {
   PartitionReader source_records_, target_records_;
   InterruptibleSleep pause_;
   std::map<std::string, MirroredGroup> groups_;
+  std::map<std::string, GroupAtTarget> at_target_;
   FailureNotice failure_;
   uint64_t passes_begun_ = 0, passes_done_ = 0;
-  bool has_found_all_ = false;
+  bool has_found_all_ = false, knows_target_ = true;
   std::set<std::string> expected_;       // at the source: it had them before, or the target has them
   std::set<std::string> share_groups_;   // that were reported
   std::set<std::string> exclusions_;     // as reported

@@ -30,6 +30,7 @@ bool AwaitsLeader(const MirroredPartition& partition, const absl::Status& reason
 }
 
 NoticeSeverity SeverityOf(GroupState state) {
+  if (state == GroupState::kAhead) return NoticeSeverity::kWarning;
   return state == GroupState::kFailed ? NoticeSeverity::kError : NoticeSeverity::kInfo;
 }
 

@@ -1,0 +1,27 @@
+// What the target has said about the selected groups, and what that shows about who commits there. Plain data.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "log/offset.h"
+#include "log/topic_partition.h"
+#include "session/wire/messages/offset_fetch.h"
+
+namespace slipstream {
+
+struct GroupAtTarget {
+  struct Committed {
+    Offset offset;
+    bool has_leader_epoch = false;  // consumers commit one, and mirrors do not
+    bool has_changed = false;       // since this run saw or wrote another
+  };
+  std::map<TopicPartition, Committed> offsets;  // by the target's names
+  bool has_members = false;
+
+  void TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics);  // all that it has there now
+  void NoteWritten(const TopicPartition& partition, Offset offset) { offsets[partition] = {offset}; }
+  const Committed* Find(const TopicPartition& partition) const;  // nullptr: it has none
+};
+
+}  // namespace slipstream
