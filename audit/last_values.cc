@@ -23,20 +23,21 @@ void LastValues::Add(KeyTable::Side side, Record record) {
   table_.Add(side, record);
 }
 
-void LastValues::AddOfSource(const Record& record, bool follows_hole) {
+bool LastValues::AddOfSource(const Record& record, bool follows_hole) {
   if (!follows_hole) whole_to_ = std::max(whole_to_, record.offset + 1);
   if (record.offset >= copied_to_ && record.offset < lag_end_) ++lag_;
   Add(KeyTable::Side::kSource, record);
   const KeyEntry* const key = record.key ? table_.Find(*record.key) : nullptr;
-  if (key == nullptr || key->copy.offset < Offset{0} || key->differs()) return;
+  if (key == nullptr || key->copy.offset < Offset{0} || key->differs()) return false;
   // After a hole this may be the same value once more, which has replaced the copied record.
   const bool is_same = key->copy.timestamp == record.timestamp || (!follows_hole && key->copy.is_live());
-  if (!is_same || !found_.insert(key->copy.offset.value).second) return;
+  if (!is_same || !found_.insert(key->copy.offset.value).second) return true;
   first_in_source_ = std::min(first_in_source_, record.offset);
   first_in_copy_ = std::min(first_in_copy_, key->copy.offset);
-  if (record.offset < copied_to_) return;
+  if (record.offset < copied_to_) return true;
   copied_to_ = record.offset + 1;
   lag_ = 0;
+  return true;
 }
 
 bool LastValues::IsPending(const KeyEntry& key) const {
@@ -45,19 +46,20 @@ bool LastValues::IsPending(const KeyEntry& key) const {
   return key.source.offset >= copied_to_ && !was_never_in_source;
 }
 
-void LastValues::Judge(Offset source_start, Offset copy_start, KeyVerdict& verdict) const {
+void LastValues::Judge(bool source_may_lack, bool copy_may_lack, KeyVerdict& verdict) const {
   table_.ForEachDifference([&](const KeyEntry& key) {
-    const bool may_have_expired =
-        (key.source.offset < Offset{0} && source_start > Offset{0} && key.copy.offset < first_in_copy_) ||
-        (key.copy.offset < Offset{0} && copy_start > Offset{0} && key.source.offset < first_in_source_);
-    if (IsPending(key))
+    if (IsPending(key)) {
       ++verdict.pending;
-    else if (may_have_expired)
-      return;
-    else if (key.is_only_in_copy())
+    } else if (source_may_lack && key.source.offset < Offset{0} && key.copy.offset < first_in_copy_) {
+      verdict.older_in_copy.Add(key.copy.offset);
+    } else if (copy_may_lack && key.copy.offset < Offset{0} && key.source.offset < first_in_source_) {
+      verdict.older_in_source.Add(key.source.offset);
+      verdict.newest_of_older = std::max(verdict.newest_of_older, key.source.timestamp);
+    } else if (key.is_only_in_copy()) {
       verdict.only_in_copy.Add(key.copy.offset);
-    else
+    } else {
       (key.copy.is_live() ? verdict.other_value : verdict.only_in_source).Add(key.source.offset);
+    }
   });
 }
 

@@ -27,6 +27,9 @@ struct KeyVerdict {
   DifferentKeys only_in_source, other_value;  // with offsets of the source
   DifferentKeys only_in_copy;                 // with offsets of the copy
   int64_t pending = 0;                        // keys that have changed beyond the copy's end
+  // Keys that one side has, and that the other may have deleted by age.
+  DifferentKeys older_in_source, older_in_copy;
+  Timestamp newest_of_older{-1};  // in the source
 
   bool differs() const { return only_in_source.count + other_value.count + only_in_copy.count > 0; }
 };
@@ -40,10 +43,11 @@ class LastValues {
       : table_(keys_max), copied_to_(copied_to), lag_end_(lag_end) {}
 
   void AddOfCopy(const Record& record) { Add(KeyTable::Side::kCopy, record); }
-  // `follows_hole`: the source has removed records below this one.
-  void AddOfSource(const Record& record, bool follows_hole);
-  // Adds the present slice to `verdict`. `source_start`, `copy_start`: their log start offsets.
-  void Judge(Offset source_start, Offset copy_start, KeyVerdict& verdict) const;
+  // Returns true if the copy's last record of the key has this value. `follows_hole`: the source has removed records
+  // below this one.
+  bool AddOfSource(const Record& record, bool follows_hole);
+  // Adds the present slice to `verdict`. `source_may_lack`, `copy_may_lack`: this side may have deleted keys by age.
+  void Judge(bool source_may_lack, bool copy_may_lack, KeyVerdict& verdict) const;
   bool NextSlice();  // false: this was the last
 
   int64_t lag() const { return lag_; }  // records of the source beyond the copy's end

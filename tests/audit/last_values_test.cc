@@ -44,7 +44,7 @@ std::string JudgeLogs(const std::string& in_source, const std::string& in_copy, 
   do {
     copy.Read([&](const Record& record, bool) { values.AddOfCopy(record); });
     source.Read([&](const Record& record, bool follows_hole) { values.AddOfSource(record, follows_hole); });
-    values.Judge(source.start(), copy.start(), verdict);
+    values.Judge(source.start() > Offset{0}, copy.start() > Offset{0}, verdict);
   } while (values.NextSlice());
   std::string text;
   for (const auto& [keys, log] : {std::pair(verdict.only_in_source, &source), std::pair(verdict.other_value, &source),

@@ -85,19 +85,47 @@ Comparison::Result Comparison::ComparePartition(const TopicPartition& partition)
   if (!b.ok()) return Locate(b.status(), partition, b_);
   const Offset a_from = (*a)->start_offset(), b_from = (*b)->start_offset();
   report_.CountStart(a_from > b_from, b_from > a_from);
-  if (!(*a)->has_batches() || !(*b)->has_batches()) return CompareWithoutBatches(partition, **a, **b);
-  const Offset from = std::max(a_from, b_from);
-  (*a)->SkipTo(from);
-  (*b)->SkipTo(from);
-  return CompareStreams(partition, **a, **b);
+  Timestamp newest_older{-1};
+  Result result;
+  if ((*a)->has_batches() && (*b)->has_batches()) {
+    (*a)->SkipTo(std::max(a_from, b_from + -1));  // the batch before B's start has the age of what B lacks
+    (*b)->SkipTo(std::max(a_from, b_from));
+    result = CompareStreams(partition, **a, **b, newest_older);
+  } else {
+    result = CompareWithoutBatches(partition, **a, **b);
+  }
+  return result.ok() && !*result ? CountOlder(partition, **a, **b, newest_older) : result;
 }
 
-Comparison::Result Comparison::CompareStreams(const TopicPartition& partition, BatchStream& a, BatchStream& b) {
+Comparison::Result Comparison::CountOlder(const TopicPartition& partition, BatchStream& a, BatchStream& b,
+                                          Timestamp newest_older) {
+  const bool has_batches = a.has_batches() && b.has_batches();
+  if (has_batches && a.start_offset() == b.start_offset()) return std::nullopt;
+  const absl::StatusOr<Offset> a_end = a.EndOffset(), b_end = b.EndOffset();
+  if (!a_end.ok()) return ExplainError(partition, a_end.status(), a_);
+  if (!b_end.ok()) return ExplainError(partition, b_end.status(), b_);
+  const auto [earlier, later] = std::minmax({a.start_offset(), b.start_offset()});
+  const int64_t common = std::max<int64_t>(0, std::min(*a_end, *b_end) - later);
+  if (!has_batches) report_.CountOffsets(common);
+  const bool in_a = a.start_offset() == earlier;
+  report_.AddOlder({.partition = partition,
+                    .in_a = in_a,
+                    .from = earlier,
+                    .count = std::min(later, in_a ? *a_end : *b_end) - earlier,
+                    .unit = OlderRecords::Unit::kOffsets,
+                    .are_all = common == 0,
+                    .newest = newest_older});
+  return std::nullopt;
+}
+
+Comparison::Result Comparison::CompareStreams(const TopicPartition& partition, BatchStream& a, BatchStream& b,
+                                              Timestamp& newest_older) {
   for (;;) {
     absl::StatusOr<bool> a_goes_on = a.Next(), b_goes_on = b.Next();
     while (a_goes_on.ok() && b_goes_on.ok()) {
       if (*a_goes_on &&
           (IsBelowStartOf(b, a) || IsEmptyAndMissing(a, b, *b_goes_on) || IsCompactedAway(a, b, *b_goes_on))) {
+        if (IsBelowStartOf(b, a)) newest_older = a.batch().max_timestamp();
         a_goes_on = a.Next();
       } else if (*b_goes_on &&
                  (IsBelowStartOf(a, b) || IsEmptyAndMissing(b, a, *a_goes_on) || IsCompactedAway(b, a, *a_goes_on))) {

@@ -28,7 +28,10 @@ class Comparison {
   using Result = absl::StatusOr<std::optional<Difference>>;  // nullopt: both sides are the same
 
   Result ComparePartition(const TopicPartition& partition);
-  Result CompareStreams(const TopicPartition& partition, BatchStream& a, BatchStream& b);
+  // Sets `newest_older` to the time of A's last batch before B's start, if it passes that batch.
+  Result CompareStreams(const TopicPartition& partition, BatchStream& a, BatchStream& b, Timestamp& newest_older);
+  // Reports the offsets that only one side still has, for a partition without a difference.
+  Result CountOlder(const TopicPartition& partition, BatchStream& a, BatchStream& b, Timestamp newest_older);
   Result CompareWithoutBatches(const TopicPartition& partition, BatchStream& a, BatchStream& b);
   Result EndAtAddedMarker(const TopicPartition& partition, BatchStream& backup, BatchStream& other, bool other_goes_on,
                           bool backup_is_a);

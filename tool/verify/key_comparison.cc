@@ -6,19 +6,13 @@
 #include <algorithm>
 #include <functional>
 #include <limits>
-#include <map>
 #include <utility>
 
 #include "fetcher/client/fetched_batches.h"
-#include "fetcher/client/same_topic.h"
-#include "log/deletion_settings.h"
 #include "log/status.h"
-#include "log/task_group.h"
 #include "mirror/records/outgoing_records.h"
-#include "mirror/topics/topic_sync.h"
 #include "settings/printable.h"
 #include "tool/output/counted.h"
-#include "tool/output/print.h"
 
 namespace slipstream {
 namespace {
@@ -26,20 +20,6 @@ namespace {
 constexpr size_t kKeyBytesShown = 60;
 constexpr int kLaterEndsMax = 5;  // for a source that grows all the time
 constexpr Offset kBeyondAnyEnd{std::numeric_limits<int64_t>::max()};
-
-// Adds to `compacted` what the cluster tells about its topics. `topics`: A's names, by those in this cluster.
-asio::awaitable<void> FindCompacted(Admin& cluster, const TopicOwners& topics, std::map<std::string, bool>& compacted) {
-  std::vector<std::string> names;
-  for (const auto& [name, in_a] : topics) names.push_back(name);
-  const auto results = co_await cluster.DescribeSettings(std::move(names), kCompactionSettings);
-  if (!results.ok()) co_return;
-  for (const DescribeConfigsResult& result : *results) {
-    if (result.error_code != KafkaError::kNone || !topics.contains(result.resource_name)) continue;
-    bool& is_compacted = compacted[topics.at(result.resource_name)];
-    for (const DescribeConfigsResourceResult& setting : result.configs)
-      is_compacted |= setting.name == kCleanupPolicy && IsCompacting(setting.value.value_or(""));
-  }
-}
 
 // Returns a text such as "5 keys ('a', 'b', 'c', ...)". Leaves out keys whose records were cleaned meanwhile.
 asio::awaitable<std::string> NameKeys(ComparedCluster& cluster, const DifferentKeys& keys) {
@@ -99,7 +79,6 @@ class KeyComparison::LogScan {
   }
 
   bool FollowsHole(const Record& record) const { return record.offset >= first_hole_; }
-  bool is_first_time() const { return is_first_time_; }
   Offset start() const { return start_; }
   Offset at() const { return at_; }
   Offset end() const { return end_; }
@@ -122,59 +101,14 @@ class KeyComparison::LogScan {
   bool is_first_time_ = true;
 };
 
-asio::awaitable<void> KeyComparison::Prepare(MirroredTopics topics) {
-  TopicOwners in_a, in_b;
-  for (const auto& [from, to] : topics) in_a[from] = in_b[to] = from;
-  Admin a(io_, a_.client(), a_.metadata(), "first cluster"), b(io_, b_.client(), b_.metadata(), "second cluster");
-  std::map<std::string, bool> described;
-  TaskGroup both(io_);
-  both.Spawn(FindCompacted(a, in_a, described));
-  both.Spawn(FindCompacted(b, in_b, described));
-  co_await both.WaitForAll();
-  std::vector<std::string> unknown;
-  for (const auto& [from, to] : topics) {
-    if (!described.contains(from))
-      unknown.push_back(from);
-    else if (described.at(from))
-      compacted_.insert(from);
-  }
-  if (!unknown.empty())
-    PrintTrouble(absl::StrCat("no cluster shows the settings of ", NameSomeTopics(unknown),
-                              ", so keys are not compared; for compacted topics this user needs DESCRIBE_CONFIGS"));
-  if (!compacted_.empty()) {
-    const std::string group = PositionsGroup(a_.metadata().cluster_id, b_.metadata().cluster_id);
-    // Asking for a group that is not listed would make a new cluster create a topic.
-    const Admin::GroupFilter has_notes = [&](const ListedGroup& listed) { return listed.group_id == group; };
-    const GroupsWithOffsets listed = co_await b.ReadGroups(has_notes, std::set<std::string>());
-    if (!listed.groups.empty()) {
-      absl::StatusOr<NotesByPartition> notes = co_await ReadPositionNotes(b, group);
-      if (notes.ok()) notes_ = *std::move(notes);
-    }
-  }
-  a.Close();
-  b.Close();
-}
-
-Offset KeyComparison::NotedEnd(const TopicPartition& in_a, const TopicPartition& in_b, Offset end_of_b) const {
-  const auto found = notes_.find(in_b);
-  if (found == notes_.end() || found->second.next.target > end_of_b) return Offset{0};
-  const auto is_same = [](const Uuid& noted, const ClusterMetadata& cluster, const std::string& name) {
-    const auto topic = cluster.topics.find(name);
-    return topic != cluster.topics.end() && !AreDifferentTopics(noted, topic->second.topic_id);
-  };
-  const PositionNote& note = found->second;
-  const bool is_valid = is_same(note.source_topic_id, a_.metadata(), in_a.topic) &&
-                        is_same(note.target_topic_id, b_.metadata(), in_b.topic);
-  return is_valid ? note.next.source : Offset{0};
-}
-
 asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(TopicPartition in_a,
                                                                               TopicPartition in_b) {
   PartitionBounds of_a, of_b;
   SLIP_CO_RETURN_IF_ERROR(co_await a_.Begin(in_a, ComparedCluster::TimePoint(), of_a));
   SLIP_CO_RETURN_IF_ERROR(co_await b_.Begin(in_b, of_a.received_at, of_b));  // an earlier end would look like a lag
   LogScan a(a_, of_a), b(b_, of_b);
-  LastValues values(NotedEnd(in_a, in_b, of_b.end), of_a.end);
+  LastValues values(topics_.CopiedTo(in_a, of_b), of_a.end);
+  has_common_record_ = false;
   KeyVerdict verdict;
   for (;;) {
     SLIP_CO_RETURN_IF_ERROR(co_await CompareSlice(in_a, a, b, values, verdict));
@@ -189,6 +123,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(To
   if (lag > lag_max_.value_or(lag))
     co_return Difference{in_a, b.at(), lag == held_back ? "open transaction" : "end",
                          absl::StrCat("has ", lag, " more records"), absl::StrCat("ends at ", b.at().value)};
+  CountOlder(in_a, verdict);
   if (lag > 0) report_.AddBehind(in_a, /*in_a=*/false, b.at(), lag);
   report_.CountPartition();
   co_return std::nullopt;
@@ -198,9 +133,10 @@ asio::awaitable<absl::Status> KeyComparison::CompareSlice(const TopicPartition& 
                                                           LastValues& values, KeyVerdict& verdict) {
   const std::function<void(const Record&)> add_of_b = [&](const Record& record) { values.AddOfCopy(record); };
   const std::function<void(const Record&)> add_of_a = [&](const Record& record) {
-    values.AddOfSource(record, a.FollowsHole(record));
+    if (!values.AddOfSource(record, a.FollowsHole(record))) return;
+    has_common_record_ = true;
     const size_t bytes = record.key.value_or(ByteSpan()).size() + record.value.value_or(ByteSpan()).size();
-    if (a.is_first_time()) report_.CountRecords(in_a, 1, static_cast<int64_t>(bytes));
+    report_.CountRecords(in_a, 1, static_cast<int64_t>(bytes));
   };
   SLIP_CO_RETURN_IF_ERROR(co_await b.Read(add_of_b));
   SLIP_CO_RETURN_IF_ERROR(co_await a.Extend(b.first_end_known_at()));  // B may have copies of newer records
@@ -208,7 +144,7 @@ asio::awaitable<absl::Status> KeyComparison::CompareSlice(const TopicPartition& 
   for (int round = 0;; ++round) {
     SLIP_CO_RETURN_IF_ERROR(co_await a.Read(add_of_a));
     verdict = before;
-    values.Judge(a.start(), b.start(), verdict);
+    values.Judge(a.start() > Offset{0}, b.start() > Offset{0} && !topics_.KeepsAllKeys(in_a.topic), verdict);
     if (!verdict.differs() || round == kLaterEndsMax) co_return absl::OkStatus();
     // While A was read, its cleaner may have removed a record because of a newer one beyond the end.
     const Offset end = a.end();
@@ -234,11 +170,17 @@ asio::awaitable<Difference> KeyComparison::Describe(TopicPartition in_a, const K
   co_return difference;
 }
 
-void KeyComparison::PrintRemedy() const {
-  for (const std::string& topic : with_further_keys_)
-    PrintTrouble(absl::StrCat(topic, ": B has missed tombstones, or others have written to it. If B is a mirror's ",
-                              "copy of A, `slipstream mirror --repair-keys ", topic,
-                              "` deletes the keys that A lacks"));
+void KeyComparison::CountOlder(const TopicPartition& in_a, const KeyVerdict& verdict) {
+  report_.CountStart(verdict.older_in_copy.count > 0, verdict.older_in_source.count > 0);
+  for (const DifferentKeys* const keys : {&verdict.older_in_source, &verdict.older_in_copy})
+    if (keys->count > 0)
+      report_.AddOlder({.partition = in_a,
+                        .in_a = keys == &verdict.older_in_source,
+                        .from = keys->named.front(),
+                        .count = keys->count,
+                        .unit = OlderRecords::Unit::kKeys,
+                        .are_all = !has_common_record_,
+                        .newest = verdict.newest_of_older});
 }
 
 }  // namespace slipstream

@@ -201,7 +201,7 @@ class LogDirStream final : public BatchStream {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<BatchSource>> LogDirSource::Open(FileIo& io, const std::string& log_dirs) {
+absl::StatusOr<std::unique_ptr<LogDirSource>> LogDirSource::Open(FileIo& io, const std::string& log_dirs) {
   std::unique_ptr<LogDirSource> source(new LogDirSource(io, log_dirs));
   std::vector<std::string> paths = SplitPaths(io, log_dirs);
   for (const std::string& path : paths) {

@@ -19,7 +19,7 @@ class LogDirSource final : public BatchSource {
  public:
   // `log_dirs`: one, or several separated by commas, as in Kafka's log.dirs. They must hold at least one partition, and
   // none twice. Errors carry ExitCode::kCannotStart and name the path. `io` outlives this.
-  static absl::StatusOr<std::unique_ptr<BatchSource>> Open(FileIo& io, const std::string& log_dirs);
+  static absl::StatusOr<std::unique_ptr<LogDirSource>> Open(FileIo& io, const std::string& log_dirs);
 
   const std::string& name() const override { return name_; }
   const std::vector<TopicPartition>& partitions() const override { return partitions_; }
@@ -27,6 +27,9 @@ class LogDirSource final : public BatchSource {
   absl::StatusOr<std::unique_ptr<BatchStream>> Open(const TopicPartition& partition) override;
   bool live() const override;
   absl::Status StillThere(const TopicPartition& partition) override;
+
+  const std::vector<std::string>& paths() const { return paths_; }
+  const std::optional<Uuid>& opened_topic_id() const { return opened_topic_id_; }
 
  private:
   LogDirSource(FileIo& io, std::string name) : io_(io), name_(std::move(name)) {}

@@ -93,6 +93,28 @@ absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
   return !*is_excluded;
 }
 
+std::set<std::string> SidePatterns::LiteralNames() const {
+  std::set<std::string> literal;
+  for (const OfSide& side : patterns_)
+    for (const std::string& name : side.patterns.LiteralNames())
+      if (Wants(name).value_or(false)) literal.insert(name);
+  return literal;
+}
+
+std::set<std::string> SidePatterns::SourcesOf(const std::set<std::string>& copies, const TopicRenaming& names,
+                                              const TopicOwners& noted) const {
+  std::vector<std::string> candidates = names.PlainNames();
+  for (const std::string& copy : copies) {
+    if (const std::optional<std::string> source = names.WithoutPrefix(copy)) candidates.push_back(*source);
+    if (const auto owner = noted.find(copy); owner != noted.end()) candidates.push_back(owner->second);
+  }
+  std::set<std::string> sources;
+  for (const std::string& source : candidates)
+    if (ValidateTopicName(source).ok() && copies.contains(names.Of(source)) && Wants(source).value_or(false))
+      sources.insert(source);
+  return sources;
+}
+
 std::string SidePatterns::ExplainMisses(const std::set<std::string>& topics) const {
   std::string text;
   for (const OfSide& side : patterns_) {

@@ -26,6 +26,12 @@ class SidePatterns {
   bool names_internal() const { return names_internal_; }
   // An error, with ExitCode::kUsage, says that a pattern cannot be applied to this name.
   absl::StatusOr<bool> Wants(const std::string& topic) const;
+  // Returns the wanted topics that a pattern names literally.
+  std::set<std::string> LiteralNames() const;
+  // Returns the wanted topics of the first side whose copies would have these names. A rule with a pattern cannot be
+  // reversed, so only `noted` has such topics.
+  std::set<std::string> SourcesOf(const std::set<std::string>& copies, const TopicRenaming& names,
+                                  const TopicOwners& noted) const;
   // Explains why the patterns match none of these topics, or only excluded ones.
   std::string ExplainMisses(const std::set<std::string>& topics) const;
   void WarnOfMisses(const std::set<std::string>& topics) const;  // prints the same, if any pattern misses

@@ -62,6 +62,7 @@ class RecordStream {
     co_return absl::OkStatus();
   }
   std::deque<ReadRecord>& records() { return records_; }
+  const PartitionBounds& bounds() const { return bounds_; }
   Offset start() const { return bounds_.start; }
   ComparedCluster::TimePoint end_known_at() const { return bounds_.received_at; }
   Offset end() const { return at_; }
@@ -95,6 +96,17 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> SkipToStartOf(RecordStre
   }
 }
 
+// Drops the records below `end`, which the other side has deleted together with all its others.
+asio::awaitable<absl::Status> DropBelow(Offset end, RecordStream& stream, OlderRecords& older) {
+  for (std::deque<ReadRecord>& records = stream.records();; records.pop_front()) {
+    if (records.empty()) SLIP_CO_RETURN_IF_ERROR(co_await stream.Fill(1));
+    if (records.empty() || records.front().offset >= end) co_return absl::OkStatus();
+    ++older.count;
+    older.are_all = true;
+    older.newest = std::max(older.newest, records.front().print.timestamp);
+  }
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run(TopicPartition in_a,
@@ -103,8 +115,16 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
   SLIP_CO_RETURN_IF_ERROR(co_await a.Begin(ComparedCluster::TimePoint()));
   SLIP_CO_RETURN_IF_ERROR(co_await b.Begin(a.end_known_at()));  // an earlier end of B would look like a lag
   for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(kRowLength));
+  OlderRecords older{.partition = in_a, .from = a.records().empty() ? a.start() : a.records().front().offset};
+  if (b.records().empty() && b.start() > Offset{0}) {
+    const Offset deleted_to = topics_.CopiedTo(in_a, b.bounds());
+    SLIP_CO_RETURN_IF_ERROR(co_await DropBelow(deleted_to, a, older));
+  }
   if (!a.records().empty() && !b.records().empty() && a.records().front().print != b.records().front().print) {
+    const Offset first_of_b = b.records().front().offset;
     absl::StatusOr<std::optional<int64_t>> skipped = co_await SkipToStartOf(a, b);
+    older.in_a = !skipped.ok() || !*skipped;
+    if (!older.in_a) older.from = first_of_b;
     if (skipped.ok() && !*skipped) {
       skipped = co_await SkipToStartOf(b, a);
       // Nothing has expired in B, so it never had them.
@@ -114,7 +134,10 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
     }
     if (!skipped.ok()) co_return skipped.status();
     if (!*skipped) co_return Explain(in_a, a.records().front(), b.records().front());
+    older.count = **skipped;
   }
+  report_.CountStart(older.count > 0 && !older.in_a, older.count > 0 && older.in_a);
+  report_.AddOlder(older);
   // Without any record in A there is nothing that says where B's records belong.
   const bool a_has_expired = a.records().empty() && a.start() > Offset{0};
   bool a_was_behind = false;
@@ -214,8 +237,7 @@ asio::awaitable<absl::Status> OpenBoth(asio::io_context& io, ComparedCluster& a,
 
 // Compares all partitions that both have. Fails if a cluster cannot be reached any more.
 asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedClusters& clusters, ComparedCluster& a,
-                                      ComparedCluster& b, RecordComparison& comparison, KeyComparison& keys,
-                                      VerifyReport& report) {
+                                      ComparedCluster& b, std::optional<int64_t> lag_max, VerifyReport& report) {
   SLIP_CO_RETURN_IF_ERROR(co_await OpenBoth(io, a, b));
   SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(clusters, a.metadata(), b.metadata()));
   std::vector<TopicPartition> common;
@@ -225,9 +247,15 @@ asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedCluste
     report.AddDifference(difference);
   std::vector<TopicPartition> copies = common;
   for (TopicPartition& copy : copies) copy = clusters.names.Of(copy);
-  MirroredTopics topics;
-  for (size_t i = 0; i < common.size(); ++i) topics.try_emplace(common[i].topic, copies[i].topic);
-  co_await keys.Prepare(std::move(topics));
+  MirroredTopics names;
+  for (size_t i = 0; i < common.size(); ++i) names.try_emplace(common[i].topic, copies[i].topic);
+  ComparedTopics topics(io, a, b, std::move(names));
+  co_await topics.Ask();
+  const ComparedTopics::Refusals forbidden = co_await topics.FindForbidden(clusters.patterns, clusters.names);
+  for (const auto& [topic, why] : forbidden)
+    report.AddNotCompared({topic, 0}, WithExitCode(why, ExitCode::kDivergence));
+  RecordComparison comparison(a, b, topics, lag_max, report);
+  KeyComparison keys(a, b, topics, lag_max, report);
   TaskGroup both(io);
   both.Spawn(a.Expect(common, /*reads_all=*/true));
   both.Spawn(b.Expect(copies, /*reads_all=*/true));
@@ -235,7 +263,7 @@ asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedCluste
   for (size_t i = 0; i < common.size(); ++i) {
     const TopicPartition &partition = common[i], &in_b = copies[i];
     absl::StatusOr<std::optional<Difference>> compared;
-    if (keys.IsCompacted(partition.topic))
+    if (topics.IsCompacted(partition.topic))
       compared = co_await keys.Run(partition, in_b);
     else
       compared = co_await comparison.Run(partition, in_b);
@@ -249,6 +277,7 @@ asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedCluste
     if (!a.online() || !b.online()) co_return NamePartition(why, partition);
     report.AddNotCompared(partition, NamePartition(why, partition));
   }
+  co_await topics.ExplainFurtherKeys(keys.with_further_keys());
   co_return absl::OkStatus();
 }
 
@@ -258,10 +287,7 @@ absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int6
   asio::io_context io(1);
   ComparedCluster a(io, clusters.a, clusters.client_a, "first cluster", ReadMode::kCommittedRecords);
   ComparedCluster b(io, clusters.b, clusters.client_b, "second cluster", ReadMode::kCommittedRecords);
-  RecordComparison comparison(a, b, lag_max, report);
-  KeyComparison keys(io, a, b, lag_max, report);
-  const absl::Status compared = RunMain(io, Compare(io, clusters, a, b, comparison, keys, report));
-  keys.PrintRemedy();
+  const absl::Status compared = RunMain(io, Compare(io, clusters, a, b, lag_max, report));
   a.Close();
   b.Close();
   io.restart();

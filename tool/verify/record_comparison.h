@@ -12,6 +12,7 @@
 #include "mirror/topic_renaming.h"
 #include "session/endpoint.h"
 #include "tool/verify/compared_cluster.h"
+#include "tool/verify/compared_topics.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/verify_report.h"
 
@@ -22,8 +23,9 @@ namespace slipstream {
 class RecordComparison {
  public:
   // All outlive this.
-  RecordComparison(ComparedCluster& a, ComparedCluster& b, std::optional<int64_t> lag_max, VerifyReport& report)
-      : a_(a), b_(b), lag_max_(lag_max), report_(report) {}
+  RecordComparison(ComparedCluster& a, ComparedCluster& b, const ComparedTopics& topics, std::optional<int64_t> lag_max,
+                   VerifyReport& report)
+      : a_(a), b_(b), topics_(topics), lag_max_(lag_max), report_(report) {}
 
   // Returns the first difference; nullopt: there is none.
   asio::awaitable<absl::StatusOr<std::optional<Difference>>> Run(TopicPartition in_a, TopicPartition in_b);
@@ -31,6 +33,7 @@ class RecordComparison {
  private:
   ComparedCluster& a_;
   ComparedCluster& b_;
+  const ComparedTopics& topics_;
   std::optional<int64_t> lag_max_;
   VerifyReport& report_;
 };
@@ -44,8 +47,8 @@ struct ComparedClusters {
 };
 
 // Compares all wanted topics of A with B's. The report gets the first difference of each partition, and what B lacks.
-// Topics that A lacks are no difference, because the target of a mirror may have its own. KeyComparison has compacted
-// ones.
+// Topics that A lacks are no difference, because the target of a mirror may have its own. But one that A forbids fails,
+// if it was copied or is named. KeyComparison has the compacted topics.
 absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int64_t> lag_max, VerifyReport& report);
 
 }  // namespace slipstream

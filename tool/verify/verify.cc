@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "audit/judge.h"
 #include "log/status.h"
 #include "tool/backup/backup_source.h"
 #include "tool/common_flags.h"
@@ -16,6 +17,7 @@
 #include "tool/rename_flag.h"
 #include "tool/verify/cluster_source.h"
 #include "tool/verify/comparison.h"
+#include "tool/verify/emptied_partitions.h"
 #include "tool/verify/log_dir_source.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/record_comparison.h"
@@ -51,10 +53,7 @@ absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const VerifiedSide& side, 
 absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
   const absl::Status failure = run.ok() ? report.not_compared() : run;
   const absl::Status difference = report.difference();
-  report.Finish(!difference.ok()      ? "different"
-                : !failure.ok()       ? "failed"
-                : report.any_behind() ? "behind"
-                                      : "identical");
+  report.Finish(!difference.ok() ? "different" : !failure.ok() ? "failed" : report.GoodOutcome());
   if (difference.ok()) return failure;
   return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
 }
@@ -68,7 +67,9 @@ absl::Status VerifyRecords(const VerifyOptions& options, const VerifiedSide& a, 
   VerifyReport report(options.format == "json");
   const EndOnSignal signals([&] { report.Finish("interrupted"); });
   const ComparedClusters clusters{a.brokers, b.brokers, names, filter, a.client, b.client};
-  return Conclude(CompareRecords(clusters, options.lag_max, report), report);
+  const absl::Status compared = CompareRecords(clusters, options.lag_max, report);
+  JudgeEmptiedPartitions(a, b, names, options.excused, report);
+  return Conclude(compared, report);
 }
 
 }  // namespace
@@ -123,6 +124,10 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
                    "download its records and compare them, also with "
                    "those of `restore --target` in B; otherwise "
                    "only names, sizes and offsets are checked");
+  AddListFlag(command, "--excuse", options.excused,
+              "accept what is wrong with this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or "
+              "acls; NAME may be *; may be repeated")
+      ->check([](const std::string& item) { return std::string(CheckExcuse(item).message()); });
   command.add_option("--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A")
       ->check(NotEmpty());
   AddRenameFlag(command, options.renames);
@@ -177,8 +182,11 @@ absl::Status RunVerify(const VerifyOptions& options) {
   if (options.records && side_a.backup && !side_b.brokers.empty())
     CompareRestoredPartitions(*backups.front(), {side_b.brokers, side_b.client}, names, choice.common, report);
   for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
-  const absl::Status result = Conclude(Comparison(*a, *b, options.lag_max, report).Run(choice.common), report);
-  if (ExitCodeOf(result) == ExitCode::kDivergence && !side_a.brokers.empty() && !side_b.brokers.empty())
+  const absl::Status compared = Comparison(*a, *b, options.lag_max, report).Run(choice.common);
+  const bool batches_differ = !report.difference().ok();
+  JudgeEmptiedPartitions(side_a, side_b, names, options.excused, report);
+  const absl::Status result = Conclude(compared, report);
+  if (batches_differ && !side_a.brokers.empty() && !side_b.brokers.empty())
     PrintTrouble(
         "if a mirror made one side from the other, or compaction has run, add --records to compare records, not "
         "batches");

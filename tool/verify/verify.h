@@ -20,7 +20,10 @@ struct VerifyOptions {
   std::string source, target;      // brokers, in place of the first and the second side
   std::optional<int64_t> lag_max;  // in offsets: a side that is further behind differs
   bool records = false;            // compare records, not batches; of a backup: read them
-  std::string topic_prefix;        // of B's topics
+  bool complete = false;           // prove that applications can move to B
+  bool acls = false;               // the proof includes them
+  std::vector<std::string> groups, excused;
+  std::string topic_prefix;  // of B's topics
   std::vector<std::string> topics, exclude, renames, properties;
   std::string source_config, target_config;  // they win over `configs`
   std::string format = "human";              // or "json"
@@ -34,7 +37,7 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options);
 // Compares every partition from the higher log start offset to the end. Prints the first difference of each, the topics
 // and partitions that only one side has, and at the end what was compared. Returns an error with ExitCode::kDivergence
 // if there is any difference; otherwise an error that names the partitions that could not be compared, if there are
-// any.
+// any. With `complete` it audits B as a copy of A instead, and compares only with `records`.
 absl::Status RunVerify(const VerifyOptions& options);
 
 }  // namespace slipstream

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <iterator>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -27,7 +29,16 @@ void PrintLaterStarts(absl::string_view side, size_t partitions) {
           CountedAtTerminal(partitions, "partition begins", "partitions begin"), std::string(side));
 }
 
+absl::string_view NameOfUnit(OlderRecords::Unit unit) {
+  if (unit == OlderRecords::Unit::kOffsets) return "offset";
+  return unit == OlderRecords::Unit::kKeys ? "key" : "record";
+}
+
 }  // namespace
+
+std::string OlderRecords::CountInText() const {
+  return Counted(count, NameOfUnit(unit), absl::StrCat(NameOfUnit(unit), "s"));
+}
 
 VerifyReport::VerifyReport(bool json)
     : json_(json),
@@ -67,8 +78,29 @@ void VerifyReport::CountRecords(const TopicPartition& partition, int64_t records
   if (live_ && !finished_) PrintLive(partition);
 }
 
+void VerifyReport::CountOffsets(int64_t offsets) {
+  const std::lock_guard guard(mutex_);
+  offsets_ += offsets;
+}
+
+void VerifyReport::AddOlder(const OlderRecords& older) {
+  const std::lock_guard guard(mutex_);
+  if (older.count <= 0) return;
+  older_.push_back(older);
+  if (older.in_a) not_whole_.insert(older.partition);
+  if (json_ && !finished_)
+    PrintJsonLine({{"type", "older"},
+                   {"partition", older.partition.ToString()},
+                   {"side", older.in_a ? "a" : "b"},
+                   {"offset", older.from.value},
+                   {"count", older.count},
+                   {"unit", std::string(NameOfUnit(older.unit))},
+                   {"all", older.are_all}});
+}
+
 void VerifyReport::AddBehind(const TopicPartition& partition, bool in_a, Offset end, int64_t lag) {
   const std::lock_guard guard(mutex_);
+  not_whole_.insert(partition);
   Behind& behind = in_a ? behind_in_a_ : behind_in_b_;
   ++behind.partitions;
   behind.lag += lag;
@@ -84,6 +116,7 @@ void VerifyReport::AddBehind(const TopicPartition& partition, bool in_a, Offset 
 void VerifyReport::AddNotCompared(const TopicPartition& partition, const absl::Status& why) {
   const std::lock_guard guard(mutex_);
   not_compared_.emplace_back(partition, why);
+  not_whole_.insert(partition);
   if (json_ && !finished_)
     PrintJsonLine(
         {{"type", "not_compared"}, {"partition", partition.ToString()}, {"reason", std::string(why.message())}});
@@ -102,6 +135,7 @@ void VerifyReport::PrintLive(const TopicPartition& partition) {
 void VerifyReport::AddDifference(const Difference& difference) {
   const std::lock_guard guard(mutex_);
   if (finished_) return;
+  not_whole_.insert(difference.partition);
   const std::string text = difference.Describe();
   if (differences_++ == 0)
     first_difference_ = MarkReported(WithExitCode(absl::DataLossError(text), ExitCode::kDivergence));
@@ -130,6 +164,11 @@ void VerifyReport::Finish(absl::string_view outcome) {
 }
 
 void VerifyReport::PrintTotals(const std::string& outcome) const {
+  if (!json_ && offsets_ > 0) {
+    PrintTo(stdout, "compared {}, {}: {}\n", PartitionsAtTerminal(partitions_),
+            CountedAtTerminal(offsets_, "offset", "offsets"), outcome);
+    return;
+  }
   if (!json_) {
     const bool without_batches = batches_ == 0 && records_ > 0;  // see CountRecords
     PrintTo(stdout, "compared {}, {}{}, {}: {}\n", PartitionsAtTerminal(partitions_),
@@ -143,6 +182,9 @@ void VerifyReport::PrintTotals(const std::string& outcome) const {
                  {"batches", batches_},
                  {"records", records_},
                  {"bytes", bytes_},
+                 {"offsets", offsets_},
+                 {"older_in_a", CountOlder(/*in_a=*/true)},
+                 {"older_in_b", CountOlder(/*in_a=*/false)},
                  {"begin_later_in_a", begin_later_in_a_},
                  {"begin_later_in_b", begin_later_in_b_},
                  {"behind_in_a", behind_in_a_.partitions},
@@ -155,10 +197,12 @@ void VerifyReport::PrintTotals(const std::string& outcome) const {
 }
 
 void VerifyReport::PrintNotes() const {
-  if (records_ == 0 && begin_later_in_a_ + begin_later_in_b_ > 0)
+  if (records_ + offsets_ == 0 && begin_later_in_a_ + begin_later_in_b_ > 0)
     PrintTo(stdout, "no records were compared: one side begins where the other has ended already\n");
   PrintLaterStarts("A", begin_later_in_a_);
   PrintLaterStarts("B", begin_later_in_b_);
+  PrintOlder(/*in_a=*/true);
+  PrintOlder(/*in_a=*/false);
   for (const auto& [side, behind] : {std::pair("A", behind_in_a_), std::pair("B", behind_in_b_)}) {
     if (behind.partitions == 0) continue;
     PrintTo(stdout, "{} is behind in {}, by {} in all; {} by {}\n", side, PartitionsAtTerminal(behind.partitions),
@@ -167,6 +211,45 @@ void VerifyReport::PrintNotes() const {
   if (!left_out_.empty())
     PrintTo(stdout, "left out, as only one side has these internal topics: {}\n",
             Printable(absl::StrJoin(left_out_, ", ")));
+}
+
+void VerifyReport::PrintOlder(bool in_a) const {
+  std::map<OlderRecords::Unit, std::vector<const OlderRecords*>> by_unit;
+  for (const OlderRecords& older : older_)
+    if (older.in_a == in_a) by_unit[older.unit].push_back(&older);
+  for (const auto& [unit, all] : by_unit) {
+    OlderRecords sum{.partition = {}, .from = {}, .unit = unit};
+    for (const OlderRecords* const older : all) sum.count += older->count;
+    const OlderRecords& most = **std::ranges::max_element(all, {}, &OlderRecords::count);
+    PrintTo(stdout, "not compared: {} in {} that only {} still has; {} has {}, from offset {} on\n", sum.CountInText(),
+            Counted(all.size(), "partition", "partitions"), in_a ? "A" : "B", most.partition.ToString(), most.count,
+            most.from.value);
+  }
+}
+
+int64_t VerifyReport::CountOlder(bool in_a) const {
+  int64_t count = 0;
+  for (const OlderRecords& older : older_) count += older.in_a == in_a ? older.count : 0;
+  return count;
+}
+
+absl::string_view VerifyReport::GoodOutcome() const {
+  const std::lock_guard guard(mutex_);
+  if (behind_in_a_.partitions + behind_in_b_.partitions > 0) return "behind";
+  return records_ + offsets_ == 0 && !older_.empty() ? "disjoint" : "identical";
+}
+
+std::vector<OlderRecords> VerifyReport::FindEmptiedInB() const {
+  const std::lock_guard guard(mutex_);
+  std::vector<OlderRecords> emptied;
+  std::ranges::copy_if(older_, std::back_inserter(emptied),
+                       [](const OlderRecords& older) { return older.in_a && older.are_all; });
+  return emptied;
+}
+
+bool VerifyReport::IsWhole(const TopicPartition& partition) const {
+  const std::lock_guard guard(mutex_);
+  return !not_whole_.contains(partition);
 }
 
 absl::Status VerifyReport::difference() const {

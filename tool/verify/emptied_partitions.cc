@@ -1,0 +1,93 @@
+#include "tool/verify/emptied_partitions.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "audit/audited_cluster.h"
+#include "audit/deletion_rules.h"
+#include "audit/judge.h"
+#include "session/cluster_client.h"
+#include "tool/output/print.h"
+#include "tool/run_main.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::minutes kClockOfBAheadMax{1};
+
+asio::awaitable<AuditedCluster::Settings> AskSettingsOfSide(asio::io_context& io, const VerifiedSide& side,
+                                                            std::set<std::string> topics) {
+  ClusterClient client(io, side.brokers, side.client);
+  const absl::Status found = co_await client.Bootstrap();
+  client.Close();
+  AuditedCluster::Settings settings;
+  if (!found.ok()) {
+    for (const std::string& topic : topics) settings[topic] = found;
+    co_return settings;
+  }
+  TaskGroup tasks(io);
+  AuditedCluster cluster(tasks, side.client, client.metadata(), "second cluster");
+  settings = co_await cluster.AskSettings(std::move(topics));
+  co_return settings;
+}
+
+// Adds a partition whose copy has had these records, and starts after them.
+void AddEmptiedPartition(const OlderRecords& older, TopicFacts& topic) {
+  const int32_t index = older.partition.partition;
+  const Offset end = older.from + older.count;
+  topic.source->partitions[index] = LogEnds{older.from, end};
+  topic.copy->partitions[index] = LogEnds{end, end};
+  topic.notes[index] = CopyNote::SameOffsets(older.from, end, end);
+  topic.copy_bytes[index] = 0;
+  if (!topic.asked.ok()) return;
+  const auto now = (std::chrono::system_clock::now() + kClockOfBAheadMax).time_since_epoch();
+  const int64_t age_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count() - older.newest.value;
+  const std::optional<int64_t> retention_ms = RetentionOf(*topic.asked).ms;
+  topic.retained_from[index] = retention_ms && age_ms > *retention_ms ? end : older.from;
+}
+
+}  // namespace
+
+void JudgeEmptiedPartitions(const VerifiedSide& a, const VerifiedSide& b, const TopicRenaming& names,
+                            const std::vector<std::string>& excused, VerifyReport& report) {
+  std::map<TopicPartition, OlderRecords> emptied;
+  std::set<std::string> copies;
+  for (const OlderRecords& older : report.FindEmptiedInB()) {
+    emptied[older.partition] = older;
+    copies.insert(names.Of(older.partition.topic));
+  }
+  if (emptied.empty()) return;
+  AuditedCluster::Settings settings;
+  if (!a.backup && !b.brokers.empty()) {
+    asio::io_context io(1);
+    settings = RunMain(io, AskSettingsOfSide(io, b, std::move(copies)));
+  }
+  AuditFacts facts;
+  facts.excused = excused;
+  for (const auto& [partition, older] : emptied) {
+    if (facts.topics.empty() || facts.topics.back().name != partition.topic) {
+      TopicFacts& topic = facts.topics.emplace_back();
+      topic.name = partition.topic;
+      topic.source = topic.copy = TopicSide();
+      if (const auto found = settings.find(names.Of(topic.name)); found != settings.end()) topic.asked = found->second;
+    }
+    AddEmptiedPartition(older, facts.topics.back());
+  }
+  bool has_warned = false;
+  for (const AuditItem& item : Judge(facts).items) {
+    if (item.kind != ItemKind::kPartition) continue;
+    const OlderRecords& older = emptied.at({item.name, item.partition});
+    if (item.fails)
+      report.AddDifference({older.partition, older.from, "beginning", absl::StrCat("has ", older.CountInText()),
+                            "has none of them, so nothing was compared"});
+    else if (item.verdict() == Verdict::kUnknown && !std::exchange(has_warned, true))
+      PrintTrouble(absl::StrCat("not checked: whether retention has emptied ", older.partition.ToString(), " in B (",
+                                item.detail, ")"));
+  }
+}
+
+}  // namespace slipstream
