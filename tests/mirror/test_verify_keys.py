@@ -67,4 +67,24 @@ class VerifyKeysTest(TwoLeadersTestCase):
         self.source.delete_records("orders", 0, 1)
         self.assertIn(": identical", self.verify().stdout)
         self.target.delete_records("orders", 0, 2)
-        self.assertIn(": identical", self.verify().stdout)
+        self.assertRegex(self.verify().stdout, r"(?s) 1 records, .*: identical.*not compared: 1 key in 1 partition that only A still has")
+
+    def test_keys_of_a_source_that_is_only_compacted_never_expire(self):
+        self.write(self.source, *(f"user{number}:1" for number in range(10)))
+        self.mirror()
+        self.target.set("orders", "cleanup.policy", "compact,delete")
+        for lost in (7, 10):
+            self.target.delete_records("orders", 0, lost)
+            run = self.verify(expected=EXIT_DIVERGENCE)
+            self.assertIn(f"A has {lost} keys", run.stderr)
+            self.assertIn(f" {10 - lost} records, ", run.stdout)
+
+    def test_a_reverse_comparison_suggests_no_repair(self):
+        self.write(self.source, "old:1")
+        self.mirror("--start-at", "end")
+        self.write(self.source, "new:1")
+        self.mirror()
+        run = self.check(EXIT_DIVERGENCE, "verify", "--records", f"kafka://{self.target.address}/.*", f"kafka://{self.source.address}/.*")
+        self.assertIn("B has 1 key ('old') that A lacks", run.stderr)
+        self.assertIn("name the source first", run.stderr)
+        self.assertNotIn("--repair-keys", run.stderr)

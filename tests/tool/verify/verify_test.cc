@@ -282,12 +282,15 @@ TEST_F(VerifyTest, Log34_DirectoriesThatAreNoPartitionsOfTheBrokerAreLeftOut) {
   EXPECT_EQ(Verify(), ExitCode::kDone) << error_;
 }
 
-// What happened: a copy that retention had emptied was called identical, without a hint.
-TEST_F(VerifyTest, SaysThatNothingCouldBeCompared) {
+TEST_F(VerifyTest, AnEmptiedCopyDiffersButAnEmptiedSourceDoesNot) {
   Write("a", kOrders, MakeRun({}, 10));
   Write("b", kOrders, {}, /*log_start=*/10);
-  EXPECT_EQ(Verify(), ExitCode::kDone) << error_;
-  EXPECT_THAT(printed_, HasSubstr("no records were compared: one side begins where the other has ended"));
+  EXPECT_EQ(Verify(), ExitCode::kDivergence);
+  EXPECT_EQ(error_, "orders-0 at offset 0: beginning: A has 10 offsets, B has none of them, so nothing was compared");
+  EXPECT_EQ(Verify(Dir("b"), Dir("a")), ExitCode::kDone) << error_;
+  EXPECT_THAT(printed_,
+              AllOf(HasSubstr(": disjoint\n"), HasSubstr("not compared: 10 offsets in 1 partition that only B"),
+                    HasSubstr("no records were compared: one side begins where the other has ended")));
 }
 
 TEST_F(VerifyTest, ComparisonBeginsAtTheLargerLogStart) {
