@@ -1,0 +1,174 @@
+"""The places where jobs keep their copies. Each can be read, and damaged. A method raises Refused if there is nothing to damage."""
+
+import contextlib
+import shutil
+
+import reader
+from log_files import base_offset, last_offset
+from wire_client import LATEST, Refused, encode_batch
+
+HEAD = 4  # offsets that delete_head() deletes
+FOREIGN = [(b"foreign", b"foreign")]
+
+
+class ClusterCopy:
+    def __init__(self, site, workload):
+        self.site, self.client, self.workload = site, site.client, workload
+        self.topic = workload.orders
+
+    def read(self):
+        return reader.read_cluster(self.client, self.workload.topics, self.workload.group)
+
+    def ensure_topic(self):
+        """Creates the topic beforehand, unless the job has created it."""
+        if not self.client.partitions(self.topic):
+            self.workload.create_topic(self.client, self.topic)
+
+    def delete_head(self):
+        self.client.delete_records(self.topic, 0, HEAD)
+
+    def delete_records(self):
+        for topic in self.workload.topics:
+            policy = self.client.settings(topic)["cleanup.policy"] if self.client.partitions(topic) else "delete"
+            if policy == "compact":  # which refuses DeleteRecords
+                self.client.change_setting(topic, "cleanup.policy", "compact,delete")
+            for index in range(max(1, self.client.partitions(topic))):
+                self.client.delete_records(topic, index, LATEST)
+            if policy == "compact":
+                self.client.change_setting(topic, "cleanup.policy", policy)
+
+    def delete_topic(self):
+        self.client.delete_topic(self.topic)
+
+    def create_again(self, partitions=None):
+        if not self.client.partitions(self.topic):
+            self.workload.create_topic(self.client, self.topic, partitions)
+            return
+        self.delete_topic()
+        with contextlib.suppress(Refused):  # the job was faster
+            self.workload.create_topic(self.client, self.topic, partitions)
+
+    def add_partition(self):
+        self.ensure_topic()
+        self.client.grow_topic(self.topic, self.client.partitions(self.topic) + 1)
+
+    def append_foreign_record(self):
+        self.ensure_topic()
+        self.client.produce(self.topic, 0, encode_batch(FOREIGN))
+
+    def lose_disk(self):
+        with self.site.killed():
+            LogDirCopy(self.site.log_dir, self.workload).lose_disk()
+
+
+class LogDirCopy:
+    def __init__(self, directory, workload, has_markers=True):
+        self.directory, self.workload, self._has_markers = directory, workload, has_markers
+        self.topic = workload.orders
+
+    def read(self):
+        return reader.read_log_dir(self.directory, self.workload.topics, self.workload.group, self._has_markers)
+
+    def _segments(self, partition):
+        if not (segments := sorted(self.directory.glob(f"{partition}/*.log"))):
+            raise Refused(f"the log dir has no {partition}")
+        return segments
+
+    def _delete_before(self, partition, offset=None):
+        """Leaves one segment, as retention does: its name is the first offset that is left."""
+        segments = self._segments(partition)
+        found = [batch for segment in segments for batch in reader.whole_batches(segment.read_bytes())]
+        if not found:
+            raise Refused(f"{partition} is empty")
+        offset = offset or last_offset(found[-1]) + 1
+        for path in [path for segment in segments for path in segment.parent.glob(f"{segment.stem}.*")]:
+            path.unlink()
+        segments[0].with_name(f"{offset:020}.log").write_bytes(b"".join(batch for batch in found if base_offset(batch) >= offset))
+
+    def delete_head(self):
+        self._delete_before(f"{self.topic}-0", HEAD)
+
+    def delete_records(self):
+        self._delete_before(f"{self.topic}-0")
+        for partition in (f"{self.topic}-1", f"{self.workload.users}-0"):
+            with contextlib.suppress(Refused):  # a restore has not come to it yet
+                self._delete_before(partition)
+
+    def delete_topic(self):
+        for partition in {segment.parent for segment in self._segments(f"{self.topic}-*")}:
+            shutil.rmtree(partition)
+
+    def append_foreign_record(self):
+        if not (partition := self.directory / f"{self.topic}-0").exists():
+            partition.mkdir(parents=True)
+            (partition / f"{0:020}.log").touch()
+        segment = self._segments(partition.name)[-1]
+        found = reader.whole_batches(segment.read_bytes())
+        offset, epoch = (last_offset(found[-1]) + 1, int.from_bytes(found[-1][12:16], "big")) if found else (int(segment.stem), 0)
+        with segment.open("r+b") as file:
+            file.seek(sum(map(len, found)))
+            file.write(encode_batch(FOREIGN, offset=offset, epoch=epoch))
+
+    def lose_disk(self):
+        """The partition keeps its topic id, and loses all records."""
+        for path in list(self._segments(f"{self.topic}-0")[0].parent.iterdir()):
+            if path.name != "partition.metadata":
+                path.unlink()
+
+
+class LinkCopy(ClusterCopy):
+    """While the link is down its copies have no leader. Then an act on records changes the link's log dir."""
+
+    def __init__(self, site, workload, log_dir, is_link_up):
+        super().__init__(site, workload)
+        self._files, self._is_link_up = LogDirCopy(log_dir, workload), is_link_up
+
+    def _records(self):
+        return super() if self._is_link_up() or not self._files.directory.exists() else self._files
+
+    def delete_head(self):
+        self._records().delete_head()
+
+    def delete_records(self):
+        self._records().delete_records()
+
+    def append_foreign_record(self):
+        self._records().append_foreign_record()
+
+    def lose_disk(self):
+        self._files.lose_disk()
+
+
+class BackupCopy:
+    def __init__(self, directory, workload):
+        self.directory, self.workload = directory, workload
+
+    def read(self):
+        return reader.read_backup(self.directory, self.workload.topics, self.workload.group)
+
+    def objects(self):
+        """Returns all objects with records, the oldest first."""
+        return sorted(self.directory.glob("data/*/*"), key=lambda path: (int(path.parent.name.split("-")[0]), path.name))
+
+    def objects_of_topic(self):
+        if not (found := [path for path in self.objects() if f'"{self.workload.orders}-0"'.encode() in path.read_bytes()]):
+            raise Refused("the backup has no records")
+        return found
+
+    def delete_head(self):
+        self.objects_of_topic()[0].unlink()
+
+    def delete_records(self):
+        self.objects_of_topic()
+        for path in self.objects():
+            path.unlink()
+
+    def delete_topic(self):
+        """Topics share objects and the catalog, so the whole place is emptied."""
+        self.objects_of_topic()
+        for path in [path for path in self.directory.rglob("*") if path.is_file()]:
+            path.unlink()
+
+    def lose_disk(self):
+        """The newest object loses its content."""
+        self.objects_of_topic()[-1].write_bytes(b"")

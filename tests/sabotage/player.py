@@ -1,0 +1,61 @@
+"""Runs cells at the same time."""
+
+import collections
+import os
+import resource
+import shutil
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
+
+from cells import Cell
+from clusters import Workspace
+from scene import Scene
+from sites import Kafkas
+
+AT_A_TIME = int(os.environ.get("SLIPSTREAM_CELLS_AT_A_TIME", 12))  # most of the time a cell waits
+
+
+class Result(NamedTuple):
+    cell: Cell
+    failure: str  # "": the rule holds
+    details: str
+    seconds: float
+
+
+def play_cell(cell, number, directory, kafkas):
+    began, scene = time.monotonic(), None
+    try:
+        with Workspace(directory / cell.name) as workspace:
+            scene = Scene(cell, workspace, kafkas, f"cell{number}-")
+            scene.play()
+    except Exception as error:
+        trace = "" if isinstance(error, AssertionError) else traceback.format_exc()
+        return Result(cell, str(error) or repr(error), trace + (scene.describe() if scene else ""), time.monotonic() - began)
+    result = Result(cell, "", scene.describe(), time.monotonic() - began)
+    if not os.environ.get("SLIPSTREAM_KEEP"):
+        shutil.rmtree(workspace.directory)
+    return result
+
+
+def play(cells, directory):
+    """Yields the result of each cell, in their order. The files of a cell that fails stay in the directory."""
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))  # each reserved port takes one
+    with Kafkas(directory) as kafkas, ThreadPoolExecutor(AT_A_TIME) as pool, ThreadPoolExecutor(1) as links:
+        try:
+            futures = [(links if cell.job == "link" else pool).submit(play_cell, cell, number, directory, kafkas)
+                       for number, cell in enumerate(cells)]
+            yield from (future.result() for future in futures)
+        except BaseException:
+            Workspace.interrupted.set()
+            for executor in (pool, links):
+                executor.shutdown(cancel_futures=True)
+            raise
+
+
+def summary(results):
+    cells = collections.Counter(result.cell.job for result in results)
+    failed = collections.Counter(result.cell.job for result in results if result.failure)
+    return f"{failed.total()} of {cells.total()} cells fail: " + ", ".join(f"{job} {failed[job]}/{count}" for job, count in cells.items())
