@@ -36,6 +36,7 @@ struct CopyNote {
   std::optional<Offset> goal;  // at the source; nullopt: its present end
   std::string start_excuse;    // why the copy may lack the records before origin(), such as "--start-at"
   std::string gap_excuse;      // the flag that accepts records which the source deletes before they are copied
+  std::string hole_excuse;     // the flag for which it lacks records between origin() and position(); "": it has all
   // Where the first record that the copy needs lies, if somebody has searched for it: see FindStartsInDoubt.
   std::optional<Offset> first_place;
 };

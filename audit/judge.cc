@@ -118,7 +118,7 @@ Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Pro
     return {Cause::kSourceLost, absl::StrCat("the source ends at offset ", source.end.value),
             position.source - source.end};
   const Offset goal = promise == Promise::kComplete ? source.end : note.goal.value_or(source.end);
-  if (position.source >= goal) return {Cause::kAgrees};
+  if (position.source >= goal) return {note.hole_excuse.empty() ? Cause::kAgrees : Cause::kFlag, note.hole_excuse};
   // Records that were sent after the position may have filled the gap.
   const int64_t deleted = std::min(source.start, goal) - position.source;
   if (deleted > 0 && note.gap_excuse.empty() && note.sent_to == position.copy)
