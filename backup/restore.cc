@@ -92,7 +92,8 @@ absl::StatusOr<RestoreResult> Restore(FileIo& io, ObjectStore& store, const Rest
   }
   LimitOffsets(ends, groups);
   result.groups = groups.size();
-  if (logs != nullptr) SLIP_RETURN_IF_ERROR(logs->Finish(std::move(groups)));
+  if (logs == nullptr) return result;
+  SLIP_ASSIGN_OR_RETURN(result.audit, logs->Finish(std::move(groups), ends));
   return result;
 }
 

@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 
+#include "audit/audit_report.h"
 #include "backup/restore_plan.h"
 #include "backup/unfinished_restore.h"
 #include "fetcher/topic_patterns.h"
@@ -31,6 +33,7 @@ struct RestoreResult {
   uint64_t kept_bytes = 0;               // that earlier runs have written; `bytes` and `records` leave them out
   int64_t committed = 0, aborted = 0;    // transactions of a partition that were open at the moment
   bool transactions_are_unsure = false;  // there are some, but the backup lacks __transaction_state
+  std::optional<AuditReport> audit;      // of a log dir; unless it holds, the log dir is still marked as unfinished
 };
 
 // Returns the groups that both the backup and a restore were asked for.

@@ -7,23 +7,28 @@
 #include <set>
 #include <utility>
 
+#include "audit/audited_cluster.h"
+#include "audit/judge.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "log/trouble.h"
 #include "mirror/restore/record_restore.h"
+#include "mirror/restore/restore_claim.h"
+#include "mirror/restore/restore_facts.h"
 #include "mirror/restore/restored_groups.h"
 #include "mirror/restore/restored_topics.h"
 
 namespace slipstream {
 namespace {
 
+constexpr std::chrono::seconds kRestoreAuditPatience{30};           // longer than the election after a broker's crash
+constexpr std::chrono::milliseconds kSecondRestoreAuditAfter{500};  // a broker may not know a new topic or setting yet
+
 absl::Status TopicIsInUse(const std::string& topic, absl::string_view how) {
   return absl::FailedPreconditionError(absl::StrCat("topic ", topic, " of the target ", how,
                                                     ", and a restore never appends; choose another name with "
                                                     "--topic-prefix or --rename OLD=NEW"));
 }
-
-bool IsBegun(const RestoredPartition& partition) { return partition.note.producer.producer_id >= 0; }
 
 }  // namespace
 
@@ -59,7 +64,7 @@ asio::awaitable<absl::Status> ClusterRestore::CheckTopics() {
         co_return TopicIsInUse(topic.target, "was restored from another moment, backup or topic");
     }
     for (const auto& [number, leader] : there->second.partitions)
-      if (!has_notes || (partitions_.contains({name, number}) && !IsBegun(partitions_.at({name, number}))))
+      if (!has_notes || (partitions_.contains({name, number}) && !partitions_.at({name, number}).is_begun()))
         unnoted.push_back({topic.target, number});
     if (const auto count = std::ssize(there->second.partitions); !has_notes && count > topic.partitions)
       co_return TopicIsInUse(topic.target, absl::StrCat("has ", count, " partitions instead of ", topic.partitions));
@@ -72,7 +77,7 @@ asio::awaitable<absl::Status> ClusterRestore::CheckGroups() {
   std::set<std::string> groups;
   for (const auto& [name, partition] : partitions_)
     for (const RestoredCommit& commit : partition.commits)
-      if (commit.is_chosen && !IsBegun(partition)) groups.insert(commit.group);
+      if (commit.is_chosen && !partition.is_begun()) groups.insert(commit.group);
   SLIP_CO_ASSIGN_OR_RETURN(const auto active, co_await FindGroupsWithMembers(target_, std::move(groups)));
   if (active.empty()) co_return absl::OkStatus();
   co_return absl::FailedPreconditionError(absl::StrCat(
@@ -128,9 +133,8 @@ asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& o
 asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
   std::vector<TopicPartition> fresh;
   for (const auto& [name, partition] : partitions_)
-    if (!IsBegun(partition)) fresh.push_back(partition.copy.target);
+    if (!partition.is_begun()) fresh.push_back(partition.copy.target);
   if (fresh.empty()) co_return absl::OkStatus();
-  SLIP_CO_ASSIGN_OR_RETURN(const auto ends, co_await EndsOfEmpty(std::move(fresh)));
   ProducerStamp producer;
   const RestoreTarget::Step get_id = [&]() -> asio::awaitable<absl::Status> {
     const absl::StatusOr<ProducerStamp> given = co_await target_.admin().NewProducerId(BrokerId());
@@ -139,8 +143,33 @@ asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
                                               : given.status();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(get_id));
+  if (target_.refuses_notes()) co_return co_await StoreFirstNotes(std::move(fresh), producer);
+
+  RestoreClaim claim(io_, config_.target.client, target_);
+  const absl::Status claimed = co_await claim.Take();
+  if (!claimed.ok())
+    target_.Warn(absl::StrCat("start no second restore of these topics, because this one cannot claim them: ",
+                              claimed.message(), "; allow this client to READ group ", kRestoreClaimGroup));
+  absl::Status result = co_await StoreFirstNotes(std::move(fresh), producer);
+  if (result.ok() && claimed.ok()) {
+    const absl::StatusOr<bool> is_held = co_await claim.IsStillHeld();
+    if (!is_held.value_or(false))
+      result = absl::AbortedError(
+          "this restore has lost its claim before it wrote a record; unless another one runs, run it again");
+  }
+  co_await claim.Release();
+  co_return result;
+}
+
+asio::awaitable<absl::Status> ClusterRestore::StoreFirstNotes(std::vector<TopicPartition> fresh,
+                                                              ProducerStamp producer) {
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<std::string> taken, co_await target_.FindBegunByOther(fresh));
+  if (taken)
+    co_return absl::AlreadyExistsError(absl::StrCat("another restore has just begun topic ", *taken,
+                                                    "; let it finish, or run this again if it has stopped"));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto ends, co_await EndsOfEmpty(std::move(fresh)));
   for (auto& [name, partition] : partitions_) {
-    if (IsBegun(partition)) continue;
+    if (partition.is_begun()) continue;
     const TopicPartition& to = partition.copy.target;
     if (!target_.metadata().LeaderOf(to))
       co_return absl::NotFoundError(absl::StrCat("topic ", to.topic, " was deleted"));
@@ -155,6 +184,35 @@ asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
     partition.is_note_stored = false;
   }
   co_return co_await StoreChangedNotes(target_, partitions_);
+}
+
+asio::awaitable<AuditFacts> ClusterRestore::AskTarget() {
+  AuditFacts facts = ExpectRestored(order_, partitions_, target_.notes());
+  TaskGroup tasks(io_);
+  AuditedCluster cluster(tasks, config_.target.client, target_.metadata(), "target", kRestoreAuditPatience);
+  co_await cluster.AskAsCopy(facts);
+  std::set<std::string> written;  // by an earlier run, at which the target may have refused endless retention
+  for (const auto& [partition, note] : target_.notes())
+    if (note.step != RestoreStep::kWriting) written.insert(partition.topic);
+  for (const auto& [partition, note] : target_.notes())
+    if (note.step == RestoreStep::kWriting) written.erase(partition.topic);
+  for (TopicFacts& topic : facts.topics)
+    if (retention_ != RestoredRetention::kEndless || written.contains(topic.copy_name))
+      AllowSourceRetention(order_.topics.at(topic.name), /*may_have_expired=*/topic.is_handed_over, topic);
+  co_return facts;
+}
+
+asio::awaitable<AuditReport> ClusterRestore::Audit() {
+  AuditFacts facts = co_await AskTarget();
+  AuditReport report = Judge(facts);
+  if (report.holds() || report.Count(Verdict::kBehind) + report.Count(Verdict::kShort) == 0) co_return report;
+  NoteMissingOffsets(facts.groups, partitions_);
+  const absl::StatusOr<RestoredGroups> again = co_await RestoreGroups(target_, partitions_);
+  if (again.ok()) groups_ = std::min(groups_ + again->set, facts.groups.size());
+  InterruptibleSleep pause(io_.get_executor());
+  if (!report.is_only_behind()) co_await pause.For(kSecondRestoreAuditAfter);
+  facts = co_await AskTarget();
+  co_return Judge(facts);
 }
 
 std::vector<const RestoredTopic*> ClusterRestore::TopicsAt(RestoreStep step) const {
@@ -174,10 +232,11 @@ ClusterRestoreTotals ClusterRestore::Totals() const {
   for (const auto& [name, partition] : partitions_) {
     totals.bytes += partition.copy.bytes;
     totals.records += partition.copy.records;
-    if (IsBegun(partition))
+    if (partition.is_begun())
       totals.records_in_all += static_cast<uint64_t>(partition.note.next.target - partition.note.first);
     if (!partition.copy.needs_help()) continue;
     ++totals.failed_partitions;
+    if (TroubleOf(partition.copy.reason()) == TroubleKind::kDiverged) ++totals.spoiled_partitions;
     totals.first_failure.Update(partition.copy.reason());
   }
   return totals;

@@ -6,6 +6,8 @@
 #include <map>
 #include <string>
 
+#include "audit/audit_report.h"
+#include "audit/facts.h"
 #include "fetcher/client/fixed_source.h"
 #include "mirror/restore/restore_target.h"
 #include "mirror/restore/restored_partition.h"
@@ -17,6 +19,7 @@ struct ClusterRestoreTotals {
   uint64_t bytes = 0, records = 0;  // of this run
   uint64_t records_in_all = 0;      // with those of earlier runs
   size_t failed_partitions = 0, groups = 0, failed_groups = 0;
+  size_t spoiled_partitions = 0;  // those of the failed ones that no run can resume
   RestoredRetention retention = RestoredRetention::kEndless;
   absl::Status first_failure;  // of a partition
 };
@@ -31,7 +34,11 @@ class ClusterRestore {
   // Changes nothing. kFailedPrecondition: a topic has other records or too many partitions, or a group has members.
   asio::awaitable<absl::Status> Check();
   // Reports and counts the partitions and groups that fail, and restores the others. REQUIRES: Check was OK.
+  // kAlreadyExists: another restore has begun a topic meanwhile, and this one has written no record.
   asio::awaitable<absl::Status> Run(const std::function<void()>& on_progress);
+  // Asks the target if it has all that was to be restored. Sets the offsets again that a group has lost.
+  // REQUIRES: Run was OK, and no partition has failed.
+  asio::awaitable<AuditReport> Audit();
   ClusterRestoreTotals Totals() const;
 
  private:
@@ -40,6 +47,9 @@ class ClusterRestore {
   // Returns the log end offsets of these partitions. kFailedPrecondition: one has records.
   asio::awaitable<absl::StatusOr<std::map<TopicPartition, Offset>>> EndsOfEmpty(std::vector<TopicPartition> partitions);
   asio::awaitable<absl::Status> BeginPartitions();
+  // Stores the first notes of these partitions, unless another restore has done so.
+  asio::awaitable<absl::Status> StoreFirstNotes(std::vector<TopicPartition> fresh, ProducerStamp producer);
+  asio::awaitable<AuditFacts> AskTarget();
   // Returns the topics that have a partition in this step, and none in an earlier one.
   std::vector<const RestoredTopic*> TopicsAt(RestoreStep step) const;
 

@@ -8,8 +8,11 @@
 #include <optional>
 #include <utility>
 
+#include "audit/judge.h"
+#include "backup/read/log_dir_facts.h"
 #include "broker/groups/group_offsets.h"
 #include "broker/topic_settings_file.h"
+#include "log/directory_lock.h"
 #include "log/io/io_ring.h"
 #include "log/status.h"
 
@@ -146,8 +149,9 @@ void RestoredLogs::BreakOff() {
   directory_->Close().IgnoreError();
 }
 
-absl::Status RestoredLogs::Finish(OffsetsByGroup groups) {
+absl::StatusOr<AuditReport> RestoredLogs::Finish(OffsetsByGroup groups, const std::map<TopicPartition, Offset>& ends) {
   SLIP_RETURN_IF_ERROR(WriteAllGathered());
+  std::map<TopicPartition, ExpectedLog> expected;
   for (const auto& [name, restored] : logs_) {
     PartitionLog& log = *restored.log;
     const Offset start = plan_.partitions.at(name).mark.start;
@@ -156,13 +160,20 @@ absl::Status RestoredLogs::Finish(OffsetsByGroup groups) {
     log.MarkBegun();
     log.UpdateHighWatermark(log.log_end_offset());
     SLIP_RETURN_IF_ERROR(log.MaybeIncrementLogStartOffset(start));
+    expected[name] = {{start, ends.at(name)}, log.size_bytes()};
   }
   source_.groups = std::move(groups);
   SLIP_RETURN_IF_ERROR(WriteFilesOfLead());
   SLIP_RETURN_IF_ERROR(WriteRetentionScript(io_, directory_->path(), source_));
   SLIP_RETURN_IF_ERROR(WriteSourceDescription(io_, directory_->path(), source_));
   SLIP_RETURN_IF_ERROR(directory_->Close());
-  return unfinished_.Finish();
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock, DirectoryLock::Acquire(io_, directory_->path()));
+  AuditReport report = Judge(ReadLogDirFacts(io_, directory_->path(), source_, expected));
+  for (const AuditItem& item : report.items)
+    if (item.fails && item.kind == ItemKind::kPartition)
+      SLIP_RETURN_IF_ERROR(unfinished_.SetHole({item.name, item.partition}, true));
+  if (report.holds()) SLIP_RETURN_IF_ERROR(unfinished_.Finish());
+  return report;
 }
 
 absl::Status RestoredLogs::WriteFilesOfLead() {

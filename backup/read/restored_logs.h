@@ -6,9 +6,11 @@
 #include <absl/status/statusor.h>
 
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <vector>
 
+#include "audit/audit_report.h"
 #include "backup/read/moment_reader.h"
 #include "backup/unfinished_restore.h"
 #include "log/log_directory.h"
@@ -29,8 +31,9 @@ class RestoredLogs {
 
   // Appends the batches that the log lacks, and returns them.
   absl::StatusOr<ByteSpan> Append(const MomentReader::Batches& batches);
-  // Makes everything durable, as after a clean stop, and only then marks the restore as finished.
-  absl::Status Finish(OffsetsByGroup groups);
+  // Makes everything durable, as after a clean stop, and audits the files. Marks the restore as finished only if the
+  // audit holds; else the next run begins the failed partitions again. `ends`: of the batches in the restore point.
+  absl::StatusOr<AuditReport> Finish(OffsetsByGroup groups, const std::map<TopicPartition, Offset>& ends);
   // Saves what it can for the next run, after an error.
   void BreakOff();
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "log/status.h"
+#include "log/trouble.h"
 #include "mirror/position/noted_position.h"
 
 namespace slipstream {
@@ -14,8 +15,12 @@ constexpr std::chrono::milliseconds kRestoreTick{20};
 constexpr std::chrono::milliseconds kRestoreRefreshPause{100};
 constexpr std::chrono::seconds kRestoreNoteInterval{5};
 
+absl::Status CannotResume(absl::string_view why) {
+  return WithTrouble(absl::FailedPreconditionError(why), TroubleKind::kDiverged);
+}
+
 absl::Status NotOnlyRestored(absl::string_view how) {
-  return absl::FailedPreconditionError(absl::StrCat(
+  return CannotResume(absl::StrCat(
       how, ". A producer may still write there: stop it, and restore under another name with --topic-prefix"));
 }
 
@@ -145,12 +150,13 @@ asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partiti
 
 // An object may have been damaged or repaired since the last run, so that other records are counted.
 asio::awaitable<absl::Status> RecordRestore::CheckCount(const RecordCount& count) {
+  if (absl::IsOutOfRange(count.status)) co_return CannotResume(count.status.message());
   if (!count.status.ok() || !count.last) co_return count.status;
   SLIP_CO_ASSIGN_OR_RETURN(
       const std::optional<LastRecord> last,
       co_await ReadLastCommitted(target_.reader(), count.partition->copy.target, count.target_end));
   if (CompareContents(last, count.last) != Sameness::kDifferent) co_return absl::OkStatus();
-  co_return absl::FailedPreconditionError(
+  co_return CannotResume(
       "its last record is not the one that the backup has there. Objects may have been lost or repaired since the "
       "restore began; restore under another name with --topic-prefix");
 }

@@ -37,6 +37,7 @@ std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
       {"next", {note.next.source.value, note.next.target.value}}};
   if (note.unset_groups) json["unset"] = *note.unset_groups;
   if (note.has_hole) json["hole"] = true;
+  if (note.has_retention) json["retention"] = true;
   if (note.places) {
     nlohmann::json& places = json["places"] = nlohmann::json::array();
     for (const auto& [source, target] : *note.places) places.push_back({source.value, target.value});
@@ -67,7 +68,8 @@ std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
                      .next = {offset(json.at("next").at(0)), offset(json.at("next").at(1))},
                      .places = std::nullopt,
                      .unset_groups = std::nullopt,
-                     .has_hole = json.contains("hole")};
+                     .has_hole = json.contains("hole"),
+                     .has_retention = json.contains("retention")};
     if (json.contains("unset")) note.unset_groups = json.at("unset").get<std::set<uint32_t>>();
     if (!json.contains("places")) return note;
     note.places.emplace();

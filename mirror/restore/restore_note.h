@@ -38,7 +38,8 @@ struct RestoreNote {
   std::optional<std::map<Offset, Offset>> places = std::map<Offset, Offset>();
   // The hashes of the groups that lack their offset here. nullopt: all do.
   std::optional<std::set<uint32_t>> unset_groups;
-  bool has_hole = false;  // a run has passed lost records
+  bool has_hole = false;       // a run has passed lost records
+  bool has_retention = false;  // --apply-retention has run, so any other value is its owner's
 
   // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;

@@ -36,6 +36,7 @@ struct RestoreOrder {
   uint32_t words = 0;                                             // a hash of what the user has typed to choose it
   std::map<std::string, RestoredTopic> topics;                    // by their names at the source
   std::map<TopicPartition, std::vector<RestoredCommit>> commits;  // the same
+  std::map<TopicPartition, Offset> ends;                          // of the chosen partitions at the source
 };
 
 }  // namespace slipstream

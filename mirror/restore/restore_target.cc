@@ -97,16 +97,46 @@ asio::awaitable<absl::Status> RestoreTarget::ReadNotes(bool only_if_listed) {
     const GroupsOfCluster listed = co_await admin_.ListGroups(has_notes);
     if (listed.ids.empty()) co_return listed.incomplete;
   }
-  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(kRestoreNotesGroup));
-  for (const FetchedOffsetsOfTopic& topic : topics) {
-    const auto there = metadata().topics.find(topic.name);
-    if (there == metadata().topics.end()) continue;
-    for (const FetchedOffset& partition : topic.partitions)
-      if (std::optional<RestoreNote> note = ParseRestoreNote(partition.metadata.value_or(""));
-          note && !AreDifferentTopics(note->target_topic_id, there->second.topic_id))
-        notes_[{topic.name, partition.partition_index}] = *std::move(note);
+  SLIP_CO_ASSIGN_OR_RETURN(Notes all, co_await ReadAllNotes());
+  for (auto& [partition, note] : all) {
+    const auto there = metadata().topics.find(partition.topic);
+    if (there != metadata().topics.end() && !AreDifferentTopics(note.target_topic_id, there->second.topic_id))
+      notes_[partition] = std::move(note);
+    else if (note.target_topic_id.IsZero())  // of a deleted topic; its successor has no id to tell them apart
+      void_producers_.emplace(partition.topic, note.producer.producer_id);
   }
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<RestoreTarget::Notes>> RestoreTarget::ReadAllNotes() {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(kRestoreNotesGroup));
+  Notes all;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& partition : topic.partitions)
+      if (std::optional<RestoreNote> note = ParseRestoreNote(partition.metadata.value_or("")))
+        all[{topic.name, partition.partition_index}] = *std::move(note);
+  co_return all;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<std::string>>> RestoreTarget::FindBegunByOther(
+    std::vector<TopicPartition> partitions) {
+  Notes all;
+  const Step read = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(all, co_await ReadAllNotes());
+    co_return absl::OkStatus();
+  };
+  if (!refuses_notes_) SLIP_CO_RETURN_IF_ERROR(co_await Persist(read));
+  std::optional<std::string> topic;
+  for (const TopicPartition& partition : partitions) {
+    const auto note = all.find(partition);
+    const auto there = metadata().topics.find(partition.topic);
+    if (note == all.end() || there == metadata().topics.end() ||
+        AreDifferentTopics(note->second.target_topic_id, there->second.topic_id))
+      continue;
+    const int64_t producer = note->second.producer.producer_id;
+    if (!void_producers_.contains({partition.topic, producer})) topic = partition.topic;
+  }
+  co_return topic;
 }
 
 asio::awaitable<absl::Status> RestoreTarget::StoreNotes(Notes notes) {
@@ -140,6 +170,9 @@ asio::awaitable<absl::Status> RestoreTarget::ForgetEmptiedTopics(Notes notes) {
     co_return absl::OkStatus();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await Persist(look));
+  for (const auto& [partition, note] : notes_)
+    if (shortened.contains(partition.topic) && !with_records.contains(partition.topic))
+      void_producers_.emplace(partition.topic, note.producer.producer_id);
   for (const std::string& topic : shortened) {
     if (with_records.contains(topic))
       Warn(absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));

@@ -3,7 +3,10 @@
 
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "fetcher/client/partition_reader.h"
@@ -41,6 +44,9 @@ class RestoreTarget {
   // Forgets the notes of topics that have no record left, so that a restore begins again there. Warns of topics that
   // have deleted a part of their restored records. `notes`: those to look at.
   asio::awaitable<absl::Status> ForgetEmptiedTopics(Notes notes);
+  // Reads the notes again. Returns the topic of one of these partitions that another restore has begun since Open.
+  asio::awaitable<absl::StatusOr<std::optional<std::string>>> FindBegunByOther(std::vector<TopicPartition> partitions);
+  bool refuses_notes() const { return refuses_notes_; }
   // A refusal is no error: the user hears once that this run cannot be resumed.
   asio::awaitable<absl::Status> StoreNotes(Notes notes);
 
@@ -52,6 +58,7 @@ class RestoreTarget {
 
  private:
   asio::awaitable<absl::Status> ReadNotes(bool only_if_listed);
+  asio::awaitable<absl::StatusOr<Notes>> ReadAllNotes();  // also those of deleted topics
   void RefuseNotes(const absl::Status& why);
 
   const MirrorNotices notice_;
@@ -61,6 +68,7 @@ class RestoreTarget {
   PartitionReader reader_;
   InterruptibleSleep pause_;
   Notes notes_;
+  std::set<std::pair<std::string, int64_t>> void_producers_;  // of the notes of deleted and emptied topics
   size_t note_bytes_max_ = 4096;  // the brokers' default for offset.metadata.max.bytes; 0 if they take less
   bool refuses_notes_ = false;
 };

@@ -84,4 +84,15 @@ asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& tar
   co_return result;
 }
 
+void NoteMissingOffsets(const std::vector<GroupFacts>& groups, RestoredPartitions& partitions) {
+  std::map<TopicPartition, RestoreNote*> notes;
+  for (auto& [name, partition] : partitions) notes[partition.copy.target] = &partition.note;
+  for (const GroupFacts& group : groups) {
+    if (!group.copy_read.ok() || group.runs_at_copy.value_or(false)) continue;
+    for (const AuditedOffset& offset : *group.offsets)
+      if (auto& unset = notes.at(offset.partition)->unset_groups; !offset.copy && unset)
+        unset->insert(HashOfWords(group.name));
+  }
+}
+
 }  // namespace slipstream

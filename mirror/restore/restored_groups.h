@@ -5,7 +5,9 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
+#include "audit/facts.h"
 #include "mirror/restore/restore_target.h"
 #include "mirror/restore/restored_partition.h"
 
@@ -21,5 +23,7 @@ struct RestoredGroups {
 // Commits the chosen offsets that the notes call unset, in partitions whose topics are configured. Updates the notes,
 // and reports each group that the target refuses.
 asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& target, RestoredPartitions& partitions);
+// Notes the offsets as unset that the target lacks, such as those of a deleted group.
+void NoteMissingOffsets(const std::vector<GroupFacts>& groups, RestoredPartitions& partitions);
 
 }  // namespace slipstream

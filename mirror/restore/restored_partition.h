@@ -19,9 +19,11 @@ struct RestoredPartition {
   MirroredPartition copy;
   const Offset start;  // at the source
   std::vector<RestoredCommit> commits;
-  RestoreNote note;  // its producer id is -1 until the partition is begun
+  RestoreNote note;
   bool is_note_stored = true;
   bool is_compacted = false;  // at the target, which then refuses records without a key
+
+  bool is_begun() const { return note.producer.producer_id >= 0; }
 
   // Moves the note back to this place. REQUIRES: it is the start, or the note has the places of the groups below it.
   void Rewind(const OffsetPair& to);

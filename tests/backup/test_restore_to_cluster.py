@@ -118,7 +118,7 @@ class RestoreToClusterTest(RestoreTestCase):
         self.lead("target")
         self.into_cluster()
         self.delete_records("orders", 1)
-        self.assertIn("has deleted restored records", self.into_cluster().stderr)
+        self.assertIn("has deleted restored records", self.into_cluster(expected=EXIT_DIVERGENCE).stderr)
         self.delete_records("orders", 2)
         self.into_cluster()
         self.assertEqual(self.consume("orders"), ["a", "b"])
@@ -142,7 +142,9 @@ class RestoreToClusterTest(RestoreTestCase):
         self.into_cluster(expected=EXIT_DIVERGENCE)
         self.produce("orders", "foreign")
         tuesday.write_bytes(whole)
-        self.assertIn("other records than the restore wrote", self.into_cluster(expected=EXIT_RUNTIME).stderr)
+        stopped = self.into_cluster(expected=EXIT_RUNTIME)
+        self.assertIn("other records than the restore wrote", stopped.stderr)
+        self.assertNotIn("resumes", stopped.stderr)
         self.assertEqual(self.consume("orders"), [*numbered("monday"), "foreign"])
 
     def test_consume_prints_a_backup_from_an_offset_or_a_time(self):

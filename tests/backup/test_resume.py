@@ -62,6 +62,13 @@ class ResumeTest(RestoreTestCase):
         self.into_log_dir()
         self.assert_identical()
 
+    def test_a_log_that_has_lost_its_start_stays_unfinished(self):
+        self.break_off_at(self.back_up_three_days()[2])
+        (self.restored / "log-start-offset-checkpoint").write_text("0\n1\norders 0 100\n")
+        self.assertIn("it starts at offset 100 instead of 0", self.into_log_dir(expected=EXIT_DIVERGENCE).stderr)
+        self.into_log_dir()
+        self.assert_identical()
+
     def test_kills_change_nothing_in_the_result(self):
         self.leader.kill()
         shutil.rmtree(self.home / "source")

@@ -4,5 +4,6 @@ slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_t
 slipstream_python_test(mirror_names 40 MODULES test_names test_verify_keys)
 slipstream_python_test(mirror_sharing 30 MODULES test_sharing)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)
+slipstream_python_test(restore_proof 30 MODULES test_restore_proof)
 # All commands that copy, over a long link.
 slipstream_python_test(far_runs 60 MODULES test_far.FarTest LABELS all)

@@ -220,6 +220,11 @@ size_t PlannedRestore::partitions() const {
       std::ranges::count_if(plan.partitions, [](const auto& each) { return !IsInternalTopic(each.first.topic); }));
 }
 
+absl::Status ConcludeRestore(const AuditReport& report) {
+  for (const std::string& warning : report.Warnings()) PrintTrouble(warning);
+  return WithExitCode(report.Conclude(), ExitCode::kDivergence);
+}
+
 void RestoreProgress::Print(uint64_t bytes, uint64_t kept_bytes) {
   printed_seconds_ = static_cast<int>(rates_.seconds());
   eta_.Add(bytes, std::chrono::steady_clock::now());

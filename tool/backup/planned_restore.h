@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "audit/audit_report.h"
 #include "backup/restore.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/restore_command.h"
@@ -45,6 +46,9 @@ struct PlannedRestore {
                                              const MomentSummary* noted);
   size_t partitions() const;  // without Kafka's internal topics
 };
+
+// Prints the audit's warnings, and returns its error.
+absl::Status ConcludeRestore(const AuditReport& report);
 
 // Prints a line each second, unless the format is JSON.
 class RestoreProgress {

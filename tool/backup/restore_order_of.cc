@@ -4,7 +4,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "backup/read/coordinator_state.h"
 #include "log/status.h"
 #include "mirror/position/position_store.h"
 #include "settings/printable.h"
@@ -41,7 +43,19 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
   std::vector<std::string> topics;
   for (const auto& [name, described] : plan.source.topics) topics.push_back(name);
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameAll(names, topics));
+  AddPlannedTopics(plan, renamed, order);
+  if (!flags.acls) return absl::OkStatus();
   bool lacks_acls = false;
+  for (const auto& [name, described] : plan.source.topics) {
+    order.topics.at(name).acls = AclsOfRestored(described, renamed.at(name));
+    lacks_acls |= !described.acls;
+  }
+  if (lacks_acls)
+    PrintTrouble("this moment has no ACLs: the source had no authorizer, or the backup may not DESCRIBE the cluster");
+  return absl::OkStatus();
+}
+
+void AddPlannedTopics(const RestorePlan& plan, const MirroredTopics& renamed, RestoreOrder& order) {
   for (const auto& [name, described] : plan.source.topics) {
     RestoredTopic& topic = order.topics[name];
     topic.target = renamed.at(name);
@@ -49,18 +63,20 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
     topic.replicas = described.replicas;
     for (const auto& [setting, value] : SettingsToBeginWith(described)) topic.settings[setting] = value;
     for (const auto& [setting, value] : RetentionOf(described)) topic.retention[setting] = value;
-    if (flags.acls) topic.acls = AclsOfRestored(described, topic.target);
-    lacks_acls |= flags.acls && !described.acls;
   }
-  if (lacks_acls)
-    PrintTrouble("this moment has no ACLs: the source had no authorizer, or the backup may not DESCRIBE the cluster");
-  for (const auto& [name, partition] : plan.partitions)
-    if (const auto topic = order.topics.find(name.topic); topic != order.topics.end())
-      topic->second.batch_bytes_max = std::max(topic->second.batch_bytes_max, partition.ranges.range_bytes_max());
-  return absl::OkStatus();
+  for (const auto& [name, partition] : plan.partitions) {
+    const auto topic = order.topics.find(name.topic);
+    if (topic == order.topics.end()) continue;
+    topic->second.batch_bytes_max = std::max(topic->second.batch_bytes_max, partition.ranges.range_bytes_max());
+    order.ends[name] = partition.mark.end;
+  }
 }
 
-absl::Status AddRestoredCommits(const OffsetsByGroup& groups, const RestoreFlags& flags, RestoreOrder& order) {
+absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, const RestoreFlags& flags,
+                                TransactionLedger& ledger, RestoreOrder& order) {
+  SLIP_ASSIGN_OR_RETURN(ledger, ReadLedger(store, plan));
+  SLIP_ASSIGN_OR_RETURN(OffsetsByGroup all, ReadGroups(store, plan, ledger));
+  SLIP_ASSIGN_OR_RETURN(const OffsetsByGroup groups, ChooseGroups(std::move(all), plan, *TopicPatterns::Parse({".*"})));
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns wanted, ParsePatternFlag("--group", flags.groups));
   bool has_chosen = false;
   for (const auto& [group, offsets] : groups) {

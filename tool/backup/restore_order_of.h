@@ -3,6 +3,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "backup/read/transaction_ledger.h"
 #include "backup/restore_plan.h"
 #include "mirror/restore/restore_order.h"
 #include "mirror/topic_renaming.h"
@@ -13,7 +14,11 @@ namespace slipstream {
 // Fills the order's topics. Warns if --acls is given and the backup has none.
 absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flags, const TopicRenaming& names,
                                RestoreOrder& order);
-// Fills its commits. `groups`: all of the moment. REQUIRES: it has its topics.
-absl::Status AddRestoredCommits(const OffsetsByGroup& groups, const RestoreFlags& flags, RestoreOrder& order);
+// Fills them without ACLs, and checks no name. `renamed` has each topic of the plan.
+void AddPlannedTopics(const RestorePlan& plan, const MirroredTopics& renamed, RestoreOrder& order);
+// Downloads the moment's groups, and fills the order's commits and `ledger`. Errors of the store have no exit code.
+// REQUIRES: the order has its topics.
+absl::Status AddRestoredCommits(ObjectStore& store, const RestorePlan& plan, const RestoreFlags& flags,
+                                TransactionLedger& ledger, RestoreOrder& order);
 
 }  // namespace slipstream

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
@@ -21,7 +22,10 @@ namespace {
 
 struct RetainedTopic {
   std::vector<TopicPartition> partitions;
-  TopicSettings retention;
+  TopicSettings retention;  // that it gets
+  TopicSettings present;    // of the same settings
+  TopicSettings left;       // the restore point's values of the settings that somebody has changed since
+  bool was_applied = false;
   bool deletes = true;  // false: it is only compacted, so its retention has no effect
 };
 
@@ -40,6 +44,7 @@ absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const Re
     RetainedTopic& topic = topics[partition.topic];
     topic.partitions.push_back(partition);
     topic.retention = RetentionOf(described);
+    topic.was_applied |= note.has_retention;
     if (described.settings && described.settings->contains(kCleanupPolicy))
       topic.deletes = absl::StrContains(described.settings->at(kCleanupPolicy), "delete");
   }
@@ -47,6 +52,43 @@ absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const Re
   return absl::NotFoundError(
       "the target has no note that such a topic was restored from a moment that this backup still has; give --topic, "
       "--topic-prefix and --rename as for the restore");
+}
+
+// A restore leaves its topics without limits. Any other value is their owner's, and so is each once the retention was
+// applied.
+void LeaveChangedValues(const DescribedSettings& described, RetainedTopic& topic) {
+  for (const auto& [name, wanted] : topic.retention) {
+    const auto found = described.find(name);
+    if (found == described.end()) continue;
+    const std::string value = found->second.value.value_or("-1");
+    topic.present[name] = value;
+    if (value != wanted && (topic.was_applied || value != "-1")) topic.left[name] = wanted;
+  }
+  for (const auto& [name, wanted] : topic.left) topic.retention.erase(name);
+}
+
+asio::awaitable<absl::Status> ReadPresentRetention(RestoreTarget& target,
+                                                   std::map<std::string, RetainedTopic>& topics) {
+  std::vector<std::string> names;
+  names.reserve(topics.size());
+  for (const auto& [name, topic] : topics) names.push_back(name);
+  SettingsByTopic settings;
+  const RestoreTarget::Step read = [&]() -> asio::awaitable<absl::Status> {
+    UndescribedTopics undescribed;
+    SLIP_CO_ASSIGN_OR_RETURN(settings, co_await ReadSettingsOf(target.admin(), names, &undescribed));
+    for (const auto& [name, error] : undescribed)
+      if (IsRetriable(error) && target.metadata().topics.contains(name))
+        co_return absl::UnavailableError(absl::StrCat("the target does not describe topic ", name, " yet"));
+    co_return absl::OkStatus();
+  };
+  const absl::Status result = co_await target.Persist(read);
+  if (!result.ok() && !absl::IsUnimplemented(result)) co_return result;
+  if (settings.size() < topics.size())
+    PrintTrouble(absl::StrCat("not checked if somebody has changed the retention of ",
+                              Counted(topics.size() - settings.size(), "topic", "topics"),
+                              ": the target does not describe the settings"));
+  for (auto& [name, topic] : topics) LeaveChangedValues(settings[name], topic);
+  co_return absl::OkStatus();
 }
 
 // Returns how many offsets lie before the first record that retention.ms keeps.
@@ -75,31 +117,45 @@ asio::awaitable<absl::StatusOr<int64_t>> CountExpired(RestoreTarget& target, con
 }
 
 void PrintRetention(const std::string& name, const RetainedTopic& topic, int64_t expired, bool json) {
-  if (!topic.retention.contains("retention.ms"))
+  for (const auto& [setting, value] : topic.left)
+    PrintTrouble(absl::StrCat(name, " keeps ", setting, "=", topic.present.at(setting),
+                              ", which was changed after the restore; the restore point has ", value));
+  if (!topic.retention.contains("retention.ms") && !topic.left.contains("retention.ms"))
     PrintTrouble(absl::StrCat(
         name, " keeps records of any age, because the source's retention.ms is not known; set it yourself"));
   if (json)
-    return PrintJsonLine(
-        {{"type", "retention"}, {"topic", name}, {"settings", topic.retention}, {"expired_records", expired}});
+    return PrintJsonLine({{"type", "retention"},
+                          {"topic", name},
+                          {"settings", topic.retention},
+                          {"previous", topic.present},
+                          {"left", topic.left},
+                          {"expired_records", expired}});
   if (topic.retention.empty()) return;
   const auto bytes = topic.retention.find("retention.bytes");
   const bool limits_bytes = topic.deletes && bytes != topic.retention.end() && bytes->second != "-1";
-  PrintTo(stdout, "{}: {}; the target may delete {}{}\n", name,
+  std::vector<std::string> before;
+  for (const auto& [setting, value] : topic.present)
+    if (topic.retention.contains(setting) && topic.retention.at(setting) != value)
+      before.push_back(absl::StrCat(setting, "=", value));
+  PrintTo(stdout, "{}: {}; the target may delete {}{}{}\n", name,
           absl::StrJoin(topic.retention, ", ", absl::PairFormatter("=")),
-          Counted(static_cast<uint64_t>(expired), "record", "records"),
-          limits_bytes ? ", and more for their size" : "");
+          Counted(static_cast<uint64_t>(expired), "record", "records"), limits_bytes ? ", and more for their size" : "",
+          before.empty() ? "" : absl::StrCat("; before: ", absl::StrJoin(before, ", ")));
 }
 
 }  // namespace
 
 asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target, const RestoreTarget::Notes& notes,
                                                      const OpenedBackup& backup, const RestoreFlags& flags) {
-  const auto topics = FindRetainedTopics(notes, backup);
+  auto topics = FindRetainedTopics(notes, backup);
   if (!topics.ok()) co_return WithBackupExitCode(topics.status(), ExitCode::kCannotStart);
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadPresentRetention(target, *topics));
   Admin::SettingChanges changes;
+  size_t applied = 0;
   for (const auto& [name, topic] : *topics) {
     SLIP_CO_ASSIGN_OR_RETURN(const int64_t expired, co_await CountExpired(target, topic));
     PrintRetention(name, topic, expired, flags.backup.format == "json");
+    applied += topic.left.empty() ? 1 : 0;
     for (const auto& [setting, value] : topic.retention)
       changes[name].push_back({setting, ConfigOperation::kSet, value});
   }
@@ -111,7 +167,11 @@ asio::awaitable<absl::Status> ApplyRestoredRetention(RestoreTarget& target, cons
     co_return absl::FailedPreconditionError(absl::StrCat("the target refuses ",
                                                          Counted(at_target.refused_changes(), "setting", "settings"),
                                                          "; the others are applied"));
-  if (flags.backup.format != "json") PrintTo(stdout, "applied to {}\n", Counted(topics->size(), "topic", "topics"));
+  RestoreTarget::Notes changed;
+  for (const auto& [partition, note] : notes)
+    if (!note.has_retention) changed.emplace(partition, note).first->second.has_retention = true;
+  SLIP_CO_RETURN_IF_ERROR(co_await target.StoreNotes(std::move(changed)));
+  if (flags.backup.format != "json") PrintTo(stdout, "applied to {}\n", Counted(applied, "topic", "topics"));
   co_return absl::OkStatus();
 }
 

@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "backup/read/coordinator_state.h"
 #include "backup/restore_point_source.h"
 #include "fetcher/client/topic_filter.h"
 #include "log/status.h"
@@ -142,14 +141,6 @@ class ClusterRestoreRun {
     return nullptr;
   }
 
-  absl::Status AddGroups(const RestorePlan& plan, TransactionLedger& ledger, RestoreOrder& order) const {
-    SLIP_ASSIGN_OR_RETURN(ledger, ReadLedger(*backup_.store, plan));
-    SLIP_ASSIGN_OR_RETURN(OffsetsByGroup all, ReadGroups(*backup_.store, plan, ledger));
-    SLIP_ASSIGN_OR_RETURN(const OffsetsByGroup groups,
-                          ChooseGroups(std::move(all), plan, *TopicPatterns::Parse({".*"})));
-    return AddRestoredCommits(groups, flags_, order);
-  }
-
   asio::awaitable<absl::Status> RestoreTopics(const RestoreTarget::Notes& notes) {
     const MomentSummary* const noted = NotedMoment(notes);
     SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned, PlannedRestore::Make(backup_, flags_, noted));
@@ -158,7 +149,8 @@ class ClusterRestoreRun {
     RestoreOrder order{.point = backup_.NameOfPoint(planned.plan.summary), .words = HashOfWords(flags_.at)};
     SLIP_CO_RETURN_IF_ERROR(AddRestoredTopics(planned.plan, flags_, names_, order));
     TransactionLedger ledger;
-    SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddGroups(planned.plan, ledger, order), ExitCode::kCannotStart));
+    SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddRestoredCommits(*backup_.store, planned.plan, flags_, ledger, order),
+                                               ExitCode::kCannotStart));
     RestorePointSource source(io_, *backup_.store, planned.plan, ledger);
     ClusterRestore restore(io_, config_, target_, order, source);
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
@@ -169,22 +161,33 @@ class ClusterRestoreRun {
     const std::function<void()> on_progress = [&] {
       if (progress.is_due()) progress.Print(restore.Totals().bytes);
     };
-    SLIP_CO_RETURN_IF_ERROR(co_await restore.Run(on_progress));
+    const absl::Status written = co_await restore.Run(on_progress);
+    SLIP_CO_RETURN_IF_ERROR(absl::IsAlreadyExists(written) ? CannotStart(written) : written);
+    absl::Status result = FailureOf(restore.Totals());
+    bool is_disproved = false;
+    if (result.ok()) {
+      const AuditReport report = co_await restore.Audit();
+      result = ConcludeRestore(report);
+      is_disproved = !result.ok();
+    }
     const ClusterRestoreTotals totals = restore.Totals();
     if (totals.retention == RestoredRetention::kLimited)
       PrintTrouble("the target refuses endless retention, so it may soon delete the oldest restored records");
-    PrintEnd(totals, planned, progress.seconds());
-    co_return FailureOf(totals);
+    PrintEnd(totals, is_disproved, planned, progress.seconds());
+    co_return result;
   }
 
   static absl::Status FailureOf(const ClusterRestoreTotals& totals) {
     if (totals.failed_partitions > 0) {
       const bool is_damage = absl::IsDataLoss(totals.first_failure);
+      const char* const advice =
+          totals.spoiled_partitions > 0 ? "restore under another name with --topic-prefix, or delete the topic first"
+          : is_damage                   ? "the same command resumes, and with --accept-gaps it passes what is damaged"
+                                        : "the same command resumes";
       return WithBackupExitCode(
           absl::Status(is_damage ? absl::StatusCode::kDataLoss : absl::StatusCode::kAborted,
                        absl::StrCat(Counted(totals.failed_partitions, "partition is", "partitions are"),
-                                    " not restored; the same command resumes",
-                                    is_damage ? ", and with --accept-gaps it passes what is damaged" : "")),
+                                    " not restored; ", advice)),
           ExitCode::kRuntime);
     }
     if (totals.retention == RestoredRetention::kBelowSource)
@@ -195,8 +198,9 @@ class ClusterRestoreRun {
                                            Counted(totals.failed_groups, "group", "groups"), " are not"));
   }
 
-  void PrintEnd(const ClusterRestoreTotals& result, const PlannedRestore& planned, double seconds) const {
-    const bool is_whole = result.failed_partitions + result.failed_groups == 0;
+  void PrintEnd(const ClusterRestoreTotals& result, bool is_disproved, const PlannedRestore& planned,
+                double seconds) const {
+    const bool is_whole = result.failed_partitions + result.failed_groups == 0 && !is_disproved;
     const CopyTotals totals{result.bytes, result.records, planned.partitions(), seconds, CpuSeconds()};
     if (flags_.backup.format == "json")
       return PrintJsonLine({{"type", "end"},
@@ -212,7 +216,11 @@ class ClusterRestoreRun {
                             {"lost_ranges", planned.lost->count()},
                             {"seconds", totals.seconds},
                             {"cpu_seconds", totals.cpu_seconds}});
-    PrintTo(stdout, "{}\n", DescribeTotals(is_whole ? "restored" : "restored in part", totals));
+    PrintTo(stdout, "{}\n",
+            DescribeTotals(is_whole       ? "restored"
+                           : is_disproved ? "written, but not proven"
+                                          : "restored in part",
+                           totals));
     if (result.records_in_all > result.records)
       PrintTo(stdout, "{} with those of earlier runs\n", Counted(result.records_in_all, "record", "records"));
     PrintTo(stdout, "{}\n", Counted(result.groups, "group", "groups"));

@@ -123,6 +123,7 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
     return WithExitCode(absl::DataLossError(absl::StrCat("the backup has lost ", Counted(lost, "range", "ranges"),
                                                          " of this moment; --accept-gaps restores the others")),
                         ExitCode::kDivergence);
+  if (result->audit) SLIP_RETURN_IF_ERROR(ConcludeRestore(*result->audit));
   PrintRestored(*result, restore, flags, progress.seconds());
   return is_recent;
 }

@@ -75,9 +75,14 @@ absl::StatusOr<std::optional<Difference>> CompareRestoredRecord(const TopicParti
       expected.Pop();
       return std::nullopt;
     }
-    if (place >= log.from && (!expected.is_compacted() || place >= log.to))
+    if (place < log.from || !expected.is_compacted() || place >= log.to)
       return Difference{partition, next->offset, "record", "has it", absl::StrCat("has none at offset ", place.value)};
   }
+}
+
+std::optional<Difference> RestoredDifference(const TopicPartition& partition, const char* field, std::string backup,
+                                             std::string cluster) {
+  return Difference{partition, std::nullopt, field, std::move(backup), std::move(cluster)};
 }
 
 asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartition(PartitionReader& cluster,
@@ -87,6 +92,11 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartit
                                                                                     VerifyReport& report) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await cluster.StartOf(copy));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await cluster.EndOf(copy));
+  SLIP_CO_ASSIGN_OR_RETURN(const ReadRecord* const first, expected.Front());
+  if (first != nullptr && start > expected.place())
+    co_return RestoredDifference(
+        partition, "start", absl::StrCat("was restored from offset ", expected.place().value),
+        absl::StrCat("starts at offset ", start.value, ", so ", start - expected.place(), " records were deleted"));
   CommittedBatches batches(cluster, copy, std::max(start, expected.place()));
   absl::StatusOr<std::optional<Difference>> result = std::optional<Difference>();
   const std::function<void(const Record&)> compare = [&](const Record& record) {
@@ -95,6 +105,9 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> CompareRestoredPartit
   };
   while (result.ok() && !*result) {
     SLIP_CO_ASSIGN_OR_RETURN(const ReadRecord* const next, expected.Front());
+    if (next == nullptr && end > expected.place())
+      co_return RestoredDifference(partition, "end", absl::StrCat("was restored up to offset ", expected.place().value),
+                                   absl::StrCat("ends at offset ", end.value));
     if (next == nullptr) break;
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
     if (batch == nullptr) co_return CompareRestoredRecord(partition, nullptr, {start, end}, expected, report);

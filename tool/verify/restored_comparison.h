@@ -11,7 +11,8 @@
 namespace slipstream {
 
 // Compares those of `partitions` that the cluster's notes call restored from this moment, and removes them from the
-// list. Records that the cluster has deleted, compacted or added since are no difference. Blocks.
+// list. Records that the cluster has deleted or added since are a difference, unless compaction has removed them.
+// Blocks.
 void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const TopicRenaming& names,
                                std::vector<TopicPartition>& partitions, VerifyReport& report);
 
