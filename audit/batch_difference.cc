@@ -1,7 +1,6 @@
 #include "audit/batch_difference.h"
 
 #include <absl/strings/str_cat.h>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -37,7 +36,8 @@ constexpr std::array<Field, 13> kFields = {{{"base offset", BatchField::kBaseOff
                                             {"record count", BatchField::kRecordCount, 4}}};
 
 std::string FieldValue(ByteSpan batch, const Field& field) {
-  if (field.at == BatchField::kCrc) return fmt::format("{:#010x}", ReadBigEndian<uint32_t>(batch, field.at));
+  if (field.at == BatchField::kCrc)
+    return absl::StrCat("0x", absl::Hex(ReadBigEndian<uint32_t>(batch, field.at), absl::kZeroPad8));
   switch (field.bytes) {
     case 1: return absl::StrCat(static_cast<int>(batch[field.at]));
     case 2: return absl::StrCat(ReadBigEndian<int16_t>(batch, field.at));
@@ -101,7 +101,7 @@ Difference Explain(const TopicPartition& partition, const RecordBatchView& a, co
   }
   const size_t at = static_cast<size_t>(std::ranges::mismatch(a.bytes(), b.bytes()).in1 - a.bytes().begin());
   const auto hex = [at](const RecordBatchView& batch) {
-    return fmt::format("{:#04x}", static_cast<unsigned>(batch.bytes()[at]));
+    return absl::StrCat("0x", absl::Hex(static_cast<unsigned>(batch.bytes()[at]), absl::kZeroPad2));
   };
   return {partition, offset, absl::StrCat("byte ", at, " of the batch"), hex(a), hex(b)};
 }

@@ -117,8 +117,27 @@ void Follower::Engine::Deliver(BatchDelivery delivery) {
   });
 }
 
-bool Follower::Engine::IsCaughtUp() const {
-  return (import_ != nullptr ? import_->CaughtUp() : follower_->CaughtUp()) && AllNamedAreFollowed();
+bool Follower::Engine::HasReachedGoal() const {
+  return (import_ != nullptr ? import_->HasReachedGoal() : follower_->CaughtUp()) && AllNamedAreFollowed();
+}
+
+bool Follower::Engine::IsCaughtUp(uint64_t audits_before, bool at_last) {
+  if (!HasReachedGoal()) return false;
+  if (import_ == nullptr) return true;
+  ImportAudit& audit = import_->audit();
+  if (audit.verdict().ok() && audit.ended() > audits_before) return true;
+  audit.Begin();
+  return at_last && audit.verdict().ok();
+}
+
+absl::Status Follower::Engine::WhyOutOfReach() const {
+  if (import_ != nullptr) return import_->FirstLoss();
+  // TopicFollower::CaughtUp leaves out the partitions of offline log dirs.
+  if (logs_->offline_directories().empty() || !follower_->CaughtUp()) return absl::OkStatus();
+  for (const PartitionSnapshot& snapshot : SnapshotsNow())
+    if (snapshot.state == PartitionState::kOffline)
+      return absl::UnavailableError(absl::StrCat(snapshot.partition.ToString(), ": its log dir is offline"));
+  return absl::OkStatus();
 }
 
 std::vector<PartitionSnapshot> Follower::Engine::SnapshotsNow() const {
@@ -139,16 +158,18 @@ absl::Status Follower::Engine::WaitUntilCaughtUp(std::chrono::milliseconds timeo
   const auto began = std::chrono::steady_clock::now();
   const bool is_callback = callbacks_.IsCurrent();  // it cannot wait for the calls after itself
   std::optional<uint64_t> deliveries;               // that had begun when it was caught up
+  std::optional<uint64_t> audits_before;
   for (;;) {
     // Compared in milliseconds: the largest timeout has more nanoseconds than an int64_t can hold.
     const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
     const bool late = waited >= timeout;
     const auto look = [&]() -> asio::awaitable<std::optional<absl::Status>> {  // nullopt: go on waiting
-      if (!deliveries && IsCaughtUp()) deliveries = deliveries_begun_;
+      if (!audits_before) audits_before = import_ != nullptr ? import_->audit().ended() : 0;
+      if (!deliveries)
+        if (absl::Status why = WhyOutOfReach(); !why.ok()) co_return why;
+      if (!deliveries && IsCaughtUp(*audits_before, late || ended_)) deliveries = deliveries_begun_;
       if (deliveries && (is_callback || deliveries_ended_ >= *deliveries)) co_return absl::OkStatus();
       if (deliveries && late) co_return absl::DeadlineExceededError("not caught up yet: on_batches has more to take");
-      if (!deliveries && import_ != nullptr)
-        if (absl::Status gap = import_->FirstGap(); !gap.ok()) co_return gap;
       if (ended_ && !deliveries)
         co_return result_.ok() ? absl::CancelledError("stopped before it was caught up") : result_;
       if (late) co_return absl::DeadlineExceededError(absl::StrCat("not caught up yet: ", DescribeWhatIsBehind()));
@@ -170,6 +191,7 @@ bool Follower::Engine::AllNamedAreFollowed() const {
 }
 
 std::string Follower::Engine::DescribeWhatIsBehind() const {
+  if (import_ != nullptr && HasReachedGoal()) return std::string(import_->audit().verdict().message());
   std::vector<std::string> behind;
   for (const PartitionSnapshot& snapshot : SnapshotsNow()) {
     if (snapshot.state == PartitionState::kFetching && snapshot.lag == 0) continue;
@@ -180,6 +202,8 @@ std::string Follower::Engine::DescribeWhatIsBehind() const {
   const size_t named = std::min(behind.size(), kPartitionsNamedMax);
   std::string text = absl::StrJoin(behind.begin(), behind.begin() + static_cast<ptrdiff_t>(named), ", ");
   if (named < behind.size()) absl::StrAppend(&text, " and ", behind.size() - named, " more");
+  if (const std::string open = import_ != nullptr ? import_->DescribeOpenTransaction() : ""; !open.empty())
+    absl::StrAppend(&text, "; ", open);
   return text;
 }
 

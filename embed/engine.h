@@ -50,7 +50,7 @@ class Follower::Engine final : private LogAccess {
   void Tell(const Event& event);
   void Deliver(BatchDelivery delivery);
   // These three ask the follower or the import, whichever there is.
-  bool IsCaughtUp() const;
+  bool HasReachedGoal() const;
   std::vector<PartitionSnapshot> SnapshotsNow() const;
   void StopNow();
 
@@ -62,6 +62,10 @@ class Follower::Engine final : private LogAccess {
     static_cast<LogOwner&>(*follower_).LookAt(partition, look);
   }
 
+  // Returns true if a wait may end with OK. `audits_before`: those of the import that had ended when the wait began.
+  // Their verdict counts only `at_last`, so that a caller who polls with a short timeout gets it.
+  bool IsCaughtUp(uint64_t audits_before, bool at_last);
+  absl::Status WhyOutOfReach() const;  // OK: waiting may help
   std::string DescribeWhatIsBehind() const;
   bool AllNamedAreFollowed() const;
 

@@ -78,7 +78,7 @@ void BatchIntake::OnRecords(Cursor& cursor, const PartitionData& data, const Res
   partition.high_watermark = data.high_watermark;
   partition.readable_end =
       is_committed && data.last_stable_offset >= Offset{0} ? data.last_stable_offset : data.high_watermark;
-  if (partition.first_end < Offset{0}) partition.first_end = partition.readable_end;
+  if (partition.goal < Offset{0}) partition.goal = data.high_watermark;
   const Offset before = partition.position.offset;
   const absl::Status taken = TakeBatches(partition, data, memory);
   // A later run needs the position of an empty partition too, to notice a gap.
@@ -261,7 +261,7 @@ void BatchIntake::Truncate(ImportedPartition& partition, const EpochEndOffset& l
     return OnReplaced(partition, absl::StrCat("it lacks the last ", position.epochs.size(), " leader epochs"));
   position = std::move(truncated);
   partition.step = position.last ? partition.step : Step::kDelivering;
-  partition.first_end = {};
+  partition.goal = {};
   if (const OffsetRange lost{position.offset, end}; lost.from < lost.to) {
     sinks_.reporter.Report(partition.name(),
                            {NoticeKind::kTruncation, NoticeSeverity::kWarning,
@@ -277,7 +277,7 @@ void BatchIntake::OnReplaced(ImportedPartition& partition, const std::string& de
                    std::nullopt))
     return;
   partition.step = Step::kNew;
-  partition.high_watermark = partition.readable_end = partition.first_end = {};
+  partition.high_watermark = partition.readable_end = partition.goal = {};
   Begin(partition, partition.source_topic_id);
   Deliver(partition, {.kind = BatchDelivery::Kind::kNewTopic});
   sinks_.on_trouble();

@@ -40,7 +40,7 @@ struct ImportedPartition {
   Offset log_start;                          // of the source
   Offset high_watermark;
   Offset readable_end;  // the high watermark, or the first open transaction
-  Offset first_end;     // readable_end in the first response
+  Offset goal;          // the high watermark in the first response
   OpenTransaction transaction;
   absl::Status trouble;  // since the last good response; kUnavailable may pass by itself
   std::chrono::steady_clock::time_point trouble_since;

@@ -67,6 +67,7 @@ TopicImport::TopicImport(asio::io_context& io, ImportConfig config, ImportPositi
       tombstones_(io, source_.metadata(), TombstoneOptions(notice)),
       intake_(io, config_, source_.metadata(),
               {std::move(deliver), [this] { source_.RefreshSoon(); }, reporter_, tombstones_}),
+      audit_(tasks_, config_, source_, partitions_, reporter_, [this] { return HasReachedGoal(); }),
       report_pause_(tasks_) {
   tasks_.CloseOnCancel(intake_);
   for (const auto& [name, position] : waiting_) source_.Remember(name.topic, position.topic_id);
@@ -101,6 +102,11 @@ absl::Status TopicImport::FirstGap() const {
   for (const auto& [name, partition] : partitions_)
     if (partition.step == Step::kStopped) return Annotate(partition.trouble, name.ToString());
   return absl::OkStatus();
+}
+
+absl::Status TopicImport::FirstLoss() const {
+  const absl::Status gap = FirstGap();
+  return gap.ok() ? deleted_too_early_ : gap;
 }
 
 asio::awaitable<absl::Status> TopicImport::OnRefresh(const SourceUpdate& update) {
@@ -146,8 +152,13 @@ void TopicImport::AddForbidden(const std::string& topic) {
 
 void TopicImport::RemoveDeleted(const std::string& topic) {
   const size_t before = partitions_.size();
-  for (auto entry = partitions_.lower_bound({topic, 0}); entry != partitions_.end() && entry->first.topic == topic;)
-    entry = entry->second.step == Step::kStopped ? std::next(entry) : Remove(entry);
+  for (auto entry = partitions_.lower_bound({topic, 0}); entry != partitions_.end() && entry->first.topic == topic;) {
+    const ImportedPartition& partition = entry->second;
+    if (partition.position.offset < partition.goal && config_.follow.fetcher.gap_policy == GapPolicy::kStop)
+      deleted_too_early_.Update(absl::OutOfRangeError(
+          absl::StrCat(entry->first.ToString(), ": gap: deleted at the source before all of it was delivered")));
+    entry = partition.step == Step::kStopped ? std::next(entry) : Remove(entry);
+  }
   if (partitions_.size() < before)
     reporter_.Report({.kind = NoticeKind::kPartition,
                       .severity = NoticeSeverity::kWarning,
@@ -205,11 +216,18 @@ void TopicImport::ReportTrouble(ImportedPartition& partition) {
                           "trying again", TroubleOf(trouble)});
 }
 
-bool TopicImport::CaughtUp() const {
+std::string TopicImport::DescribeOpenTransaction() const {
+  for (const auto& [name, partition] : partitions_)
+    if (partition.transaction.is_open() && partition.position.offset < partition.goal)
+      return absl::StrCat(name.ToString(), ": ", partition.transaction.Describe(name));
+  return "";
+}
+
+bool TopicImport::HasReachedGoal() const {
   return !partitions_.empty() && source_.is_settled() && std::ranges::all_of(partitions_, [](const auto& entry) {
     const ImportedPartition& partition = entry.second;
-    return partition.step == Step::kDelivering && partition.trouble.ok() && partition.first_end >= Offset{0} &&
-           partition.position.offset >= partition.first_end;
+    return partition.step == Step::kDelivering && partition.trouble.ok() && partition.goal >= Offset{0} &&
+           partition.position.offset >= partition.goal;
   });
 }
 

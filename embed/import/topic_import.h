@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "embed/import/batch_intake.h"
+#include "embed/import/import_audit.h"
 #include "fetcher/partition_snapshot.h"
 #include "fetcher/source/subscription.h"
 
@@ -22,16 +23,22 @@ class TopicImport final : private Subscription::Events {
   asio::awaitable<absl::Status> Run();
   void Stop() { tasks_.Cancel(); }
 
-  // Returns true if there are partitions, and each was delivered up to where it ended in its first response.
-  bool CaughtUp() const;
-  absl::Status FirstGap() const;                              // OK: gap.policy has stopped no partition
+  // Returns true if there are partitions, and each was delivered up to the high watermark of its first response.
+  // That is only what the import remembers: audit() asks the source.
+  bool HasReachedGoal() const;
+  ImportAudit& audit() { return audit_; }
+  // Describes the first open transaction that holds a partition back from its goal; "": there is none.
+  std::string DescribeOpenTransaction() const;
+  // Returns kOutOfRange if the goal is out of reach: after FirstGap, or if a topic was deleted before it was delivered.
+  absl::Status FirstLoss() const;
   std::vector<PartitionSnapshot> PartitionSnapshots() const;  // by name
 
  private:
   class MarksInPositions;
   using Step = ImportedPartition::Step;
-  using Partitions = std::map<TopicPartition, ImportedPartition>;
+  using Partitions = ImportAudit::Partitions;
 
+  absl::Status FirstGap() const;  // OK: gap.policy has stopped no partition
   TombstoneWatch::Options TombstoneOptions(const NoticeReporter::Sink& notice);
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
   bool IsRead(const TopicPartition& partition) const override { return partitions_.contains(partition); }
@@ -52,7 +59,9 @@ class TopicImport final : private Subscription::Events {
   Subscription source_;
   TombstoneWatch tombstones_;
   BatchIntake intake_;
+  ImportAudit audit_;
   InterruptibleSleep report_pause_;
+  absl::Status deleted_too_early_;
   std::optional<absl::StatusCode> reported_failure_;  // of the refreshes since the last good one
 };
 

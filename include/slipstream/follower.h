@@ -140,7 +140,9 @@ class Follower final {
   Follower& operator=(const Follower&) = delete;
 
   // Waits until every partition has what its leader had at the start. kTimeout names the partitions that are behind.
-  // With on_batches, kOutOfRange: a gap has stopped a partition.
+  // kUnavailable: the log dir of a partition is offline.
+  // With on_batches it also waits for transactions that were open at the start, and then asks the source again: a topic
+  // that the source forbids lets the wait go on. kOutOfRange: the source deleted records before they were delivered.
   Status WaitUntilCaughtUp(std::chrono::milliseconds timeout);
 
   // Returns the progress of every partition, by name; nothing after Close. With thousands of partitions, call it once a

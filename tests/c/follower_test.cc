@@ -1,5 +1,7 @@
 // A follower with and without log dirs. tests/situations/test_library.py has what happens when its source is in
 // trouble.
+#include <chrono>
+
 #include "tests/c/c_broker.h"
 #include "tests/c/client_port.h"
 
@@ -90,12 +92,34 @@ TEST_F(CFollower, DeliversOnlyCommittedRecordsByDefault) {
   source_.Append(InTransaction(BatchOf({"Z"}), 3, 0), "open");
   MUST(Start({}));
   EXPECT_EQ(ValuesUpTo(8), "abcd");
-  MUST(slipstream_follower_wait_until_caught_up(follower_, kPatienceMs, &error));
   EXPECT_EQ(Progress().lag, 1);
   MUST(Start({.positions = "orders-0 offset=3"}));
   EXPECT_EQ(ValuesUpTo(8), "cd");
   MUST(Start({.flags = SLIPSTREAM_READ_UNCOMMITTED}));
   EXPECT_EQ(ValuesUpTo(9), "aXbYcdZ");
+}
+
+TEST_F(CFollower, IsNotCaughtUpBehindAnOpenTransaction) {
+  source_.Append(BatchOf({"a"}));
+  source_.Append(InTransaction(BatchOf({"b"}), 1, 0), "open");
+  source_.Append(BatchOf({"c"}));
+  MUST(Start({}));
+  EXPECT_EQ(ValuesUpTo(1), "a");
+  EXPECT_ERROR(slipstream_follower_wait_until_caught_up(follower_, 200, &error), SLIPSTREAM_TIMEOUT,
+               "2 offsets wait behind a transaction");
+  source_.EndTransaction(1, SLIPSTREAM_COMMIT);
+  MUST(slipstream_follower_wait_until_caught_up(follower_, kPatienceMs, &error));
+  EXPECT_EQ(ValuesUpTo(4), "bc");
+}
+
+// No call lasts as long as the audit, so its verdict must outlive the call that began it.
+TEST_F(CFollower, CatchesUpForACallerThatPolls) {
+  source_.Append(BatchOf({"a"}));
+  MUST(Start({}));
+  const auto give_up_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPatienceMs);
+  while (slipstream_follower_wait_until_caught_up(follower_, 0, &error) == SLIPSTREAM_TIMEOUT)
+    ASSERT_LT(std::chrono::steady_clock::now(), give_up_at) << error.message;
+  EXPECT_EQ(error.code, SLIPSTREAM_OK) << error.message;
 }
 
 TEST_F(CFollower, WaitsUntilEventsAreFreed) {

@@ -47,7 +47,8 @@ slipstream_code slipstream_follower_poll(slipstream_follower* follower, slipstre
 slipstream_code slipstream_follower_descriptor(slipstream_follower* follower, int* descriptor, slipstream_error* error);
 
 // Waits until all that the leaders had at the start is in the log dirs, or in events; -1: without a limit. Deliveries
-// stop at buffer_bytes, so a thread that also polls must pass a short timeout.
+// stop at buffer_bytes, so a thread that also polls must pass a short timeout. With SLIPSTREAM_DELIVER it also waits
+// for transactions that were open at the start, and then asks the source again.
 slipstream_code slipstream_follower_wait_until_caught_up(slipstream_follower* follower, int32_t timeout_ms,
                                                          slipstream_error* error);
 // Reads the log dirs from the batch that holds `offset` on: at most `bytes_max`, but at least one batch if there is

@@ -1,0 +1,79 @@
+#include "audit/subscribed_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "fetcher/client/same_topic.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kSelectionPatience{15};
+constexpr std::chrono::milliseconds kSelectAgainAfter{250};
+
+void ForgetOtherHistory(TopicFacts& topic) {
+  const bool is_new = AreDifferentTopics(topic.source_id, topic.source->id);
+  if (is_new) topic.source_id = {};
+  for (const auto& [index, ends] : topic.source->partitions) {
+    const auto note = topic.notes.find(index);
+    if (!is_new && (note == topic.notes.end() || !ends.ok() || ends->end >= note->second.position().source)) continue;
+    topic.notes.erase(index);
+    topic.copy->partitions.erase(index);
+  }
+}
+
+}  // namespace
+
+std::chrono::milliseconds AuditRefreshOf(const ClientConfig& client) {
+  return std::clamp(client.metadata_max_age, std::chrono::milliseconds(250), std::chrono::milliseconds(5000));
+}
+
+asio::awaitable<absl::Status> AwaitFreshSelection(TaskGroup& owner, Subscription& source) {
+  InterruptibleSleep pause(owner);
+  const auto give_up_at = std::chrono::steady_clock::now() + kSelectionPatience;
+  for (;;) {
+    const absl::Status refreshed = co_await source.AwaitRefresh(2 * kSelectionPatience);
+    if (!IsRetriable(refreshed) || std::chrono::steady_clock::now() >= give_up_at) co_return refreshed;
+    if (const bool goes_on = co_await pause.For(kSelectAgainAfter); !goes_on) co_return refreshed;
+  }
+}
+
+std::vector<TopicFacts> ListAskedTopics(Subscription& source, const std::set<std::string>& copied) {
+  TopicSelection& selection = source.selection();
+  const std::vector<std::string> literal = selection.rules().topics.LiteralNames();
+  const std::set<std::string> named(literal.begin(), literal.end());
+  std::set<std::string> names = copied;
+  names.insert(named.begin(), named.end());
+  for (const auto& [name, topic] : source.metadata().topics) names.insert(name);
+  for (const auto& [name, topic] : source.topics()) names.insert(name);
+  std::vector<TopicFacts> topics;
+  const TopicMetadata unlisted;
+  for (const std::string& name : names) {
+    const auto listed = source.metadata().topics.find(name);
+    const bool is_selected =
+        selection.rules().also.contains(name)
+            ? copied.contains(name)
+            : selection.Selects(name, listed == source.metadata().topics.end() ? unlisted : listed->second);
+    if (!is_selected && !named.contains(name)) continue;
+    TopicFacts& topic = topics.emplace_back();
+    topic.name = topic.copy_name = name;
+    topic.was_copied = copied.contains(name);
+    topic.copy = TopicSide{};
+    if (!is_selected) topic.excuse = IsInternalTopic(name) ? "internal topics are left out" : "--exclude";
+    if (const auto only = selection.rules().partitions.find(name); only != selection.rules().partitions.end())
+      topic.share = only->second;
+  }
+  return topics;
+}
+
+asio::awaitable<void> AskSubscribedSource(AuditedCluster& source, AuditFacts& facts, OnOtherHistory other_history) {
+  co_await source.AskAsSource(facts);
+  for (TopicFacts& topic : facts.topics) {
+    if (!topic.source.ok() || !topic.copy.ok()) continue;
+    if (other_history == OnOtherHistory::kCopiesAgain) ForgetOtherHistory(topic);
+    for (const auto& [index, ends] : topic.source->partitions)
+      topic.copy->partitions.try_emplace(index, LogEnds{Offset{0}, Offset{0}});
+  }
+}
+
+}  // namespace slipstream
