@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "audit/subscribed_source.h"
+#include "backup/write/backup_audit.h"
 #include "backup/write/lost_ranges.h"
 #include "backup/write/moment_taker.h"
 #include "backup/write/take_over.h"
@@ -24,6 +26,7 @@ constexpr std::chrono::milliseconds kFirstPruneMax = std::chrono::minutes(10), k
 constexpr int kIntervalsBeforeFirstPrune = 10;
 // Retention at the source may overtake the first copy. The next moment then begins later, and is whole.
 constexpr int64_t kTriesForWholeMoment = 3;
+constexpr int kFinalAuditsMax = 3;
 
 }  // namespace
 
@@ -39,7 +42,9 @@ struct Backup::Parts {
         copier(spool, backup.reporter_, backup.store_),
         source(backup.source_tasks_, backup.config_, backup.source_, catalog.head(),
                {spool, copier, backup.reporter_, backup.store_, backup.pool_.get()}),
-        moments(backup.source_tasks_, backup.config_, source, spool, copier, catalog) {}
+        moments(backup.source_tasks_, backup.config_, source, spool, copier, catalog),
+        audit(backup.audit_tasks_, backup.config_, backup.source_, source,
+              {backup.store_, backup.pool_.get(), uploader}, backup.notice_) {}
 
   Catalog catalog;  // the uploader's, once it runs
   Uploader uploader;
@@ -47,6 +52,7 @@ struct Backup::Parts {
   PartitionCopier copier;
   SourceTopics source;
   MomentTaker moments;
+  BackupAudit audit;
 };
 
 Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, std::atomic<bool>& abort,
@@ -59,6 +65,8 @@ Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, st
       on_prune_(std::move(on_prune)),
       reporter_(io, [this](const FollowNotice& event) { Notice(event); }),
       source_tasks_(io),
+      audit_tasks_(source_tasks_),
+      audit_watch_(audit_tasks_, notice_),
       source_(source_tasks_, SubscriptionOf(config_), notice_),
       pool_(kStoreThreads),
       watch_sleep_(io.get_executor()),
@@ -88,6 +96,8 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   store_tasks.Spawn(parts_->uploader.Run());
   if (until_caught_up && !partitions().empty()) co_await Heal(config_.rechecks);
   store_tasks.Spawn(PruneRegularly());
+  const auto audit = [this] { return parts_->audit.AuditRunning([this] { return Heal(/*reads_records=*/false); }); };
+  if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_.client)));
   source_tasks_.Spawn(parts_->source.Run());
   source_tasks_.Spawn(NameShareGroups());
   source_tasks_.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
@@ -118,6 +128,7 @@ void Backup::Stop() {
     source_tasks_.Cancel();
     return;
   }
+  audit_tasks_.Cancel();
   abort_timer_.expires_after(kTimeToStop);
   abort_timer_.async_wait([this](const boost::system::error_code& error) { abort_ = abort_ || !error; });
   parts_->moments.TakeSoon();
@@ -177,7 +188,8 @@ asio::awaitable<absl::Status> Backup::Watch() {
       report_at = Steady::now() + kLookAtTroubles;
     }
     if (stopped_at_ && (!moments.is_busy() || Steady::now() - *stopped_at_ >= kTimeForLastMoment)) break;
-    const std::optional<absl::Status> outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt;
+    std::optional<absl::Status> outcome = until_caught_up_ ? OutcomeOfCatchUp() : std::nullopt;
+    if (outcome && outcome->ok() && has_named_share_groups_) outcome = co_await Prove();
     if (outcome && has_named_share_groups_) co_return *outcome;
     co_await watch_sleep_.For(moments.awaits_records() || stopped_at_ ? kLookAtMoments : kLookAtTroubles);
   }
@@ -209,29 +221,54 @@ void Backup::ReportTroubles() {
     notice_({.kind = NoticeKind::kLeader, .text = "the backup gets whole moments again", .ends_trouble = true});
 }
 
-// Returns nullopt while a run with `until_caught_up` goes on.
+// Returns nullopt while a run with `until_caught_up` goes on. OK: the audit is due.
 std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   MomentTaker& moments = parts_->moments;
   const int64_t stored = parts_->uploader.moments_stored();
-  const MomentSummary* const newest = stored > moments_before_loss_ ? &*parts_->uploader.newest_moment() : nullptr;
+  const MomentSummary* const newest =
+      stored > moments_before_loss_ ? &parts_->uploader.newest_moment()->summary : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
-    caught_up_ = true;
-    if (!parts_->source.loss().ok() && !config_.accepts_gaps) return parts_->source.loss();
-    if (parts_->copier.totals().gaps == 0 || config_.accepts_gaps)
-      return Annotate(recheck_, "the backup has caught up, but --recheck failed");
+    const bool has_gap = !config_.accepts_gaps && (!parts_->source.loss().ok() || parts_->copier.totals().gaps > 0);
+    caught_up_ = has_gap || !recheck_.ok();  // these errors say that the newest moment is whole
+    if (has_gap && !parts_->source.loss().ok()) return parts_->source.loss();
+    if (!has_gap) return Annotate(recheck_, "the backup has caught up, but --recheck failed");
     return absl::OutOfRangeError(
         "the source deleted records before they were copied; the newest moment is whole. Back up more often, or keep "
         "records longer at the source");
   }
-  if (newest != nullptr && stored >= kTriesForWholeMoment)
+  if (newest != nullptr && stored - moments_before_loss_ >= kTriesForWholeMoment)
     return absl::UnavailableError(newest->groups_are_old
                                       ? "the newest moment lacks the offsets of groups"
                                       : absl::StrCat("the newest moment lacks records of ", newest->partitions_lacking,
                                                      " partitions; the others are backed up"));
   if (moments.awaits_records() || moments.sealed() > stored) return std::nullopt;
+  if (moments.has_nothing())
+    return absl::NotFoundError("nothing to back up: the source lists no topic that matches any more");
   if (moments.failing_for() >= 2 * kPatienceWithPartition) return moments.last_failure();
   if (!moments.is_busy()) moments.TakeSoon();
   return std::nullopt;
+}
+
+// Returns nullopt if the run goes on, since another moment may help, or if it was stopped.
+asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
+  if (stopped_at_) co_return std::nullopt;
+  const AuditReport report = co_await parts_->audit.AuditAtEnd();
+  if (stopped_at_) co_return std::nullopt;
+  const bool may_heal = !report.holds() && std::ranges::none_of(report.items, [](const AuditItem& item) {
+    return item.cause == Cause::kSourceUnknown || item.cause == Cause::kNothingSelected;
+  });
+  if (may_heal && ++failed_audits_ < kFinalAuditsMax) {
+    moments_before_loss_ = parts_->moments.sealed();
+    if (!report.is_only_behind()) co_await Heal(/*reads_records=*/false);
+    parts_->moments.TakeSoon();
+    co_return std::nullopt;
+  }
+  for (std::string& warning : report.Warnings())
+    notice_({.severity = NoticeSeverity::kWarning, .text = std::move(warning)});
+  absl::Status result = report.Conclude();
+  if (!config_.accepts_gaps) result.Update(parts_->audit.CheckLossesAreHealed());
+  caught_up_ = result.ok();
+  co_return result;
 }
 
 void Backup::ReportLostEntry(const absl::Status& why) {
@@ -244,19 +281,18 @@ void Backup::ReportLostEntry(const absl::Status& why) {
 
 asio::awaitable<void> Backup::Heal(bool reads_records) {
   std::vector<LostRange> lost;
+  std::vector<StoredObject> listed;
   absl::Status lost_entry;
   const std::function<absl::Status()> find = [&]() -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store_));  // as a restore would find it
     lost_entry = catalog.damage();
-    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(catalog, reads_records));
+    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(catalog, reads_records, listed));
     return absl::OkStatus();
   };
   const absl::Status found = co_await OnPool(pool_.get(), find);
   if (source_tasks_.cancelled() || absl::IsCancelled(found)) co_return;
   if (reads_records) recheck_ = found;
-  if (!found.ok())
-    notice_({.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat("the stored objects are not checked: ", found.message())});
+  parts_->audit.NoteCheck(found, std::move(listed), lost);
   if (!lost_entry.ok()) {
     ReportLostEntry(lost_entry);
     parts_->uploader.WantState();
@@ -313,8 +349,11 @@ asio::awaitable<void> Backup::WatchOtherPrunes() {
   if (counted.ok()) moments_held_ = held;
 }
 
+bool Backup::has_topics() const { return parts_ != nullptr && parts_->source.has_own_topics(); }
+
 BackupTotals Backup::Totals() const {
   if (parts_ == nullptr) return {};
+  const std::optional<Moment>& newest = parts_->uploader.newest_moment();
   size_t count = 0;
   for (const auto& [name, topic] : parts_->source.topics())
     count += IsInternalTopic(name) ? 0 : static_cast<size_t>(topic.partitions);
@@ -323,7 +362,7 @@ BackupTotals Backup::Totals() const {
           .spool_bytes = parts_->spool.memory_bytes(),
           .partitions = count,
           .store_stalled_for = parts_->uploader.stalled_for(),
-          .newest = parts_->uploader.newest_moment(),
+          .newest = newest ? std::optional(newest->summary) : std::nullopt,
           .lost_ranges = lost_ranges_,
           .moments_held = moments_held_};
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "audit/audit_watch.h"
 #include "backup/backup_config.h"
 #include "backup/prune.h"
 #include "backup/write/source_topics.h"
@@ -35,16 +36,19 @@ class Backup {
          NoticeReporter::Sink notice, PruneSink on_prune);
   ~Backup();
 
-  // Runs until Stop. `until_caught_up`: until a moment of this run is stored. Errors:
+  // Runs until Stop. `until_caught_up`: until a moment of this run is stored, and audited. Errors:
   //   kNotFound    `until_caught_up`, and no topic matches
   //   kOutOfRange  `until_caught_up`, and the source deleted records before they were copied
   //   kAborted     another backup writes to the same place
-  //   others       of the source at the start; of the store; with `until_caught_up` of a partition
+  //   kDataLoss    `until_caught_up`, and the store has lost records that the source no longer has
+  //   others       of the source at the start; of the store; with `until_caught_up` of a partition, or the audit
   asio::awaitable<absl::Status> Run(bool until_caught_up);
   // Takes a last moment and stores what is fetched, within eight seconds.
   void Stop();
 
   bool started() const { return parts_ != nullptr; }
+  bool has_topics() const;  // it has started, and its patterns select something
+  const AuditWatch* audits() const { return until_caught_up_ ? nullptr : &audit_watch_; }  // nullptr: only at the end
   bool caught_up() const { return caught_up_; }
   BackupTotals Totals() const;
   const SourcePartitions& partitions() const;
@@ -57,6 +61,7 @@ class Backup {
   asio::awaitable<absl::Status> Watch();
   void ReportTroubles();
   std::optional<absl::Status> OutcomeOfCatchUp();
+  asio::awaitable<std::optional<absl::Status>> Prove();
   void ReportLostEntry(const absl::Status& why);
   asio::awaitable<void> Heal(bool reads_records);
   asio::awaitable<void> PruneRegularly();
@@ -72,6 +77,8 @@ class Backup {
   const PruneSink on_prune_;
   NoticeReporter reporter_;
   TaskGroup source_tasks_;
+  TaskGroup audit_tasks_;
+  AuditWatch audit_watch_;
   Subscription source_;
   WorkerPool pool_;  // for the calls of the store
   std::unique_ptr<Parts> parts_;
@@ -82,6 +89,7 @@ class Backup {
   std::optional<std::chrono::steady_clock::time_point> stopped_at_;
   bool has_named_share_groups_ = false;
   size_t moments_held_ = 0;
+  int failed_audits_ = 0;
   uint64_t lost_ranges_ = 0;
   absl::Status recheck_;                                           // why it has not read all objects
   int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost

@@ -18,29 +18,22 @@ BranchId BranchAt(const Lineage& lineage, Offset offset) {
   return holder == lineage.ancestors.end() ? lineage.branch : holder->branch;
 }
 
-// Plans a restore up to the tails, with the ranges of the objects that may be damaged.
-absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, bool suspects_all) {
-  Moment at_tails;
-  for (const auto& [name, tail] : catalog.head().tails)
-    at_tails.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
+// Plans a restore with the ranges of the objects that may be damaged.
+absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, Moment moment, bool suspects_all,
+                                         std::vector<StoredObject>& listed) {
   // The catalog was read first, so it names only objects that were stored before this listing.
-  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> listed, catalog.store().List(kDataFolder, ""));
-  return PlanRestore(catalog, std::move(at_tails), AnyPartition, [&](const DataObject& object) {
+  SLIP_ASSIGN_OR_RETURN(listed, catalog.store().List(kDataFolder, ""));
+  return PlanRestore(catalog, std::move(moment), AnyPartition, [&](const DataObject& object) {
     const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
     return suspects_all || found == listed.end() || found->name != object.name || found->size != object.size;
   });
 }
 
-}  // namespace
-
-bool BelongsToTail(const LostRange& range, const PartitionTail& tail) {
-  return range.offsets.to > tail.start && range.offsets.from < tail.lineage.EndOf(range.branch);
-}
-
-absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records) {
+absl::StatusOr<std::vector<LostRange>> FindLostUpTo(const Catalog& catalog, Moment moment, bool reads_records,
+                                                    std::vector<StoredObject>& listed) {
   std::vector<LostRange> lost;
-  if (catalog.head().tails.empty()) return lost;
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, reads_records));
+  if (moment.marks.empty()) return lost;
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, std::move(moment), reads_records, listed));
   absl::flat_hash_map<TopicPartition, size_t> last_lost;  // an emptied place has millions of lost neighbours
   const auto add = [&](const TopicPartition& name, OffsetRange offsets, absl::string_view why) {
     const BranchId branch = BranchAt(plan.partitions.at(name).mark.lineage, offsets.from);
@@ -65,6 +58,25 @@ absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bo
   }
   std::ranges::stable_sort(lost, {}, [](const LostRange& each) { return each.offsets.from; });
   return lost;
+}
+
+}  // namespace
+
+bool BelongsToTail(const LostRange& range, const PartitionTail& tail) {
+  return range.offsets.to > tail.start && range.offsets.from < tail.lineage.EndOf(range.branch);
+}
+
+absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records,
+                                                      std::vector<StoredObject>& listed) {
+  Moment at_tails;
+  for (const auto& [name, tail] : catalog.head().tails)
+    at_tails.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
+  return FindLostUpTo(catalog, std::move(at_tails), reads_records, listed);
+}
+
+absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const Moment& moment) {
+  std::vector<StoredObject> listed;
+  return FindLostUpTo(catalog, moment, /*reads_records=*/false, listed);
 }
 
 }  // namespace slipstream

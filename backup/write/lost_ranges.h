@@ -21,7 +21,11 @@ struct LostRange {
 bool BelongsToTail(const LostRange& range, const PartitionTail& tail);
 
 // Compares the catalog with its tails and with a listing, and confirms each lost object by asking for it.
-// `reads_records`: also reads each range, which alone shows changed bytes. The result is in offset order. Blocks.
-absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records);
+// `reads_records`: also reads each range, which alone shows changed bytes. The result is in offset order. `listed` gets
+// the listing. Blocks.
+absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records,
+                                                      std::vector<StoredObject>& listed);
+// Does the same for the ranges that one moment needs, and reads only those of objects that the listing lacks.
+absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const Moment& moment);
 
 }  // namespace slipstream

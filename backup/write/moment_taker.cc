@@ -88,13 +88,21 @@ void MomentTaker::SealComplete(int64_t stored) {
   const bool was_waiting = !pending_.empty();
   DropMomentsBeforeForks();
   const int64_t sealed_before = sealed_;
-  for (; sealed_ - stored < kUnstoredMomentsMax; ++sealed_) {
+  bool has_left_out = false;
+  while (sealed_ - stored < kUnstoredMomentsMax) {
     std::optional<Moment> moment = pending_.TakeComplete(std::chrono::steady_clock::now());
     if (!moment) break;
+    // A moment without topics would make a backup of nothing look fresh. One is stored to show that the last topic was
+    // deleted.
+    has_nothing_ =
+        moment->summary.partitions == 0 && std::exchange(deletions_, source_.deletions()) == source_.deletions();
+    has_left_out |= has_nothing_;
+    if (has_nothing_) continue;
+    ++sealed_;
     for (const auto& [name, partition] : source_.partitions()) spool_.NoteChange(*partition);
     spool_.Seal(std::move(moment));
   }
-  const bool has_sealed = sealed_ > sealed_before, has_dropped_all = pending_.empty() && !has_sealed;
+  const bool has_sealed = sealed_ > sealed_before, has_dropped_all = pending_.empty() && !has_sealed && !has_left_out;
   // A new leader may have less than a moment waits for. The next moment shows that.
   const bool has_new_leader = std::exchange(elections_, source_.elections()) != source_.elections();
   if (was_waiting && (has_new_leader || has_dropped_all)) TakeSoon();

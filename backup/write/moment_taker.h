@@ -29,6 +29,7 @@ class MomentTaker {
   bool is_busy() const { return wants_moment_ || is_asking_ || !pending_.empty(); }
   bool awaits_records() const { return !pending_.empty(); }
   int64_t sealed() const { return sealed_; }
+  bool has_nothing() const { return has_nothing_; }  // the last moment had no topics, so it was not sealed
   // For how long the source has not described a whole moment, and why it did not the last time.
   std::chrono::steady_clock::duration failing_for() const;
   const absl::Status& last_failure() const { return last_failure_; }
@@ -48,8 +49,9 @@ class MomentTaker {
   MomentAsker asker_;
   PendingMoments pending_;
   InterruptibleSleep sleep_;
-  bool wants_moment_ = true, is_asking_ = false;
+  bool wants_moment_ = true, is_asking_ = false, has_nothing_ = false;
   uint64_t forks_ = 0, elections_ = 0;  // as far as pending_ knows
+  uint64_t deletions_ = 0;              // as far as the sealed moments know
   int64_t sealed_ = 0;
   std::optional<std::chrono::steady_clock::time_point> failing_since_;
   absl::Status last_failure_;

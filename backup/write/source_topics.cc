@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "backup/topic_history.h"
@@ -90,6 +91,12 @@ asio::awaitable<absl::Status> SourceTopics::AwaitRefresh(bool with_settings) {
   co_return refreshed;
 }
 
+bool SourceTopics::has_own_topics() const {
+  return std::ranges::any_of(source_.topics(), [](const auto& entry) {
+    return !IsInternalTopic(entry.first) && entry.second.state != TopicState::kUnasked;
+  });
+}
+
 asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update) {
   const absl::Status& refreshed = update.status;
   if (absl::IsFailedPrecondition(refreshed)) {  // another cluster responds
@@ -123,7 +130,10 @@ void SourceTopics::Take(const TopicEvent& event) {
       case TopicEvent::Kind::kForbidden:
         if (IsInternalTopic(name)) Remove(name, kWasDeleted);
         break;
-      case TopicEvent::Kind::kDeleted: Remove(name, kWasDeleted); break;
+      case TopicEvent::Kind::kDeleted:
+        deletions_ += IsInternalTopic(name) ? 0 : 1;
+        Remove(name, kWasDeleted);
+        break;
       case TopicEvent::Kind::kDeselected: Remove(name, "is not among the topics to back up any more"); break;
     }
   }

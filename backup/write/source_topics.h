@@ -35,6 +35,9 @@ class SourceTopics final : private Subscription::Events {
 
   const std::map<std::string, DescribedTopic>& topics() const { return topics_; }
   const SourcePartitions& partitions() const { return partitions_; }
+  // Returns true if the source lists or hides a selected topic. Kafka's internal topics do not count.
+  bool has_own_topics() const;
+  uint64_t deletions() const { return deletions_; }  // counts the topics that the source has deleted
   // Count how often a partition was added, removed or may be of a new topic, and how often one got another leader
   // epoch.
   uint64_t changes() const { return changes_; }
@@ -65,7 +68,7 @@ class SourceTopics final : private Subscription::Events {
   std::set<std::string> unreadable_;  // internal topics
   RecordIntake intake_;
   PartitionReader offsets_;
-  uint64_t changes_ = 0, elections_ = 0;
+  uint64_t changes_ = 0, elections_ = 0, deletions_ = 0;
   absl::Status loss_;
   bool wants_settings_ = false;
 };

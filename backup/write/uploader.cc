@@ -54,7 +54,7 @@ Uploader::Uploader(asio::io_context& io, asio::thread_pool& pool, Catalog& catal
       sleep_(io.get_executor()),
       progress_(io.get_executor()) {
   header_.last_branch = catalog.head().header.last_branch;
-  if (catalog.head().moment) newest_moment_ = catalog.head().moment->summary;
+  newest_moment_ = catalog.head().moment;
 }
 
 asio::awaitable<absl::Status> Uploader::Begin() { return StoreEntry(0); }
@@ -144,8 +144,10 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
   appending_since_ = std::chrono::steady_clock::now();
   const absl::Status appended = co_await CheckAndAppend(entry);
   appending_since_ = std::nullopt;
-  if (!appended.ok() || !entry.moment) co_return appended;
-  newest_moment_ = entry.moment;
+  if (!appended.ok()) co_return appended;
+  for (const DataObject& object : entry.objects) named_.push_back({object.name, object.size});
+  if (!entry.moment) co_return appended;
+  newest_moment_ = catalog_.head().moment;
   ++moments_stored_;
   on_change_();
   co_return appended;

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "backup/catalog.h"
 #include "backup/write/parcel.h"
@@ -41,6 +42,8 @@ class Uploader {
   void WantState() { wants_state_ = true; }  // see Catalog
   // Returns the last entry that the store has lost since the call before; OK: none. A state has replaced it.
   absl::Status TakeLostEntry() { return std::exchange(lost_entry_, {}); }
+  // Returns the data objects that entries have named since the call before.
+  std::vector<StoredObject> TakeNamedObjects() { return std::exchange(named_, {}); }
 
   // Waits until a parcel has left the memory, or a failure has ended all work.
   asio::awaitable<void> WaitForProgress() { return progress_.Wait(); }
@@ -48,7 +51,7 @@ class Uploader {
   std::chrono::nanoseconds stalled_for() const;  // since an entry was due that the store has not taken
   const absl::Status& failure() const { return failure_; }
   // The newest moment in the store, and how many this run has stored.
-  const std::optional<MomentSummary>& newest_moment() const { return newest_moment_; }
+  const std::optional<Moment>& newest_moment() const { return newest_moment_; }
   int64_t moments_stored() const { return moments_stored_; }
 
  private:
@@ -80,7 +83,8 @@ class Uploader {
   int64_t objects_named_ = 0, moments_stored_ = 0;
   std::chrono::steady_clock::time_point heartbeat_at_;
   std::optional<std::chrono::steady_clock::time_point> appending_since_;
-  std::optional<MomentSummary> newest_moment_;
+  std::optional<Moment> newest_moment_;
+  std::vector<StoredObject> named_;
   bool finishing_ = false, wants_state_ = false;
   absl::Status failure_, lost_entry_;
 };

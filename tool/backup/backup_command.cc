@@ -84,7 +84,7 @@ class BackupRun {
     tick_.expires_after(std::chrono::seconds(1));
     tick_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
-      if (backup_.started()) BecomeReady();
+      if (backup_.has_topics()) BecomeReady();
       if (backup_.started()) progress_.Print(status_.Summary());
       PrintEverySecond();
     });

@@ -61,6 +61,7 @@ PartitionStatus BackupStatusOf(const SourcePartition& partition) {
 RunStatus BackupStatus::Status() {
   RunStatus status = Summary();
   status.clusters = {clusters_};
+  if (const AuditWatch* const audits = backup_.audits()) status.audits = {AuditStatus::Of(*audits)};
   for (const auto& [name, partition] : backup_.partitions())
     if (!IsInternalTopic(name.topic) || !partition->trouble.ok())
       status.partitions.push_back(BackupStatusOf(*partition));

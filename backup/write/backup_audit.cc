@@ -1,0 +1,178 @@
+#include "backup/write/backup_audit.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "audit/judge.h"
+#include "audit/subscribed_source.h"
+#include "log/on_pool.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+// S3 lists this many objects with one request. So listings take about one request for each audit, however large the
+// backup is.
+constexpr size_t kObjectsPerListRequest = 1000;
+constexpr int kRefreshesPerListRequest = 11;
+
+// A backup needs no permission to read or list its data objects.
+bool IsRefusedByStore(const absl::Status& why) { return absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why); }
+
+void AddMark(const PartitionMark& mark, int32_t index, Offset fetched_to, TopicFacts& topic) {
+  Offset whole_to = mark.end;
+  for (const OffsetRange& gap : mark.gaps) whole_to = std::min(whole_to, gap.from);
+  topic.copy->partitions[index] = LogEnds{mark.start, whole_to};
+  CopyNote& note = topic.notes[index] = CopyNote::SameOffsets(mark.start, whole_to, std::max(whole_to, fetched_to));
+  // A new leader's log may begin earlier than that of the one before.
+  note.start_excuse = "an earlier leader had deleted them";
+}
+
+// Lets the copy of each partition end at its first lost range.
+void CutAtLostRanges(const std::vector<LostRange>& lost, std::vector<TopicFacts>& topics) {
+  for (const LostRange& range : lost) {
+    const auto topic = std::ranges::lower_bound(topics, range.partition.topic, {}, &TopicFacts::name);
+    if (topic == topics.end() || topic->name != range.partition.topic) continue;
+    if (const auto ends = topic->copy->partitions.find(range.partition.partition);
+        ends != topic->copy->partitions.end())
+      ends->second->end = std::min(ends->second->end, range.offsets.from);
+  }
+}
+
+}  // namespace
+
+BackupAudit::BackupAudit(TaskGroup& owner, const BackupConfig& config, Subscription& source, const SourceTopics& topics,
+                         Store store, NoticeReporter::Sink notice)
+    : tasks_(owner), config_(config), source_(source), topics_(topics), store_(store), notice_(std::move(notice)) {}
+
+void BackupAudit::NoteStore(const absl::Status& checked) {
+  if (std::exchange(checked_, checked).ok() && !checked.ok())
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("the stored objects are not checked: ", checked.message())});
+}
+
+void BackupAudit::NoteCheck(const absl::Status& checked, std::vector<StoredObject> listed,
+                            const std::vector<LostRange>& lost) {
+  NoteStore(checked);
+  listed_ = std::move(listed);
+  listed_at_ = std::chrono::steady_clock::now();
+  for (const LostRange& range : lost) {
+    if (IsInternalTopic(range.partition.topic)) continue;
+    const auto topic = topics_.topics().find(range.partition.topic);
+    losses_.try_emplace(range.partition,
+                        Loss{topic == topics_.topics().end() ? Uuid() : topic->second.id, range.offsets});
+  }
+}
+
+asio::awaitable<bool> BackupAudit::NeedsCheck() {
+  const auto requests = static_cast<int64_t>(1 + listed_.size() / kObjectsPerListRequest);
+  const auto now = std::chrono::steady_clock::now();
+  if (now < *listed_at_ + requests * kRefreshesPerListRequest * AuditRefreshOf(config_.client)) co_return false;
+  std::vector<StoredObject> expected = store_.uploader.TakeNamedObjects();
+  if (!checked_.ok()) co_return !IsRefusedByStore(checked_);
+  std::ranges::move(std::exchange(listed_, {}), std::back_inserter(expected));
+  std::vector<StoredObject> listed;
+  const std::function<absl::Status()> list = [&]() -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(listed, store_.objects.List(kDataFolder, ""));
+    return absl::OkStatus();
+  };
+  const absl::Status result = co_await OnPool(store_.pool, list);
+  if (tasks_.cancelled()) co_return false;
+  const bool has_all = std::ranges::all_of(expected, [&](const StoredObject& object) {
+    const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
+    return found != listed.end() && found->name == object.name && found->size == object.size;
+  });
+  NoteCheck(result, std::move(listed), {});
+  co_return result.ok() && !has_all;
+}
+
+std::vector<TopicFacts> BackupAudit::ListTopics(const Moment& moment, Promise promise) const {
+  std::set<std::string> copied;
+  for (const auto& [name, mark] : moment.marks)
+    if (!IsInternalTopic(name.topic) || (topics_.has_own_topics() && topics_.partitions().contains(name)))
+      copied.insert(name.topic);
+  std::vector<TopicFacts> topics = ListAskedTopics(source_, copied);
+  // A moment has all topics that were listed when it was taken. Newer ones lie beyond the goal of the run.
+  if (promise == Promise::kGoal)
+    std::erase_if(topics, [this](const TopicFacts& topic) {
+      return !topic.was_copied && topic.excuse.empty() && topics_.topics().contains(topic.name);
+    });
+  for (TopicFacts& topic : topics) {
+    if (const auto stored = moment.source.topics.find(topic.name); stored != moment.source.topics.end())
+      topic.source_id = stored->second.id;
+    for (auto entry = moment.marks.lower_bound({topic.name, 0});
+         entry != moment.marks.end() && entry->first.topic == topic.name; ++entry) {
+      const auto& [name, mark] = *entry;
+      const auto live = topics_.partitions().find(name);
+      const PartitionTail* const tail = live == topics_.partitions().end() ? nullptr : &live->second->tail;
+      // While a partition is copied again, it is behind.
+      if (promise == Promise::kRunning && (tail == nullptr || tail->lineage.branch != mark.lineage.branch)) continue;
+      AddMark(mark, name.partition, tail == nullptr ? mark.end : tail->end, topic);
+      if (promise == Promise::kGoal) topic.notes[name.partition].goal = mark.end;
+      // The next moment begins after a gap.
+      if (promise == Promise::kRunning) topic.notes[name.partition].gap_excuse = "the backup goes on after a gap";
+    }
+  }
+  return topics;
+}
+
+asio::awaitable<AuditReport> BackupAudit::AskAndJudge(AuditFacts facts) {
+  if (!checked_.ok() && !IsRefusedByStore(checked_))
+    for (TopicFacts& topic : facts.topics) topic.copy = Restate(checked_, absl::StatusCode::kUnavailable);
+  AuditedCluster cluster(tasks_, config_.client, source_.metadata(), "source");
+  co_await AskSubscribedSource(cluster, facts, OnOtherHistory::kCopiesAgain);
+  co_return Judge(facts);
+}
+
+asio::awaitable<std::optional<AuditReport>> BackupAudit::AuditRunning(std::function<asio::awaitable<void>()> heal) {
+  if (!listed_at_) co_return std::nullopt;
+  if (const bool needs_check = co_await NeedsCheck(); needs_check) co_await heal();
+  const Moment none;
+  const std::optional<Moment>& newest = store_.uploader.newest_moment();
+  AuditFacts facts;
+  facts.topics = ListTopics(newest ? *newest : none, Promise::kRunning);
+  co_return co_await AskAndJudge(std::move(facts));
+}
+
+asio::awaitable<AuditReport> BackupAudit::AuditAtEnd() {
+  Moment moment = *store_.uploader.newest_moment();
+  std::vector<LostRange> lost;
+  const std::function<absl::Status()> check = [&]() -> absl::Status {
+    SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store_.objects));
+    SLIP_RETURN_IF_ERROR(catalog.damage());
+    const std::optional<Moment>& stored = catalog.head().moment;
+    if (!stored || stored->summary.entry < moment.summary.entry)
+      return absl::DataLossError("the catalog has lost the newest moment");
+    SLIP_ASSIGN_OR_RETURN(lost, FindLostRangesOf(catalog, moment));
+    return absl::OkStatus();
+  };
+  const absl::Status checked = co_await OnPool(store_.pool, check);
+  if (!tasks_.cancelled()) NoteStore(checked);
+  AuditFacts facts{.promise = Promise::kGoal, .topics = ListTopics(moment, Promise::kGoal)};
+  CutAtLostRanges(lost, facts.topics);
+  co_return co_await AskAndJudge(std::move(facts));
+}
+
+absl::Status BackupAudit::CheckLossesAreHealed() const {
+  const Moment& newest = *store_.uploader.newest_moment();
+  for (const auto& [name, loss] : losses_) {
+    const auto mark = newest.marks.find(name);
+    const auto topic = newest.source.topics.find(name.topic);
+    if (mark != newest.marks.end() && topic != newest.source.topics.end() &&
+        !AreDifferentTopics(loss.topic_id, topic->second.id) && mark->second.start <= loss.offsets.from)
+      continue;
+    return WithTrouble(
+        absl::DataLossError(absl::StrCat("the store has lost records that could not be copied again, such as ",
+                                         name.ToString(), " from offset ", loss.offsets.from.value,
+                                         "; the newest moment is whole. Check what deletes objects in the store")),
+        TroubleKind::kIncomplete);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream
