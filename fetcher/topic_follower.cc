@@ -248,6 +248,12 @@ bool TopicFollower::CaughtUp() const {
 
 const std::string& TopicFollower::cluster_id() const { return source_->metadata().cluster_id; }
 
+std::optional<Offset> TopicFollower::GoalOf(const TopicPartition& partition) const {
+  const auto copy = copies_.find(partition);
+  const Offset goal{copy == copies_.end() ? -1 : copy->second.progress->catch_up_target.load()};
+  return goal >= Offset{0} ? std::optional(goal) : std::nullopt;
+}
+
 void TopicFollower::EndIfError(const absl::Status& why) {
   if (why.ok()) return;
   failure_.Update(why);

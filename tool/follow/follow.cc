@@ -12,6 +12,8 @@
 #include <map>
 #include <optional>
 
+#include "audit/audit_watch.h"
+#include "audit/subscribed_source.h"
 #include "fetcher/tier/local_remote_storage.h"
 #include "fetcher/topic_follower.h"
 #include "log/status.h"
@@ -23,6 +25,7 @@
 #include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/follow/description_keeper.h"
+#include "tool/follow/follow_audit.h"
 #include "tool/follow/follow_details.h"
 #include "tool/http/status_server.h"
 #include "tool/loading_watch.h"
@@ -58,7 +61,9 @@ class FollowRun {
         progress_(settings.run.format == "json"),
         signals_(io_, SIGINT, SIGTERM),
         reload_signal_(io_),
-        tick_(io_) {
+        tick_(io_),
+        audit_tasks_(io_),
+        audit_watch_(audit_tasks_, [this](const FollowNotice& notice) { progress_.Notice(notice); }) {
     // SIGHUP reloads the config file. Without one it ends the run.
     if (options.config.empty())
       AddHangup(signals_);
@@ -123,12 +128,14 @@ class FollowRun {
     });
     if (!follower.ok()) return WithExitCode(follower.status(), ExitCode::kUsage);
     follower_ = *std::move(follower);
-    status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_);
+    audit_ = std::make_unique<FollowAudit>(audit_tasks_, config, logs, *follower_);
+    status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_,
+                                             until_caught_up_ ? nullptr : &audit_watch_);
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(*status_));
     OnSignal([this] {
       BecomeStopping();
       keeper_->Close();
-      follower_->Stop();
+      Stop();
     });
     ReloadOnSignal();
     if (bytes_per_second_ != kUnlimitedRate) TellOfRate();
@@ -136,9 +143,8 @@ class FollowRun {
     keeper_ = std::make_unique<DescriptionKeeper>(io_, config, logs);
     absl::Status result = RunMain(io_, Follow());
     if (!follower_->started() && !result.ok()) return CannotStart(result);
-    const bool caught_up = until_caught_up_ && follower_->CaughtUp();
-    progress_.Finish(status_->Summary(), !result.ok() ? "failed" : caught_up ? "caught up" : "stopped");
-    if (result.ok() && !follower_->CaughtUp()) return timed_out_.ok() ? Interrupted() : timed_out_;
+    progress_.Finish(status_->Summary(), !result.ok() ? "failed" : is_proven_ ? "caught up" : "stopped");
+    if (result.ok() && !is_proven_) return timed_out_.ok() ? Interrupted() : timed_out_;
     if (!timed_out_.ok() && !result.ok())
       progress_.Notice({.severity = NoticeSeverity::kError, .text = std::string(timed_out_.message())});
     result = WithTroubleExitCode(result);
@@ -154,8 +160,16 @@ class FollowRun {
  private:
   asio::awaitable<absl::Status> Follow() {
     TaskGroup beside(io_);
-    if (!until_caught_up_) beside.Spawn(keeper_->UpdateRegularly());
-    const absl::Status result = co_await follower_->Run(until_caught_up_);
+    bool has_reached_goal = false;
+    if (until_caught_up_) {
+      beside.Spawn(StopAtGoal(has_reached_goal));
+    } else {
+      beside.Spawn(keeper_->UpdateRegularly());
+      beside.Spawn(
+          audit_watch_.Run([this] { return audit_->AuditRunning(); }, AuditRefreshOf(settings_.follow.client)));
+    }
+    absl::Status result = co_await follower_->Run(until_caught_up_);
+    if (follower_->started()) audit_->StoreExcuses();
     if (until_caught_up_ && follower_->CaughtUp()) {
       const absl::Status described = co_await keeper_->UpdateOnce();
       if (!described.ok() && !absl::IsCancelled(described))
@@ -163,8 +177,30 @@ class FollowRun {
                           .text = absl::StrCat("the copy may lack topic settings or groups: ", described.message())});
     }
     keeper_->Close();
+    if (result.ok() && has_reached_goal) result = co_await Prove();
+    audit_tasks_.Cancel();
     co_await beside.WaitForAll();
     co_return result;
+  }
+
+  asio::awaitable<void> StopAtGoal(bool& has_reached_goal) {
+    has_reached_goal = co_await audit_->AwaitGoal();
+    if (has_reached_goal) follower_->Stop();
+  }
+
+  // Comes last, when the files no longer change. A signal or --timeout leaves the run unproven, without an error.
+  asio::awaitable<absl::Status> Prove() {
+    const AuditReport report = co_await audit_->AuditAtEnd();
+    if (audit_tasks_.cancelled()) co_return absl::OkStatus();
+    is_proven_ = report.holds();
+    for (std::string& warning : report.Warnings())
+      progress_.Notice({.severity = NoticeSeverity::kWarning, .text = std::move(warning)});
+    co_return report.Conclude();
+  }
+
+  void Stop() {
+    audit_tasks_.Cancel();
+    follower_->Stop();
   }
 
   // Calls `stop` at the next signal. A signal that arrives while nobody waits is kept for the next call.
@@ -240,6 +276,8 @@ class FollowRun {
             {.name = each.partition.ToString(), .lag = each.lag, .state = std::string(NameOf(each.state))});
     if (lagging.empty() && follower_->moving())
       lagging.push_back({.name = "moving partitions between log dirs", .lag = std::nullopt, .state = "not done"});
+    if (lagging.empty() && follower_->CaughtUp())
+      lagging.push_back({.name = "the audit", .lag = std::nullopt, .state = "not done"});
     return lagging;
   }
 
@@ -250,7 +288,7 @@ class FollowRun {
     progress_.Print(status, std::move(details));
   }
 
-  // Checks every 20 ms whether the copy has caught up, so that a short run ends at once, and prints at the interval.
+  // Checks every 20 ms whether the run has started or is out of time, and prints at the interval.
   asio::awaitable<void> Watch() {
     constexpr std::chrono::milliseconds kLook{20};
     auto print_at = std::chrono::steady_clock::now() + interval_;
@@ -258,12 +296,14 @@ class FollowRun {
     for (;;) {
       tick_.expires_after(std::min(kLook, interval_));
       co_await tick_.async_wait(kAwait);
-      if (until_caught_up_ && follower_->CaughtUp() && !follower_->moving()) follower_->Stop();
-      if (follower_->started()) BecomeReady();
+      if (follower_->started()) {
+        audit_->StoreExcuses();
+        BecomeReady();
+      }
       const auto now = std::chrono::steady_clock::now();
       if (time_limit_ != std::chrono::milliseconds(0) && timed_out_.ok() && now - began_ >= time_limit_) {
         timed_out_ = NotCaughtUp(settings_.run.timeout, Lagging());
-        follower_->Stop();
+        Stop();
       }
       if (http_ != nullptr && now >= note_at) {
         status_->NoteChanges();
@@ -288,12 +328,16 @@ class FollowRun {
   std::string quota_;                          // as printed last
   std::map<std::string, std::string> values_;  // as read last
   bool settings_trouble_ = false;              // the last reload failed
+  bool is_proven_ = false;                     // by the audit at the end
   FollowLimits& limits_;
   ProgressPrinter progress_;
   asio::io_context io_{1};
   asio::signal_set signals_, reload_signal_;
   asio::steady_timer tick_;
+  TaskGroup audit_tasks_;
+  AuditWatch audit_watch_;
   std::unique_ptr<TopicFollower> follower_;
+  std::unique_ptr<FollowAudit> audit_;
   std::unique_ptr<DescriptionKeeper> keeper_;
   std::unique_ptr<FollowStatus> status_;
   std::unique_ptr<StatusServer> http_;  // nullptr: no --http

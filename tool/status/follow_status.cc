@@ -81,6 +81,7 @@ RunStatus FollowStatus::Status() {
   const FollowMetrics metrics = follower_.Metrics();
   RunStatus status = Summary();
   status.clusters = {clusters_};
+  if (audits_ != nullptr) status.audits = {AuditStatus::Of(*audits_)};
   status.gauges = {
       {"kafka_server_replicafetchermanager_maxlag", static_cast<double>(metrics.fetchers.max_lag)},
       {"kafka_server_replicafetchermanager_minfetchrate", metrics.fetchers.min_fetch_rate},

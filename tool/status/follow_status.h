@@ -15,9 +15,9 @@ PartitionStatus StatusOf(const PartitionSnapshot& partition);
 
 class FollowStatus final : public StatusSource {
  public:
-  // `follower` outlives this.
-  FollowStatus(CopiedClusters clusters, TopicFollower& follower)
-      : clusters_(std::move(clusters)), follower_(follower) {}
+  // `follower` and `audits` outlive this. nullptr: nobody audits it while it runs.
+  FollowStatus(CopiedClusters clusters, TopicFollower& follower, const AuditWatch* audits = nullptr)
+      : clusters_(std::move(clusters)), follower_(follower), audits_(audits) {}
 
   RunStatus Status() override;
   RunStatus Summary() const override;
@@ -37,6 +37,7 @@ class FollowStatus final : public StatusSource {
 
   const CopiedClusters clusters_;
   TopicFollower& follower_;
+  const AuditWatch* const audits_;
   const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
   absl::flat_hash_map<TopicPartition, Seen> seen_;
   absl::flat_hash_map<TopicPartition, std::string> reasons_;  // of partitions in trouble
