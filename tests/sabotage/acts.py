@@ -276,7 +276,7 @@ def paused(scene):
 
 @act(Has.TARGET_CLUSTER, needs_copy=True)
 def swapped(scene):
-    """The copy lacks its head and the newest keys. So a job that takes it for the original has something to delete."""
+    """The copy has deleted its records. So a job that takes it for the original has something to delete."""
     with contextlib.suppress(Refused):
-        scene.job.copy.delete_head()
+        scene.job.copy.delete_records()
     scene.await_end([scene.job.start_swapped()])

@@ -2,12 +2,14 @@
 
 import contextlib
 import shutil
+import time
 
 import reader
 from log_files import base_offset, last_offset
-from wire_client import LATEST, Refused, encode_batch
+from wire_client import EARLIEST, LATEST, Refused, encode_batch
 
 HEAD = 4  # offsets that delete_head() deletes
+EXPIRY_SECONDS_MAX = 15
 FOREIGN = [(b"foreign", b"foreign")]
 
 
@@ -117,23 +119,29 @@ class LogDirCopy:
 
 
 class LinkCopy(ClusterCopy):
-    """While the link is down its copies have no leader. Then an act on records changes the link's log dir."""
+    """A link refuses DeleteRecords, and while it is down its copies have no leader. So acts use the retention, or the link's log dir."""
 
     def __init__(self, site, workload, log_dir, is_link_up):
         super().__init__(site, workload)
         self._files, self._is_link_up = LogDirCopy(log_dir, workload), is_link_up
 
-    def _records(self):
-        return super() if self._is_link_up() or not self._files.directory.exists() else self._files
-
     def delete_head(self):
-        self._records().delete_head()
+        self._files.delete_head()
 
     def delete_records(self):
-        self._records().delete_records()
+        if not self._is_link_up():
+            self._files.delete_records()
+            return
+        self.client.change_setting(self.topic, "retention.ms", 1000)
+        deadline = time.monotonic() + EXPIRY_SECONDS_MAX
+        while not (has_expired := self.client.offset(self.topic, 0, EARLIEST) > 0) and time.monotonic() < deadline:
+            time.sleep(0.1)
+        self.client.change_setting(self.topic, "retention.ms", -1)
+        if not has_expired:
+            raise Refused("the link has kept its records")
 
     def append_foreign_record(self):
-        self._records().append_foreign_record()
+        (self._files if self._files.directory.exists() and not self._is_link_up() else super()).append_foreign_record()
 
     def lose_disk(self):
         self._files.lose_disk()

@@ -45,7 +45,7 @@ class Job:
     stores_at_end = False  # nothing is in the copy before a run ends
     is_gate = False  # its success promises as much as that of `verify --complete`
     keeps_partitions = False  # it promises that the copy has no further partitions
-    keeps_offsets = True  # False: a plain `verify` needs --records
+    keeps_batches = True  # False: a plain `verify` needs --records
     retention_ms = FOREVER  # that its flags ask for
     last_record_bytes = 0  # of each wave
     slowness = 1  # how much longer than others it may need to react
@@ -115,7 +115,7 @@ class Job:
         return has_gate() and Has.TARGET_CLUSTER in self.has
 
     def start_gate(self):
-        flags = ["--complete"] if has_gate() else [] if self.keeps_offsets else ["--records"]
+        flags = ["--complete"] if has_gate() else [] if self.keeps_batches else ["--records"]
         return self.scene.start("verify", *self.sides(), *self.selection(), *flags, *(["--group", self.workload.group] * self.gate_has_group))
 
     def start_swapped(self):
@@ -135,7 +135,7 @@ class Follow(Job):
 
 class Mirror(Job):
     has = Has.SOURCE_CLUSTER | Has.OWN_COPY | Has.LOGS | Has.TARGET_CLUSTER | Has.TARGET_RIGHTS | Has.GROUPS | Has.PAUSE_COMMAND
-    keeps_offsets = False
+    keeps_batches = False
 
     def __init__(self, scene):
         super().__init__(scene)
@@ -179,6 +179,7 @@ class Link(Job):
 
     has = Has.SOURCE_CLUSTER | Has.OWN_COPY | Has.LOGS | Has.TARGET_CLUSTER | Has.GROUPS
     needs_kafka_target = is_gate = keeps_partitions = True
+    keeps_batches = False  # `promote` begins a leader epoch
     slowness = 4
 
     def __init__(self, scene):
@@ -194,6 +195,7 @@ controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 initial.broker.registration.timeout.ms=240000
 broker.heartbeat.interval.ms=500
+log.retention.check.interval.ms=200
 """)
         self.workspace.callback(self.target.client.unregister_broker, port)
 
@@ -282,7 +284,7 @@ class Restore(Job):
 
 class RestoreIntoCluster(Restore):
     has = Has.SOURCE_BACKUP | Has.OWN_COPY | Has.LOGS | Has.TARGET_CLUSTER | Has.TARGET_RIGHTS | Has.GROUPS
-    keeps_offsets = False
+    keeps_batches = False
     last_record_bytes = 4000  # more than a request takes, so no request has records of two waves
 
     def __init__(self, scene):

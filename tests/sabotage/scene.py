@@ -170,10 +170,10 @@ class Scene:
         self._act(START)
         if runs_before:
             self.judge_job(job.run_in_between())
-            self._write(SECOND_WAVE, LAST_WAVE)
-            self._require_intact(original)
-            original = self.workload.read()
             self._act(RESTART)
+            self._require_intact(original)
+            self._write(SECOND_WAVE, LAST_WAVE)
+            original = self.workload.read()
         self._run_through(moments)
         succeeded = job.finish()
         self._require_intact(original)
