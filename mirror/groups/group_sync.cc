@@ -218,12 +218,14 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
       carried.metadata = MetadataAtTarget(committed.metadata.value_or(""), target_end - target == not_read);
     return carried;
   };
-  if (const MirroredGroup::Carried* const before = group.Find(partition.source, source, partition.target_topic_id)) {
+  const std::optional<Offset> exact = partition.offsets.Translate(source);
+  const MirroredGroup::Carried* const before = group.Find(partition.source, source, partition.target_topic_id);
+  if (before != nullptr && exact.value_or(before->target) == before->target) {  // else the copy has jumped since
     if (!before->may_be_lost && std::chrono::steady_clock::now() - before->at < kCarryAgainAfter)
       co_return std::nullopt;
     co_return to(before->target, before->highest);
   }
-  if (const std::optional<Offset> target = partition.offsets.Translate(source)) co_return to(*target, *target);
+  if (exact) co_return to(*exact, *exact);
   std::optional<NotedPlace> noted;
   if (const std::optional<PositionNote> note = partitions_.note_of(partition)) noted = TranslateByNote(*note, source);
   const PlaceSearch search{source_records_, target_records_, partition.source, partition.target, kCountedOffsetsMax};
@@ -323,8 +325,9 @@ asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(std::string group, std::v
   std::erase_if(commits, [&](const Commit& commit) {
     const GroupAtTarget::Committed* const there = at_target.Find(commit.target);
     // Carried before: somebody may have reset the group at the target since.
-    const bool is_known =
-        mirrored.Find(commit.source, commit.offsets.source, commit.offsets.target_topic_id) != nullptr;
+    const MirroredGroup::Carried* const before =
+        mirrored.Find(commit.source, commit.offsets.source, commit.offsets.target_topic_id);
+    const bool is_known = before != nullptr && before->target == commit.offsets.target;
     const bool is_older = there != nullptr && (is_known || commit.offsets.target <= there->offset);
     if (is_older) mirrored.offsets[commit.source] = commit.offsets;  // not looked for again
     return is_older;
