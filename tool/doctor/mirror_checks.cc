@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "mirror/groups/group_choice.h"
 #include "mirror/plan/advice.h"
 #include "mirror/plan/migration_plan.h"
 #include "mirror/plan/mirror_rights.h"
@@ -20,6 +21,7 @@
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
 #include "mirror/topics/topic_sync.h"
+#include "session/admin/ask_at_once.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/copy_estimate.h"
 
@@ -193,7 +195,39 @@ class MirrorCheckup {
       co_return listed.incomplete;
     });
     if (!asked.ok()) ReportSilence(source_, "consumer groups", asked);
+    const std::vector<std::string> refused = CheckCopiedGroups(groups);
+    std::erase_if(groups,
+                  [&](const ListedGroup& group) { return std::ranges::binary_search(refused, group.group_id); });
     PlanGroups(std::move(groups), config_, of_source_);
+  }
+
+  // Returns the groups whose offsets the target would refuse, sorted.
+  std::vector<std::string> CheckCopiedGroups(const std::vector<ListedGroup>& groups) {
+    std::vector<std::string> copied, refused;
+    for (const ListedGroup& group : groups)
+      if (config_.commit_group_offsets && IsCopiedGroup(group, config_).value_or(false))
+        copied.push_back(group.group_id);
+    if (copied.empty()) return refused;
+    const absl::Status asked = target_.AskAdmin([&](Admin& admin) -> asio::awaitable<absl::Status> {
+      const auto ask = [&](const std::string& group) -> asio::awaitable<absl::Status> {
+        std::vector<std::string> one(1, group);
+        SLIP_CO_ASSIGN_OR_RETURN(const auto forbidden,
+                                 co_await admin.FindForbiddenGroups(std::move(one), /*describe=*/false));
+        refused.insert(refused.end(), forbidden.begin(), forbidden.end());
+        co_return absl::OkStatus();
+      };
+      co_return co_await AskAtOnce(target_.io(), copied, ask);
+    });
+    if (!asked.ok()) ReportSilence(target_, "consumer groups", asked);
+    std::ranges::sort(refused);
+    if (!refused.empty())
+      target_.Report({.check = "consumer groups",
+                      .health = Health::kFailed,
+                      .text = absl::StrCat("this client may not commit the offsets of ", ListTopics(refused), ": ",
+                                           HowToAllow(target_.address(), target_.security(), {"Read"},
+                                                      {.names = refused, .flag = "--group"})),
+                      .groups = refused});
+    return refused;
   }
 
   void CheckSourceRights(const std::vector<std::string>& topics) {
