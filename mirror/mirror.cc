@@ -17,6 +17,10 @@ constexpr std::chrono::milliseconds kAskForIdAgain{100};
 constexpr std::chrono::milliseconds kLookForEnd{20};
 constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
 constexpr std::chrono::milliseconds kStartAgain{5'000};
+// Brokers may differ about a new topic or setting for a moment, and the mirror mends some findings.
+constexpr int kLastAuditsMax = 3;
+constexpr std::chrono::milliseconds kAuditAgain{500};
+constexpr std::chrono::minutes kShortRun{1};  // with an end: it is audited only then
 
 // Returns an error if the source has deleted the partition before this run had copied it.
 absl::Status CheckDeletion(const MirroredPartition& partition, const Subscription& source, const MirrorConfig& config) {
@@ -52,6 +56,8 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
               mirror_maker_topics_, notice_),
       purges_(tasks_, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
       repair_(tasks_, config_, clusters_, partitions_, control_, notice_),
+      audit_(tasks_, config_, {clusters_, partitions_, control_.notes(), groups_, origins_, preparer_.settings()},
+             notice_, std::bind_front(&Mirror::MendFindings, this)),
       pause_(tasks_),
       end_pause_(tasks_) {}
 
@@ -119,10 +125,16 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (config_.repaired_keys.size() > 0)
       tasks_.Spawn(repair_.Run(std::bind_front(&TopicPreparer::IsDoneWith, &preparer_)));
     co_await LookForEarlierRuns();
+    const auto watch_from = std::chrono::steady_clock::now() + (until_caught_up ? kShortRun : std::chrono::minutes(0));
+    tasks_.Spawn(
+        audit_.Watch([this, watch_from] { return std::chrono::steady_clock::now() >= watch_from && IsAuditable(); }));
+    if (until_caught_up) tasks_.Spawn(CatchUp());
     result = co_await clusters_.subscription().Run(*this, /*needs_topics=*/until_caught_up);
+    audit_.Stop();
     result.Update(cannot_catch_up_);
     ReportOtherOffsets();
-    if (config_.purged.size() > 0 && result.ok() && !is_ending() && !clusters_.is_replaced()) {
+    const bool may_purge = result.ok() && (!last_audit_ || last_audit_->holds());
+    if (config_.purged.size() > 0 && may_purge && !is_ending() && !clusters_.is_replaced()) {
       co_await control_.notes().StoreLast();
       co_await purges_.Follow();
     }
@@ -133,10 +145,11 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (result.ok() && until_caught_up) result = CheckDeletion(*partition, clusters_.subscription(), config_);
   if (result.ok() && clusters_.is_replaced())
     result = Restate(clusters_.trouble(), absl::StatusCode::kFailedPrecondition);
-  for (const auto& [name, partition] : partitions_)
-    if (partition->is_copied_here()) result.Update(CheckRetention(*partition));
+  for (const auto& [name, partition] : partitions_)  // a run that is stopped has no time for an audit
+    if (!last_audit_ && partition->is_copied_here()) result.Update(CheckRetention(*partition));
   result.Update(repair_.refusal());
   result.Update(idle_patterns_["--repair-keys"]);
+  if (last_audit_) result.Update(audit_.Conclude(*last_audit_));
   Stop();
   co_await tasks_.WaitForAll();
   co_return result;
@@ -154,7 +167,7 @@ asio::awaitable<absl::Status> Mirror::OnRefresh(const SourceUpdate& update) {
 
 asio::awaitable<std::chrono::nanoseconds> Mirror::BetweenRefreshes() {
   if (!until_caught_up_) co_return std::chrono::nanoseconds::max();
-  if (!cannot_catch_up_.ok() || Done()) clusters_.subscription().Stop();
+  if (!cannot_catch_up_.ok() || clusters_.is_replaced()) clusters_.subscription().Stop();
   co_return kLookForEnd;
 }
 
@@ -249,6 +262,7 @@ void Mirror::ReportOtherOffsets() {
 void Mirror::Stop() {
   if (is_ending()) return;
   roster_.BeginNothingMore();
+  audit_.Stop();
   clusters_.subscription().Stop();
   if (std::exchange(phase_, Phase::kEnding) == Phase::kStarting) return tasks_.Cancel();
   tasks_.Spawn(CloseLater());
@@ -325,16 +339,59 @@ void Mirror::Apply(const MirrorConfig& config) {
   clusters_.WantRefresh();
 }
 
-// Groups are done when a pass over them has begun after the last record arrived.
-bool Mirror::Done() {
-  if (clusters_.is_replaced()) return true;
-  if (!RecordsAreDone()) return false;
-  if (config_.groups.size() == 0) return true;
-  if (!last_group_pass_) {
-    last_group_pass_ = groups_.passes_begun() + 1;
-    groups_.BeginPassSoon();
+bool Mirror::IsAuditable() const {
+  return has_all_topics_ && (partitions_.empty() || has_share()) && !clusters_.is_replaced();
+}
+
+asio::awaitable<void> Mirror::AwaitGroupPass(InterruptibleSleep& pause) {
+  if (config_.groups.size() == 0) co_return;
+  const uint64_t pass = groups_.passes_begun() + 1;
+  groups_.BeginPassSoon();
+  while (!clusters_.subscription().is_stopped() &&
+         (groups_.passes_done() < pass || !mirror_maker_topics_.has_written_all()))
+    co_await pause.For(kLookForEnd);
+}
+
+asio::awaitable<void> Mirror::CatchUp() {
+  Subscription& source = clusters_.subscription();
+  InterruptibleSleep pause(tasks_);
+  const auto has_own_error = [this, &source](const auto& entry) {
+    return entry.second->needs_help() || !CheckDeletion(*entry.second, source, config_).ok();
+  };
+  for (int audits = 0; !source.is_stopped();) {
+    co_await pause.For(kLookForEnd);
+    if (!RecordsAreDone()) continue;
+    GroupsAtSource groups = co_await audit_.ReadGroups();
+    co_await AwaitGroupPass(pause);
+    if (!RecordsAreDone() || source.is_stopped()) continue;
+    if (std::ranges::any_of(partitions_, has_own_error)) break;
+    if (groups.may_change()) {
+      co_await pause.For(kAuditAgain);
+      continue;
+    }
+    std::optional<AuditReport> report = co_await audit_.Ask(Promise::kGoal, std::move(groups));
+    if (!report || source.is_stopped()) continue;
+    if (report->holds() || ++audits == kLastAuditsMax) {
+      last_audit_ = std::move(report);
+      break;
+    }
+    co_await pause.For(kAuditAgain);
+    (co_await source.AwaitRefresh()).IgnoreError();  // the next audit shows it
   }
-  return groups_.passes_done() >= *last_group_pass_ && mirror_maker_topics_.has_written_all();
+  source.Stop();
+}
+
+void Mirror::MendFindings(const AuditReport& report) {
+  for (const AuditItem& item : report.items) {
+    if (item.cause == Cause::kKeepsLess || item.cause == Cause::kAclsMissing) {
+      preparer_.CompareSettingsSoon();
+      clusters_.WantRefresh();
+    } else if (item.cause == Cause::kEndLost) {  // only the next batch would show it
+      const auto found = partitions_.find({item.name, item.partition});
+      if (found != partitions_.end() && found->second->state() == MirrorState::kRunning)
+        control_.LookForPosition(*found->second, {.why = absl::AbortedError("the target has lost its last records")});
+    }
+  }
 }
 
 bool Mirror::RecordsAreDone() {

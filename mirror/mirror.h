@@ -9,6 +9,7 @@
 #include "mirror/groups/group_sync.h"
 #include "mirror/keys/key_repair.h"
 #include "mirror/partition_roster.h"
+#include "mirror/proof/mirror_audit.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "mirror/topics/purge_follower.h"
@@ -32,8 +33,8 @@ class Mirror final : private Subscription::Events {
 
   // Copies until Stop, and then notes how far it has come. With `until_caught_up` it also ends when the target has
   // everything that the source had when the copy of each partition began; it does not wait for partitions that need
-  // help. An error says why the mirror could not start, or names the first partition that needs help, keeps less than
-  // its source, or cannot be repaired.
+  // help, and audits the copy last. An error says why the mirror could not start, or names the first partition that
+  // needs help, keeps less than its source, or cannot be repaired, or it has a line for each finding of the audit.
   asio::awaitable<absl::Status> Run(bool until_caught_up);
   // Run returns soon afterwards, at the latest after a few seconds.
   void Stop();
@@ -65,6 +66,7 @@ class Mirror final : private Subscription::Events {
   bool has_share() const { return roster_.membership() == nullptr || roster_.membership()->has_share(); }
   size_t CountElsewhere() const;  // selected partitions that other mirrors copy
   const std::map<std::string, MirroredGroup>& groups() const { return groups_.groups(); }
+  const AuditWatch& audit() const { return audit_.watch(); }
 
  private:
   enum class Phase : uint8_t {
@@ -93,7 +95,12 @@ class Mirror final : private Subscription::Events {
   // deleted.
   asio::awaitable<void> LookForEarlierRuns();
   bool RecordsAreDone();
-  bool Done();
+  bool IsAuditable() const;
+  // Ends the run when the records are copied, then the groups, and an audit has judged both.
+  asio::awaitable<void> CatchUp();
+  // Waits for a pass over the groups that begins now.
+  asio::awaitable<void> AwaitGroupPass(InterruptibleSleep& pause);
+  void MendFindings(const AuditReport& report);
   asio::awaitable<void> NoteAndClose();
   asio::awaitable<void> CloseLater();
 
@@ -111,11 +118,12 @@ class Mirror final : private Subscription::Events {
   GroupSync groups_;
   PurgeFollower purges_;
   KeyRepair repair_;
+  MirrorAudit audit_;
   TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response
   InterruptibleSleep pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
   MirroredTopics copied_;                              // as of the last refresh
-  std::optional<uint64_t> last_group_pass_;            // the run ends when this pass is done
+  std::optional<AuditReport> last_audit_;              // of a run with `until_caught_up`
   absl::Status cannot_catch_up_;                       // ends a run with `until_caught_up`
   std::set<std::string> with_other_offsets_;           // topics that were reported
   std::map<std::string, absl::Status> idle_patterns_;  // by flag, as reported

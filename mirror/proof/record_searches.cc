@@ -62,7 +62,7 @@ asio::awaitable<absl::Status> SearchStart(PartitionReader& source, PartitionRead
     note.first_place = copy_start;
     co_return absl::OkStatus();
   }
-  const Offset end = note.PlaceOf(first->offset).highest + 1;
+  const Offset end = std::min(note.PlaceOf(first->offset).highest + 1, note.position().copy);
   SLIP_CO_ASSIGN_OR_RETURN(const std::optional<SoughtRecord> copied,
                            co_await SeekRecord(target, to, copy_start, end, first->print));
   if (copied)

@@ -1,6 +1,7 @@
 # The program as a mirror between embedded leaders.
 slipstream_python_test(mirror_runs 60 MODULES test_options test_runs test_far.RequestSizeTest)
 slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_translate)
+slipstream_python_test(mirror_audit 30 MODULES test_audit)
 slipstream_python_test(mirror_names 40 MODULES test_names test_verify_keys)
 slipstream_python_test(mirror_sharing 30 MODULES test_sharing)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)

@@ -43,7 +43,7 @@ class RefusedSettingsTest(TwoLeadersTestCase):
 
     def test_a_copy_that_keeps_less_is_a_trouble_unless_chosen(self):
         self.refuse("retention.ms".__eq__)
-        self.assertIn(f"retention.ms is {WEEK} instead of {NINETY_DAYS}", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertIn(f"retention.ms={WEEK} instead of {NINETY_DAYS}", self.mirror(expected=EXIT_RUNTIME).stderr)
         self.assertEqual(self.target.offset("orders", 0), 10)
         self.mirror("--topic-config", f"retention.ms={WEEK}", expected=EXIT_DONE)
         address = self.run_mirror("--http", "127.0.0.1:0").wait_for_output(r"status on (http://\S+/)")[1]

@@ -124,7 +124,6 @@ class MirrorRun {
     // Partitions of deleted topics are not counted.
     const bool started = end.counts.partitions > 0 || TroubleOf(result) == TroubleKind::kGap;
     if (interrupted_ && !started) return until_caught_up_ ? absl::CancelledError("interrupted") : absl::OkStatus();
-    ReportFailedGroups();
     if (started)
       progress_.Finish(end, !result.ok() ? "failed" : interrupted_ || !timed_out_.ok() ? "stopped" : "caught up");
     if (!timed_out_.ok() && result.ok()) return timed_out_;
@@ -196,22 +195,6 @@ class MirrorRun {
             absl::CHexEscape(key));
   }
 
-  // At the end of a run that somebody may take for a complete one.
-  void ReportFailedGroups() {
-    if (!until_caught_up_) return;
-    std::vector<std::string> failed;
-    for (const NamedMirror& each : mirrors_)
-      for (const auto& [name, group] : each.mirror->groups())
-        if (group.state == GroupState::kFailed)
-          failed.push_back(each.name.empty() ? name : absl::StrCat(name, " (", each.name, ")"));
-    if (failed.empty()) return;
-    progress_.Notice(
-        {.severity = NoticeSeverity::kError,
-         .text = absl::StrCat("these consumer groups cannot move to the target yet, because not all of their "
-                              "offsets are copied: ",
-                              absl::StrJoin(failed, ", "))});
-  }
-
   // Returns true once every mirror has found its clusters and topics. After 30 s one without topics counts too, and so
   // do several flows, since one that waits for its clusters must not hold up the others.
   bool ClustersAreFound() const {
@@ -266,7 +249,8 @@ class MirrorRun {
       if (error || std::ranges::all_of(mirrors_, [](const auto& each) { return each.mirror->is_ending(); })) return;
       std::vector<LaggingPartition> lagging = status_.Lagging();
       if (lagging.empty() && status_.Summary().counts.partitions > 0)
-        lagging.push_back({.name = "copying the offsets of groups", .lag = std::nullopt, .state = "not done"});
+        lagging.push_back(
+            {.name = "copying the offsets of groups, or the audit", .lag = std::nullopt, .state = "not done"});
       timed_out_ = NotCaughtUp(run_.timeout, std::move(lagging));
       for (const NamedMirror& each : mirrors_) each.mirror->Stop();
     });

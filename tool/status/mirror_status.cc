@@ -93,6 +93,7 @@ RunStatus MirrorStatus::Status() {
   status.partitions.reserve(status.counts.partitions);
   for (const auto& [clusters, mirror] : mirrors_) {
     status.clusters.push_back(clusters);
+    status.audits.push_back(AuditStatus::Of(mirror->audit(), clusters.flow));
     for (const auto& [name, partition] : mirror->partitions()) {
       const bool is_elsewhere = partition->state() == MirrorState::kElsewhere;
       if (is_elsewhere && mirror->has_share()) continue;  // the status of that mirror has it

@@ -256,8 +256,18 @@ class Simulation {
     for (const auto& [name, partition] : idle.mirror->partitions())
       if (partition->state() != MirrorState::kRunning)
         trace_.Report("IDLE", absl::StrCat("a mirror that has nothing to do: ", StateOf(idle)));
+    CheckAudit(idle);
     co_await StopCleanly(idle);
     if (writes_ != writes) trace_.Report("IDLE", "a mirror that had nothing to do has written to the target");
+  }
+
+  // Only mirrors write to the target, and it loses nothing but its oldest records.
+  void CheckAudit(const Process& process) {
+    const AuditReport& report = process.mirror->audit().findings().last();
+    if (report.items.empty()) trace_.Report("AUDIT", "a mirror that has nothing to do has made no audit");
+    for (const AuditLine& line : SummarizeItems(report.items))
+      if (line.example.verdict() == Verdict::kShort && line.example.cause != Cause::kStartLost)
+        trace_.Report("AUDIT", line.Describe());
   }
 
   // Waits until the mirror has repaired all partitions.

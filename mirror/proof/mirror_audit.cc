@@ -1,0 +1,247 @@
+#include "mirror/proof/mirror_audit.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "audit/audited_cluster.h"
+#include "audit/judge.h"
+#include "mirror/proof/asked_copy.h"
+#include "mirror/proof/record_searches.h"
+#include "mirror/topics/acl_sync.h"
+
+namespace slipstream {
+namespace {
+
+bool HasPosition(const MirroredPartition& partition) { return partition.sender != nullptr; }
+
+// `only_whole`: those whose settings this mirror audits.
+MirroredTopics CopiesIn(const AuditFacts& facts, bool only_whole) {
+  MirroredTopics copies;
+  for (const TopicFacts& topic : facts.topics)
+    if (topic.excuse.empty() && (topic.judges_settings || !only_whole)) copies[topic.name] = topic.copy_name;
+  return copies;
+}
+
+// The mirror warns by itself of a name that matches nothing, and another one may have the partitions of a group.
+void DropMissingNames(AuditFacts& facts) {
+  std::erase_if(facts.topics,
+                [](const TopicFacts& topic) { return !topic.was_copied && absl::IsNotFound(topic.source.status()); });
+  const auto is_missing = [](const GroupFacts& group) { return absl::IsNotFound(group.offsets.status()); };
+  if (facts.is_share || std::ranges::all_of(facts.groups, is_missing)) std::erase_if(facts.groups, is_missing);
+}
+
+}  // namespace
+
+MirrorAudit::MirrorAudit(TaskGroup& owner, const MirrorConfig& config, const Parts& parts, const MirrorNotices& notice,
+                         ReportSink on_report)
+    : tasks_(owner),
+      config_(config),
+      parts_(parts),
+      notice_(notice),
+      on_report_(std::move(on_report)),
+      source_(owner.io(), config.source.client, parts.clusters.source(), "source"),
+      target_(owner.io(), config.target.client, parts.clusters.target(), "target"),
+      watch_(tasks_, [this](const FollowNotice& found) { Say(found); }) {
+  tasks_.CloseOnCancel(source_);
+  tasks_.CloseOnCancel(target_);
+}
+
+asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
+  const AuditWatch::Audit audit = [&]() -> asio::awaitable<std::optional<AuditReport>> {
+    if (!is_ready() || !ListFacts(Promise::kRunning)) co_return std::nullopt;
+    GroupsAtSource groups = co_await ReadGroups();
+    co_return co_await Ask(Promise::kRunning, std::move(groups));
+  };
+  co_await watch_.Run(audit, config_.intervals.refresh);
+}
+
+asio::awaitable<GroupsAtSource> MirrorAudit::ReadGroups() {
+  MirroredTopics copies;
+  for (const auto& [name, partition] : parts_.partitions)
+    if (partition->is_copied_here()) copies.try_emplace(name.topic, partition->target.topic);
+  co_return co_await ReadGroupsAtSource(tasks_.io(), source_, target_, config_, copies);
+}
+
+std::optional<AuditFacts> MirrorAudit::ListFacts(Promise promise) const {
+  const Subscription& source = parts_.clusters.subscription();
+  std::map<std::string, TopicFacts> topics;
+  for (TopicFacts& topic : NamedTopics(config_)) topics[topic.name] = topic;
+  const auto add = [&](const std::string& name) {
+    TopicFacts& topic = topics[name];
+    if (topic.was_copied) return;
+    topic = AskedTopic(name, config_);
+    topic.was_copied = true;
+  };
+  for (const auto& [name, watched] : source.topics()) add(name);
+  for (const auto& [name, partition] : parts_.partitions)
+    if (partition->state() == MirrorState::kLeftOut && IsWanted(name.topic, config_).value_or(false)) add(name.topic);
+  AuditFacts facts;
+  facts.promise = promise;
+  // A flow back from a standby has nothing to copy until a failover.
+  facts.is_share = config_.flow_sources != nullptr && config_.topics.MatchesAll();
+  bool has_waiting = false;
+  for (auto& [name, topic] : topics) {
+    if (parts_.origins.IsLeftOut(name)) topic.excuse = kCameFromTarget;
+    if (!topic.excuse.empty() || TakePositions(topic, facts))
+      facts.topics.push_back(std::move(topic));
+    else
+      has_waiting = true;
+  }
+  if (has_waiting && !facts.is_share && facts.topics.empty()) return std::nullopt;
+  facts.is_share |= has_waiting;
+  return facts;
+}
+
+bool MirrorAudit::TakePositions(TopicFacts& topic, AuditFacts& facts) const {
+  std::set<int32_t> share;
+  bool has_others = false, is_shared = false;
+  for (auto each = parts_.partitions.lower_bound({topic.name, 0});
+       each != parts_.partitions.end() && each->first.topic == topic.name; ++each) {
+    const MirroredPartition& partition = *each->second;
+    const int32_t index = each->first.partition;
+    const bool is_elsewhere = partition.state() == MirrorState::kElsewhere;
+    is_shared |= is_elsewhere;
+    if (is_elsewhere && index == 0) topic.judges_settings = false;
+    if (partition.state() == MirrorState::kLeftOut) continue;
+    const std::optional<PositionNote> now = HasPosition(partition) ? parts_.notes.NoteNow(partition) : std::nullopt;
+    if (is_elsewhere || (!now && facts.promise == Promise::kRunning)) {
+      has_others = true;
+      continue;
+    }
+    share.insert(index);
+    if (!now) continue;
+    CopyNote& note = topic.notes[index] = CopyNoteOf(*now, topic.name, config_);
+    if (facts.promise == Promise::kGoal) note.goal = partition.goal;
+    topic.source_id = partition.source_topic_id;
+    topic.copy_id = partition.target_topic_id.value_or(Uuid{});
+  }
+  facts.is_share |= is_shared;
+  if (has_others && share.empty()) return false;
+  // The last audit of a run also judges partitions that the mirror has not heard of.
+  if (is_shared || facts.promise == Promise::kRunning) topic.share = std::move(share);
+  return true;
+}
+
+bool MirrorAudit::TakeSent(AuditFacts& facts) const {
+  bool hold = true;
+  for (TopicFacts& topic : facts.topics) {
+    for (auto each = topic.notes.begin(); each != topic.notes.end();) {
+      auto& [index, note] = *each;
+      const auto found = parts_.partitions.find({topic.name, index});
+      const MirroredPartition* const partition = found == parts_.partitions.end() ? nullptr : found->second.get();
+      if (partition != nullptr && HasPosition(*partition) && partition->target_end >= note.position().copy &&
+          partition->target_topic_id.value_or(Uuid{}) == topic.copy_id) {
+        // Each record that is on its way takes an offset of the source.
+        note.sent_to = partition->target_end + std::max<int64_t>(0, partition->cursor.offset() - partition->copied_to);
+        ++each;
+        continue;
+      }
+      if (topic.share) topic.share->erase(index);
+      each = topic.notes.erase(each);
+      hold = false;
+    }
+  }
+  return hold;
+}
+
+void MirrorAudit::TakeKnownPlaces(const std::vector<OpenPlace>& open, AuditFacts& facts) const {
+  for (TopicFacts& topic : facts.topics) {
+    const bool is_purged = config_.purged.Matches(topic.name).value_or(false);
+    for (const LateStart& start : FindStartsInDoubt(topic)) {
+      const auto partition = parts_.partitions.find({topic.name, start.partition});
+      CopyNote& note = topic.notes.at(start.partition);
+      if (partition != parts_.partitions.end() && HasPosition(*partition->second))
+        note.first_place = partition->second->offsets.Translate(start.first);
+      // The mirror itself moves such a start into the bounds.
+      if (!note.first_place && is_purged && facts.promise == Promise::kRunning)
+        note.first_place = note.PlaceOf(start.first).highest;
+    }
+  }
+  const std::map<std::string, MirroredGroup>& groups = parts_.groups.groups();
+  for (const OpenPlace& place : open) {
+    const auto group = groups.find(place.group->name);
+    if (group == groups.end()) continue;
+    const auto carried = group->second.offsets.find({place.topic->name, place.offset->partition.partition});
+    CopyBounds& bounds = place.offset->place;
+    if (carried != group->second.offsets.end() && carried->second.source == place.source)
+      bounds.highest = std::clamp(carried->second.highest, bounds.lowest, bounds.highest);
+  }
+  for (GroupFacts& group : facts.groups)
+    if (const auto found = groups.find(group.name); found != groups.end() && found->second.state == GroupState::kFailed)
+      group.refusal = absl::FailedPreconditionError(found->second.reason);
+}
+
+asio::awaitable<std::optional<AuditReport>> MirrorAudit::Ask(Promise promise, GroupsAtSource groups) {
+  std::optional<AuditFacts> listed = ListFacts(promise);
+  if (!listed) co_return std::nullopt;
+  AuditFacts& facts = *listed;
+  AddGroups(groups, config_, facts);
+  const MirroredTopics whole = CopiesIn(facts, /*only_whole=*/true);
+  for (TopicFacts& topic : facts.topics) topic.judges_settings = true;  // they may excuse the start of any partition
+  AuditedCluster source(tasks_, config_.source.client, parts_.clusters.source(), "source");
+  AuditedCluster copy(tasks_, config_.target.client, parts_.clusters.target(), "target");
+  co_await copy.AskAsCopy(facts);
+  if (!TakeSent(facts) && promise == Promise::kGoal) co_return std::nullopt;
+  SourceLimits limits = co_await ReadSourceLimits(source_, facts);
+  for (TopicFacts& topic : facts.topics) {
+    topic.judges_settings = whole.contains(topic.name);
+    // Even without copy_settings, a topic that the mirror creates is to get them.
+    const bool are_copied = config_.copy_settings || !parts_.settings.CheckRetention(topic.copy_name).ok();
+    FillAskedSettings(limits[topic.name], {config_.setting_rules, are_copied}, topic);
+  }
+  co_await source.AskAsSource(facts);
+  co_await copy.AskSizes(facts);
+  const std::set<std::string> none;
+  std::vector<OpenPlace> open = PlaceGroups(groups, groups, none, facts);
+  if (MayBeAhead(facts)) {
+    const GroupsAtSource later = co_await ReadGroups();
+    open = PlaceGroups(groups, later, none, facts);
+  }
+  TakeKnownPlaces(open, facts);
+  if (promise != Promise::kRunning) co_await SearchStarts(tasks_.io(), source.reader(), copy.reader(), facts);
+  DropMissingNames(facts);
+  if (MirroredTopics topics = CopiesIn(facts, /*only_whole=*/true); config_.copy_acls && !topics.empty()) {
+    facts.acls = co_await ReadAclFacts(source_, target_, std::move(topics));
+    if (absl::IsUnimplemented(facts.acls->present.status())) facts.acls.reset();  // it allows everything
+  }
+  if (tasks_.cancelled()) co_return std::nullopt;
+  AuditReport report = Judge(facts);
+  TakeReport(report);
+  co_return report;
+}
+
+void MirrorAudit::TakeReport(const AuditReport& report) {
+  AuditReport said;
+  std::vector<AuditItem> skipping;
+  for (const AuditItem& item : report.items) {
+    if (item.cause == Cause::kMorePartitions || (item.kind == ItemKind::kSettings && config_.copy_settings))
+      said.items.push_back(item);
+    if (item.kind == ItemKind::kGroup && item.cause == Cause::kAcceptedStart && skipping_.insert(item.name).second)
+      skipping.push_back(item);
+  }
+  const std::vector<std::string> warnings = said.Warnings();
+  said_by_others_ = {warnings.begin(), warnings.end()};
+  for (const AuditLine& line : SummarizeItems(skipping))
+    Say({.severity = NoticeSeverity::kWarning,
+         .text = absl::StrCat("group ", line.example.name,
+                              line.items > 1 ? absl::StrCat(" and ", line.items - 1, " more") : "", " would skip ",
+                              line.offsets, " unread offsets at the target, since --start-at has left them out; ",
+                              "let the consumers read them at the source before they move")});
+  on_report_(report);
+}
+
+void MirrorAudit::Say(const FollowNotice& notice) const {
+  if (!said_by_others_.contains(notice.text)) notice_(notice);
+}
+
+absl::Status MirrorAudit::Conclude(const AuditReport& report) {
+  for (std::string& warning : report.Warnings())
+    Say({.severity = NoticeSeverity::kWarning, .text = std::move(warning)});
+  return report.Conclude();
+}
+
+}  // namespace slipstream

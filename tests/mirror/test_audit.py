@@ -1,0 +1,142 @@
+"""What the audit of a mirror finds, and what it must not call a finding."""
+
+import itertools
+import json
+import urllib.request
+from unittest import mock
+
+from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+import messages
+from client import array, data, int32, string
+from messages import DESCRIBE_SETTINGS, OFFSET_FETCH, TEXT
+from program_runs import EXIT_DIVERGENCE, EXIT_RUNTIME, wait_until
+
+JOIN_GROUP, HEARTBEAT = 11, 12
+TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
+WITH_GROUP = ("--group", "billing")
+
+
+class AuditTest(TwoLeadersTestCase):
+    def fill(self):
+        self.source.produce("orders", 0, range(100))
+        self.source.commit("billing", "orders", 0, 40)
+
+    def fill_with_transactions(self):
+        """The source has ten transactions of one record, and every other one is aborted."""
+        self.source.run.terminate()
+        (self.source.log_dir / ".kafka_cleanshutdown").unlink()
+        log = [batch_of_one(2 * i, b"row %d" % i, attributes=TRANSACTIONAL) + end_of_transaction(2 * i + 1, end)
+               for i, end in zip(range(10), itertools.cycle((COMMIT, ABORT)))]
+        (self.source.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(log))
+        self.source = self.lead("source")
+
+    def refuse_group(self, cluster):
+        def rule(call):
+            response = call.forward()
+            refused = {"topics": [], "error": GROUP_NOT_AUTHORIZED}
+            return response | {"groups": [group | refused if group["name"] == "billing" else group for group in response["groups"]]}
+
+        cluster.proxy.rules = {OFFSET_FETCH: rule}
+
+    def start_with_status(self, *flags):
+        """Returns the run, and a function that returns its status."""
+        run = self.run_mirror("--http", "127.0.0.1:0", *flags)
+        address = run.wait_for_output(r"status on (http://\S+/)")[1]
+
+        def status():
+            with urllib.request.urlopen(address + "status", timeout=30) as response:
+                return json.load(response)
+
+        return run, status
+
+    def test_a_copy_without_its_oldest_records_fails(self):
+        self.fill()
+        self.mirror()
+        self.target.delete_records("orders", 0, 30)
+        self.assert_line_of_error(self.mirror(expected=EXIT_DIVERGENCE), ["orders-0", "lacks older records", "30 instead of 0"])
+        self.source.delete_records("orders", 0, 30)
+        self.assertEqual(self.mirror().complaints, [])
+
+    def test_records_tell_the_start_between_transactions(self):
+        self.fill_with_transactions()
+        self.mirror()
+        self.source.delete_records("orders", 0, 6)  # the next committed record is the third
+        self.target.delete_records("orders", 0, 2)
+        self.assertEqual(self.mirror().complaints, [])
+        self.target.delete_records("orders", 0, 3)
+        self.assert_line_of_error(self.mirror(expected=EXIT_DIVERGENCE), ["orders-0", "lacks older records"])
+
+    def test_records_expire_where_the_target_hides_its_settings(self):
+        def rule(call):
+            response = call.forward()
+            return response | {"topics": [topic | {"error": TOPIC_NOT_AUTHORIZED, "settings": []} for topic in response["topics"]]}
+
+        self.fill()
+        self.source.set("orders", "cleanup.policy", "compact")
+        self.target.create("orders")
+        self.target.proxy.rules = {DESCRIBE_SETTINGS: rule}
+        self.assert_line_of_error(self.mirror(), ["the target does not describe the settings"])
+        self.target.delete_records("orders", 0, 100)
+        self.assertIn("lacks older records", self.mirror(expected=EXIT_DIVERGENCE).stderr)
+
+    def test_a_group_that_a_cluster_refuses_fails_the_run(self):
+        self.fill()
+        for cluster, words in (self.target, "the copy refuses the offsets"), (self.source, "the source did not respond, or refused"):
+            with self.subTest(words):
+                self.refuse_group(cluster)
+                self.assertIn(f"group billing: {words}", self.mirror(*WITH_GROUP, expected=EXIT_DIVERGENCE).stderr)
+                cluster.proxy.rules = {}
+        self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
+        self.assertEqual(self.target.committed("billing"), {("orders", 0): (40, "")})
+
+    def test_doctor_fails_if_the_target_refuses_a_group(self):
+        self.fill()
+        for layouts, layout in ((messages.REQUESTS, [("group", TEXT)]), (messages.RESPONSES, [("error", "h")]), (messages.VERSIONS_MAX, 0)):
+            patch = mock.patch.dict(layouts, {HEARTBEAT: layout})
+            patch.start()
+            self.addCleanup(patch.stop)
+        self.target.proxy.rules = {HEARTBEAT: lambda call: {"error": GROUP_NOT_AUTHORIZED if call.request["group"] == "billing" else UNKNOWN_MEMBER}}
+        found = self.check(EXIT_RUNTIME, "doctor", *self.mirror_args(*WITH_GROUP)[1:]).stdout
+        self.assertRegex(found, "(?m)^failed .*may not commit the offsets of billing: .*--group '?billing")
+        self.assertNotIn("their offsets are copied", found)
+
+    def test_a_group_that_is_ahead_is_named(self):
+        self.fill_with_transactions()
+        self.source.commit("billing", "orders", 0, 8)
+        self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
+        self.assertEqual(self.target.committed("billing")["orders", 0][0], 2)
+        self.target.commit("billing", "orders", 0, 3)  # within the bounds of the note
+        self.assert_line_of_error(self.mirror(*WITH_GROUP), ["group billing", "would skip records", "3 instead of 2"])
+        _run, status = self.start_with_status(*WITH_GROUP)
+        wait_until(lambda: [group["state"] for group in status()["groups"]] == ["ahead"], "the state of the group")
+        self.source.commit("billing", "orders", 0, 12)
+        wait_until(lambda: [group["state"] for group in status()["groups"]] == ["synced"], "the state of the group")
+
+    def test_members_are_noticed_without_a_refused_commit(self):
+        self.fill()
+        self.mirror(*WITH_GROUP)
+        protocols = array([string("range") + data(b"")])
+        joined = self.target._call(JOIN_GROUP, 2, string("billing") + 2 * int32(300_000) + string("") + string("consumer") + protocols)
+        self.assertEqual(joined.numbers("ih")[1], 0)
+        self.assert_line_of_error(self.mirror(*WITH_GROUP), ["group billing", "has members"])
+        _run, status = self.start_with_status(*WITH_GROUP)
+        wait_until(lambda: [group["state"] for group in status()["groups"]] == ["active_at_target"], "the state of the group")
+
+    def test_a_group_before_the_start_of_the_copy_is_named(self):
+        self.fill()
+        self.source.delete_records("orders", 0, 50)
+        for flags in ("--start-at", "orders=end"), ():
+            self.assertEqual(self.mirror(*WITH_GROUP, *flags).stderr.count("group billing would skip 50 unread offsets"), 1)
+        self.source.delete_records("orders", 0, 100)
+        self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
+
+    def test_a_running_mirror_reports_what_two_audits_find(self):
+        self.fill()
+        self.mirror()
+        self.target.delete_records("orders", 0, 30)
+        run, status = self.start_with_status()
+        run.wait_for_output("audit: partition orders-0: the copy lacks older records")
+        self.assertIn("start-lost", json.dumps(status()))
