@@ -33,7 +33,9 @@ constexpr std::pair<absl::string_view, absl::string_view> kMainFlags[] = {
     {"restore",
      "--at --log-dir --target --topic --exclude --accept-gaps --dry-run --check --target-config --property "
      "--topic-prefix --format --config --endpoint"},
-    {"verify", "--bootstrap-server --target --topic --exclude --records --config --property --at --format"},
+    {"verify",
+     "--bootstrap-server --target --topic --exclude --records --complete --group --excuse --config --property --at "
+     "--format"},
     {"doctor", "--bootstrap-server --log-dir --target --exclude --group --property --topic --config --format"},
     {"produce", "--bootstrap-server --topic --from-log-dir --property --producer-property --config --dry-run --format"},
     {"consume",

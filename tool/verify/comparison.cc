@@ -56,7 +56,7 @@ absl::Status Comparison::Run(const std::vector<TopicPartition>& partitions) {
   for (const TopicPartition& partition : partitions) {
     const Result compared = ComparePartition(partition);
     if (compared.ok() && !*compared) {
-      report_.CountPartition();
+      report_.CountPartition(partition);
       continue;
     }
     // A topic that is deleted, and maybe created again, while it is read can cause any error or difference.

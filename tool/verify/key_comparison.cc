@@ -125,7 +125,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(To
                          absl::StrCat("has ", lag, " more records"), absl::StrCat("ends at ", b.at().value)};
   CountOlder(in_a, verdict);
   if (lag > 0) report_.AddBehind(in_a, /*in_a=*/false, b.at(), lag);
-  report_.CountPartition();
+  report_.CountPartition(in_a);
   co_return std::nullopt;
 }
 

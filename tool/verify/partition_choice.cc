@@ -67,7 +67,7 @@ std::vector<std::string> SidePatterns::OfSide::SpellingsOf(const std::string& to
 
 absl::Status SidePatterns::Add(const std::string& pattern, const TopicRenaming* names) {
   SLIP_ASSIGN_OR_RETURN(TopicPatterns patterns, TopicPatterns::Parse({pattern}));
-  patterns_.push_back({std::move(patterns), names});
+  patterns_.push_back({std::move(patterns), names, pattern});
   for (const std::string& part : SplitPatterns(pattern))
     names_internal_ = names_internal_ || absl::StartsWith(part, "__");
   return absl::OkStatus();
@@ -78,7 +78,7 @@ absl::Status SidePatterns::Exclude(const std::vector<std::string>& patterns) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
+absl::StatusOr<bool> SidePatterns::Selects(const std::string& topic) const {
   // A copy made with .* has no internal topics, so a comparison with .* must not expect them.
   if (!patterns_.empty() && IsInternalTopic(topic) && !names_internal_) return false;
   for (const OfSide& side : patterns_) {
@@ -88,9 +88,25 @@ absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
     if (!matches.ok()) return WithExitCode(matches.status(), ExitCode::kUsage);
     if (!*matches) return false;
   }
+  return true;
+}
+
+absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
+  SLIP_ASSIGN_OR_RETURN(const bool is_selected, Selects(topic));
+  if (!is_selected) return false;
   const absl::StatusOr<bool> is_excluded = exclude_.Matches(topic);
   if (!is_excluded.ok()) return WithExitCode(is_excluded.status(), ExitCode::kUsage);
   return !*is_excluded;
+}
+
+bool SidePatterns::IsExcluded(const std::string& topic) const {
+  return Selects(topic).value_or(false) && exclude_.Matches(topic).value_or(false);
+}
+
+std::string SidePatterns::NarrowestPattern() const {
+  for (const OfSide& side : patterns_)
+    if (!side.patterns.MatchesAll() && (side.names == nullptr || !side.names->has_rules())) return side.text;
+  return ".*";
 }
 
 std::set<std::string> SidePatterns::LiteralNames() const {

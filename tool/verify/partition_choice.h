@@ -26,6 +26,9 @@ class SidePatterns {
   bool names_internal() const { return names_internal_; }
   // An error, with ExitCode::kUsage, says that a pattern cannot be applied to this name.
   absl::StatusOr<bool> Wants(const std::string& topic) const;
+  bool IsExcluded(const std::string& topic) const;  // only --exclude keeps it from being wanted
+  // Returns one of the patterns, which matches each wanted topic by its name on the first side.
+  std::string NarrowestPattern() const;
   // Returns the wanted topics that a pattern names literally.
   std::set<std::string> LiteralNames() const;
   // Returns the wanted topics of the first side whose copies would have these names. A rule with a pattern cannot be
@@ -40,8 +43,11 @@ class SidePatterns {
   struct OfSide {
     TopicPatterns patterns;
     const TopicRenaming* names;
+    std::string text;
     std::vector<std::string> SpellingsOf(const std::string& topic) const;
   };
+
+  absl::StatusOr<bool> Selects(const std::string& topic) const;  // whatever --exclude says
 
   std::vector<OfSide> patterns_;
   TopicPatterns exclude_;

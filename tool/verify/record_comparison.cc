@@ -184,7 +184,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
                            absl::StrCat("ends at ", b.end().value)};
     report_.AddBehind(in_a, /*in_a=*/false, b.end(), waiting);
   }
-  report_.CountPartition();
+  report_.CountPartition(in_a);
   co_return std::nullopt;
 }
 

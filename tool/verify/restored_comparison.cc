@@ -159,7 +159,7 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
     else if (*compared)
       report.AddDifference(**compared);
     else
-      report.CountPartition();
+      report.CountPartition(partition);
   }
   co_return absl::OkStatus();
 }

@@ -18,6 +18,7 @@
 #include "tool/verify/cluster_source.h"
 #include "tool/verify/comparison.h"
 #include "tool/verify/emptied_partitions.h"
+#include "tool/verify/gate/gate.h"
 #include "tool/verify/log_dir_source.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/record_comparison.h"
@@ -58,23 +59,67 @@ absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
   return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
 }
 
-absl::Status VerifyRecords(const VerifyOptions& options, const VerifiedSide& a, const VerifiedSide& b,
-                           const SidePatterns& filter, const TopicRenaming& names) {
-  if (a.brokers.empty() || b.brokers.empty())
-    return WithExitCode(
-        absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX"),
-        ExitCode::kUsage);
-  VerifyReport report(options.format == "json");
-  const EndOnSignal signals([&] { report.Finish("interrupted"); });
+absl::Status VerifyRecords(const GateOrder& order, VerifyReport& report) {
+  const auto& [options, a, b, filter, names] = order;
   const ComparedClusters clusters{a.brokers, b.brokers, names, filter, a.client, b.client};
   const absl::Status compared = CompareRecords(clusters, options.lag_max, report);
   JudgeEmptiedPartitions(a, b, names, options.excused, report);
   return Conclude(compared, report);
 }
 
-}  // namespace
+absl::Status VerifyBatches(const GateOrder& order, VerifyReport& report) {
+  const auto& [options, side_a, side_b, filter, names] = order;
+  const bool has_backup = side_a.backup || side_b.backup;
+  std::vector<const BackupSource*> backups;
+  std::unique_ptr<ClusterSource> cluster_b = ConnectTo(side_b);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(side_a, ConnectTo(side_a), options, backups));
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(side_b, std::move(cluster_b), options, backups));
+  SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names));
+  if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
+  SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
+  absl::Status are_recent;
+  for (const BackupSource* const backup : backups) {
+    PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
+    are_recent.Update(backup->backup().ReportAge(options.age_max, options.format == "json"));
+    std::fflush(stdout);
+    SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
+  }
+  report.Begin(choice.common.size(), std::move(choice.left_out));
+  for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
+  if (options.records && side_a.backup && !side_b.brokers.empty())
+    CompareRestoredPartitions(*backups.front(), {side_b.brokers, side_b.client}, names, choice.common, report);
+  for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
+  const absl::Status compared = Comparison(*a, *b, options.lag_max, report).Run(choice.common);
+  const bool batches_differ = !report.difference().ok();
+  JudgeEmptiedPartitions(side_a, side_b, names, options.excused, report);
+  const absl::Status result = Conclude(compared, report);
+  if (batches_differ && !side_a.brokers.empty() && !side_b.brokers.empty())
+    PrintTrouble(
+        "if a mirror made one side from the other, or compaction has run, add --records to compare records, not "
+        "batches");
+  if (result.ok() && has_backup && !options.records && options.format != "json")
+    PrintTo(stdout, "the records themselves were not read; --records does that\n");
+  if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())
+    PrintTrouble("this compared the backup's newest moment; if the other side was restored from another one, add --at");
+  return result.ok() ? are_recent : result;
+}
 
-namespace {
+absl::Status CompareSides(const GateOrder& order, VerifyReport& report) {
+  const EndOnSignal signals([&] { report.Finish("interrupted"); });
+  const bool are_clusters = !order.a.brokers.empty() && !order.b.brokers.empty();
+  return order.options.records && are_clusters ? VerifyRecords(order, report) : VerifyBatches(order, report);
+}
+
+absl::Status CheckVerifyFlags(const VerifyOptions& options, const VerifiedSide& a, const VerifiedSide& b) {
+  const bool has_backup = a.backup || b.backup;
+  if (!options.at.empty() && !has_backup)
+    return absl::InvalidArgumentError("--at chooses the moment of a backup, but neither side is one");
+  if (!options.age_max.empty() && !has_backup)
+    return absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one");
+  if (options.records && !options.complete && !has_backup && (a.brokers.empty() || b.brokers.empty()))
+    return absl::InvalidArgumentError("--records compares two clusters: kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX");
+  return absl::OkStatus();
+}
 
 // Scripts also write "--config ONE OTHER". The word after the flag's value is then a file, and the other two are sides.
 void TakeSecondConfig(const CLI::App& command, const CLI::Option& config, VerifyOptions& options) {
@@ -124,6 +169,15 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
                    "download its records and compare them, also with "
                    "those of `restore --target` in B; otherwise "
                    "only names, sizes and offsets are checked");
+  CLI::Option* const complete = command.add_flag(
+      "--complete", options.complete,
+      "the gate before a cut-over: exit with code 0 only if all topics, partitions, settings and groups "
+      "of A are proven in B, or excused; compares no records unless --records is added");
+  AddListFlag(command, "--group", options.groups,
+              "regular expression for the consumer groups to check; may be repeated (default with --complete and two "
+              "clusters: all that have offsets of these topics)")
+      ->check(NotEmpty());
+  command.add_flag("--acls", options.acls, "also prove that B has the ACLs that a mirror copies")->needs(complete);
   AddListFlag(command, "--excuse", options.excused,
               "accept what is wrong with this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or "
               "acls; NAME may be *; may be repeated")
@@ -152,49 +206,14 @@ absl::Status RunVerify(const VerifyOptions& options) {
   SidePatterns filter;
   const absl::StatusOr<std::array<VerifiedSide, 2>> sides = ReadVerifiedSides(options, names, filter);
   if (!sides.ok()) return WithExitCode(sides.status(), ExitCode::kUsage);
-  const auto& [side_a, side_b] = *sides;
-  const bool has_backup = side_a.backup || side_b.backup;
-  if (!options.at.empty() && !has_backup)
-    return WithExitCode(absl::InvalidArgumentError("--at chooses the moment of a backup, but neither side is one"),
-                        ExitCode::kUsage);
-  if (!options.age_max.empty() && !has_backup)
-    return WithExitCode(absl::InvalidArgumentError("--max-age limits the age of a backup, but neither side is one"),
-                        ExitCode::kUsage);
-  if (options.records && !has_backup) return VerifyRecords(options, side_a, side_b, filter, names);
+  const GateOrder order{options, sides->front(), sides->back(), filter, names};
+  SLIP_RETURN_IF_ERROR(WithExitCode(CheckVerifyFlags(options, order.a, order.b), ExitCode::kUsage));
+  if (options.complete) return RunGate(order, [&](VerifyReport& report) { return CompareSides(order, report); });
+  const absl::Status groups = options.groups.empty() ? absl::OkStatus() : VerifyGroups(order);
+  if (!groups.ok() && ExitCodeOf(groups) != ExitCode::kDivergence) return groups;
   VerifyReport report(options.format == "json");
-  const EndOnSignal signals([&] { report.Finish("interrupted"); });
-  std::vector<const BackupSource*> backups;
-  std::unique_ptr<ClusterSource> cluster_b = ConnectTo(side_b);
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> a, OpenSide(side_a, ConnectTo(side_a), options, backups));
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BatchSource> b, OpenSide(side_b, std::move(cluster_b), options, backups));
-  SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names));
-  if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
-  SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
-  absl::Status are_recent;
-  for (const BackupSource* const backup : backups) {
-    PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
-    are_recent.Update(backup->backup().ReportAge(options.age_max, options.format == "json"));
-    std::fflush(stdout);
-    SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
-  }
-  report.Begin(choice.common.size(), std::move(choice.left_out));
-  for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
-  if (options.records && side_a.backup && !side_b.brokers.empty())
-    CompareRestoredPartitions(*backups.front(), {side_b.brokers, side_b.client}, names, choice.common, report);
-  for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
-  const absl::Status compared = Comparison(*a, *b, options.lag_max, report).Run(choice.common);
-  const bool batches_differ = !report.difference().ok();
-  JudgeEmptiedPartitions(side_a, side_b, names, options.excused, report);
-  const absl::Status result = Conclude(compared, report);
-  if (batches_differ && !side_a.brokers.empty() && !side_b.brokers.empty())
-    PrintTrouble(
-        "if a mirror made one side from the other, or compaction has run, add --records to compare records, not "
-        "batches");
-  if (result.ok() && has_backup && !options.records && options.format != "json")
-    PrintTo(stdout, "the records themselves were not read; --records does that\n");
-  if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())
-    PrintTrouble("this compared the backup's newest moment; if the other side was restored from another one, add --at");
-  return result.ok() ? are_recent : result;
+  const absl::Status compared = CompareSides(order, report);
+  return compared.ok() ? groups : compared;
 }
 
 }  // namespace slipstream

@@ -52,9 +52,10 @@ void VerifyReport::Begin(size_t partitions, std::vector<std::string> left_out) {
   left_out_ = std::move(left_out);
 }
 
-void VerifyReport::CountPartition() {
+void VerifyReport::CountPartition(const TopicPartition& partition) {
   const std::lock_guard guard(mutex_);
   ++partitions_;
+  compared_.insert(partition);
 }
 
 void VerifyReport::CountStart(bool a_begins_later, bool b_begins_later) {
@@ -249,7 +250,7 @@ std::vector<OlderRecords> VerifyReport::FindEmptiedInB() const {
 
 bool VerifyReport::IsWhole(const TopicPartition& partition) const {
   const std::lock_guard guard(mutex_);
-  return !not_whole_.contains(partition);
+  return compared_.contains(partition) && !not_whole_.contains(partition);
 }
 
 absl::Status VerifyReport::difference() const {

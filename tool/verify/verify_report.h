@@ -40,7 +40,7 @@ class VerifyReport {
   // Sets how many partitions will be compared, and the internal topics that are left out because only one side has
   // them.
   void Begin(size_t partitions, std::vector<std::string> left_out);
-  void CountPartition();  // one more partition was compared to the end
+  void CountPartition(const TopicPartition& partition);  // it was compared to the end
   void CountStart(bool a_begins_later, bool b_begins_later);
   void CountBatch(const TopicPartition& partition, const RecordBatchView& batch);  // sometimes prints the live line
   // If single records are compared, whatever their batches. `bytes` are those of keys and values.
@@ -59,7 +59,7 @@ class VerifyReport {
   // Returns the outcome of a comparison without a difference or a failure.
   absl::string_view GoodOutcome() const;
   std::vector<OlderRecords> FindEmptiedInB() const;  // partitions of which B has none of A's records
-  // Returns true if the partition has no finding, and A has no record that was left out.
+  // Returns true if the partition was compared without a finding, and A has no record that was left out.
   bool IsWhole(const TopicPartition& partition) const;
   // Returns OK if there is no difference; else the first one, as an error with ExitCode::kDivergence that was printed
   // already.
@@ -89,7 +89,7 @@ class VerifyReport {
   size_t partitions_ = 0, begin_later_in_a_ = 0, begin_later_in_b_ = 0;
   int64_t batches_ = 0, records_ = 0, bytes_ = 0, offsets_ = 0;
   std::vector<OlderRecords> older_;
-  std::set<TopicPartition> not_whole_;
+  std::set<TopicPartition> compared_, not_whole_;
   Behind behind_in_a_, behind_in_b_;
   absl::Status first_difference_;
   int64_t differences_ = 0;

@@ -1,0 +1,186 @@
+"""`verify --complete` for each pair of sides, and what plain `verify` says about records that it cannot compare."""
+
+import json
+import shutil
+
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from messages import METADATA
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE
+from troubles import TOPIC_AUTHORIZATION_FAILED
+
+
+def url(cluster):
+    return f"kafka://{cluster.proxy.address}/.*"
+
+
+def forbid_orders(call):
+    """As Kafka's authorizer does, it leaves the topic out of the list of all topics."""
+    response = call.forward()
+    refused = [topic | {"error": TOPIC_AUTHORIZATION_FAILED, "id": bytes(16), "partitions": []}
+               for topic in response["topics"] if topic["name"] == "orders" and call.request["topics"]]
+    return response | {"topics": [topic for topic in response["topics"] if topic["name"] != "orders"] + refused}
+
+
+class GateTestCase(TwoLeadersTestCase):
+    def setUp(self):
+        super().setUp()
+        self.home = self.work / self._testMethodName
+        self.source.create("quiet")
+        for first in 0, 5:
+            self.source.produce("orders", 0, range(first, first + 5))
+        self.source.commit("billing", "orders", 0, 4)
+
+    def findings(self, a, b, *flags):
+        """Returns the causes of the items that fail. The exit code and the last line must agree with them."""
+        run = self.start("verify", "--complete", a, b, "--format", "json", *flags)
+        code = run.wait()
+        failing = {item["item"]: item["cause"] for item in self.lines(run, "item") if item["fails"]}
+        last = json.loads(run.stdout.splitlines()[-1])
+        self.assertEqual((code, last["type"], last["complete"]), (EXIT_DIVERGENCE if failing else EXIT_DONE, "audit", not failing), str(run))
+        return failing
+
+
+class ClustersGateTest(GateTestCase):
+    def gate(self, *flags):
+        return self.findings(url(self.source), url(self.target), *flags)
+
+    def test_each_fault_of_a_mirrors_copy_fails_its_own_item(self):
+        self.assertEqual(self.gate("--excuse", "group:*"), {"topic:orders": "topic-missing", "topic:quiet": "topic-missing"})
+        self.mirror()
+        self.assertEqual(self.gate(), {"group:billing": "group-lag"})
+        self.mirror("--group", ".*")
+        self.assertEqual(self.gate(), {})
+        self.source.produce("orders", 0, range(10, 12))
+        self.assertEqual(self.gate(), {"partition:orders-0": "lag"})
+        self.mirror()
+        self.target.commit("billing", "orders", 0, 9)
+        self.target.set("quiet", "retention.ms", 1000)
+        self.target.delete_records("orders", 0, 3)
+        faults = {"group:billing": "group-ahead", "settings:quiet": "keeps-less", "partition:orders-0": "start-lost"}
+        self.assertEqual(self.gate(), faults)
+        self.assertEqual(self.gate(*(word for item in faults for word in ("--excuse", item))), {})
+
+    def test_the_screen_has_each_verdict_and_what_to_do(self):
+        self.mirror("--group", ".*")
+        words = "verify", "--complete", url(self.source), url(self.target), "--exclude", "quiet"
+        self.assertEqual(self.check(EXIT_DONE, *words).stdout,
+                         "proven   1 topic, 1 partition, the settings of 1 topic, 1 group\n"
+                         "excused  topic quiet: a flag or setting explains the difference (--exclude)\n"
+                         "complete: all is proven or excused\n")
+        self.target.commit("billing", "orders", 0, 9)
+        self.assertRegex(self.check(EXIT_DIVERGENCE, *words).stdout,
+                         r"\nshort +group billing: .*\n +to do +.*--excuse 'group:billing'\nnot complete: 1 item is short\n\Z")
+
+    def test_equal_ends_prove_nothing_but_equal_records_do(self):
+        self.target.create("quiet")
+        self.target.create("orders")
+        self.target.produce("orders", 0, range(10))
+        self.assertEqual(self.gate(), {"partition:orders-0": "no-note", "group:billing": "no-note"})
+        self.source.delete_group("billing")
+        self.source.put("quiet", 0, [("key", "ours")])
+        self.target.put("quiet", 0, [("key", "theirs")])
+        self.assertEqual(self.gate("--topic", "quiet", "--records"), {"partition:quiet-0": "no-note"})
+        self.check(EXIT_DONE, "follow", "-b", self.source.address, "--topic", "orders", "--log-dir", self.home / "files", "--until", "caught-up")
+        third = self.lead("third")
+        third.create("orders")
+        self.check(EXIT_DONE, "produce", "-b", third.address, "--from-log-dir", self.home / "files")
+        self.assertEqual(self.findings(url(self.source), url(third), "--topic", "orders"), {"partition:orders-0": "no-note"})
+        self.assertEqual(self.findings(url(self.source), url(third), "--topic", "orders", "--records"), {})
+
+    def test_a_hidden_or_misspelled_topic_counts(self):
+        self.mirror("--group", ".*")
+        self.target.create("own")
+        self.assertEqual(self.gate("--topic", "orders,ordres"), {"topic:ordres": "not-at-source"})
+        self.assertEqual(self.gate("--topic", "x.*"), {"topic:*": "nothing-selected"})
+        self.source.proxy.rules = {METADATA: forbid_orders}
+        self.assertEqual(self.gate("--excuse", "group:*"), {"topic:orders": "source-unknown"})
+        run = self.check(EXIT_DIVERGENCE, "verify", "--records", url(self.source), url(self.target))
+        self.assertRegex(run.stderr, "TOPIC_AUTHORIZATION_FAILED.*orders|orders.*TOPIC_AUTHORIZATION_FAILED")
+
+    def test_no_side_is_a_copy_of_itself(self):
+        self.check(EXIT_USAGE, "verify", "--complete", url(self.source), url(self.source))
+        self.assertEqual(self.findings(url(self.source), self.home / "missing"), {"topic:*": "copy-unknown"})
+
+
+class StoredGateTest(GateTestCase):
+    def follow(self):
+        self.check(EXIT_DONE, "follow", "-b", self.source.address, "--topic", ".*", "--log-dir", self.home / "files", "--until", "caught-up")
+        return self.home / "files"
+
+    def back_up(self):
+        self.check(EXIT_DONE, "backup", "-b", self.source.address, "--topic", ".*", "--to", self.home / "store", "--until", "caught-up")
+        return self.home / "store"
+
+    def test_log_dirs_and_backups_are_complete_until_the_source_moves(self):
+        copies = self.follow(), self.back_up()
+        for copy in copies:
+            self.assertEqual(self.findings(url(self.source), copy, "--group", "billing"), {})
+            self.assertEqual(self.findings(url(self.source), copy, "--records"), {})
+        self.source.produce("orders", 0, range(10, 12))
+        self.source.commit("billing", "orders", 0, 6)
+        self.source.create("new")
+        for copy in copies:
+            self.assertEqual(self.findings(url(self.source), copy, "--group", ".*"),
+                             {"partition:orders-0": "lag", "group:billing": "group-lag", "topic:new": "topic-missing"})
+            self.assertEqual(self.findings(copy, url(self.source)), {"partition:orders-0": "foreign-records"})
+        self.source.proxy.rules = {METADATA: forbid_orders}
+        for copy in copies:
+            self.assertEqual(self.findings(url(self.source), copy, "--exclude", "new"), {"topic:orders": "source-unknown"})
+
+    def test_a_cluster_with_the_same_batches_needs_no_notes(self):
+        shutil.copytree(self.follow(), self.home / "served")
+        served = self.lead("served")
+        served.commit("billing", "orders", 0, 4)
+        self.assertEqual(self.findings(url(self.source), url(served)), {})
+        served.delete_records("orders", 0, 5)
+        self.assertEqual(self.findings(url(self.source), url(served)), {"partition:orders-0": "start-lost"})
+        served.put("orders", 0, [("key", "theirs")])
+        self.source.put("orders", 0, [("key", "ours")])
+        self.assertEqual(self.findings(url(self.source), url(served), "--excuse", "group:*"), {"partition:orders-0": "no-note"})
+
+    def test_restores_are_complete_until_they_lose_something(self):
+        store, restored = self.back_up(), self.home / "restored"
+        self.check(EXIT_DONE, "restore", store, "--log-dir", restored)
+        self.check(EXIT_DONE, "restore", store, "--target", self.target.proxy.address)
+        for copy in restored, url(self.target):
+            self.assertEqual(self.findings(store, copy, "--group", "billing"), {})
+            self.assertEqual(self.findings(store, copy, "--records"), {})
+        shutil.rmtree(restored / "orders-0")
+        self.assertEqual(self.findings(store, restored), {"topic:orders": "topic-missing"})
+        self.target.delete_records("orders", 0, 3)
+        self.assertEqual(self.findings(store, url(self.target)), {"partition:orders-0": "start-lost"})
+        max((path for path in store.rglob("*") if path.is_file() and "catalog" not in path.parts), key=lambda path: path.stat().st_size).unlink()
+        self.assertEqual(self.findings(url(self.source), store), {"topic:*": "copy-unknown"})
+
+
+class UncomparedRecordsTest(GateTestCase):
+    def verify(self, expected, *flags):
+        return self.check(expected, "verify", "--records", url(self.source), url(self.target), *flags)
+
+    def test_a_later_start_is_counted_and_an_emptied_copy_fails(self):
+        self.source.set("orders", "retention.ms", -1)
+        self.mirror()
+        self.target.delete_records("orders", 0, 7)
+        self.assertIn("not compared: 7 records in 1 partition that only A still has; orders-0 has 7, from offset 0 on", self.verify(EXIT_DONE).stdout)
+        self.target.delete_records("orders", 0, 10)
+        self.assertIn("A has 10 records, B has none of them", self.verify(EXIT_DIVERGENCE).stderr)
+        self.assertIn(": disjoint", self.verify(EXIT_DONE, "--excuse", "partition:orders-0").stdout)
+        self.target.set("orders", "retention.ms", 1)
+        self.assertIn(": disjoint", self.verify(EXIT_DONE).stdout)
+
+    def test_records_that_were_never_copied_are_only_behind(self):
+        self.source.set("orders", "retention.ms", -1)
+        self.mirror()
+        self.source.produce("orders", 0, range(10, 12))
+        for cluster in self.source, self.target:
+            cluster.delete_records("orders", 0, 10)
+        self.assertIn(": behind", self.verify(EXIT_DONE).stdout)
+
+    def test_groups_are_named_but_a_lag_fails_only_with_a_limit(self):
+        self.mirror("--group", ".*")
+        self.assertIn("proven   1 group\n", self.verify(EXIT_DONE, "--group", "billing").stdout)
+        self.source.commit("billing", "orders", 0, 6)
+        self.assertIn("behind   group billing", self.verify(EXIT_DONE, "--group", "billing").stdout)
+        self.verify(EXIT_DIVERGENCE, "--group", "billing", "--max-lag", "1")

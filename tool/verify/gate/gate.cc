@@ -1,0 +1,92 @@
+#include "tool/verify/gate/gate.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "audit/judge.h"
+#include "log/status.h"
+#include "tool/end_on_signal.h"
+#include "tool/exit_code.h"
+#include "tool/output/print.h"
+#include "tool/verify/gate/gate_report.h"
+
+namespace slipstream {
+namespace {
+
+// No note says where a group belongs in a copy without notes, so waiting for its commits would not help.
+void MarkGroupsWithoutNotes(const AuditFacts& facts, const TopicRenaming& names, AuditReport& report) {
+  std::set<TopicPartition> unnoted;
+  for (const AuditItem& item : report.items)
+    if (item.cause == Cause::kNoNote) unnoted.insert({names.Of(item.name), item.partition});
+  const auto is_unnoted = [&](const AuditedOffset& offset) { return unnoted.contains(offset.partition); };
+  std::set<std::string> groups;
+  for (const GroupFacts& group : facts.groups)
+    if (group.offsets.ok() && std::ranges::any_of(*group.offsets, is_unnoted)) groups.insert(group.name);
+  for (AuditItem& item : report.items)
+    if (item.cause == Cause::kGroupLag && groups.contains(item.name))
+      item = {ItemKind::kGroup, item.name, -1, Cause::kNoNote, item.fails, "its offsets cannot be translated"};
+}
+
+AuditReport JudgeGateFacts(const GateOrder& order, const GateFacts& gathered) {
+  AuditReport report;
+  for (const auto& [cause, opened] :
+       {std::pair(Cause::kSourceUnknown, gathered.source_opened), std::pair(Cause::kCopyUnknown, gathered.copy_opened)})
+    if (!opened.ok()) report.items.push_back({ItemKind::kTopic, "", -1, cause, true, std::string(opened.message())});
+  if (!report.items.empty()) return report;
+  report = Judge(gathered.facts);
+  MarkGroupsWithoutNotes(gathered.facts, order.names, report);
+  if (gathered.facts.groups.empty() && !order.options.groups.empty() && gathered.facts.groups_listed.ok())
+    PrintTrouble(absl::StrCat("no group that matches '", absl::StrJoin(order.options.groups, ","),
+                              "' has offsets of these topics in A"));
+  return report;
+}
+
+absl::StatusOr<GateFacts> GatherUntilSignal(const GateOrder& order) {
+  const EndOnSignal signals([] {});
+  return GatherGateFacts(order);
+}
+
+void SettleByRecords(const VerifyReport& compared, AuditReport& report) {
+  for (AuditItem& item : report.items) {
+    const bool is_open = item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt;
+    if (is_open && item.kind == ItemKind::kPartition && compared.IsWhole({item.name, item.partition}))
+      item = {item.kind, item.name, item.partition, Cause::kAgrees, false, ""};
+  }
+}
+
+}  // namespace
+
+absl::Status RunGate(const GateOrder& order, const std::function<absl::Status(VerifyReport&)>& compare) {
+  const bool json = order.options.format == "json";
+  SLIP_ASSIGN_OR_RETURN(const GateFacts gathered, GatherUntilSignal(order));
+  AuditReport report = JudgeGateFacts(order, gathered);
+  absl::Status compared = gathered.are_recent;
+  if (order.options.records && gathered.source_opened.ok() && gathered.copy_opened.ok()) {
+    VerifyReport records(json);
+    compared = compare(records);
+    if (ExitCodeOf(compared) == ExitCode::kUsage) return compared;
+    SettleByRecords(records, report);
+  }
+  PrintAuditItems(report, json);
+  return ConcludeGate(report, compared, json);
+}
+
+absl::Status VerifyGroups(const GateOrder& order) {
+  SLIP_ASSIGN_OR_RETURN(const GateFacts gathered, GatherUntilSignal(order));
+  for (const absl::Status& opened : {gathered.source_opened, gathered.copy_opened})
+    SLIP_RETURN_IF_ERROR(ExitCodeOf(opened) == ExitCode::kRuntime ? CannotStart(opened) : opened);
+  AuditReport report = JudgeGateFacts(order, gathered);
+  const bool has_topics = gathered.facts.topics_listed.ok();
+  std::erase_if(report.items, [&](const AuditItem& item) { return item.kind != ItemKind::kGroup && has_topics; });
+  if (report.items.empty()) return absl::OkStatus();
+  for (AuditItem& item : report.items)
+    item.fails |= item.verdict() == Verdict::kBehind && item.offsets > order.options.lag_max.value_or(item.offsets);
+  PrintAuditItems(report, order.options.format == "json");
+  return WithExitCode(report.Conclude(), ExitCode::kDivergence);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,230 @@
+#include "tool/verify/gate/gate_facts.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "log/status.h"
+#include "mirror/proof/noted_copy.h"
+#include "tool/backup/backup_source.h"
+#include "tool/exit_code.h"
+#include "tool/run_main.h"
+#include "tool/verify/gate/same_offsets_proof.h"
+
+namespace slipstream {
+namespace {
+
+// One call of GatherGateFacts.
+class GateGatherer {
+ public:
+  GateGatherer(asio::io_context& io, const GateOrder& order)
+      : order_(order),
+        options_(order.options),
+        tasks_(io),
+        a_(MakeSide(order.a, /*is_copy=*/false)),
+        b_(MakeSide(order.b, /*is_copy=*/true)) {}
+  ~GateGatherer() { tasks_.Cancel(); }
+
+  asio::awaitable<absl::StatusOr<GateFacts>> Gather() {
+    SLIP_CO_RETURN_IF_ERROR(WithExitCode(ReadFlags(), ExitCode::kUsage));
+    TaskGroup both(tasks_.io());
+    both.Spawn(OpenSide(*a_, result_.source_opened));
+    both.Spawn(OpenSide(*b_, result_.copy_opened));
+    co_await both.WaitForAll();
+    for (const absl::Status& opened : {result_.source_opened, result_.copy_opened})
+      if (ExitCodeOf(opened) == ExitCode::kUsage) co_return opened;
+    if (!result_.source_opened.ok() || !result_.copy_opened.ok()) co_return std::move(result_);
+    SLIP_CO_RETURN_IF_ERROR(ChooseTopics());
+    if (a_->cluster() != nullptr && b_->cluster() != nullptr)
+      co_await AskTwoClusters();
+    else
+      co_await AskWithSameOffsets();
+    co_await AddUnlistedTopics();
+    facts().promise = promise();
+    facts().excused = options_.excused;
+    for (const AuditedSide* const side : {a_.get(), b_.get()})
+      if (side->backup() != nullptr && options_.complete && !options_.records)
+        result_.are_recent.Update(side->backup()->backup().ReportAge(options_.age_max, options_.format == "json"));
+    co_return std::move(result_);
+  }
+
+ private:
+  AuditFacts& facts() { return result_.facts; }
+  Promise promise() const { return options_.complete ? Promise::kComplete : Promise::kRunning; }
+
+  std::unique_ptr<AuditedSide> MakeSide(const VerifiedSide& side, bool is_copy) {
+    if (side.brokers.empty()) return MakeStoredSide(side, options_.at, is_copy);
+    return MakeClusterSide(tasks_, side, is_copy ? "target" : "source");
+  }
+  static asio::awaitable<void> OpenSide(AuditedSide& side, absl::Status& opened) { opened = co_await side.Open(); }
+
+  absl::Status ReadFlags() {
+    const bool are_clusters = !order_.a.brokers.empty() && !order_.b.brokers.empty();
+    if (options_.acls && !are_clusters) return absl::InvalidArgumentError("--acls compares the ACLs of two clusters");
+    std::vector<std::string> groups = options_.groups;
+    if (groups.empty() && are_clusters) groups.emplace_back(".*");
+    absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(groups);
+    if (!patterns.ok()) return Annotate(patterns.status(), "--group");
+    config_.groups = *std::move(patterns);
+    SLIP_ASSIGN_OR_RETURN(config_.topics, TopicPatterns::Parse({order_.filter.NarrowestPattern()}));
+    SLIP_ASSIGN_OR_RETURN(config_.exclude, TopicPatterns::Parse(options_.exclude));
+    config_.source = {order_.a.brokers, order_.a.client};
+    config_.target = {order_.b.brokers, order_.b.client};
+    config_.names = order_.names;
+    config_.copy_acls = options_.acls;
+    return absl::OkStatus();
+  }
+
+  absl::Status ChooseTopics() {
+    const std::set<std::string> listed = a_->ListTopics();
+    for (const std::string& name : listed) {
+      SLIP_ASSIGN_OR_RETURN(const bool is_wanted, order_.filter.Wants(name));
+      if (is_wanted && !IsInternalTopic(name)) listed_[name] = order_.names.Of(name);
+      if (order_.filter.IsExcluded(name)) excluded_.insert(name);
+    }
+    if (!options_.records && options_.complete) order_.filter.WarnOfMisses(listed);
+    const auto keeps_name = [](const auto& topic) { return topic.first == topic.second; };
+    if (AreOneSide() && std::ranges::any_of(listed_, keeps_name))
+      return WithExitCode(absl::InvalidArgumentError("A and B are the same, and no topic is a copy of itself"),
+                          ExitCode::kUsage);
+    return absl::OkStatus();
+  }
+
+  // `lead` serves a copy under the id of its source, so the id alone does not tell.
+  bool AreOneSide() const {
+    if (a_->cluster() == nullptr || b_->cluster() == nullptr) return order_.a.text == order_.b.text;
+    return a_->cluster_id() == b_->cluster_id() &&
+           a_->cluster()->admin().metadata().brokers == b_->cluster()->admin().metadata().brokers;
+  }
+
+  // The mirror's notes come first. Topics without any may be a link's, and are then asked for once more.
+  asio::awaitable<void> AskTwoClusters() {
+    NotedCopyOrder noted;
+    noted.promise = promise();
+    co_await AskByNotes(noted);
+    MirroredTopics unnoted;
+    for (const TopicFacts& topic : facts().topics)
+      if (topic.notes.empty() && topic.source.ok() && topic.copy.ok()) unnoted[topic.name] = topic.copy_name;
+    if (unnoted.empty()) co_return;
+    const SameOffsetsProof proof = co_await ProveSameOffsets(tasks_.io(), *a_, *b_, std::move(unnoted));
+    noted.same_offsets = [&proof](const TopicOrder& topic, int32_t partition, const LogEnds&) {
+      const auto found = proof.notes.find({topic.name, partition});
+      return found == proof.notes.end() ? std::nullopt : std::optional(found->second);
+    };
+    if (!proof.notes.empty()) co_await AskByNotes(noted);
+    proof.Complete(facts());
+  }
+
+  asio::awaitable<void> AskByNotes(const NotedCopyOrder& noted) {
+    absl::StatusOr<AuditFacts> gathered = co_await GatherNotedCopy(tasks_, config_, noted);
+    facts() = gathered.ok() ? *std::move(gathered) : AuditFacts();
+    if (!gathered.ok()) facts().topics_listed = gathered.status();
+    DropUnwanted();
+  }
+
+  // A mirror has one list of patterns, but here a topic must match that of each side.
+  void DropUnwanted() {
+    std::set<std::string> dropped;
+    std::erase_if(facts().topics, [&](const TopicFacts& topic) {
+      return !order_.filter.Wants(topic.name).value_or(true) && dropped.insert(topic.copy_name).second;
+    });
+    const auto is_dropped = [&](const AuditedOffset& offset) { return dropped.contains(offset.partition.topic); };
+    for (GroupFacts& group : facts().groups)
+      if (group.offsets.ok()) std::erase_if(*group.offsets, is_dropped);
+    std::erase_if(facts().groups, [](const GroupFacts& group) { return group.offsets.ok() && group.offsets->empty(); });
+  }
+
+  asio::awaitable<void> AskWithSameOffsets() {
+    const SameOffsetsProof proof = co_await ProveSameOffsets(tasks_.io(), *a_, *b_, listed_);
+    std::set<std::string> names;
+    for (const auto& [from, to] : listed_) names.insert(from);
+    AuditedCluster::Settings settings;
+    if (b_->cluster() != nullptr) settings = co_await a_->AskSettings(names);
+    for (const auto& [from, to] : listed_) {
+      TopicFacts& topic = AddTopic(from);
+      topic.judges_settings = b_->cluster() != nullptr;
+      if (topic.judges_settings) topic.asked = settings[from];
+      for (auto note = proof.notes.lower_bound({from, 0}); note != proof.notes.end() && note->first.topic == from;
+           ++note)
+        topic.notes[note->first.partition] = note->second;
+    }
+    const GroupsAtSource groups = co_await ReadGroupsOfA();
+    AddGroups(groups, config_, facts());
+    co_await b_->AskAsCopy(facts());
+    co_await a_->AskAsSource(facts());
+    if (b_->cluster() != nullptr) co_await b_->cluster()->AskSizes(facts());
+    PlaceGroups(groups, groups, names, facts());
+    proof.Complete(facts());
+    if (!IsStoredCopyOfA()) co_return;
+    for (TopicFacts& topic : facts().topics)  // then another id means that the source has replaced the topic
+      if (topic.notes.empty() && topic.copy.ok()) topic.source_id = topic.copy->id;
+  }
+
+  bool IsStoredCopyOfA() const {
+    return a_->cluster() != nullptr && b_->cluster() == nullptr && a_->cluster_id() == b_->cluster_id();
+  }
+
+  // A cluster lists only the groups that this client may describe, so it is asked for those of B by name.
+  asio::awaitable<GroupsAtSource> ReadGroupsOfA() {
+    if (config_.groups.size() == 0) co_return GroupsAtSource();
+    const AuditedSide::GroupChoice is_chosen = [this](const std::string& group) {
+      return config_.groups.Matches(group).value_or(true);
+    };
+    const std::vector<std::string> literal = config_.groups.LiteralNames();
+    std::set<std::string> named(literal.begin(), literal.end());
+    if (a_->cluster() != nullptr) {
+      const GroupsAtSource copied = co_await b_->ReadGroups(is_chosen, named);
+      for (const auto& [group, offsets] : copied.offsets) named.insert(group);
+    }
+    co_return co_await a_->ReadGroups(is_chosen, std::move(named));
+  }
+
+  // Adds the topics that are excluded, and those that A does not list although they are named or B has them.
+  asio::awaitable<void> AddUnlistedTopics() {
+    if (!facts().topics_listed.ok()) co_return;
+    const std::set<std::string> literal = order_.filter.LiteralNames(), in_b = b_->ListTopics();
+    std::set<std::string> unlisted = literal;
+    if (a_->cluster() != nullptr) unlisted.merge(order_.filter.SourcesOf(in_b, order_.names, TopicOwners()));
+    for (const TopicFacts& topic : facts().topics) unlisted.erase(topic.name);
+    std::erase_if(unlisted, [](const std::string& name) { return IsInternalTopic(name); });
+    const AuditedCluster::Topics found = co_await a_->AskTopics(std::move(unlisted));
+    for (const auto& [name, source] : found) {
+      const bool was_copied = IsStoredCopyOfA() && in_b.contains(order_.names.Of(name));
+      if (absl::IsNotFound(source.status()) && !was_copied && !literal.contains(name)) continue;  // it is B's own
+      TopicFacts& topic = AddTopic(name);
+      topic.was_copied = was_copied;
+      topic.source = source.ok() ? absl::UnavailableError("its list of topics lacks this one") : source.status();
+    }
+    for (const std::string& name : excluded_) AddTopic(name).excuse = "--exclude";
+  }
+
+  TopicFacts& AddTopic(const std::string& name) {
+    TopicFacts& topic = facts().topics.emplace_back();
+    topic.name = name;
+    topic.copy_name = order_.names.Of(name);
+    return topic;
+  }
+
+  const GateOrder& order_;
+  const VerifyOptions& options_;
+  TaskGroup tasks_;
+  const std::unique_ptr<AuditedSide> a_, b_;
+  MirrorConfig config_;
+  MirroredTopics listed_;  // the wanted topics that A lists
+  std::set<std::string> excluded_;
+  GateFacts result_;
+};
+
+}  // namespace
+
+absl::StatusOr<GateFacts> GatherGateFacts(const GateOrder& order) {
+  asio::io_context io(1);
+  GateGatherer gatherer(io, order);
+  return RunMain(io, gatherer.Gather());
+}
+
+}  // namespace slipstream

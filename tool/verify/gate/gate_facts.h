@@ -1,0 +1,34 @@
+// Gathers the facts about B as a copy of A, for any two sides of `verify`.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string>
+#include <vector>
+
+#include "audit/facts.h"
+#include "mirror/topic_renaming.h"
+#include "tool/verify/gate/audited_side.h"
+#include "tool/verify/partition_choice.h"
+#include "tool/verify/verify.h"
+
+namespace slipstream {
+
+// All of these outlive the call that gets them.
+struct GateOrder {
+  const VerifyOptions& options;
+  const VerifiedSide &a, &b;
+  const SidePatterns& filter;
+  const TopicRenaming& names;
+};
+
+struct GateFacts {
+  AuditFacts facts;
+  absl::Status source_opened, copy_opened;  // if one is an error, there are no facts
+  absl::Status are_recent;                  // by --max-age, unless the records are compared too
+};
+
+// Blocks. An error is a mistake on the command line, and carries its exit code.
+absl::StatusOr<GateFacts> GatherGateFacts(const GateOrder& order);
+
+}  // namespace slipstream

@@ -1,0 +1,194 @@
+#include "tool/verify/gate/same_offsets_proof.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "audit/batch_difference.h"
+#include "fetcher/client/same_topic.h"
+#include "link/topics/state_groups.h"
+#include "session/admin/ask_at_once.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kLastBatchesInMemory = 128;
+
+// What links have noted in their target, by its names.
+struct NotesOfLinks {
+  std::set<std::string> copies;
+  std::map<TopicPartition, Offset> promoted_ends;
+};
+
+asio::awaitable<NotesOfLinks> ReadNotesOfLinks(AuditedSide& copy) {
+  NotesOfLinks notes;
+  if (copy.cluster() == nullptr) co_return notes;
+  const Admin::GroupFilter is_of_links = [](const ListedGroup& group) {
+    return group.group_id == kSettingsGroup || group.group_id == kPromotedGroup;
+  };
+  const std::set<std::string> only_listed;
+  const GroupsWithOffsets read = co_await copy.cluster()->admin().ReadGroups(is_of_links, only_listed);
+  for (const FetchedOffsetsOfGroup& group : read.groups) {
+    for (const FetchedOffsetsOfTopic& topic : group.topics) {
+      notes.copies.insert(topic.name);
+      for (const FetchedOffset& end : topic.partitions)
+        if (group.group_id == kPromotedGroup && end.committed_offset >= Offset{0})
+          notes.promoted_ends[{topic.name, end.partition_index}] = end.committed_offset;
+    }
+  }
+  co_return notes;
+}
+
+struct PairOfLogs {
+  TopicPartition name, copy_name;
+  LogEnds source, copy;
+  Offset copied_to;         // where the copy ends, or ended when it was promoted
+  bool is_related = false;  // ids or notes say so
+  Offset stable_end = {};   // of the source, if a transaction is open there
+  bool ends_with_markers = false;
+
+  Offset common_end() const { return std::min(source.end, copied_to); }
+  bool has_common_offsets() const { return common_end() > std::max(source.start, copy.start); }
+  CopyNote Note() const {
+    const Offset confirmed = stable_end >= Offset{0} ? std::min(stable_end, common_end()) : common_end();
+    return CopyNote::SameOffsets(source.start, confirmed, ends_with_markers ? copy.end : common_end());
+  }
+};
+
+std::optional<RecordBatchView> FindBatchWith(Offset offset, const BatchesOfSide& batches) {
+  for (BatchWalker walker(batches.bytes); walker.Next();)
+    if (walker.batch().base_offset() <= offset && offset <= walker.batch().last_offset()) return walker.batch();
+  return std::nullopt;
+}
+
+// Between related logs, compaction or an open transaction may hide the batch, and only another record disproves them.
+bool HaveSameLastBatch(const PairOfLogs& logs, const BatchesOfSide& of_source, const BatchesOfSide& of_copy) {
+  const Offset last = logs.common_end() + -1;
+  const std::optional<RecordBatchView> original = FindBatchWith(last, of_source), copy = FindBatchWith(last, of_copy);
+  if (!original || !copy) return logs.is_related;
+  if (SameExceptEpoch(*original, *copy)) return true;
+  const std::optional<LastRecord> record = LastRecordOf(*copy);
+  return logs.is_related && (!record || CompareAtOffset(*record, *original) != Sameness::kDifferent);
+}
+
+class SameOffsetsProver {
+ public:
+  SameOffsetsProver(AuditedSide& source, AuditedSide& copy) : source_(source), copy_(copy) {}
+
+  asio::awaitable<SameOffsetsProof> Prove(asio::io_context& io, MirroredTopics topics) {
+    std::set<std::string> names, copy_names;
+    for (const auto& [from, to] : topics) {
+      names.insert(from);
+      copy_names.insert(to);
+    }
+    links_ = co_await ReadNotesOfLinks(copy_);
+    AuditedCluster::Topics copies = co_await copy_.AskTopics(std::move(copy_names));
+    AuditedCluster::Topics originals = co_await source_.AskTopics(std::move(names));
+    for (const auto& [from, to] : topics)
+      if (originals[from].ok() && copies[to].ok()) AddTopic(from, *originals[from], to, *copies[to]);
+    const auto compare = [this](PairOfLogs* logs) { return Compare(*logs); };
+    for (size_t next = 0; next < logs_.size();) {
+      std::vector<PairOfLogs*> some;
+      some.reserve(kLastBatchesInMemory);
+      while (next < logs_.size() && some.size() < kLastBatchesInMemory) some.push_back(&logs_[next++]);
+      (co_await AskAtOnce(io, std::move(some), compare)).IgnoreError();  // each partition has its own
+    }
+    std::set<std::string> proven;
+    for (const auto& [partition, note] : proof_.notes) proven.insert(partition.topic);
+    for (const PairOfLogs& logs : logs_) {
+      const bool is_unwritten = logs.copy.end == Offset{0} && logs.source.end > Offset{0};
+      if (!logs.has_common_offsets() && !is_unwritten && (logs.is_related || proven.contains(logs.name.topic)))
+        proof_.notes[logs.name] = logs.Note();
+    }
+    co_return std::move(proof_);
+  }
+
+ private:
+  bool has_backup() const { return source_.backup() != nullptr || copy_.backup() != nullptr; }
+
+  void AddTopic(const std::string& name, const TopicSide& source, const std::string& copy_name, const TopicSide& copy) {
+    const bool have_ids = !source.id.IsZero() && !copy.id.IsZero();
+    const bool is_of_cluster = !source_.cluster_id().empty() && source_.cluster_id() == copy_.cluster_id();
+    const bool is_same_topic = have_ids ? source.id == copy.id : is_of_cluster && name == copy_name;
+    for (const auto& [index, of_source] : source.partitions) {
+      const auto of_copy = copy.partitions.find(index);
+      if (!of_source.ok() || of_copy == copy.partitions.end() || !of_copy->second.ok()) continue;
+      PairOfLogs logs{{name, index}, {copy_name, index}, *of_source, *of_copy->second, of_copy->second->end};
+      logs.is_related = is_same_topic || links_.copies.contains(copy_name);
+      if (const auto end = links_.promoted_ends.find(logs.copy_name); end != links_.promoted_ends.end()) {
+        logs.copied_to = end->second;
+        proof_.promoted.insert(name);
+      }
+      logs_.push_back(std::move(logs));
+    }
+  }
+
+  // A restore ends open transactions with markers of its own.
+  asio::awaitable<void> LookForMarkers(PairOfLogs& logs) {
+    if (logs.copy.end <= logs.source.end || logs.copy.start > logs.source.end || copy_.backup() != nullptr) co_return;
+    const auto further = co_await copy_.ReadBatches(logs.copy_name, logs.source.end, kFirstReadBytes);
+    if (!further.ok()) co_return;
+    Offset next = logs.source.end;
+    for (BatchWalker walker(further->bytes); walker.Next(); next = walker.batch().next_offset())
+      if (!walker.batch().is_control() || walker.batch().base_offset() != next) break;
+    logs.ends_with_markers = next >= logs.copy.end;
+  }
+
+  asio::awaitable<absl::Status> Compare(PairOfLogs& logs) {
+    if (source_.backup() != nullptr) co_await LookForMarkers(logs);
+    if (!logs.has_common_offsets()) co_return absl::OkStatus();
+    if (has_backup()) {
+      if (logs.is_related) proof_.notes[logs.name] = logs.Note();
+      co_return absl::OkStatus();
+    }
+    const Offset last = logs.common_end() + -1;
+    const absl::StatusOr<BatchesOfSide> original = co_await source_.ReadBatches(logs.name, last, /*bytes=*/1);
+    if (!original.ok()) co_return proof_.unread_at_source[logs.name] = original.status();
+    const absl::StatusOr<BatchesOfSide> copy = co_await copy_.ReadBatches(logs.copy_name, last, /*bytes=*/1);
+    if (!copy.ok()) co_return proof_.unread_at_copy[logs.name] = copy.status();
+    logs.stable_end = original->stable_end;
+    if (HaveSameLastBatch(logs, *original, *copy)) proof_.notes[logs.name] = logs.Note();
+    co_return absl::OkStatus();
+  }
+
+  AuditedSide& source_;
+  AuditedSide& copy_;
+  NotesOfLinks links_;
+  std::vector<PairOfLogs> logs_;
+  SameOffsetsProof proof_;
+};
+
+}  // namespace
+
+void SameOffsetsProof::Complete(AuditFacts& facts) const {
+  std::set<std::string> promoted_copies;
+  for (TopicFacts& topic : facts.topics) {
+    if (!topic.source.ok() || !topic.copy.ok()) continue;
+    topic.is_handed_over |= promoted.contains(topic.name);
+    if (topic.is_handed_over) promoted_copies.insert(topic.copy_name);
+    for (auto& [index, source] : topic.source->partitions) {
+      const TopicPartition name{topic.name, index};
+      const auto copy = topic.copy->partitions.find(index);
+      if (copy == topic.copy->partitions.end()) continue;
+      if (unread_at_source.contains(name)) source = unread_at_source.at(name);
+      if (unread_at_copy.contains(name)) copy->second = unread_at_copy.at(name);
+      if (!notes.contains(name) || !topic.notes.contains(index) || !source.ok()) continue;
+      Offset& sent_to = topic.notes.at(index).sent_to;  // copying may have gone on since the proof
+      if (copy->second.ok()) sent_to = std::max(sent_to, std::min(source->end, copy->second->end));
+    }
+  }
+  const auto is_promoted = [&](const AuditedOffset& offset) {
+    return promoted_copies.contains(offset.partition.topic);
+  };
+  for (GroupFacts& group : facts.groups)
+    if (group.offsets.ok() && std::ranges::all_of(*group.offsets, is_promoted)) group.is_handed_over = true;
+}
+
+asio::awaitable<SameOffsetsProof> ProveSameOffsets(asio::io_context& io, AuditedSide& source, AuditedSide& copy,
+                                                   MirroredTopics topics) {
+  SameOffsetsProver prover(source, copy);
+  co_return co_await prover.Prove(io, std::move(topics));
+}
+
+}  // namespace slipstream
