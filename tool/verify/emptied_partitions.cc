@@ -13,6 +13,7 @@
 #include "session/cluster_client.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
+#include "tool/verify/gate/audited_side.h"
 
 namespace slipstream {
 namespace {
@@ -65,6 +66,9 @@ void JudgeEmptiedPartitions(const VerifiedSide& a, const VerifiedSide& b, const 
   if (!a.backup && !b.brokers.empty()) {
     asio::io_context io(1);
     settings = RunMain(io, AskSettingsOfSide(io, b, std::move(copies)));
+  } else if (!a.backup) {
+    const TopicSettings retention = ReadRetentionOfLogDirs(b);
+    for (const std::string& copy : copies) settings[copy] = retention;
   }
   AuditFacts facts;
   facts.excused = excused;

@@ -29,7 +29,9 @@ class LogDirSource final : public BatchSource {
   absl::Status StillThere(const TopicPartition& partition) override;
 
   const std::vector<std::string>& paths() const { return paths_; }
-  const std::optional<Uuid>& opened_topic_id() const { return opened_topic_id_; }
+  std::filesystem::path DirectoryOf(const TopicPartition& partition) const {
+    return log_dirs_.at(partition) / partition.ToString();
+  }
 
  private:
   LogDirSource(FileIo& io, std::string name) : io_(io), name_(std::move(name)) {}

@@ -61,5 +61,8 @@ std::unique_ptr<AuditedSide> MakeClusterSide(TaskGroup& tasks, const VerifiedSid
 // `at`: the text of --at. `is_copy`: records before a gap of a backup count as missing, instead of failing the
 // partition.
 std::unique_ptr<AuditedSide> MakeStoredSide(const VerifiedSide& side, std::string at, bool is_copy);
+// Returns the retention that `follow` has noted in the side's log dirs; empty: it keeps all records, or has no log
+// dirs.
+TopicSettings ReadRetentionOfLogDirs(const VerifiedSide& side);
 
 }  // namespace slipstream

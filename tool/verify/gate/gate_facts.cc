@@ -14,6 +14,7 @@
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
 #include "tool/verify/gate/same_offsets_proof.h"
+#include "tool/verify/restored_audit.h"
 
 namespace slipstream {
 namespace {
@@ -41,7 +42,7 @@ class GateGatherer {
     SLIP_CO_RETURN_IF_ERROR(ChooseTopics());
     if (a_->cluster() != nullptr && b_->cluster() != nullptr)
       co_await AskTwoClusters();
-    else
+    else if (!AskRestored())
       co_await AskWithSameOffsets();
     co_await AddUnlistedTopics();
     facts().promise = promise();
@@ -138,16 +139,35 @@ class GateGatherer {
     std::erase_if(facts().groups, [](const GroupFacts& group) { return group.offsets.ok() && group.offsets->empty(); });
   }
 
+  // Returns false unless `restore --target` has written B from A.
+  bool AskRestored() {
+    if (a_->backup() == nullptr || b_->cluster() == nullptr || listed_.empty()) return false;
+    std::vector<TopicPartition> partitions;
+    std::ranges::copy_if(a_->backup()->partitions(), std::back_inserter(partitions),
+                         [this](const TopicPartition& each) { return listed_.contains(each.topic); });
+    absl::StatusOr<AuditFacts> asked =
+        AskRestoredCluster(*a_->backup(), config_.target, order_.names, partitions, options_.groups);
+    if (!asked.ok()) {
+      facts().topics_listed = asked.status();
+      return true;
+    }
+    if (std::ranges::all_of(asked->topics, [](const TopicFacts& topic) { return topic.notes.empty(); })) return false;
+    facts() = *std::move(asked);
+    return true;
+  }
+
   asio::awaitable<void> AskWithSameOffsets() {
     const SameOffsetsProof proof = co_await ProveSameOffsets(tasks_.io(), *a_, *b_, listed_);
     std::set<std::string> names;
     for (const auto& [from, to] : listed_) names.insert(from);
     AuditedCluster::Settings settings;
     if (b_->cluster() != nullptr) settings = co_await a_->AskSettings(names);
+    const TopicSettings retention = ReadRetentionOfLogDirs(order_.b);
     for (const auto& [from, to] : listed_) {
       TopicFacts& topic = AddTopic(from);
       topic.judges_settings = b_->cluster() != nullptr;
       if (topic.judges_settings) topic.asked = settings[from];
+      if (b_->cluster() == nullptr && a_->cluster() != nullptr) topic.asked = retention;
       for (auto note = proof.notes.lower_bound({from, 0}); note != proof.notes.end() && note->first.topic == from;
            ++note)
         topic.notes[note->first.partition] = note->second;

@@ -1,15 +1,20 @@
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
+#include "audit/deletion_rules.h"
 #include "backup/read/coordinator_state.h"
 #include "backup/restore.h"
 #include "backup/source_description.h"
 #include "backup/unfinished_restore.h"
 #include "log/meta_properties.h"
 #include "log/status.h"
+#include "settings/paths.h"
 #include "tool/backup/backup_source.h"
+#include "tool/follow/copy_excuses.h"
+#include "tool/follow/partition_files.h"
 #include "tool/verify/gate/audited_side.h"
 #include "tool/verify/log_dir_source.h"
 
@@ -52,7 +57,10 @@ class StoredSide : public AuditedSide {
     std::set<std::string> names;
     for (const TopicFacts& topic : facts.topics) names.insert(topic.copy_name);
     AuditedCluster::Topics topics = co_await AskTopics(std::move(names));
-    for (TopicFacts& topic : facts.topics) topic.copy = topics[topic.copy_name];
+    for (TopicFacts& topic : facts.topics) {
+      topic.copy = topics[topic.copy_name];
+      for (const auto& [index, note] : topic.notes) topic.copy_bytes[index] = bytes_[{topic.copy_name, index}];
+    }
     if (facts.groups.empty()) co_return;
     absl::StatusOr<OffsetsByGroup> stored = ReadStoredGroups();
     for (GroupFacts& group : facts.groups) {
@@ -92,6 +100,9 @@ class StoredSide : public AuditedSide {
     co_return found;
   }
 
+ protected:
+  std::map<TopicPartition, int64_t> bytes_;  // of the logs that FindEnds has measured
+
  private:
   virtual const std::vector<TopicPartition>& partitions() const = 0;
   virtual const SourceDescription& description() const = 0;
@@ -126,6 +137,7 @@ class LogDirSide final : public StoredSide {
   absl::Status OpenFiles() {
     FileIo& io = SystemFileIo();
     SLIP_ASSIGN_OR_RETURN(logs_, LogDirSource::Open(io, side_.text));
+    is_compacted_ = RetentionOf(ReadRetentionOfLogDirs(side_)).compacts;
     for (const std::filesystem::path path : logs_->paths()) {
       if (io.Exists(path / kUnfinishedRestore))
         return absl::FailedPreconditionError(absl::StrCat("the restore into ", path.native(), " is unfinished"));
@@ -143,14 +155,29 @@ class LogDirSide final : public StoredSide {
   absl::StatusOr<OffsetsByGroup> ReadStoredGroups() const override { return description_.groups; }
   absl::StatusOr<LogEnds> FindEnds(const TopicPartition& partition, Uuid& topic_id) override {
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream, logs_->Open(partition));
-    topic_id = logs_->opened_topic_id().value_or(topic_id);
-    SLIP_ASSIGN_OR_RETURN(const Offset end, stream->EndOffset());
-    return LogEnds{std::min(stream->start_offset(), end), end};
+    SLIP_ASSIGN_OR_RETURN(const PartitionFiles files,
+                          LookAtPartitionFiles(logs_->DirectoryOf(partition), PartitionFiles()));
+    if (!files.topic_id.IsZero()) topic_id = files.topic_id;
+    const Offset start = stream->start_offset();
+    // Compaction leaves holes between segments too.
+    const auto described = description_.topics.find(partition.topic);
+    const bool has_all_offsets = described != description_.topics.end() && described->second.settings &&
+                                 !IsCompacted(described->second) && !is_compacted_;
+    Offset end = start;
+    int64_t& bytes = bytes_[partition] = 0;
+    for (const SegmentOnDisk& segment : files.segments) {
+      if (has_all_offsets && segment.base > end)
+        return absl::DataLossError(absl::StrCat("no segment has offsets ", end.value, " to ", segment.base.value - 1));
+      end = std::max(end, segment.end);
+      bytes += static_cast<int64_t>(segment.bytes);
+    }
+    return LogEnds{start, end};
   }
 
   const VerifiedSide& side_;
   std::unique_ptr<LogDirSource> logs_;
   std::string cluster_id_;
+  bool is_compacted_ = false;  // by `follow` itself
   SourceDescription description_;
 };
 
@@ -202,6 +229,14 @@ class BackupSide final : public StoredSide {
 };
 
 }  // namespace
+
+TopicSettings ReadRetentionOfLogDirs(const VerifiedSide& side) {
+  if (side.backup || !side.brokers.empty()) return {};
+  CopyExcuses all;
+  for (const std::string& path : SplitPaths(SystemFileIo(), side.text))
+    if (const absl::StatusOr<CopyExcuses> noted = ReadCopyExcuses(path); noted.ok()) all.Add(*noted);
+  return all.AsSettings();
+}
 
 std::unique_ptr<AuditedSide> MakeStoredSide(const VerifiedSide& side, std::string at, bool is_copy) {
   if (side.backup) return std::make_unique<BackupSide>(*side.backup, std::move(at), is_copy);
