@@ -12,7 +12,8 @@ from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster, free_port_range
 from program_runs import ProgramTestCase, wait_until
 
 # A guide with one more command fails here, until a test runs that too.
-DOCTOR, MIRROR, MIRROR_THE_REST, VERIFY, LINK, PROMOTE_STREAMS, PROMOTE_CONNECT, PROMOTE_THE_REST = commands_of("move-from-zookeeper.md")
+(DOCTOR, MIRROR, MIRROR_THE_REST, VERIFY,
+ LINK, PROMOTE_STREAMS, VERIFY_STREAMS, PROMOTE_CONNECT, PROMOTE_THE_REST) = commands_of("move-from-zookeeper.md")
 MIRROR_APPLICATIONS, RESET_STREAMS, TRANSLATE, TRANSLATE_WITHOUT_SOURCE, DESCRIBE_SCHEMAS = commands_of("move-applications.md")
 LINK_PROPERTIES = code_blocks("migrate-a-cluster.md")[0]
 
@@ -270,6 +271,7 @@ class MoveTest(ProgramTestCase):
             self.wait_for_copy(link, topic)
         self.stop_counting()
         self.do(PROMOTE_STREAMS)
+        self.do(VERIFY_STREAMS)
         lines = len(self.lines_of_sink())
         self.assert_counts_on("state")
         wait(lambda: len(self.lines_of_sink()) > lines, "more lines from the sink in east")
