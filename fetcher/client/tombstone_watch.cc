@@ -3,6 +3,8 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/this_coro.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -15,6 +17,9 @@ namespace {
 constexpr std::chrono::milliseconds kUpdateMarks{5'000}, kFirstUpdateOfMarks{1'000}, kLastUpdateOfMarksMax{3'000};
 constexpr std::chrono::milliseconds kBetweenLooksMax{7'000};
 constexpr std::chrono::minutes kDescribeCleaning{5};
+constexpr std::chrono::milliseconds kAwaitMarkMax{5'000}, kLookAtMark{5}, kUpdateMarksAgain{500};
+// For a copy that has moved to another process. Later, its time could replace a mark that this process has stored.
+constexpr std::chrono::milliseconds kStoreNewCopyMax{30'000};
 
 }  // namespace
 
@@ -26,7 +31,13 @@ TombstoneWatch::TombstoneWatch(asio::io_context& io, const ClusterMetadata& sour
       end_pause_(io.get_executor()) {}
 
 void TombstoneWatch::OnNewCopy(const TopicPartition& partition) {
-  partitions_[partition] = {.now = {.whole_at = SystemClock().WallTime()}, .is_read = true};
+  partitions_[partition] = {.now = {.whole_at = SystemClock().WallTime()}, .is_read = true, .is_new = true};
+  UpdateSoon();
+}
+
+void TombstoneWatch::UpdateSoon() {
+  is_update_wanted_ = true;
+  pause_.Interrupt();
 }
 
 void TombstoneWatch::OnHole(const TopicPartition& partition, int64_t open_producer) {
@@ -38,7 +49,30 @@ void TombstoneWatch::OnHole(const TopicPartition& partition, int64_t open_produc
   const Cleaning* const cleaning = CleaningOf(partition, watched);
   if (is_first && (cleaning == nullptr ||
                    MayHaveMissedTombstones(watched.now.whole_at, watched.hole_at, cleaning->delete_retention)))
-    pause_.Interrupt();
+    UpdateSoon();
+}
+
+bool TombstoneWatch::MayLackMark(const TopicPartition& partition) const {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end() || found->second.has_waited_too_long || phase_ == Phase::kClosed) return false;
+  const Watched& watched = found->second;
+  if (watched.now.is_in_doubt) return !watched.stored.is_in_doubt;
+  if (watched.hole_at < Timestamp{0}) return false;
+  const Cleaning* const cleaning = CleaningOf(partition, watched);
+  return cleaning == nullptr ||
+         MayHaveMissedTombstones(watched.now.whole_at, watched.hole_at, cleaning->delete_retention);
+}
+
+asio::awaitable<void> TombstoneWatch::AwaitMark(TopicPartition partition) {
+  if (!MayLackMark(partition)) co_return;
+  UpdateSoon();
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  InterruptibleSleep pause(executor);
+  const Clock::TimePoint deadline = SystemClock().Now() + kAwaitMarkMax;
+  while (MayLackMark(partition)) {
+    if (SystemClock().Now() >= deadline) partitions_.at(partition).has_waited_too_long = true;
+    co_await pause.For(kLookAtMark);
+  }
 }
 
 void TombstoneWatch::OnRepaired(const TopicPartition& partition, Timestamp whole_at) {
@@ -48,7 +82,7 @@ void TombstoneWatch::OnRepaired(const TopicPartition& partition, Timestamp whole
   watched.hole_at = {};
   watched.now.whole_at = std::max(watched.now.whole_at, whole_at);
   watched.seen_whole_at = std::max(watched.seen_whole_at, whole_at);  // in case the mark is not read yet
-  pause_.Interrupt();
+  UpdateSoon();
 }
 
 bool TombstoneWatch::IsInDoubt(const TopicPartition& partition) const {
@@ -59,12 +93,15 @@ bool TombstoneWatch::IsInDoubt(const TopicPartition& partition) const {
 asio::awaitable<void> TombstoneWatch::Run() {
   if (phase_ == Phase::kNew) phase_ = Phase::kRunning;
   looked_at_ = SystemClock().WallTime();
-  for (auto pause = kFirstUpdateOfMarks; phase_ == Phase::kRunning; pause = kUpdateMarks) {
-    co_await pause_.For(pause);
+  int failures = 0;  // in a row
+  for (auto pause = kFirstUpdateOfMarks; phase_ == Phase::kRunning;) {
+    if (!is_update_wanted_) co_await pause_.For(pause);
     if (phase_ != Phase::kRunning) break;
+    is_update_wanted_ = false;
     LookAtCopies();
     const absl::Status updated = co_await Update();
-    updated.IgnoreError();  // the next one makes up for it
+    failures = updated.ok() ? 0 : failures + 1;
+    pause = updated.ok() ? kUpdateMarks : std::min(kUpdateMarks, kUpdateMarksAgain * failures);
   }
   if (phase_ == Phase::kFinishing) {
     const absl::Status updated = co_await Update();
@@ -105,7 +142,8 @@ void TombstoneWatch::LookAtCopies() {
     if (copy.is_whole && are_fresh) watched.seen_whole_at = now;
   }
   for (const auto& [partition, watched] : others)
-    if (watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt != watched.stored.is_in_doubt)
+    if (watched.hole_at >= Timestamp{0} || watched.now.is_in_doubt != watched.stored.is_in_doubt ||
+        (watched.is_new && now.value - watched.now.whole_at.value < kStoreNewCopyMax.count()))
       partitions_.emplace(partition, watched);
 }
 
@@ -129,6 +167,7 @@ asio::awaitable<absl::Status> TombstoneWatch::Update() {
   KeyMarks changed;
   for (auto& [partition, watched] : partitions_) {
     const Cleaning* const cleaning = CleaningOf(partition, watched);
+    if (cleaning == nullptr && topics_.contains(partition.topic)) watched.is_new = false;  // it needs no time
     if (cleaning == nullptr || !watched.is_read) continue;
     Judge(partition, watched, *cleaning);
     if (watched.now != watched.stored &&
@@ -139,7 +178,10 @@ asio::awaitable<absl::Status> TombstoneWatch::Update() {
   if (changed.empty()) co_return absl::OkStatus();
   SLIP_CO_RETURN_IF_ERROR(co_await options_.store->Write(changed));
   for (const auto& [partition, mark] : changed)
-    if (const auto watched = partitions_.find(partition); watched != partitions_.end()) watched->second.stored = mark;
+    if (const auto watched = partitions_.find(partition); watched != partitions_.end()) {
+      watched->second.stored = mark;
+      watched->second.is_new = false;
+    }
   co_return absl::OkStatus();
 }
 

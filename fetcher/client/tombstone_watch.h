@@ -16,7 +16,7 @@
 
 namespace slipstream {
 
-// Used on one thread. Copying never waits for it.
+// Used on one thread. Copying waits for it only in AwaitMark.
 class TombstoneWatch {
  public:
   struct Copy {
@@ -35,10 +35,14 @@ class TombstoneWatch {
   // `source` outlives this.
   TombstoneWatch(asio::io_context& io, const ClusterMetadata& source, Options options);
 
+  // Stores the time at once, for another process that takes the copy over.
   void OnNewCopy(const TopicPartition& partition);
   // Takes note that the source lacks offsets which the copy has not read. `open_producer`: of a transaction that is
   // open there in a byte-exact copy; -1: none is.
   void OnHole(const TopicPartition& partition, int64_t open_producer = -1);
+  // Waits until the mark that a hole needs is stored. Call it after OnHole and before the records after the hole are
+  // written: no later run meets that hole again. If that takes 5 seconds, the partition waits no more in this run.
+  asio::awaitable<void> AwaitMark(TopicPartition partition);
   // Removes the mark. `whole_at`: when the copy had everything, before the repair; -1: it had not.
   void OnRepaired(const TopicPartition& partition, Timestamp whole_at);
   bool IsInDoubt(const TopicPartition& partition) const;
@@ -57,6 +61,8 @@ class TombstoneWatch {
     int64_t open_producer = -1;
     bool is_read = false;  // from the store, or the copy is new
     bool is_repaired = false;
+    bool is_new = false;  // and its time is still to be stored
+    bool has_waited_too_long = false;
   };
   struct Cleaning {
     bool is_compacted = true;  // for a topic whose settings cannot be read
@@ -64,6 +70,8 @@ class TombstoneWatch {
     Clock::TimePoint describe_at;
   };
 
+  void UpdateSoon();
+  bool MayLackMark(const TopicPartition& partition) const;
   void LookAtCopies();
   asio::awaitable<absl::Status> Update();
   asio::awaitable<absl::Status> DescribeTopics();
@@ -79,6 +87,7 @@ class TombstoneWatch {
   std::map<TopicPartition, Watched> partitions_;
   std::map<std::string, Cleaning> topics_;
   Timestamp looked_at_;
+  bool is_update_wanted_ = false;
   InterruptibleSleep pause_, end_pause_;
   enum class Phase : uint8_t { kNew, kRunning, kFinishing, kClosed } phase_ = Phase::kNew;
 };

@@ -193,7 +193,12 @@ asio::awaitable<absl::Status> RecordPath::AppendNext(LinkedPartition& partition,
     co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);
   partition.has_changed = true;
-  if (next.has_holes) tombstones_.OnHole(partition.copy.source, ProducerOpenAtHole(hosted->log, next.batches));
+  if (next.has_holes) {
+    tombstones_.OnHole(partition.copy.source, ProducerOpenAtHole(hosted->log, next.batches));
+    co_await tombstones_.AwaitMark(partition.copy.source);
+    if (tasks_.cancelled() || leadership_.Led(partition.copy.target) != hosted)
+      co_return absl::AbortedError("this broker does not lead the partition now");
+  }
   SLIP_CO_RETURN_IF_ERROR(
       co_await writer_.Append(*hosted, partition.source_start, next.batches, next.frame->memory(), next.frame));
   partition.copy.copied_to = next.next_offset;
