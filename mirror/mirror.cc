@@ -54,8 +54,8 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
                    },
                .note_of = [this](const MirroredPartition& partition) { return control_.notes().NoteNow(partition); }},
               mirror_maker_topics_, notice_),
-      purges_(tasks_, config_, clusters_, partitions_, control_.notes(), groups_, notice_),
-      repair_(tasks_, config_, clusters_, partitions_, control_, notice_),
+      purges_(tasks_, config_, clusters_, partitions_, control_.notes(), preparer_.directions(), groups_, notice_),
+      repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
       audit_(tasks_, config_, {clusters_, partitions_, control_.notes(), groups_, origins_, preparer_.settings()},
              notice_, std::bind_front(&Mirror::MendFindings, this)),
       pause_(tasks_),
@@ -121,6 +121,7 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (config_.groups.size() > 0) tasks_.Spawn(groups_.Run());
     if (config_.mirror_maker.checkpoints || config_.mirror_maker.heartbeats) tasks_.Spawn(mirror_maker_topics_.Run());
     roster_.Start();
+    tasks_.Spawn(preparer_.directions().Run());
     if (config_.purged.size() > 0) tasks_.Spawn(purges_.Run());
     if (config_.repaired_keys.size() > 0)
       tasks_.Spawn(repair_.Run(std::bind_front(&TopicPreparer::IsDoneWith, &preparer_)));
@@ -235,7 +236,7 @@ absl::Status Mirror::CheckTopicsOfFlag(const char* flag, const TopicPatterns& pa
 void Mirror::ReportIdlePatterns(const MirroredTopics& topics) {
   for (const auto& [flag, patterns] :
        {std::pair("--repair-keys", &config_.repaired_keys), std::pair("--on-gap", &config_.with_gaps),
-        std::pair("--follow-deletes", &config_.purged)})
+        std::pair("--follow-deletes", &config_.purged), std::pair("--confirm-direction", &config_.confirmed_copies)})
     if (const absl::Status misses = CheckTopicsOfFlag(flag, *patterns, topics);
         std::exchange(idle_patterns_[flag], misses) != misses && !misses.ok())
       notice_({.severity = NoticeSeverity::kWarning, .text = std::string(misses.message())});
@@ -275,6 +276,7 @@ asio::awaitable<void> Mirror::NoteAndClose() {
   const bool is_last = roster_.membership() == nullptr || roster_.membership()->is_only_member();
   if (is_last) co_await origins_.StoreEnd(copied_);
   co_await control_.tombstones().Finish();
+  co_await preparer_.directions().StoreLast();
   end_pause_.Interrupt();
 }
 

@@ -87,6 +87,8 @@ struct MirrorConfig {
   TopicPatterns accepted_keys;  // topics whose copies may keep keys that the source has deleted
   TopicPatterns repaired_keys;  // topics whose copies lose these keys
   std::vector<StartAt> start_at;
+  // Topics of which the user says that the target has the copy, so that `purged` and `repaired_keys` may delete there.
+  TopicPatterns confirmed_copies;
   std::string uncopied_dir = "uncopied";  // where records are kept that only the target has, after a failover
   int16_t replication_factor = -1;        // of new topics; -1: the target's default
   MirrorIntervals intervals;

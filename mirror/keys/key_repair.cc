@@ -21,6 +21,13 @@ absl::Status AsRefusedRepair(const TopicPartition& name, const absl::Status& why
                  absl::StrCat(name.ToString(), ": its keys are not repaired: ", why.message()));
 }
 
+absl::Status CheckNoneStays(int64_t unproven_keys) {
+  if (unproven_keys == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the source began as a copy of this topic without its older records, so the target keeps ",
+                   unproven_keys, unproven_keys == 1 ? " key" : " keys", " that the source may never have had"));
+}
+
 class StaleKeyList final : public StaleKeys::Sink {
  public:
   StaleKeyList(const TopicPartition& source, const StaleKeySink& sink) : source_(source), sink_(sink) {}
@@ -91,12 +98,14 @@ class KeyRepair::Removal final : public StaleKeys::Sink {
 };
 
 KeyRepair::KeyRepair(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                     const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice)
+                     const MirroredPartitions& partitions, CopyControl& control, CopyDirections& directions,
+                     const MirrorNotices& notice)
     : tasks_(owner),
       config_(config),
       clusters_(clusters),
       partitions_(partitions),
       control_(control),
+      directions_(directions),
       notice_(notice),
       keys_(tasks_, config, clusters),
       pause_(tasks_) {}
@@ -150,6 +159,8 @@ asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
 asio::awaitable<absl::Status> KeyRepair::Repair(TopicPartition name) {
   const TopicPartition target = partitions_.at(name)->target;
   SLIP_CO_RETURN_IF_ERROR(co_await keys_.CheckTopics(name, target));
+  SLIP_CO_RETURN_IF_ERROR(co_await directions_.Prove(name.topic, target.topic));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset known_from, co_await directions_.KnownToSourceFrom(name, target));
   if (!partitions_.contains(name) || !partitions_.at(name)->caught_up() || control_.pump().is_drained())
     co_return absl::AbortedError("it is not copied now");
   // A held partition is not forgotten. So this is valid whenever CheckHeld has succeeded.
@@ -161,12 +172,14 @@ asio::awaitable<absl::Status> KeyRepair::Repair(TopicPartition name) {
   std::optional<Offset> end;
   int64_t removed = 0;
   if (result.ok()) {
-    const StaleKeys::Copy copy{name, target, partition.copied_to, partition.target_end};
+    const StaleKeys::Copy copy{name, target, partition.copied_to, partition.target_end, known_from};
     if (!waits_.contains(name)) Report(name, NoticeSeverity::kInfo, "copying pauses while its keys are compared");
     Removal removal(*this, partition);
-    result = co_await keys_.Find(copy, removal);
+    const absl::StatusOr<int64_t> unproven = co_await keys_.Find(copy, removal);
+    result = unproven.status();
     if (result.ok()) result = co_await removal.Flush();
     if (result.ok()) end = removal.end();
+    if (result.ok()) result = CheckNoneStays(*unproven);
     removed = removal.end() - copy.target_end;
   }
   if (tasks_.cancelled()) co_return absl::AbortedError("stopped");
@@ -212,9 +225,14 @@ asio::awaitable<absl::Status> KeyRepair::List(TopicPartition source, TopicPartit
     co_return AsRefusedRepair(source, absl::FailedPreconditionError(
                                           "no mirror has noted that the target has a copy of this topic; check that "
                                           "the clusters are not swapped, and first mirror it without --repair-keys"));
+  StaleKeys::Copy copy{source, target, note->next.source, end, Offset{0}};
+  directions_.ChangeNothing();
+  result = co_await directions_.Prove(source.topic, target.topic);
+  if (!result.ok()) co_return AsRefusedRepair(source, result);
+  SLIP_CO_ASSIGN_OR_RETURN(copy.known_from, co_await directions_.KnownToSourceFrom(source, target));
   StaleKeyList list(source, sink);
-  const StaleKeys::Copy copy{source, target, note->next.source, end};
-  result = co_await keys_.Find(copy, list);
+  const absl::StatusOr<int64_t> unproven = co_await keys_.Find(copy, list);
+  result = unproven.ok() ? CheckNoneStays(*unproven) : unproven.status();
   co_return result.ok() ? result : AsRefusedRepair(source, result);
 }
 

@@ -9,6 +9,7 @@
 
 #include "mirror/copy_control.h"
 #include "mirror/keys/stale_keys.h"
+#include "mirror/topics/copy_directions.h"
 
 namespace slipstream {
 
@@ -20,7 +21,8 @@ class KeyRepair {
  public:
   // All outlive this.
   KeyRepair(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-            const MirroredPartitions& partitions, CopyControl& control, const MirrorNotices& notice);
+            const MirroredPartitions& partitions, CopyControl& control, CopyDirections& directions,
+            const MirrorNotices& notice);
 
   // Runs until the owner is cancelled. A copy is repaired once `has_settings` says that it has got those of its source.
   using HasSettings = std::function<bool(const std::string& topic_at_target)>;
@@ -47,6 +49,7 @@ class KeyRepair {
   const MirrorClusters& clusters_;
   const MirroredPartitions& partitions_;
   CopyControl& control_;
+  CopyDirections& directions_;
   const MirrorNotices& notice_;
   StaleKeys keys_;
   std::set<TopicPartition> ended_;                // repaired, or refused

@@ -78,7 +78,7 @@ asio::awaitable<absl::Status> StaleKeys::CheckSourceHasAll(const Copy& copy) {
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> StaleKeys::Find(Copy copy, Sink& sink) {
+asio::awaitable<absl::StatusOr<int64_t>> StaleKeys::Find(Copy copy, Sink& sink) {
   KeyTable table(config_.limits.repair_keys_max > 0 ? config_.limits.repair_keys_max : KeyTable::kKeysMax);
   const Visit add_copied = [&](const Record& record) { table.Add(KeyTable::Side::kCopy, record); };
   const Visit add_of_source = [&](const Record& record) { table.Add(KeyTable::Side::kSource, record); };
@@ -87,6 +87,7 @@ asio::awaitable<absl::Status> StaleKeys::Find(Copy copy, Sink& sink) {
     if (key != nullptr && key->copy.offset == record.offset && IsStaleKey(*key, copy.copied_to))
       sink.OnStaleKey(record);
   };
+  int64_t unproven = 0;
   do {
     SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
     SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await target_.StartOf(copy.target));
@@ -97,6 +98,10 @@ asio::awaitable<absl::Status> StaleKeys::Find(Copy copy, Sink& sink) {
     Offset first = copy.target_end, end = start;
     table.ForEachDifference([&](const KeyEntry& key) {
       if (!IsStaleKey(key, copy.copied_to)) return;
+      if (key.copy.offset < copy.known_from) {
+        ++unproven;
+        return;
+      }
       first = std::min(first, key.copy.offset);
       end = std::max(end, key.copy.offset + 1);
     });
@@ -104,7 +109,7 @@ asio::awaitable<absl::Status> StaleKeys::Find(Copy copy, Sink& sink) {
     SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
     SLIP_CO_RETURN_IF_ERROR(co_await Read(target_, copy.target, first, end, name_stale, sink));
   } while (table.NextSlice());
-  co_return absl::OkStatus();
+  co_return unproven;
 }
 
 asio::awaitable<absl::Status> StaleKeys::Read(PartitionReader& reader, TopicPartition partition, Offset start,

@@ -18,6 +18,7 @@ class StaleKeys {
     TopicPartition source, target;
     Offset copied_to;   // of the source. Tombstones from here on need no repair: they are still to be copied
     Offset target_end;  // later records of the target do not count
+    Offset known_from;  // of the target. The source may never have had the records before it
   };
   class Sink {
    public:
@@ -33,8 +34,9 @@ class StaleKeys {
   // Returns kFailedPrecondition unless compaction alone has removed records of the source, and will remove the copy's.
   asio::awaitable<absl::Status> CheckTopics(TopicPartition source, TopicPartition target);
   // Reads both logs once for each MirrorLimits::repair_keys_max keys, and gives each stale key to `sink` once.
+  // Returns the number of keys that only the copy has, but that are older than Copy::known_from. They are not stale.
   // REQUIRES: CheckTopics has succeeded.
-  asio::awaitable<absl::Status> Find(Copy copy, Sink& sink);
+  asio::awaitable<absl::StatusOr<int64_t>> Find(Copy copy, Sink& sink);
 
   PartitionReader& target() { return target_; }
 

@@ -3,9 +3,12 @@
 #pragma once
 
 #include <map>
+#include <set>
+#include <string>
 
 #include "mirror/groups/group_sync.h"
 #include "mirror/position/position_notes.h"
+#include "mirror/topics/copy_directions.h"
 
 namespace slipstream {
 
@@ -14,8 +17,8 @@ class PurgeFollower {
  public:
   // All outlive this.
   PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
-                const MirroredPartitions& partitions, const PositionNotes& notes, GroupSync& groups,
-                const MirrorNotices& notice);
+                const MirroredPartitions& partitions, const PositionNotes& notes, CopyDirections& directions,
+                GroupSync& groups, const MirrorNotices& notice);
 
   // Calls Follow every 10 seconds, until the owner is cancelled.
   asio::awaitable<void> Run();
@@ -23,23 +26,32 @@ class PurgeFollower {
   asio::awaitable<void> Follow();
 
  private:
-  using Starts = std::map<TopicPartition, Offset>;
+  using Starts = std::map<TopicPartition, Offset>;  // new log start offsets of the target, by the source's names
+  using Holds = std::map<std::string, std::set<std::string>>;  // by the reason: topics that keep records
 
-  // Returns false if a group's offsets may still lie in the records that would go.
-  asio::awaitable<bool> AwaitGroups();
-  // Returns the target's new log start offsets by leader. They never pass the stored note, from which a restart counts.
-  std::map<BrokerId, Starts> Plan(const PartitionReader::Offsets& source_starts) const;
-  asio::awaitable<absl::Status> Delete(BrokerId leader, Starts starts);
+  // Returns starts that never pass the stored note, from which a restart counts.
+  Starts Plan(const PartitionReader::Offsets& source_starts) const;
+  // Both remove or lower starts, and add the reasons to `holds`. Their arguments outlive the call.
+  asio::awaitable<absl::Status> SpareOriginals(Starts& starts, Holds& holds);
+  asio::awaitable<absl::Status> SpareGroups(Starts& starts, Holds& holds);
+  // For a group without members. `there`: its offsets at the target.
+  void SpareUnread(const FetchedOffsetsOfGroup& there, Starts& starts, Holds& holds) const;
+  asio::awaitable<void> AwaitGroupPass();
+  void Report(const Holds& holds);
+  asio::awaitable<absl::Status> Delete(Starts planned, PartitionReader::Offsets source_starts);
 
   TaskGroup tasks_;
   const MirrorConfig& config_;
   const MirroredPartitions& partitions_;
   const PositionNotes& notes_;
+  CopyDirections& directions_;
   GroupSync& groups_;
+  const MirrorNotices& notice_;
   PartitionReader source_;
-  Admin target_;
+  Admin source_groups_, target_;
   InterruptibleSleep pause_;
   FailureNotice failure_;
+  Holds reported_;
 };
 
 }  // namespace slipstream

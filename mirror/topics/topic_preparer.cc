@@ -22,6 +22,7 @@ TopicPreparer::TopicPreparer(TaskGroup& owner, const MirrorConfig& config, Mirro
       topics_(config, clusters.source_admin(), clusters.target_admin(), notice),
       settings_(config, clusters.source_admin(), clusters.target_admin(), notice),
       acls_(clusters.source_admin(), clusters.target_admin(), notice),
+      directions_(tasks_, config, clusters, partitions, control.notes()),
       target_partitions_(owner.io(), config.target.client, clusters.target(), "target") {
   tasks_.CloseOnCancel(target_partitions_);
 }
@@ -91,6 +92,7 @@ void TopicPreparer::ForgetCopy(const std::string& topic) {
   topics_.Forget(topic);
   settings_.Forget(topic);
   origins_.ForgetTarget(topic);
+  directions_.Forget(topic);
   for (const auto& [name, partition] : partitions_) {
     if (partition->target.topic != topic) continue;
     control_.searches().ForgetEvidence(*partition);
@@ -118,7 +120,10 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   for (const auto& [from, to] : topics) {
     if (!clusters_.target().topics.contains(to)) continue;
     const TopicEvidence evidence = EvidenceOf(from, to);
-    if (evidence.MayWriteRecords()) may_write.emplace(from, to);
+    if (evidence.MayWriteRecords()) {
+      may_write.emplace(from, to);
+      directions_.Watch(from, to, topics_.HasCreated(to) || evidence.is_empty());
+    }
     if (evidence.is_known_copy || evidence.MayChangeTopic()) known_copies.emplace(from, to);
     if (membership != nullptr && !evidence.is_known_copy && evidence.has_unknown) {
       LookAtOthers(from, /*also_foreign=*/false);

@@ -10,6 +10,7 @@
 #include "mirror/copy_control.h"
 #include "mirror/membership.h"
 #include "mirror/topics/acl_sync.h"
+#include "mirror/topics/copy_directions.h"
 #include "mirror/topics/setting_sync.h"
 
 namespace slipstream {
@@ -30,6 +31,7 @@ class TopicPreparer {
   // Returns true if this topic of the target has its settings, or will get none.
   bool IsDoneWith(const std::string& topic) const { return are_prepared_ || has_settings_.contains(topic); }
   const SettingSync& settings() const { return settings_; }
+  CopyDirections& directions() { return directions_; }
   void CompareSettingsSoon() { settings_at_ = {}; }
 
   // Returns why a partition that the target lacks is not created there; OK: it will be.
@@ -60,6 +62,7 @@ class TopicPreparer {
   TopicSync topics_;
   SettingSync settings_;
   AclSync acls_;
+  CopyDirections directions_;
   PartitionReader target_partitions_;
   std::chrono::steady_clock::time_point settings_at_;          // when the topics' settings are compared next
   std::set<std::string> has_settings_;                         // topics of the target

@@ -194,6 +194,13 @@ void AddLossOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& confi
       .NotForLinks(
           ", whose copies keep the source's offsets. If the source still has the topic and --source is the right "
           "cluster, delete the topic at the target: the link copies it again");
+  AddTopicPatterns(table, "confirm.direction",
+                   "topics of which the target has the copy, where no mirror has noted that; needed once before "
+                   "--follow-deletes or --repair-keys delete there",
+                   config.confirmed_copies)
+      .RepeatedFlag("--confirm-direction")
+      .Variable(VariableUse::kCostsData)
+      .NotForLinks();
   AddParsedText(table, "start.at",
                 "where new copies begin: beginning, end or a time such as 2026-12-22T14:29Z; TOPIC=... or "
                 "TOPIC-PARTITION=... for one of them, which may also be an offset. common-end resumes a stopped "

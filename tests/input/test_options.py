@@ -14,7 +14,7 @@ from with_leaders import WithLeadersTestCase, variables
 NO_SETTINGS = {"--help", "--help-all", "--config", "--property", "--accept-gaps", "--source", "--target", "--source-config",
                "--target-config", "--mode", "--failback"}
 COST_DATA = {"--on-gap", "--accept-keys", "--repair-keys", "--follow-deletes", "--start-at", "--topic-config", "--keep", "--only-writer",
-             "--dry-run"}
+             "--confirm-direction", "--dry-run"}
 NEW_VARIABLES = {"--until", "--timeout", "--format", "--log-format", "--quiet", "--topic-prefix", "--rename", "--acls",
                  "--replication-factor", "--group-id", "--uncopied-dir"}
 SWITCH, WORDS = ("false", "true"), ("one", "two")

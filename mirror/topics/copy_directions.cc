@@ -1,0 +1,262 @@
+#include "mirror/topics/copy_directions.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "fetcher/client/same_topic.h"
+#include "log/status.h"
+#include "mirror/position/repair_header.h"
+
+namespace slipstream {
+namespace {
+
+constexpr char kDirectionsGroup[] = "slipstream-mirror-directions";
+constexpr std::chrono::seconds kStoreDirections{60}, kStoreDirectionsAgain{1};
+constexpr std::chrono::seconds kDirectionHolds{5};  // so that a repair of many partitions reads the notes only so often
+constexpr size_t kDirectionsPerRequest = 1'000;     // the coordinator writes a request as one batch
+
+// Such a cluster counts as one without notes.
+bool IsWithoutGroups(const absl::Status& why) {
+  return absl::IsPermissionDenied(why) || absl::IsFailedPrecondition(why) || absl::IsUnimplemented(why);
+}
+
+Uuid IdOfTopicIn(const ClusterMetadata& cluster, const std::string& topic) {
+  const auto found = cluster.topics.find(topic);
+  return found == cluster.topics.end() ? Uuid{} : found->second.topic_id;
+}
+
+// Leaves out the notes of earlier topics that had the same names.
+asio::awaitable<absl::StatusOr<std::map<std::string, DirectionNote>>> ReadDirectionNotes(Admin& cluster) {
+  std::map<std::string, DirectionNote> notes;
+  const absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> topics = co_await cluster.ReadOffsets(kDirectionsGroup);
+  if (IsWithoutGroups(topics.status())) co_return notes;
+  if (!topics.ok()) co_return topics.status();
+  for (const FetchedOffsetsOfTopic& topic : *topics)
+    for (const FetchedOffset& partition : topic.partitions)
+      if (std::optional<DirectionNote> note = ParseDirectionNote(partition.metadata.value_or(""));
+          note && !AreDifferentTopics(note->topic_id, IdOfTopicIn(cluster.metadata(), topic.name)))
+        notes[topic.name] = *std::move(note);
+  co_return notes;
+}
+
+absl::Status UnprovenDirection(absl::string_view why) {
+  return absl::FailedPreconditionError(
+      absl::StrCat(why, "; if the clusters are not swapped, start once with --confirm-direction TOPIC"));
+}
+
+}  // namespace
+
+CopyDirections::CopyDirections(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
+                               const MirroredPartitions& partitions, PositionNotes& positions)
+    : tasks_(owner),
+      config_(config),
+      clusters_(clusters),
+      partitions_(partitions),
+      positions_(positions),
+      source_(owner.io(), config.source.client, clusters.source(), "source"),
+      target_(owner.io(), config.target.client, clusters.target(), "target"),
+      source_records_(owner.io(), config.source.client, clusters.source(), "source"),
+      target_records_(owner.io(), config.target.client, clusters.target(), "target"),
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(source_);
+  tasks_.CloseOnCancel(target_);
+  tasks_.CloseOnCancel(source_records_);
+  tasks_.CloseOnCancel(target_records_);
+}
+
+CopyDirections::Copy& CopyDirections::Of(const std::string& from, const std::string& to) {
+  Copy& copy = copies_[to];
+  if (copy.from == from) return copy;
+  copy = Copy();
+  copy.from = from;
+  copy.records_before = RecordsOf(from);
+  copy.is_shown = config_.confirmed_copies.Matches(from).value_or(false);
+  is_due_ = true;
+  return copy;
+}
+
+uint64_t CopyDirections::RecordsOf(const std::string& from) const {
+  uint64_t records = 0;
+  for (auto each = partitions_.lower_bound({from, 0}); each != partitions_.end() && each->first.topic == from; ++each)
+    records += each->second->records;
+  return records;
+}
+
+bool CopyDirections::IsToClaim(const Copy& copy) const {
+  return !copy.is_settled && (copy.was_empty || copy.is_shown || RecordsOf(copy.from) > copy.records_before);
+}
+
+bool CopyDirections::Counts(const Copy& copy) const {
+  return copy.note && copy.note->IsFrom(clusters_.source().cluster_id, copy.from) &&
+         (!copy.opposite || copy.note->turn > copy.opposite->turn);
+}
+
+void CopyDirections::Watch(const std::string& from, const std::string& to, bool is_empty) {
+  Copy& copy = Of(from, to);
+  copy.was_empty = copy.was_empty || is_empty;
+  is_due_ = is_due_ || IsToClaim(copy);
+  if (is_due_) pause_.Interrupt();
+}
+
+asio::awaitable<void> CopyDirections::Run() {
+  while (!tasks_.cancelled()) {
+    if (!is_due_) co_await pause_.For(kStoreDirections);
+    if (tasks_.cancelled()) break;
+    is_due_ = false;
+    const absl::Status updated = co_await Update(/*compares=*/false);
+    if (updated.ok()) continue;
+    is_due_ = true;
+    co_await pause_.For(kStoreDirectionsAgain);
+  }
+}
+
+asio::awaitable<void> CopyDirections::StoreLast() {
+  const absl::Status updated = co_await Update(/*compares=*/false);
+  updated.IgnoreError();  // the next run has the positions, or asks the user
+}
+
+void CopyDirections::Claim(const std::string& to, Copy& copy) {
+  DirectionNote note;
+  note.source_cluster = clusters_.source().cluster_id;
+  note.source_topic = copy.from;
+  note.topic_id = IdOfTopicIn(clusters_.target(), to);
+  note.turn = 1 + std::max<int64_t>(copy.note ? copy.note->turn : 0, copy.opposite ? copy.opposite->turn : 0);
+  note.is_partial = copy.note && copy.note->is_partial;
+  for (auto each = partitions_.lower_bound({copy.from, 0}); each != partitions_.end() && each->first.topic == copy.from;
+       ++each)
+    if (const StartAt* const start = FindStart(config_.start_at, each->first); start != nullptr && copy.was_empty)
+      note.is_partial = note.is_partial || start->place != StartPlace::kBeginning;
+  copy.note = std::move(note);
+}
+
+asio::awaitable<absl::Status> CopyDirections::Update(bool compares) {
+  if (copies_.empty()) co_return absl::OkStatus();
+  const auto began = std::chrono::steady_clock::now();
+  SLIP_CO_ASSIGN_OR_RETURN(const Notes stored, co_await ReadDirectionNotes(target_));
+  compares = compares || std::ranges::any_of(copies_, [this](const auto& each) { return IsToClaim(each.second); });
+  Notes at_source, missing;
+  if (compares) {
+    SLIP_CO_ASSIGN_OR_RETURN(at_source, co_await ReadDirectionNotes(source_));
+  }
+  std::vector<std::string> compared;
+  for (auto& [to, copy] : copies_) {
+    if (!clusters_.target().topics.contains(to)) continue;
+    const auto there = stored.find(to);
+    if (there != stored.end() && (!copy.note || there->second.turn >= copy.note->turn)) copy.note = there->second;
+    if (compares) {
+      if (const auto here = at_source.find(copy.from);
+          here != at_source.end() && here->second.IsFrom(clusters_.target().cluster_id, to))
+        copy.opposite = here->second;
+      if (!Counts(copy) && IsToClaim(copy)) Claim(to, copy);
+      copy.is_settled = copy.is_settled || Counts(copy);
+      compared.push_back(to);
+    }
+    if (copy.note && (there == stored.end() || there->second != *copy.note)) missing[to] = *copy.note;
+  }
+  if (!changes_nothing_) SLIP_CO_RETURN_IF_ERROR(co_await Write(std::move(missing)));
+  for (const std::string& to : compared)
+    if (const auto copy = copies_.find(to); copy != copies_.end()) copy->second.compared_at = began;
+  co_return absl::OkStatus();
+}
+
+// Where the target refuses a note, this run still knows the direction.
+asio::awaitable<absl::Status> CopyDirections::Write(Notes notes) {
+  for (auto note = notes.begin(); note != notes.end();) {
+    std::vector<OffsetCommitTopic> offsets;
+    for (; note != notes.end() && offsets.size() < kDirectionsPerRequest; ++note) {
+      OffsetCommitTopic& topic = offsets.emplace_back();
+      topic.name = note->first;
+      topic.partitions.push_back({0, Offset{0}, LeaderEpoch{-1}, PrintDirectionNote(note->second)});
+    }
+    const absl::StatusOr<std::vector<RefusedPartition>> refusals =
+        co_await target_.CommitOffsets(kDirectionsGroup, std::move(offsets), /*keep=*/true);
+    if (IsWithoutGroups(refusals.status())) break;
+    if (!refusals.ok()) co_return refusals.status();
+    for (const RefusedPartition& refused : *refusals)
+      if (absl::Status why = target_.GroupRefusal(kDirectionsGroup, "noting the direction", refused.error);
+          IsRetriable(why))
+        co_return why;
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CopyDirections::Prove(std::string from, std::string to) {
+  for (;;) {
+    const Copy& known = Of(from, to);
+    if (IsToClaim(known) || known.compared_at < std::chrono::steady_clock::now() - kDirectionHolds ||
+        known.compared_at == std::chrono::steady_clock::time_point())
+      SLIP_CO_RETURN_IF_ERROR(co_await Update(/*compares=*/true));
+    const Copy copy = Of(from, to);
+    if (copy.compared_at == std::chrono::steady_clock::time_point())
+      co_return absl::UnavailableError(absl::StrCat("the target does not show topic ", to));
+    if (Counts(copy)) co_return absl::OkStatus();
+    if (copy.opposite) co_return UnprovenDirection("a mirror has noted that the source has the copy of this topic");
+    if (copy.lacks_positions || copy.is_shown || copy.is_settled)
+      co_return UnprovenDirection("no mirror has noted that the target has the copy of this topic");
+    SLIP_CO_ASSIGN_OR_RETURN(const bool is_shown, co_await ArePositionsProof(from, to));
+    (is_shown ? Of(from, to).is_shown : Of(from, to).lacks_positions) = true;
+  }
+}
+
+asio::awaitable<absl::Status> CopyDirections::ReadOppositePositions() {
+  if (opposite_positions_) co_return absl::OkStatus();
+  std::string group = PositionsGroup(clusters_.target().cluster_id, clusters_.source().cluster_id);
+  absl::StatusOr<NotesByPartition> read = co_await ReadPositionNotes(source_, std::move(group));
+  if (!read.ok() && !IsWithoutGroups(read.status())) co_return read.status();
+  opposite_positions_ = std::move(read).value_or(NotesByPartition());
+  co_return absl::OkStatus();
+}
+
+const PositionNote* CopyDirections::FindOpposite(const TopicPartition& source, const TopicPartition& target) const {
+  const auto found = opposite_positions_->find(source);
+  if (found == opposite_positions_->end() || config_.names.GetsPrefix(source.topic)) return nullptr;
+  const PositionNote& note = found->second;
+  const bool is_other = AreDifferentTopics(note.target_topic_id, IdOfTopicIn(clusters_.source(), source.topic)) ||
+                        AreDifferentTopics(note.source_topic_id, IdOfTopicIn(clusters_.target(), target.topic));
+  return is_other ? nullptr : &note;
+}
+
+asio::awaitable<absl::StatusOr<bool>> CopyDirections::ArePositionsProof(std::string from, std::string to) {
+  SLIP_CO_RETURN_IF_ERROR(co_await positions_.ReadIfDue());
+  if (!positions_.are_read()) co_return absl::UnavailableError("the mirror's positions cannot be read");
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositePositions());
+  const Uuid source_id = IdOfTopicIn(clusters_.source(), from), target_id = IdOfTopicIn(clusters_.target(), to);
+  const std::string copy_id = RepairedCopyId(clusters_.source().cluster_id, clusters_.target().cluster_id, source_id);
+  std::vector<bool> repaired;
+  const ProducerStamp any_producer;
+  for (TopicPartition source{from, 0}, target{to, 0}; clusters_.TopicIdAtTarget(target).has_value();
+       source.partition = ++target.partition) {
+    if (partitions_.contains(source) && partitions_.at(source)->state() == MirrorState::kDiverged) co_return false;
+    repaired.push_back(false);
+    // A repair drops the older pairs, which show that records were written.
+    const PositionNote* const note = positions_.store().Find(target);
+    if (note == nullptr || !note->older.empty() || note->next.target == Offset{0}) continue;
+    const absl::StatusOr<std::optional<MirrorPosition>> position =
+        co_await FindRepairedPosition(source_records_, source, target_records_, target, copy_id, any_producer);
+    if (IsRetriable(position.status())) co_return position.status();
+    repaired.back() = position.ok() && position->has_value();
+  }
+  std::vector<PositionsBothWays> partitions;
+  partitions.reserve(repaired.size());
+  for (TopicPartition source{from, 0}, target{to, 0}; partitions.size() < repaired.size();
+       source.partition = ++target.partition) {
+    const PositionNote* note = positions_.store().Find(target);
+    if (note != nullptr &&
+        (AreDifferentTopics(note->source_topic_id, source_id) || AreDifferentTopics(note->target_topic_id, target_id)))
+      note = nullptr;
+    partitions.push_back({note, FindOpposite(source, target), repaired[partitions.size()]});
+  }
+  co_return HasWrittenLastRecords(partitions);
+}
+
+asio::awaitable<absl::StatusOr<Offset>> CopyDirections::KnownToSourceFrom(TopicPartition source,
+                                                                          TopicPartition target) {
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositePositions());
+  const std::optional<DirectionNote>& opposite = Of(source.topic, target.topic).opposite;
+  co_return CopiedFrom(FindOpposite(source, target), opposite && opposite->is_partial);
+}
+
+}  // namespace slipstream

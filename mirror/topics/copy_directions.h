@@ -1,0 +1,78 @@
+// Proves that a topic of the target is the copy, and not the original, before a mirror deletes in it. Section 7 of the
+// README has the rules.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "fetcher/client/partition_reader.h"
+#include "mirror/position/position_notes.h"
+#include "mirror/topics/direction_note.h"
+
+namespace slipstream {
+
+// Used on one thread; calls may overlap. `from` and `to` are a topic's names at the source and at the target.
+class CopyDirections {
+ public:
+  // All outlive this.
+  CopyDirections(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
+                 const MirroredPartitions& partitions, PositionNotes& positions);
+
+  // Call it at each refresh for each topic that may be written, first before its first record. `is_empty`: nobody had
+  // written to it.
+  void Watch(const std::string& from, const std::string& to, bool is_empty);
+  void Forget(const std::string& to) { copies_.erase(to); }  // it was deleted at the target
+  void ChangeNothing() { changes_nothing_ = true; }          // from now on, for a dry run
+
+  // Stores new notes at once, and deleted ones within a minute, until the owner is cancelled.
+  asio::awaitable<void> Run();
+  asio::awaitable<void> StoreLast();
+
+  // Returns OK if records or keys of the topic may be deleted. kFailedPrecondition says how the user confirms it, and
+  // names no topic. An error that IsRetriable may pass.
+  asio::awaitable<absl::Status> Prove(std::string from, std::string to);
+  // Returns the offset of the target from which the source has got all records; 0, unless the source began as a copy of
+  // the target. REQUIRES: Prove has succeeded.
+  asio::awaitable<absl::StatusOr<Offset>> KnownToSourceFrom(TopicPartition source, TopicPartition target);
+
+ private:
+  struct Copy {
+    std::string from;
+    uint64_t records_before = 0;  // that this run had copied to earlier topics of that name
+    bool was_empty = false;
+    bool is_shown = false;         // by the user, or by its positions
+    bool lacks_positions = false;  // that would show it
+    bool is_settled = false;       // its note has counted in this run, so the run claims it no more
+    std::chrono::steady_clock::time_point compared_at;
+    std::optional<DirectionNote> note, opposite;  // as last read or written
+  };
+  using Notes = std::map<std::string, DirectionNote>;  // by topic
+
+  Copy& Of(const std::string& from, const std::string& to);
+  uint64_t RecordsOf(const std::string& from) const;
+  bool IsToClaim(const Copy& copy) const;
+  bool Counts(const Copy& copy) const;  // its note
+  void Claim(const std::string& to, Copy& copy);
+  // Reads the target's notes, and writes those that are missing. Reads the source's too if `compares`, or for a claim.
+  asio::awaitable<absl::Status> Update(bool compares);
+  asio::awaitable<absl::Status> Write(Notes notes);
+  asio::awaitable<absl::Status> ReadOppositePositions();
+  const PositionNote* FindOpposite(const TopicPartition& source, const TopicPartition& target) const;
+  asio::awaitable<absl::StatusOr<bool>> ArePositionsProof(std::string from, std::string to);
+
+  TaskGroup tasks_;
+  const MirrorConfig& config_;
+  const MirrorClusters& clusters_;
+  const MirroredPartitions& partitions_;
+  PositionNotes& positions_;
+  Admin source_, target_;
+  PartitionReader source_records_, target_records_;
+  InterruptibleSleep pause_;
+  std::map<std::string, Copy> copies_;  // by the target's names
+  std::optional<NotesByPartition> opposite_positions_;
+  bool is_due_ = false, changes_nothing_ = false;
+};
+
+}  // namespace slipstream
