@@ -1,0 +1,86 @@
+#include "fetcher/client/tombstone_watch.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <vector>
+
+#include "session/cluster_client.h"
+#include "tests/fetcher/follower_fixture.h"
+
+namespace slipstream {
+namespace {
+
+class MarksInMemory final : public KeyMarkStore {
+ public:
+  explicit MarksInMemory(KeyMarks& marks) : marks_(marks) {}
+  asio::awaitable<absl::StatusOr<KeyMarks>> Read() override { co_return marks_; }
+  asio::awaitable<absl::Status> Write(KeyMarks changed) override {
+    for (const auto& [partition, mark] : changed) marks_[partition] = mark;
+    co_return absl::OkStatus();
+  }
+
+ private:
+  KeyMarks& marks_;
+};
+
+class TombstoneWatchTest : public FollowerFixture {
+ protected:
+  void SetUp() override {
+    Create(partition_.topic);
+    Serve();
+    client_of_source_ = std::make_unique<ClusterClient>(io_, std::vector{server_->endpoint()}, follow_.client);
+    ASSERT_TRUE(Await(client_of_source_->Refresh()).ok());
+    Admin admin(io_, follow_.client, client_of_source_->metadata(), "source");
+    Admin::SettingChanges changes;
+    changes[partition_.topic].push_back({.name = "cleanup.policy", .value = "compact"});
+    ASSERT_TRUE(Await(admin.ChangeSettings(changes)).ok());
+    admin.Close();
+    client_of_source_->Close();
+  }
+
+  // Runs `steps` beside a watch whose process copies `copies`, and then ends the watch as a kill would.
+  template <class Steps>
+  void RunWatch(std::vector<TombstoneWatch::Copy> copies, const Steps& steps) {
+    TombstoneWatch watch(io_, client_of_source_->metadata(),
+                         {follow_.client, TopicPatterns(), std::make_unique<MarksInMemory>(marks_),
+                          [&copies] { return copies; }, [](const FollowNotice&) {}});
+    bool has_ended = false;
+    asio::co_spawn(io_, watch.Run(), [&](const std::exception_ptr&) { has_ended = true; });
+    steps(watch);
+    watch.Close();
+    RunUntil([&] { return has_ended; });
+  }
+
+  void PassHole(TombstoneWatch& watch) {
+    watch.OnHole(partition_);
+    bool may_write = false;
+    asio::co_spawn(io_, watch.AwaitMark(partition_), [&](const std::exception_ptr&) { may_write = true; });
+    RunUntil([&] { return may_write; });
+  }
+
+  const TopicPartition partition_{"users", 0};
+  std::unique_ptr<ClusterClient> client_of_source_;
+  KeyMarks marks_;
+};
+
+TEST_F(TombstoneWatchTest, TheMarkIsStoredBeforeRecordsAfterAHole) {
+  RunWatch({{partition_}}, [&](TombstoneWatch& watch) {
+    PassHole(watch);
+    EXPECT_TRUE(marks_[partition_].is_in_doubt);
+  });
+}
+
+TEST_F(TombstoneWatchTest, ANewCopyThatMovesAtOnceGetsNoMark) {
+  RunWatch({}, [&](TombstoneWatch& watch) {
+    watch.OnNewCopy(partition_);
+    RunUntil([&] { return marks_.contains(partition_); });
+  });
+  RunWatch({{partition_}}, [&](TombstoneWatch& watch) {
+    PassHole(watch);
+    EXPECT_FALSE(watch.IsInDoubt(partition_));
+  });
+}
+
+}  // namespace
+}  // namespace slipstream
