@@ -289,6 +289,10 @@ asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan(StaleKey
   SLIP_CO_RETURN_IF_ERROR(co_await FindClusters());
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(clusters_.source(), config_));
   SLIP_CO_RETURN_IF_ERROR(co_await clusters_.subscription().CheckSelection(/*needs_topics=*/false));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
+                           config_.groups.ExplainExclusions({}, config_.groups_exclude, "group"));
+  for (const std::string& sentence : excluded)
+    notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat("source: ", sentence)});
   origins_.ChangeNothing();
   const MirroredTopics wanted = co_await WithoutReturning(selected);
   SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(wanted, origins_.NotedOwners()));

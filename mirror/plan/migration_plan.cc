@@ -233,6 +233,11 @@ void PlanGroups(std::vector<ListedGroup> groups, const MirrorConfig& config, con
   add("other groups", Health::kOk, others,
       "not copied, because they commit no offsets, like the workers of Kafka Connect");
   add("share groups", Health::kWarning, share, "not copied. Set their start at the target with kafka-share-groups");
+  if (config.groups.MatchesAll()) return;  // the default of a file: nobody has asked for an excluded group
+  left.insert(left.end(), copied.begin(), copied.end());
+  for (const std::string& sentence :
+       config.groups.ExplainExclusions(left, config.groups_exclude, "group").value_or(std::vector<std::string>()))
+    report({.check = "other groups", .health = Health::kWarning, .text = sentence});
 }
 
 }  // namespace slipstream

@@ -105,7 +105,7 @@ asio::awaitable<void> TopicOrigins::Look() {
   const auto is_copied_back = [&](const auto& topic) { return topic.second.origins.contains(target_.cluster_id); };
   if (std::ranges::any_of(at_source_, is_copied_back)) co_await LookAtTarget();  // which has `stopped`
   circles_.clear();
-  left_out_.clear();
+  const std::set<std::string> left_out_before = std::exchange(left_out_, {});
   for (const auto& [topic, note] : at_source_) {
     const auto target = note.origins.find(target_.cluster_id);
     if (target == note.origins.end()) continue;
@@ -113,6 +113,13 @@ asio::awaitable<void> TopicOrigins::Look() {
     const Circle circle = IsLeftOut(topic) ? Circle::kClosed : Watch(topic, note, target->second);
     if (circle != Circle::kNone) circles_[topic] = circle;
   }
+  // A run whose only topic is left out says so itself.
+  if (left_out_.empty() || (config_.topics.size() == 1 && config_.mirror_maker.source.empty() && !changes_nothing_))
+    co_return;
+  for (const std::string& topic : config_.topics.LiteralNames())
+    if (IsLeftOut(topic) && !left_out_before.contains(topic))
+      notice_({.severity = NoticeSeverity::kWarning,
+               .text = absl::StrCat("source: topic ", topic, " came from the target, and is not copied back")});
 }
 
 bool TopicOrigins::GoesBack(const std::string& topic, const TopicNote& note) const {

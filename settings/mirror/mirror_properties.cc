@@ -383,6 +383,11 @@ class FlowReader {
     if (config.commit_group_offsets || config.mirror_maker.checkpoints) {
       SLIP_ASSIGN_OR_RETURN(config.groups, ReadPatterns(written, "groups", written.groups));
       SLIP_ASSIGN_OR_RETURN(config.groups_exclude, ReadPatterns(written, "groups.exclude", written.groups_exclude));
+    } else if (sync.origin == "default" && !written.groups.empty() && written.groups != WrittenFlow().groups) {
+      SettingInUse& groups = *std::ranges::find(found_, flow.name + ".groups", &SettingInUse::name);
+      if (groups.warning.empty())
+        groups.warning =
+            absl::StrCat(groups.origin, ": no offsets of these groups are copied; set ", kSync, " to true");
     }
     config.intervals.refresh = std::chrono::seconds(written.refresh_seconds);
     config.intervals.groups = std::chrono::seconds(written.group_seconds);

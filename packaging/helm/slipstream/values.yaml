@@ -39,6 +39,7 @@ target:  # the fields are those of source
   secretSettings: {}
 
 # Names or regular expressions. An empty list is the command's default: all topics and groups. follow needs topics.
+# A mirror leaves out what MirrorMaker 2 does, such as the groups connect-.*, and its log says so for a name that stands here.
 topics: []
 excludeTopics: []
 groups: []  # mirror, backup and restore
