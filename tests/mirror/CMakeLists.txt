@@ -7,5 +7,6 @@ slipstream_python_test(mirror_sharing 30 MODULES test_sharing)
 slipstream_python_test(verify_gate 60 MODULES test_gate)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)
 slipstream_python_test(restore_proof 30 MODULES test_restore_proof)
+slipstream_python_test(mirror_direction 40 MODULES test_direction test_left_out)
 # All commands that copy, over a long link.
 slipstream_python_test(far_runs 60 MODULES test_far.FarTest LABELS all)

@@ -6,8 +6,11 @@ from two_leaders import TwoLeadersTestCase
 
 # isort: split
 from client import EARLIEST
+from kafka_wire import array, data, int32, string
 from messages import LIST_GROUPS
 from program_runs import EXIT_DONE, EXIT_GAP, EXIT_USAGE, wait_until
+
+JOIN_GROUP = 11
 
 
 class StandbyTest(TwoLeadersTestCase):
@@ -65,6 +68,25 @@ class StandbyTest(TwoLeadersTestCase):
         self.source.delete_records("app-repartition", 0, 207)
         self.assert_line_of_error(self.mirror("--follow-deletes", ".*-repartition"), ["deleted offsets 200 to 206"])
         self.assertEqual(*(list(side.read("app-repartition", 0).values()) for side in (self.source, self.target)))
+
+    def test_a_moved_group_holds_back_only_its_own_topics(self):
+        starts = {"orders": 90, "joined": 0, "stopped": 30}
+        for topic in starts:
+            if topic != "orders":
+                self.source.create(topic)
+            self.source.produce(topic, 0, range(100))
+            self.source.commit(f"of-{topic}", topic, 0, 20)
+        flags = ("--follow-deletes", ".*", "--group", ".*")
+        self.mirror(*flags)
+        self.target._call(JOIN_GROUP, 0, string("of-joined") + int32(300_000) + string("") + string("consumer")
+                          + array([string("range") + data(b"")])).check_error()
+        self.target.commit("of-stopped", "stopped", 0, 30)
+        for topic in starts:
+            self.source.delete_records(topic, 0, 90)
+        said = self.mirror(*flags).stderr
+        self.assertEqual({topic: self.target.offset(topic, 0, EARLIEST) for topic in starts}, starts)
+        self.assertRegex(said, "joined: the target keeps records .* group of-joined reads at the target")
+        self.assertRegex(said, "stopped: the target keeps records .* group of-stopped has moved")
 
     def test_only_the_chosen_topics_pass_gaps(self):
         self.source.create("clicks")
