@@ -66,7 +66,7 @@ asio::awaitable<void> GroupSync::Run() {
     const auto now = std::chrono::steady_clock::now();
     if (std::exchange(begin_soon_, false) || now >= look_at_target_at) {
       look_at_target_at = now + kLookAtTargetInterval;
-      if (config_.commit_group_offsets) co_await LookAtTarget();
+      if (config_.commit_group_offsets || config_.purged.size() > 0) co_await LookAtTarget();
     }
     GroupsWithOffsets found = co_await ReadGroups();
     const bool are_none = found.groups.empty();
@@ -249,7 +249,8 @@ asio::awaitable<void> GroupSync::LookAtTarget() {
   for (auto& [id, group] : groups_)
     for (auto& [name, carried] : group.offsets)
       if (const MirroredPartition* const partition = partitions_.find(name))
-        carried.may_be_lost = !listed.contains(id) || at_target_[id].Find(partition->target) == nullptr;
+        carried.may_be_lost =
+            config_.commit_group_offsets && (!listed.contains(id) || at_target_[id].Find(partition->target) == nullptr);
   absl::StatusOr<std::set<std::string>> running = std::set<std::string>();
   if (!listed.empty()) running = co_await FindGroupsWithMembers(target_, listed);
   if (running.ok())

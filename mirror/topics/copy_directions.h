@@ -1,4 +1,4 @@
-// Proves that a topic of the target is the copy, and not the original, before a mirror deletes in it. Section 7 of the
+// Proves that a topic of the target is the copy, and not the original, before a mirror deletes in it. Section 8 of the
 // README has the rules.
 #pragma once
 

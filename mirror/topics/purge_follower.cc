@@ -6,21 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "audit/group_members.h"
 #include "log/status.h"
+#include "mirror/topics/topic_sync.h"
 
 namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kPurgeInterval{10};
 constexpr std::chrono::milliseconds kLookAtGroupPasses{50};
-
-bool HasOffsetIn(const std::vector<FetchedOffsetsOfTopic>& offsets, const std::string& topic) {
-  const auto is_committed = [](const FetchedOffset& each) { return each.committed_offset >= Offset{0}; };
-  return std::ranges::any_of(offsets, [&](const FetchedOffsetsOfTopic& each) {
-    return each.name == topic && std::ranges::any_of(each.partitions, is_committed);
-  });
-}
 
 }  // namespace
 
@@ -35,12 +28,10 @@ PurgeFollower::PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const
       groups_(groups),
       notice_(notice),
       source_(owner.io(), config.source.client, clusters.source(), "source"),
-      source_groups_(owner.io(), config.source.client, clusters.source(), "source"),
       target_(owner.io(), config.target.client, clusters.target(), "target"),
       pause_(tasks_),
       failure_(notice, "the copies keep records that the source has deleted") {
   tasks_.CloseOnCancel(source_);
-  tasks_.CloseOnCancel(source_groups_);
   tasks_.CloseOnCancel(target_);
 }
 
@@ -79,8 +70,7 @@ PurgeFollower::Starts PurgeFollower::Plan(const PartitionReader::Offsets& source
     if (partition.state() != MirrorState::kRunning || !partition.knows_lag() || !partition.fetch_refusal.ok()) continue;
     const PositionNote* const note = notes_.FindStored(partition);
     if (note == nullptr || *start == Offset{0}) continue;
-    const Offset place = TranslateByNote(*note, std::min(*start, note->next.source)).lowest;
-    if (place > Offset{0}) planned[name] = place;
+    planned[name] = TranslateByNote(*note, std::min(*start, note->next.source)).lowest;
   }
   return planned;
 }
@@ -94,7 +84,8 @@ asio::awaitable<absl::Status> PurgeFollower::SpareOriginals(Starts& starts, Hold
     if (!each.second.ok() && !absl::IsFailedPrecondition(each.second)) co_return each.second;
     if (!each.second.ok()) holds[std::string(each.second.message())].insert(each.first);
   }
-  std::erase_if(starts, [&](const auto& each) { return !proofs.at(each.first.topic).ok(); });
+  std::erase_if(starts,
+                [&](const auto& each) { return each.second == Offset{0} || !proofs.at(each.first.topic).ok(); });
   co_return absl::OkStatus();
 }
 
@@ -105,64 +96,25 @@ asio::awaitable<void> PurgeFollower::AwaitGroupPass() {
   while (!tasks_.cancelled() && groups_.passes_done() <= begun) co_await pause.For(kLookAtGroupPasses);
 }
 
-// Asks the target, because a group that has moved has nothing to commit, so no commit of the mirror is refused.
 asio::awaitable<absl::Status> PurgeFollower::SpareGroups(Starts& starts, Holds& holds) {
   co_await AwaitGroupPass();
-  if (!groups_.has_found_all()) co_return absl::FailedPreconditionError("the source does not list all its groups");
-  std::set<std::string> names;
-  std::map<std::string, const char*> holding;  // groups, and why
-  for (const auto& [name, group] : groups_.groups()) {
-    names.insert(name);
-    if (group.state == GroupState::kFailed) holding[name] = "has offsets that are not copied";
-  }
-  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return groups_.IsWanted(group); };
-  const GroupsWithOffsets there = co_await target_.ReadGroups(is_wanted, names);
-  SLIP_CO_RETURN_IF_ERROR(there.incomplete);
-  for (const FetchedOffsetsOfGroup& group : there.groups) {
-    SLIP_CO_RETURN_IF_ERROR(target_.GroupRefusal(group.group_id, "reading the offsets of a group", group.error_code));
-    names.insert(group.group_id);
-  }
-  SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> running, co_await FindGroupsWithMembers(target_, names));
-  for (const std::string& name : running) holding[name] = "reads at the target";
-  for (const auto& held : holding) {
-    SLIP_CO_ASSIGN_OR_RETURN(const auto here, co_await source_groups_.ReadOffsets(held.first));
-    const auto moved = std::ranges::find(there.groups, held.first, &FetchedOffsetsOfGroup::group_id);
-    std::erase_if(starts, [&](const auto& each) {
-      const std::string& topic = each.first.topic;
-      const bool is_read = HasOffsetIn(here, topic) ||
-                           (moved != there.groups.end() && HasOffsetIn(moved->topics, config_.names.Of(topic)));
-      if (is_read) holds[absl::StrCat("group ", held.first, " ", held.second)].insert(topic);
-      return is_read;
-    });
-  }
-  for (const FetchedOffsetsOfGroup& group : there.groups) SpareUnread(group, starts, holds);
-  co_return absl::OkStatus();
-}
-
-void PurgeFollower::SpareUnread(const FetchedOffsetsOfGroup& there, Starts& starts, Holds& holds) const {
-  std::map<TopicPartition, Offset> offsets;
-  for (const FetchedOffsetsOfTopic& topic : there.topics)
-    for (const FetchedOffset& each : topic.partitions)
-      if (each.committed_offset >= Offset{0}) offsets[{topic.name, each.partition_index}] = each.committed_offset;
-  const auto group = groups_.groups().find(there.group_id);
-  const auto is_copied = [&](const TopicPartition& source, Offset offset) {
-    return config_.commit_group_offsets && group != groups_.groups().end() && group->second.offsets.contains(source) &&
-           group->second.offsets.at(source).target == offset;
+  if (!groups_.has_found_all()) co_return absl::FailedPreconditionError("a cluster does not show all its groups");
+  std::set<std::string> topics, held;
+  for (const auto& [name, start] : starts) topics.insert(name.topic);
+  const auto hold = [&](const std::string& topic, const std::string& group, const char* why) {
+    holds[absl::StrCat("group ", group, why)].insert(topic);
+    held.insert(topic);
   };
-  bool has_moved = false;
-  std::map<TopicPartition, Offset> unread;  // by the source's names
-  for (const auto& [name, start] : starts) {
-    const auto partition = partitions_.find(name);
-    const auto offset = partition == partitions_.end() ? offsets.end() : offsets.find(partition->second->target);
-    if (offset == offsets.end()) continue;
-    has_moved = has_moved || !is_copied(name, offset->second);
-    if (offset->second < start) unread[name] = offset->second;
+  for (const std::string& topic : topics)
+    for (const std::string& group : groups_.MovedGroups(topic)) hold(topic, group, " has moved to the target");
+  for (const auto& [name, group] : groups_.groups()) {
+    if (group.state != GroupState::kFailed) continue;
+    // A group whose offsets the source does not show may read any topic.
+    for (const std::string& topic : group.topics.empty() ? topics : group.topics)
+      if (topics.contains(topic)) hold(topic, name, " has offsets that are not copied");
   }
-  if (!has_moved) return;  // the source has deleted these records under the group too
-  for (const auto& [name, offset] : unread) {
-    starts[name] = offset;
-    holds[absl::StrCat("group ", there.group_id, " has moved to the target, and has not read them")].insert(name.topic);
-  }
+  std::erase_if(starts, [&](const auto& each) { return held.contains(each.first.topic); });
+  co_return absl::OkStatus();
 }
 
 void PurgeFollower::Report(const Holds& holds) {
@@ -185,7 +137,7 @@ asio::awaitable<absl::Status> PurgeFollower::Delete(Starts planned, PartitionRea
     std::optional<BrokerId> broker;
     std::map<TopicPartition, Offset> starts;
     std::erase_if(planned, [&](const auto& each) {
-      if (!allowed.contains(each.first) || each.second == Offset{0}) return true;
+      if (!allowed.contains(each.first) || allowed.at(each.first) == Offset{0}) return true;
       const TopicPartition& target = partitions_.at(each.first)->target;
       const std::optional<PartitionLeader> leader = target_.metadata().LeaderOf(target);
       if (!leader) return true;

@@ -31,11 +31,9 @@ class PurgeFollower {
 
   // Returns starts that never pass the stored note, from which a restart counts.
   Starts Plan(const PartitionReader::Offsets& source_starts) const;
-  // Both remove or lower starts, and add the reasons to `holds`. Their arguments outlive the call.
+  // Both remove starts, and add the reasons to `holds`. Their arguments outlive the call.
   asio::awaitable<absl::Status> SpareOriginals(Starts& starts, Holds& holds);
   asio::awaitable<absl::Status> SpareGroups(Starts& starts, Holds& holds);
-  // For a group without members. `there`: its offsets at the target.
-  void SpareUnread(const FetchedOffsetsOfGroup& there, Starts& starts, Holds& holds) const;
   asio::awaitable<void> AwaitGroupPass();
   void Report(const Holds& holds);
   asio::awaitable<absl::Status> Delete(Starts planned, PartitionReader::Offsets source_starts);
@@ -48,7 +46,7 @@ class PurgeFollower {
   GroupSync& groups_;
   const MirrorNotices& notice_;
   PartitionReader source_;
-  Admin source_groups_, target_;
+  Admin target_;
   InterruptibleSleep pause_;
   FailureNotice failure_;
   Holds reported_;

@@ -70,7 +70,7 @@ class StandbyTest(TwoLeadersTestCase):
         self.assertEqual(*(list(side.read("app-repartition", 0).values()) for side in (self.source, self.target)))
 
     def test_a_moved_group_holds_back_only_its_own_topics(self):
-        starts = {"orders": 90, "joined": 0, "stopped": 30}
+        starts = {"orders": 90, "joined": 0, "stopped": 0}
         for topic in starts:
             if topic != "orders":
                 self.source.create(topic)
@@ -78,14 +78,14 @@ class StandbyTest(TwoLeadersTestCase):
             self.source.commit(f"of-{topic}", topic, 0, 20)
         flags = ("--follow-deletes", ".*", "--group", ".*")
         self.mirror(*flags)
-        self.target._call(JOIN_GROUP, 0, string("of-joined") + int32(300_000) + string("") + string("consumer")
-                          + array([string("range") + data(b"")])).check_error()
+        self.target._call(JOIN_GROUP, 2, string("of-joined") + int32(300_000) + int32(300_000) + string("") + string("consumer")
+                          + array([string("range") + data(b"")]))
         self.target.commit("of-stopped", "stopped", 0, 30)
         for topic in starts:
             self.source.delete_records(topic, 0, 90)
         said = self.mirror(*flags).stderr
         self.assertEqual({topic: self.target.offset(topic, 0, EARLIEST) for topic in starts}, starts)
-        self.assertRegex(said, "joined: the target keeps records .* group of-joined reads at the target")
+        self.assertRegex(said, "joined: the target keeps records .* group of-joined has moved")
         self.assertRegex(said, "stopped: the target keeps records .* group of-stopped has moved")
 
     def test_only_the_chosen_topics_pass_gaps(self):

@@ -145,7 +145,8 @@ class Simulation {
     config.gap_policy = MirrorGapPolicy::kContinue;
     config.waits_for_clusters = true;
     config.limits.join_threads_max = 0;
-    if (repairs) config.repaired_keys = config.topics;
+    // Kills may leave a copy without a note of its direction.
+    if (repairs) config.repaired_keys = config.confirmed_copies = config.topics;
     config.limits.repair_keys_max = static_cast<size_t>(options_.repair_keys_max);
     return config;
   }
