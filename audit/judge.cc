@@ -132,7 +132,8 @@ Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Pro
 Judgement Worse(const Judgement& one, const Judgement& other, Promise promise) {
   const auto weight = [promise](const Judgement& judgement) {
     const Verdict verdict = VerdictOf(judgement.cause);
-    return std::tuple(Fails(judgement, promise), verdict == Verdict::kShort, verdict);
+    return std::tuple(Fails(judgement, promise), !judgement.is_optional && verdict >= Verdict::kBehind,
+                      verdict == Verdict::kShort, verdict);
   };
   return weight(other) > weight(one) ? other : one;
 }
@@ -257,13 +258,6 @@ Judgement JudgeAcls(const AclFacts& acls) {
   return {Cause::kAgrees};
 }
 
-// Excusing a topic also excuses its settings and partitions.
-bool IsExcused(const AuditItem& item, const std::string& excuse) {
-  const bool is_of_topic = item.kind == ItemKind::kSettings || item.kind == ItemKind::kPartition;
-  return excuse == item.Label() || excuse == absl::StrCat(NameOf(item.kind), ":*") ||
-         (is_of_topic && excuse == absl::StrCat("topic:", item.name));
-}
-
 template <class Predicate>
 std::vector<LateStart> FindStarts(const TopicFacts& topic, const Predicate& is_wanted) {
   std::vector<LateStart> starts;
@@ -276,14 +270,15 @@ std::vector<LateStart> FindStarts(const TopicFacts& topic, const Predicate& is_w
 
 }  // namespace
 
-AuditReport Judge(const AuditFacts& facts) {
+AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
   AuditReport report;
   const auto add = [&](ItemKind kind, const std::string& name, Judgement judgement, int32_t partition = -1) {
+    const bool is_skipped = judgement.is_optional && refused == RefusedChecks::kSkip;
     AuditItem item{kind,
                    name,
                    partition,
                    judgement.cause,
-                   Fails(judgement, facts.promise),
+                   Fails(judgement, facts.promise) && !is_skipped,
                    std::move(judgement.detail),
                    judgement.offsets};
     const auto excuses = [&](const std::string& excuse) { return IsExcused(item, excuse); };
@@ -320,6 +315,12 @@ std::vector<LateStart> FindStartsInDoubt(const TopicFacts& topic) {
   return FindStarts(topic, [&](const NotedPartition& partition) {
     return JudgeStart(topic, partition).cause == Cause::kStartInDoubt;
   });
+}
+
+bool IsExcused(const AuditItem& item, const std::string& excuse) {
+  const bool is_of_topic = item.kind == ItemKind::kSettings || item.kind == ItemKind::kPartition;
+  return excuse == item.Label() || excuse == absl::StrCat(NameOf(item.kind), ":*") ||
+         (is_of_topic && (excuse == absl::StrCat("topic:", item.name) || excuse == "topic:*"));
 }
 
 absl::Status CheckExcuse(absl::string_view text) {

@@ -5,6 +5,7 @@
 #include <absl/strings/string_view.h>
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "audit/audit_report.h"
@@ -12,7 +13,10 @@
 
 namespace slipstream {
 
-AuditReport Judge(const AuditFacts& facts);
+// What Promise::kComplete does if a side refuses a check that copying itself does not need. All others skip it.
+enum class RefusedChecks : uint8_t { kFail, kSkip };
+
+AuditReport Judge(const AuditFacts& facts, RefusedChecks refused = RefusedChecks::kFail);
 
 // A partition whose copy may start after the first record that it needs.
 struct LateStart {
@@ -27,5 +31,7 @@ std::vector<LateStart> FindStartsInDoubt(const TopicFacts& topic);
 
 // Checks a value of --excuse: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or acls. NAME may be *.
 absl::Status CheckExcuse(absl::string_view text);
+// Returns true if this value of --excuse names the item. A topic includes its settings and partitions.
+bool IsExcused(const AuditItem& item, const std::string& excuse);
 
 }  // namespace slipstream
