@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "link/proof/link_audit.h"
+#include "link/topics/source_settings.h"
 #include "log/check.h"
 #include "log/status.h"
 #include "mirror/records/source_consumer.h"
@@ -49,7 +51,9 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
                  tombstones_),
       ends_(tasks_, source_.metadata(), source_partitions_, partitions_),
       topics_(config_, source_, target_, parts.member.image(), parts.linked, leadership_, partitions_, notice_),
-      promoted_watch_(tasks_, config_, source_.metadata(), parts.linked, notice_),
+      promoted_watch_(tasks_, config_, source_.metadata(), parts.linked, notice_,
+                      [this] { return parts_.catalog.cluster_id(); }),
+      audits_(tasks_, notice_),
       source_failure_(notice_, "the source does not respond, nothing new is copied"),
       target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
       wake_(tasks_) {
@@ -149,11 +153,56 @@ void Link::StartWithSource() {
   tasks_.Spawn(tombstones_.Run());
   Become(Phase::kLinked);
   if (copies_groups()) tasks_.Spawn(groups_->Run());
+  tasks_.Spawn(audits_.Run([this] { return Audit(); }, config_.intervals.refresh));
+}
+
+asio::awaitable<std::optional<AuditReport>> Link::Audit() {
+  const auto is_cutting_over = [this] { return leadership_.is_ending() || !leadership_.paused().empty(); };
+  if (!has_partitions_ || is_cutting_over()) co_return std::nullopt;
+  const size_t promoted = parts_.linked.promoted().size();
+  LinkAudit audit(parts_, *this, LinkAuditOrder());
+  AuditReport report = co_await audit.Run();
+  if (is_cutting_over() || parts_.linked.promoted().size() != promoted) co_return std::nullopt;
+  co_return report;
+}
+
+const DescribedSettings* Link::FindSourceSettings(const std::string& copy) const {
+  if (!settings_) return nullptr;
+  const auto found = settings_->known().find(copy);
+  return found == settings_->known().end() ? nullptr : &found->second;
+}
+
+Admin::SettingChanges Link::FindUnprotected() const {
+  Admin::SettingChanges changes;
+  const ClusterImage& image = parts_.member.image();
+  for (const auto& [copy, link] : parts_.linked.topics()) {
+    // The image has the settings of a topic that is taken over once it has this broker as a replica.
+    const AssignedPartition* const first = image.Find(TopicPartition{copy, 0});
+    if (!IsCopying(copy) || first == nullptr || !first->HasReplica(parts_.self)) continue;
+    if (auto wanted = SettingsToPutBack(image.OwnSettingsOf(copy), FindSourceSettings(copy)); !wanted.empty())
+      changes[copy] = std::move(wanted);
+  }
+  return changes;
+}
+
+asio::awaitable<void> Link::ProtectCopies() {
+  co_await target_turn_.Take();
+  const TurnRelease release(target_turn_);
+  if (stopping()) co_return;
+  is_placing_ = true;
+  const absl::Status changed = co_await target_.placement().PutSettingsBack(FindUnprotected());
+  is_placing_ = false;
+  if (!stopping()) target_failure_.Note(changed);
 }
 
 asio::awaitable<void> Link::TendTarget() {
-  auto place_at = std::chrono::steady_clock::time_point::min();
+  auto place_at = std::chrono::steady_clock::time_point::min(), protect_at = place_at;
   while (!stopping()) {
+    // At once: the next retention check of any replica may delete records.
+    if (std::chrono::steady_clock::now() >= protect_at && !FindUnprotected().empty()) {
+      co_await ProtectCopies();
+      protect_at = std::chrono::steady_clock::now() + kLookAnyway;
+    }
     leadership_.ForgetUnlinked();
     const bool hands_over = leadership_.is_ending() || !leadership_.given_away().empty();
     if (hands_over) co_await HandOver();
@@ -188,7 +237,8 @@ asio::awaitable<absl::Status> Link::OnRefresh(const SourceUpdate& update) {
   co_await PlaceTopics(topics);
   if (stopping() || leadership_.is_ending()) co_return absl::OkStatus();
   topics_.AddPartitions(topics_.WithoutHeld(topics));
-  topics_.StopMissing();
+  topics_.StopMissing(/*source_responds=*/update.status.ok());
+  has_partitions_ = true;
   co_return absl::OkStatus();
 }
 
@@ -274,7 +324,7 @@ void Link::ResumeCopying() {
   if (leadership_.is_ending()) return;
   parts_.member.replicas()->OnLeadsAloneChanged();
   for (const auto& [name, partition] : partitions())
-    if (paused.Has(partition->copy.target.topic) && !partition->copy.needs_help())
+    if (paused.Has(partition->copy.target.topic) && !partition->copy.needs_help() && partition->copy.is_copied_here())
       partition->SearchAgain(absl::OkStatus());
   source_.RefreshSoon();
 }

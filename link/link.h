@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "audit/audit_watch.h"
 #include "fetcher/source/subscription.h"
 #include "kraft/kraft_member.h"
 #include "link/copy_leadership.h"
@@ -56,13 +57,17 @@ class Link final : private Subscription::Events {
   const TombstoneWatch& tombstones() const { return tombstones_; }
   const LinkedTopics& linked() const { return parts_.linked; }
   const PromotedWatch& promoted_watch() const { return promoted_watch_; }
+  const AuditWatch& audits() const { return audits_; }
   // See CopyLeadership.
   bool IsCopying(const std::string& target_topic) const { return leadership_.IsCopying(target_topic); }
   bool IsLinked(const std::string& target_topic) const { return leadership_.IsLinked(target_topic); }
   bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.copy.target.topic); }
   HostedPartition* Led(const TopicPartition& target) const { return leadership_.Led(target); }
 
-  // For the cut-over.
+  // For audits and the cut-over.
+  const LinkConfig& config() const { return config_; }
+  const ClusterMetadata& source_metadata() const { return source_.metadata(); }  // as the source last sent it
+  const DescribedSettings* FindSourceSettings(const std::string& copy) const;    // nullptr: not known
   TaskGroup& tasks() { return tasks_; }
   SourceEnds& source_ends() { return ends_; }
   PromotedWatch& promoted_watch() { return promoted_watch_; }
@@ -101,6 +106,10 @@ class Link final : private Subscription::Events {
   // Does what must go on while the source is silent, such as a cut-over without it. Runs until Stop.
   asio::awaitable<void> TendTarget();
   asio::awaitable<void> HandOver();
+  // Returns what gives the copies their protecting settings again, where somebody has changed those.
+  Admin::SettingChanges FindUnprotected() const;
+  asio::awaitable<void> ProtectCopies();
+  asio::awaitable<std::optional<AuditReport>> Audit();
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
   asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override;
   bool IsRead(const TopicPartition& partition) const override { return partitions().contains(partition); }
@@ -128,14 +137,16 @@ class Link final : private Subscription::Events {
   SourceEnds ends_;
   TopicRoster topics_;
   PromotedWatch promoted_watch_;
+  AuditWatch audits_;
   std::optional<MirrorMakerTopics> mirror_maker_topics_;  // this one and the next two: in Phase::kLinked
   std::optional<GroupSync> groups_;
   std::optional<SettingsKeeper> settings_;
   FailureNotice source_failure_, target_failure_;
-  InterruptibleSleep wake_;  // of TendTarget
-  AppendTurn target_turn_;   // TopicPlacement takes one call at a time
-  absl::Status result_;      // of the run
-  bool is_placing_ = false;  // PlaceTopics has the turn
+  InterruptibleSleep wake_;      // of TendTarget
+  AppendTurn target_turn_;       // TopicPlacement takes one call at a time
+  absl::Status result_;          // of the run
+  bool is_placing_ = false;      // PlaceTopics or ProtectCopies has the turn
+  bool has_partitions_ = false;  // a refresh of the source has added them
 };
 
 }  // namespace slipstream

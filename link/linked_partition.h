@@ -58,7 +58,6 @@ struct LinkedPartition {
   std::optional<Offset> heard_end;
   std::optional<std::chrono::system_clock::time_point> heard_at;
   std::chrono::steady_clock::time_point grew_at;  // when it said a higher end than before, or its first one
-  bool is_deleted_at_source = false;              // as of the last refresh; the target keeps its copy
   bool source_responds() const { return copy.cursor.is_fetched() && copy.fetch_refusal.ok(); }
   int64_t lag_when_heard() const { return heard_end ? std::max<int64_t>(0, *heard_end - copy.copied_to) : 0; }
   void NoteSourceEnd(Offset end) {

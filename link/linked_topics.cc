@@ -26,6 +26,7 @@ constexpr char kHandingOver[] = "handing-over";  // a line of its own: a cut-ove
 constexpr char kPromotedLine[] = "promoted";
 // Then TOPIC NAME=VALUE... Releases that do not know such lines take them for comments.
 constexpr char kOwnSettings[] = "#own-settings ";
+constexpr char kStartsLine[] = "#starts ";  // then TOPIC PARTITION=OFFSET...; likewise
 
 std::optional<PromotedTopic> ParsePromotedLine(const std::vector<std::string>& words) {
   std::optional<PromotedTopic> topic = ParsePromotedTopic(absl::StrJoin(words.begin() + 3, words.end(), " "));
@@ -58,6 +59,16 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
       TopicSettings& settings = found.content.own_settings[words[0]];
       for (size_t i = 1; i < words.size(); ++i)
         settings.insert(std::pair<std::string, std::string>(absl::StrSplit(words[i], absl::MaxSplits('=', 1))));
+      continue;
+    }
+    if (absl::ConsumePrefix(&line, kStartsLine)) {
+      const std::vector<std::string> words = absl::StrSplit(line, ' ');
+      for (size_t i = 1; i < words.size(); ++i) {
+        const std::pair<std::string, std::string> start = absl::StrSplit(words[i], '=');
+        int32_t partition = 0;
+        if (Offset offset; absl::SimpleAtoi(start.first, &partition) && absl::SimpleAtoi(start.second, &offset.value))
+          found.content.starts[words[0]][partition] = offset;
+      }
       continue;
     }
     if (line.empty() || line.front() == '#') continue;
@@ -125,7 +136,10 @@ absl::Status LinkedTopics::Open(FileIo& io, const std::vector<std::filesystem::p
 
 absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics) {
   Content changed = content_;
-  for (const auto& [name, topic] : topics) changed.topics[name] = topic;
+  for (const auto& [name, topic] : topics) {
+    changed.topics[name] = topic;
+    changed.starts.erase(name);
+  }
   return Replace(std::move(changed));
 }
 
@@ -180,7 +194,20 @@ absl::Status LinkedTopics::GiveBack(const std::string& topic) {
   return Replace(std::move(changed));
 }
 
+absl::Status LinkedTopics::NoteStarts(const std::map<std::string, Starts>& topics) {
+  if (topics.empty()) return absl::OkStatus();
+  Content changed = content_;
+  for (const auto& [name, starts] : topics) changed.starts[name].insert(starts.begin(), starts.end());
+  return Replace(std::move(changed));
+}
+
+LinkedTopics::Starts LinkedTopics::StartsOf(const std::string& topic) const {
+  const auto found = content_.starts.find(topic);
+  return found == content_.starts.end() ? Starts() : found->second;
+}
+
 absl::Status LinkedTopics::Replace(Content content) {
+  std::erase_if(content.starts, [&content](const auto& topic) { return !content.topics.contains(topic.first); });
   content.has_cut_over_begun = content.has_cut_over_begun && !content.topics.empty();
   if (content == content_) return absl::OkStatus();
   const absl::Status replaced = Write(content);
@@ -206,6 +233,11 @@ absl::Status LinkedTopics::Write(const Content& content) {
   for (const auto& [name, settings] : content.own_settings) {
     absl::StrAppend(&text, kOwnSettings, name);
     for (const auto& [setting, value] : settings) absl::StrAppend(&text, " ", setting, "=", value);
+    absl::StrAppend(&text, "\n");
+  }
+  for (const auto& [name, starts] : content.starts) {
+    absl::StrAppend(&text, kStartsLine, name);
+    for (const auto& [partition, start] : starts) absl::StrAppend(&text, " ", partition, "=", start.value);
     absl::StrAppend(&text, "\n");
   }
   absl::Status lost;

@@ -52,10 +52,16 @@ class LinkedTopics {
   absl::Status GiveBack(const std::string& topic);
   const std::map<std::string, TopicSettings>& own_settings() const { return content_.own_settings; }
 
+  // Where the partitions of a topic started when a failback had taken it over. Add and Remove forget it.
+  using Starts = std::map<int32_t, Offset>;
+  absl::Status NoteStarts(const std::map<std::string, Starts>& topics);  // those that it knows stay
+  Starts StartsOf(const std::string& topic) const;
+
  private:
   struct Content {
     std::map<std::string, LinkedTopic> topics;
     std::map<std::string, TopicSettings> own_settings;  // by topic; of linked ones and others
+    std::map<std::string, Starts> starts;               // of linked topics
     PromotedTopics promoted;
     bool has_cut_over_begun = false;
     bool operator==(const Content&) const = default;

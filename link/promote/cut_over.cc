@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "audit/judge.h"
 #include "broker/requests/txn_markers_handler.h"
 #include "link/topics/source_settings.h"
 #include "link/topics/state_groups.h"
@@ -44,13 +45,20 @@ absl::Status CutOver::CheckPartitions() const {
                                                is_by_topic() ? "instead of --topic " : "",
                                                "to hand the copies over as they are"));
   SLIP_RETURN_IF_ERROR(CheckChoice());
-  SLIP_RETURN_IF_ERROR(link_.topics().CheckTopics(chosen_.all ? nullptr : &order_.topics));
+  const auto counts = [this](const std::string& topic) {
+    AuditItem item;
+    item.name = topic;
+    return (chosen_.all || order_.topics.Matches(topic).value_or(true)) &&
+           std::ranges::none_of(order_.excused, [&item](const std::string& excuse) { return IsExcused(item, excuse); });
+  };
+  SLIP_RETURN_IF_ERROR(link_.topics().CheckTopics(counts));
+  // An audit reads no records, so it does not see that those of the source differ.
   for (const auto& [name, partition] : link_.partitions())
-    if (fresh_.Has(partition->copy.target.topic) && partition->copy.state() != MirrorState::kRunning)
+    if (IsAwaited(*partition) && partition->copy.state() != MirrorState::kRunning)
       return absl::FailedPreconditionError(
           absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
                        partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
-                       "; solve that, or start the link with --exclude to hand this topic over as it is"));
+                       "; solve that, or hand it over as it is with --excuse partition:", name.ToString()));
   return absl::OkStatus();
 }
 
@@ -62,26 +70,29 @@ asio::awaitable<absl::Status> CutOver::Run() {
     co_return Annotate(handed_over, "the cut-over is not complete, run promote again");
   tell_("the target's own brokers lead: clients may write there now");
   co_await RestoreSettings();
-  co_return co_await End();
+  std::optional<LinkAudit> audit;  // End forgets the topics
+  if (link_.has_target()) audit.emplace(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kAfterCutOver));
+  SLIP_CO_RETURN_IF_ERROR(co_await End());
+  if (!audit) co_return absl::OkStatus();
+  const AuditReport report = co_await audit->Run();
+  if (!link_.stopping()) TellOfFindings(report, "after the cut-over: ");
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> CutOver::Begin() {
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
   if (order_.without_source) {
-    TellWhatMayBeLost();
+    SLIP_CO_RETURN_IF_ERROR(co_await TellWhatMayBeLost());
   } else {
     if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
-    SLIP_CO_RETURN_IF_ERROR(co_await WaitForRecords());
+    const absl::StatusOr<AuditReport> proof = co_await WaitForProof(/*is_paused=*/false);
+    SLIP_CO_RETURN_IF_ERROR(proof.status());
     if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());
-    co_await link_.promoted_watch().Look();
-    tell_(link_.promoted_watch().written().empty() ? "the target has all records"
-                                                   : "the target has all records of the topics that are promoted now");
-    TellOfOthers();
   }
   co_await TellOfLateRecords();
   SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
   SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());
-  if (!order_.without_source) SLIP_CO_RETURN_IF_ERROR(co_await CopyGroups(/*dry_run=*/false));
+  if (is_by_topic()) co_await TellOfGroups();
   link_.PauseCopying(chosen_);
   absl::Status begun = co_await Prepare();
   if (begun.ok()) begun = parts_.linked.BeginCutOver(chosen_.all, DescribePromoted());
@@ -96,57 +107,24 @@ asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransaction
   co_return co_await ListTransactionsOf(std::move(producers), source_);
 }
 
-asio::awaitable<absl::StatusOr<bool>> CutOver::HasEverything() {
-  // Before the records are compared: these then include the ends of all transactions that have ended here.
-  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
-  const absl::StatusOr<bool> all = co_await link_.source_ends().HasEverything(chosen_, /*producers_have_stopped=*/true);
-  if (!all.ok() || !*all) co_return all;
-  for (const UnendedTransaction& open : fresh_.OpenTransactions()) {
-    const auto known = transactions.find(open.producer_id);
-    if (known == transactions.end()) co_return false;  // its records have just come
-    if (IsEnding(known->second))
-      co_return absl::UnavailableError(absl::StrCat("the source has not yet ended transaction ",
-                                                    known->second.transactional_id, " in all partitions"));
-  }
-  co_return true;
-}
-
-asio::awaitable<absl::Status> CutOver::WaitForRecords() {
-  const auto end = std::chrono::steady_clock::now() + kPatience;
-  InterruptibleSleep pause(tasks_);
-  bool has_told = false;
-  while (!link_.stopping()) {
-    const absl::StatusOr<bool> all = co_await HasEverything();
-    if (!all.ok() && !IsRetriable(all.status())) co_return all.status();
-    if (is_by_topic() && LastArrival() > silent_since_) co_return StillWritten();
-    if (all.ok() && *all) co_return absl::OkStatus();
-    if (!all.ok() && !std::exchange(has_told, true)) tell_(absl::StrCat("waiting: ", all.status().message()));
-    if (std::chrono::steady_clock::now() >= end)
-      co_return absl::DeadlineExceededError(
-          absl::StrCat("after ", kPatience.count(), " s the target still lacks records: ",
-                       all.ok() ? "stop the producers at the source first" : std::string(all.status().message())));
-    co_await pause.For(kLookAgain);
-  }
-  co_return absl::CancelledError("the link was stopped");
-}
-
 asio::awaitable<absl::Status> CutOver::Prepare() {
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil([this] { return link_.has_stopped_copying(); }, "the link still copies"));
   if (!order_.without_source) {
     const absl::Status refreshed = co_await link_.RefreshSource();  // there may be new topics and partitions
     if (!refreshed.ok()) co_return Annotate(refreshed, "source");
     SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
-    SLIP_CO_ASSIGN_OR_RETURN(const bool all, co_await HasEverything());
-    if (is_by_topic() && LastArrival() > silent_since_) co_return StillWritten();
-    if (!all)
-      co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
     SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
     TellOfUnknown(transactions);
     SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());  // the last records may have brought new ones
   }
   SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
-  co_return co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); },
-                                "the target's brokers lack records");
+  SLIP_CO_RETURN_IF_ERROR(
+      co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); }, "the target's brokers lack records"));
+  if (order_.without_source) co_return absl::OkStatus();
+  // Last, so that it sees the logs of the followers as they will be handed over.
+  SLIP_CO_ASSIGN_OR_RETURN(const AuditReport proof, co_await WaitForProof(/*is_paused=*/true));
+  TellOfProof(proof);
+  co_return absl::OkStatus();
 }
 
 // Topics of `promote --topic` had no open transaction. One that they have now is of a producer that has moved.

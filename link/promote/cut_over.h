@@ -16,12 +16,14 @@
 #include "link/promote/link_copies.h"
 #include "link/promote/producer_ids.h"
 #include "link/promote/source_transactions.h"
+#include "link/proof/link_audit.h"
 
 namespace slipstream {
 
 struct CutOverOrder {
-  TopicPatterns topics;         // of `promote --topic`; none: all
-  bool without_source = false;  // the source is lost, so all copies are handed over as they are
+  TopicPatterns topics;                   // of `promote --topic`; none: all
+  bool without_source = false;            // the source is lost, so all copies are handed over as they are
+  std::vector<std::string> excused = {};  // the values of --excuse
 };
 
 // Used on the thread of the catalog, one at a time, for one call of Plan or Run.
@@ -49,10 +51,6 @@ class CutOver {
   absl::Status CheckPartitions() const;
   // Lists the open transactions as the source's coordinators know them.
   asio::awaitable<absl::StatusOr<TransactionsByProducer>> ListTransactions();
-  // Returns true if the target has all records of the source, and the ends of all transactions that are decided there.
-  // An open one whose end is still to come: kUnavailable.
-  asio::awaitable<absl::StatusOr<bool>> HasEverything();
-  asio::awaitable<absl::Status> WaitForRecords();
   // Does all that can be taken back, and then notes in the link's files that the cut-over has begun.
   asio::awaitable<absl::Status> Begin();
   asio::awaitable<absl::Status> Prepare();  // the part of it in which nothing is copied
@@ -67,6 +65,24 @@ class CutOver {
                                            std::string what);
   // Waits until this broker leads all of `fresh_`, but those that it has given away.
   asio::awaitable<absl::Status> WaitForLead();
+
+  // --- audits (cut_over_audit.cc)
+  LinkAuditOrder AuditOrder(LinkAuditOrder::Moment moment) const;
+  asio::awaitable<absl::StatusOr<AuditReport>> Audit();  // before the cut-over
+  // Returns true for a chosen partition that has to be complete: it is neither excused nor deleted at the source.
+  bool IsAwaited(const LinkedPartition& partition) const;
+  asio::awaitable<absl::Status> AskForEnds(bool producers_have_stopped);  // of these
+  bool CatchesUp() const;  // a chosen partition, also an excused one, is still getting records
+  // Audits, and checks what offsets do not show. kUnavailable: the source has records or ends of transactions that
+  // nobody can copy yet.
+  asio::awaitable<absl::StatusOr<AuditReport>> AuditStoppedSource();
+  // Audits until the report holds, while waiting can help. `is_paused`: records are not copied any more.
+  asio::awaitable<absl::StatusOr<AuditReport>> WaitForProof(bool is_paused);
+  // Returns the first cause that fails as an error, and tells the others. OK: none does.
+  absl::Status Refusal(const AuditReport& report, bool counts_lag) const;
+  void TellOfExcuses(const AuditReport& report) const;  // and of what was not checked
+  void TellOfProof(const AuditReport& report) const;
+  void TellOfFindings(const AuditReport& report, absl::string_view prefix) const;  // that do not stop the cut-over
 
   // --- producers (cut_over_producers.cc)
   // Returns the highest producer id of all copies that the target could give to a new producer; -1: there is none.
@@ -86,21 +102,17 @@ class CutOver {
   // --- `promote --topic` (cut_over_topics.cc)
   bool is_by_topic() const { return order_.topics.size() > 0; }
   asio::awaitable<absl::Status> Choose();
-  absl::Status CheckChoice() const;  // that the patterns still choose the same
-  // Copies the offsets of groups for the last time, and warns of those that will miss some. `dry_run`: only warns.
-  asio::awaitable<absl::Status> CopyGroups(bool dry_run);
-  // Returns once the committed offsets of groups are copied that were there at the call. An error says which are not,
-  // except for the groups in `ignored`.
-  asio::awaitable<absl::Status> WaitForGroups(std::set<std::string> ignored);
+  absl::Status CheckChoice() const;      // that the patterns still choose the same
+  asio::awaitable<void> TellOfGroups();  // that will miss offsets
   PromotedTopics DescribePromoted() const;
   // Calls `attempt` until its result is no error that may pass.
   asio::awaitable<absl::Status> Persist(std::function<asio::awaitable<absl::Status>()> attempt);
   asio::awaitable<absl::Status> SyncNotes();
 
   // --- lines for the user (cut_over_plan.cc)
-  void TellOfOthers() const;  // topics that are not handed over
-  // For a cut-over without the source: tells how far the copies were behind when the source last responded.
-  void TellWhatMayBeLost() const;
+  // For a cut-over without the source: tells how far the copies were behind when the source last responded, and what an
+  // audit finds.
+  asio::awaitable<absl::Status> TellWhatMayBeLost();
   void TellOfUnknown(const TransactionsByProducer& transactions) const;
   asio::awaitable<void> TellOfLateRecords();  // in topics that were promoted before
 

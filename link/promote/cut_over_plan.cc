@@ -28,10 +28,11 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     co_return absl::OkStatus();
   }
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+  AuditReport report;
   if (!order_.without_source) {
-    const absl::StatusOr<bool> all =
-        co_await link_.source_ends().HasEverything(chosen_, /*producers_have_stopped=*/false);
-    if (!all.ok()) co_return all.status();
+    SLIP_CO_RETURN_IF_ERROR(co_await AskForEnds(/*producers_have_stopped=*/false));
+    SLIP_CO_ASSIGN_OR_RETURN(report, co_await Audit());
+    SLIP_CO_RETURN_IF_ERROR(Refusal(report, /*counts_lag=*/false));
   }
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   const ProducerIdPlan ids = PlanProducerIds();
@@ -43,14 +44,15 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   tell_(absl::StrCat(handed_.Names().size(), " topics with ", handed_.CountLed(),
                      " partitions would be led by the target's own brokers",
                      is_by_topic() ? absl::StrCat(": ", absl::StrJoin(handed_.Names(), ", ")) : ""));
-  TellOfOthers();
-  if (order_.without_source)
-    TellWhatMayBeLost();
-  else
+  TellOfExcuses(report);
+  if (order_.without_source) {
+    SLIP_CO_RETURN_IF_ERROR(co_await TellWhatMayBeLost());
+  } else {
     tell_(absl::StrCat(lag, " records are still to be copied; the source's producers must have stopped by then"));
+  }
   if (is_by_topic()) {
     TellOfRefusals(transactions);
-    SLIP_CO_RETURN_IF_ERROR(co_await CopyGroups(/*dry_run=*/true));
+    co_await TellOfGroups();
   } else {
     const auto to_abort = std::ranges::count_if(fresh_.OpenTransactions(), [&](const UnendedTransaction& open) {
       const auto known = transactions.find(open.producer_id);
@@ -69,16 +71,13 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   co_return absl::OkStatus();
 }
 
-void CutOver::TellOfOthers() const {
-  if (!chosen_.all) return;
-  std::set<std::string> topics;
-  for (const auto& [name, partition] : link_.partitions())
-    if (!link_.IsLinked(*partition) && partition->copy.name_refusal.ok()) topics.insert(partition->copy.target.topic);
-  for (const std::string& topic : topics)
-    tell_(absl::StrCat(topic, " stays as it is: the link has given it back to the target's brokers already"));
-}
-
-void CutOver::TellWhatMayBeLost() const {
+asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
+  SLIP_CO_ASSIGN_OR_RETURN(const AuditReport report, co_await Audit());
+  std::string uncreated;
+  for (const AuditLine& line : SummarizeItems(report.items))
+    if (line.example.cause == Cause::kTopicMissing || line.example.cause == Cause::kPartitionMissing)
+      absl::StrAppend(&uncreated, ", and all those of ", line.items, " ", NameOf(line.example.kind),
+                      line.items == 1 ? "" : "s", " that the target lacks");
   const size_t copies = fresh_.CountLed();
   size_t heard = 0, responding = 0;
   int64_t lag = 0;
@@ -95,11 +94,13 @@ void CutOver::TellWhatMayBeLost() const {
   if (heard > 0)
     tell_(absl::StrCat("the source last responded ",
                        DescribeAge(std::chrono::duration_cast<std::chrono::seconds>(now - last)), " ago: ", lag,
-                       " records were still to be copied then. Whatever it got later is lost too"));
+                       " records were still to be copied then", uncreated, ". Whatever it got later is lost too"));
   if (heard < copies)
     tell_(absl::StrCat("the source has not responded for ", copies - heard, " of ", copies,
                        " partitions since the link was started: nobody knows how many records they lack"));
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
+  TellOfFindings(report, "handed over as it is: ");
+  co_return absl::OkStatus();
 }
 
 void CutOver::TellOfUnknown(const TransactionsByProducer& transactions) const {

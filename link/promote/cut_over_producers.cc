@@ -87,7 +87,7 @@ asio::awaitable<absl::Status> CutOver::WaitForSilence() {
   InterruptibleSleep pause(tasks_);
   while (!link_.stopping()) {
     // Fetches do not tell the ends of partitions that wait for a throttle.
-    const absl::Status asked = co_await link_.source_ends().AskForEnds(chosen_);
+    const absl::Status asked = co_await AskForEnds(/*producers_have_stopped=*/false);
     if (!asked.ok() && !IsRetriable(asked)) co_return asked;
     silent_since_ = LastArrival();
     if (silent_since_ > last_allowed) co_return StillWritten();

@@ -63,48 +63,21 @@ absl::Status CutOver::CheckChoice() const {
   return absl::FailedPreconditionError("the link's topics have just changed: try again");
 }
 
-asio::awaitable<absl::Status> CutOver::CopyGroups(bool dry_run) {
-  std::set<std::string> chosen, staying, unrelated;
+asio::awaitable<void> CutOver::TellOfGroups() {
+  std::set<std::string> chosen, staying;
   for (const auto& [copy, link] : parts_.linked.topics())
     if (copied_.Has(copy)) (fresh_.Has(copy) ? chosen : staying).insert(link.source_topic);
   std::vector<GroupAtSource> groups;
-  if (is_by_topic()) {
-    const std::function<asio::awaitable<absl::Status>()> read = [&] {
-      return ReadSourceGroups(source_, link_.groups(), groups);
-    };
-    if (const absl::Status result = co_await Persist(read); !result.ok())
-      tell_(absl::StrCat("the source does not tell which groups read these topics: ", result.message()));
-  }
-  for (const GroupAtSource& group : groups)
-    if (group.TopicsAmong(chosen).empty()) unrelated.insert(group.id);
-  if (!dry_run) SLIP_CO_RETURN_IF_ERROR(co_await WaitForGroups(std::move(unrelated)));
+  const std::function<asio::awaitable<absl::Status>()> read = [&] {
+    return ReadSourceGroups(source_, link_.groups(), groups);
+  };
+  if (const absl::Status result = co_await Persist(read); !result.ok())
+    tell_(absl::StrCat("the source does not tell which groups read these topics: ", result.message()));
   for (GroupAtSource& group : groups) {
     const auto copy = link_.groups().groups().find(group.id);
     group.runs_at_target = copy != link_.groups().groups().end() && copy->second.state == GroupState::kActiveAtTarget;
   }
   for (const std::string& line : WarnOfGroups(groups, chosen, staying)) tell_(line);
-  co_return absl::OkStatus();
-}
-
-asio::awaitable<absl::Status> CutOver::WaitForGroups(std::set<std::string> ignored) {
-  if (!link_.copies_groups()) co_return absl::OkStatus();
-  GroupSync& sync = link_.groups();
-  const uint64_t wanted = sync.passes_begun() + 1;
-  const auto end = std::chrono::steady_clock::now() + kPatience;
-  InterruptibleSleep pause(tasks_);
-  sync.BeginPassSoon();
-  while (!link_.stopping() && sync.passes_done() < wanted && std::chrono::steady_clock::now() < end)
-    co_await pause.For(kLookAgain);
-  if (sync.passes_done() < wanted)
-    co_return absl::DeadlineExceededError(absl::StrCat("after ", kPatience.count(),
-                                                       " s the offsets of consumer groups are not copied: stderr of ",
-                                                       "the link says why; try again then"));
-  for (const auto& [name, group] : sync.groups())
-    if (group.state == GroupState::kFailed && !ignored.contains(name))
-      co_return absl::FailedPreconditionError(
-          absl::StrCat("the offsets of group ", name, " are not all copied: ", group.reason,
-                       "; solve that, or start the link with another --group to leave this one out"));
-  co_return absl::OkStatus();
 }
 
 PromotedTopics CutOver::DescribePromoted() const {
@@ -115,6 +88,7 @@ PromotedTopics CutOver::DescribePromoted() const {
   for (const std::string& name : fresh_.Names()) {
     PromotedTopic& topic = promoted[name];
     topic = {.link = *parts_.linked.Find(name), .broker = parts_.self, .producer_ids_above = ids_above};
+    topic.at = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const ClusterTopic* const there = parts_.member.image().FindTopic(name);
     if (there == nullptr) continue;  // deleted a moment ago
     topic.topic_id = there->id;

@@ -20,7 +20,7 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kStepMax{60};
+constexpr std::chrono::seconds kStepMax{60}, kDryRunWait{3};
 constexpr std::chrono::milliseconds kTryAgain{200};
 constexpr int kTriesToReadNotes = 25;
 constexpr size_t kToldMax = 20;  // partitions that are named
@@ -87,6 +87,15 @@ asio::awaitable<absl::Status> LostLink::CheckNothingIsLost() {
             partition.partition.ToString(), " of the target. If its disk is not mounted, mount it. If the log dir is ",
             "lost, run slipstream mirror promote --without-source: then the target's other replicas lead"));
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<std::set<std::string>>> LostLink::ListOtherTopics() {
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kDryRunWait));
+  std::set<std::string> names;
+  for (const auto& [id, topic] : image_.topics())
+    if (!topic.partitions.empty() && !topic.partitions.begin()->second.HasReplica(config_.broker))
+      names.insert(topic.name);
+  co_return names;
 }
 
 asio::awaitable<absl::Status> LostLink::ReadMetadata(std::chrono::seconds patience) {

@@ -4,10 +4,12 @@
 #pragma once
 
 #include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +37,8 @@ class LostLink {
   // is the only in-sync replica of a partition that others have too: it could be elected, and they would delete what it
   // lacks.
   asio::awaitable<absl::Status> CheckNothingIsLost();
+  // For the dry run of a link, instead of Run. Returns the target's topics of which its broker has no replica.
+  asio::awaitable<absl::StatusOr<std::set<std::string>>> ListOtherTopics();
 
  private:
   // A partition that has lost its leader.

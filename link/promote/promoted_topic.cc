@@ -9,9 +9,10 @@
 namespace slipstream {
 
 std::string PrintPromotedTopic(const PromotedTopic& topic) {
+  const int64_t seconds = topic.at.time_since_epoch().count();
   return absl::StrCat(topic.link.source_cluster, " ", topic.link.source_topic, " ",
                       topic.link.source_topic_id.ToString(), " ", topic.topic_id.ToString(), " ", topic.broker.value,
-                      " ", topic.producer_ids_above);
+                      " ", topic.producer_ids_above, seconds == 0 ? "" : absl::StrCat(" ", seconds));
 }
 
 std::optional<PromotedTopic> ParsePromotedTopic(absl::string_view text) {
@@ -24,6 +25,8 @@ std::optional<PromotedTopic> ParsePromotedTopic(absl::string_view text) {
     return std::nullopt;
   topic.link = {words[0], words[1], *source_id};
   topic.topic_id = *id;
+  if (int64_t seconds = 0; words.size() > 6 && absl::SimpleAtoi(words[6], &seconds))
+    topic.at = std::chrono::sys_seconds(std::chrono::seconds(seconds));
   return topic;
 }
 

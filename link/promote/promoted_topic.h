@@ -3,6 +3,7 @@
 
 #include <absl/strings/string_view.h>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -22,15 +23,16 @@ struct LinkedTopic {
 
 struct PromotedTopic {
   LinkedTopic link;
-  Uuid topic_id;                    // at the target
-  BrokerId broker;                  // of the link that has promoted it
-  int64_t producer_ids_above = -1;  // the target has given out only higher ones since
-  std::vector<Offset> ends;         // of its partitions, in both clusters, when the copying stopped
+  Uuid topic_id;                     // at the target
+  BrokerId broker;                   // of the link that has promoted it
+  int64_t producer_ids_above = -1;   // the target has given out only higher ones since
+  std::vector<Offset> ends;          // of its partitions, in both clusters, when the copying stopped
+  std::chrono::sys_seconds at = {};  // when that was; 0: an earlier release did not note it
   bool operator==(const PromotedTopic&) const = default;
 };
 using PromotedTopics = std::map<std::string, PromotedTopic>;  // by the target's names
 
-// Returns all but `ends`, as words: SOURCE-CLUSTER SOURCE-TOPIC SOURCE-TOPIC-ID TOPIC-ID BROKER PRODUCER-ID.
+// Returns all but `ends`, as words: SOURCE-CLUSTER SOURCE-TOPIC SOURCE-TOPIC-ID TOPIC-ID BROKER PRODUCER-ID [SECONDS].
 std::string PrintPromotedTopic(const PromotedTopic& topic);
 std::optional<PromotedTopic> ParsePromotedTopic(absl::string_view text);
 

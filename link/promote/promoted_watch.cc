@@ -5,12 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include "link/topics/noted_origins.h"
 #include "mirror/topics/topic_sync.h"
 
 namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kLookAtPromoted{5};
+constexpr std::chrono::seconds kClocksDifferBy{60};  // at most, of this link and the one that copies back
 
 }  // namespace
 
@@ -20,15 +22,19 @@ std::string PromotedWatch::Written::Describe() const {
 }
 
 PromotedWatch::PromotedWatch(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
-                             const LinkedTopics& linked, const std::function<void(const FollowNotice&)>& notice)
+                             const LinkedTopics& linked, const std::function<void(const FollowNotice&)>& notice,
+                             std::function<std::string()> target_cluster)
     : tasks_(tasks),
       config_(config),
       source_(source),
       linked_(linked),
       notice_(notice),
+      target_cluster_(std::move(target_cluster)),
       partitions_(tasks.io(), config.source.client, source, "source"),
+      admin_(tasks.io(), config.source.client, source, "source"),
       pause_(tasks_) {
   tasks_.CloseOnCancel(partitions_);
+  tasks_.CloseOnCancel(admin_);
 }
 
 asio::awaitable<void> PromotedWatch::Run() {
@@ -41,7 +47,8 @@ asio::awaitable<void> PromotedWatch::Run() {
 const TopicMetadata* PromotedWatch::FindAtSource(const PromotedTopic& topic) const {
   const auto found = source_.topics.find(topic.link.source_topic);
   const bool is_watched = found != source_.topics.end() && topic.link.source_cluster == source_.cluster_id &&
-                          IsWanted(topic.link.source_topic, config_).value_or(true);
+                          IsWanted(topic.link.source_topic, config_).value_or(true) &&
+                          !returned_.contains(topic.topic_id);
   return is_watched ? &found->second : nullptr;
 }
 
@@ -58,16 +65,52 @@ asio::awaitable<void> PromotedWatch::Look() {
       for (const auto& [number, leader] : topic->partitions) names.push_back({promoted.link.source_topic, number});
   if (names.empty()) co_return;
   const PartitionReader::Offsets ends = co_await partitions_.EndsOf(std::move(names));
+  struct Seen {
+    TopicPartition source;
+    int64_t offsets;
+    Offset end;
+  };
+  std::map<TopicPartition, Seen> seen;  // by the target's names
+  std::set<std::string> grown;
   for (const auto& [copy, promoted] : linked_.promoted()) {
     const TopicMetadata* const topic = FindAtSource(promoted);
     if (topic == nullptr) continue;
     for (const auto& [number, leader] : topic->partitions) {
       const auto end = ends.find({promoted.link.source_topic, number});
       if (end == ends.end() || !end->second.ok()) continue;
-      Note({copy, number}, end->first, OffsetsAfterPromote(promoted, topic->topic_id, number, *end->second),
-           *end->second);
+      const int64_t offsets = OffsetsAfterPromote(promoted, topic->topic_id, number, *end->second);
+      seen[{copy, number}] = {end->first, offsets, *end->second};
+      if (offsets > 0) grown.insert(copy);
     }
   }
+  const std::set<std::string> returned = co_await FindReturned(std::move(grown));
+  for (const auto& [target, one] : seen)
+    Note(target, one.source, returned.contains(target.topic) ? 0 : one.offsets, one.end);
+}
+
+asio::awaitable<std::set<std::string>> PromotedWatch::FindReturned(std::set<std::string> copies) {
+  std::set<std::string> returned;
+  std::vector<std::string> names;
+  for (const auto& [copy, promoted] : linked_.promoted())
+    if (copies.contains(copy)) names.push_back(promoted.link.source_topic);
+  if (names.empty()) co_return returned;
+  // A link may copy records before it has stored its note.
+  const absl::StatusOr<std::set<std::string>> linked = co_await FindCopiesOfLinks(admin_, std::move(names));
+  NotedOrigins noted = co_await ReadNotedOrigins(admin_);
+  for (const auto& [copy, promoted] : linked_.promoted()) {
+    if (!copies.contains(copy)) continue;
+    const OriginsOfTopic& origins = noted.by_topic[promoted.link.source_topic];
+    // An older note is of an earlier move in the other direction.
+    const auto origin = origins.find(target_cluster_());
+    const bool is_noted = origin != origins.end() && origin->second.at + kClocksDifferBy >= promoted.at &&
+                          (origin->second.topic.empty() || origin->second.topic == copy);
+    if (is_noted) returned_.insert(promoted.topic_id);
+    // The source of a link may be the copy of a third cluster's topic.
+    const bool is_from_elsewhere = !origins.empty() && origin == origins.end();
+    if (is_noted || (!is_from_elsewhere && linked.ok() && linked->contains(promoted.link.source_topic)))
+      returned.insert(copy);
+  }
+  co_return returned;
 }
 
 void PromotedWatch::Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets, Offset end) {

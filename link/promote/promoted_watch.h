@@ -1,10 +1,11 @@
 // Watches the source's topics whose copies were promoted. A new record there is one that the target lacks: a producer
-// has not moved.
+// has not moved. That ends when a link or a mirror copies the topic back.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "fetcher/client/partition_reader.h"
@@ -12,6 +13,7 @@
 #include "link/linked_topics.h"
 #include "log/task_group.h"
 #include "mirror/mirror_config.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -25,9 +27,9 @@ class PromotedWatch {
     std::string Describe() const;
   };
 
-  // All outlive this. The owner of `source` keeps it fresh.
+  // All outlive this. The owner of `source` keeps it fresh. `target_cluster` returns the target's id.
   PromotedWatch(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source, const LinkedTopics& linked,
-                const std::function<void(const FollowNotice&)>& notice);
+                const std::function<void(const FollowNotice&)>& notice, std::function<std::string()> target_cluster);
 
   // Calls Look every 5 seconds, until `tasks` are cancelled.
   asio::awaitable<void> Run();
@@ -38,8 +40,10 @@ class PromotedWatch {
   const std::map<TopicPartition, Written>& written() const { return written_; }
 
  private:
-  // Returns nullptr if the source has deleted the topic, or the link was started without it.
+  // Returns nullptr if the source has deleted the topic or got it back, or the link was started without it.
   const TopicMetadata* FindAtSource(const PromotedTopic& topic) const;
+  // Returns those of these promoted topics that are copied back to the source, or have been.
+  asio::awaitable<std::set<std::string>> FindReturned(std::set<std::string> copies);
   void Note(const TopicPartition& target, const TopicPartition& source, int64_t offsets, Offset end);
 
   TaskGroup tasks_;
@@ -47,7 +51,10 @@ class PromotedWatch {
   const ClusterMetadata& source_;
   const LinkedTopics& linked_;
   const std::function<void(const FollowNotice&)>& notice_;
+  const std::function<std::string()> target_cluster_;
   PartitionReader partitions_;
+  Admin admin_;              // of the source
+  std::set<Uuid> returned_;  // the promoted topics whose return the source has noted
   InterruptibleSleep pause_;
   std::map<TopicPartition, Written> written_;
 };

@@ -42,14 +42,6 @@ bool LinkedPartitions::HasChanged(const std::string& topic) const {
   return false;
 }
 
-std::vector<TopicPartition> LinkedPartitions::Of(const ChosenCopies& copies) const {
-  std::vector<TopicPartition> names;
-  for (const auto& [name, partition] : partitions_)
-    if (leadership_.IsLinked(partition->copy.target.topic) && copies.Has(partition->copy.target.topic))
-      names.push_back(name);
-  return names;
-}
-
 MirrorTotals LinkedPartitions::Totals() const {
   MirrorTotals totals = promoted_totals_;
   for (const auto& [name, partition] : partitions_) totals.Count(partition->copy);

@@ -26,8 +26,7 @@ class LinkedPartitions {
   const Map& all() const { return partitions_; }
   // Returns the partition, which is added if it is new. An empty `target_topic`: its topic gets no name there.
   LinkedPartition& FindOrAdd(const TopicPartition& source, const std::string& target_topic);
-  std::vector<TopicPartition> Of(const ChosenCopies& copies) const;  // leaves out topics that were given back
-  bool HasChanged(const std::string& topic) const;                   // true: this run has written to its copy
+  bool HasChanged(const std::string& topic) const;  // true: this run has written to its copy
   MirrorTotals Totals() const;
 
   // Copies the partition no more, and tells the user. In a failback, a diverged topic that this run has not written to

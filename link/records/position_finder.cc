@@ -13,7 +13,7 @@ void PositionFinder::BeginWhereLeading() {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& [name, partition] : partitions_.all()) {
     // This broker may lead a topic that it has given back until another one does.
-    if (!leadership_.IsCopying(partition->copy.target.topic)) continue;
+    if (!leadership_.IsCopying(partition->copy.target.topic) || !partition->copy.is_copied_here()) continue;
     HostedPartition* const hosted = leadership_.Led(partition->copy.target);
     // The topic was deleted at the target, and created again.
     const bool is_new_log = hosted != nullptr && hosted->log.topic_id() != partition->copy.target_topic_id;
@@ -35,7 +35,9 @@ void PositionFinder::BeginWhereLeading() {
 asio::awaitable<void> PositionFinder::FindPosition(LinkedPartition& partition) {
   const absl::Status compared = co_await CompareLogs(partition);
   partition.is_searching = false;
-  if (tasks_.cancelled() || leadership_.IsHeld(partition.copy.target.topic) || partition.copy.needs_help()) co_return;
+  if (tasks_.cancelled() || leadership_.IsHeld(partition.copy.target.topic) ||
+      partition.copy.state() != MirrorState::kFindingPosition)
+    co_return;
   if (compared.ok()) {
     partition.copy.BecomeRunning();
     records_.Fetch(partition);

@@ -20,7 +20,9 @@ void SourceEnds::AskLeaders() {
   std::set<BrokerId> asked;
   for (const auto& [name, partition] : partitions_.all()) {
     const std::optional<PartitionLeader> leader = source_.LeaderOf(name);
-    if (!leader || partition->copy.needs_help() || silent_leaders_.contains(leader->leader)) continue;
+    if (!leader || partition->copy.needs_help() || !partition->copy.is_copied_here() ||
+        silent_leaders_.contains(leader->leader))
+      continue;
     if (asked.insert(leader->leader).second) tasks_.Spawn(AskLeader(leader->leader, name));
   }
 }
@@ -37,34 +39,18 @@ asio::awaitable<void> SourceEnds::AskLeader(BrokerId broker, TopicPartition abou
   }
 }
 
-asio::awaitable<absl::Status> SourceEnds::AskForEnds(const ChosenCopies& copies) {
-  const PartitionReader::Offsets ends = co_await source_partitions_.EndsOf(partitions_.Of(copies));
+asio::awaitable<absl::Status> SourceEnds::AskForEnds(std::vector<TopicPartition> names, bool producers_have_stopped) {
+  PartitionReader::Offsets ends;
+  if (producers_have_stopped)
+    ends = co_await source_partitions_.ReplicatedEndsOf(std::move(names));
+  else
+    ends = co_await source_partitions_.EndsOf(std::move(names));
   absl::Status result;
   for (const auto& [name, end] : ends) {
     result.Update(end.status());
     if (end.ok() && partitions_.all().contains(name)) partitions_.all().at(name)->NoteSourceEnd(*end);
   }
   co_return result;
-}
-
-asio::awaitable<absl::StatusOr<bool>> SourceEnds::HasEverything(const ChosenCopies& copies,
-                                                                bool producers_have_stopped) {
-  const std::vector<TopicPartition> names = partitions_.Of(copies);
-  for (const TopicPartition& name : names) {
-    absl::StatusOr<Offset> end = Offset{0};
-    if (producers_have_stopped)
-      end = co_await source_partitions_.ReplicatedEndOf(name);
-    else
-      end = co_await source_partitions_.EndOf(name);
-    if (!end.ok()) co_return end.status();
-    if (!partitions_.all().contains(name)) continue;
-    LinkedPartition& partition = *partitions_.all().at(name);
-    partition.NoteSourceEnd(*end);
-    // The caller reports those that need help.
-    const bool is_compared = !partition.last_batch || partition.copy.needs_help();
-    if (partition.copy.copied_to < *end || !is_compared) co_return false;
-  }
-  co_return true;
 }
 
 }  // namespace slipstream

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <set>
+#include <vector>
 
 #include "fetcher/client/partition_reader.h"
 #include "link/records/linked_partitions.h"
@@ -20,11 +21,9 @@ class SourceEnds {
 
   // Asks the leaders whether they still respond, unless it was done in the last 5 seconds.
   void AskLeaders();
-  asio::awaitable<absl::Status> AskForEnds(const ChosenCopies& copies);
-  // Returns true if these copies have all records that the source has now, and the last ones of each partition that
-  // they had before were compared. `producers_have_stopped`: what the source's leaders have and their in-sync replicas
-  // lack counts too. Nobody can copy that yet: kUnavailable.
-  asio::awaitable<absl::StatusOr<bool>> HasEverything(const ChosenCopies& copies, bool producers_have_stopped);
+  // Notes the ends in the partitions. `producers_have_stopped`: records that a leader has and its in-sync replicas lack
+  // count too. Nobody can copy those yet: kUnavailable.
+  asio::awaitable<absl::Status> AskForEnds(std::vector<TopicPartition> names, bool producers_have_stopped);
 
  private:
   asio::awaitable<void> AskLeader(BrokerId broker, TopicPartition about);

@@ -53,6 +53,31 @@ asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector
 
 }  // namespace
 
+const TopicSettings& SettingsOfCopies() {
+  static const TopicSettings kSettings = {
+      {kCleanupPolicy, "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"min.insync.replicas", "1"}};
+  return kSettings;
+}
+
+std::vector<IncrementalAlterableConfig> SettingsToPutBack(const TopicSettings& own, const DescribedSettings* source) {
+  const bool may_compact = source == nullptr || IsCompacted(*source);
+  std::vector<IncrementalAlterableConfig> changes;
+  for (const auto& [name, wanted] : SettingsOfCopies()) {
+    const auto has = own.find(name);
+    const bool is_right = has != own.end() &&
+                          (name == kCleanupPolicy ? may_compact || !IsCompacting(has->second) : has->second == wanted);
+    if (!is_right) changes.push_back({name, ConfigOperation::kSet, wanted});
+  }
+  return changes;
+}
+
+TopicSettings DeletionAllowedInCopy(const DescribedSettings& source) {
+  TopicSettings allowed = {{kCleanupPolicy, IsCompacted(source) ? "compact,delete" : "delete"}};
+  for (const auto& [name, setting] : source)
+    if (IsForCleaner(name) && LimitsRetention(name) && setting.value) allowed.emplace(name, *setting.value);
+  return allowed;
+}
+
 std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSettings& source,
                                                              const DescribedSettings& copy) {
   std::vector<IncrementalAlterableConfig> changes;

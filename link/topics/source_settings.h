@@ -8,9 +8,18 @@
 #include <string>
 #include <vector>
 
+#include "broker/topic_settings.h"
 #include "mirror/topics/setting_changes.h"
 
 namespace slipstream {
+
+// While the link's broker alone has all records, nothing may delete them, and one member of the ISR is enough.
+const TopicSettings& SettingsOfCopies();
+// Returns what gives a copy these settings again. Pure. `own`: those of the copy itself. It may be compacted unless
+// `source` is known, and is not.
+std::vector<IncrementalAlterableConfig> SettingsToPutBack(const TopicSettings& own, const DescribedSettings* source);
+// Returns the settings by which a copy may remove records before the cut-over: only compaction, as at the source. Pure.
+TopicSettings DeletionAllowedInCopy(const DescribedSettings& source);
 
 // Returns what gives a copy the source's settings. Pure. Where the source's topic has a setting from its brokers, the
 // copy gets the value of the target's, unless they would delete more.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "fetcher/client/same_topic.h"
+#include "link/topics/noted_origins.h"
 #include "link/topics/source_settings.h"
 #include "link/topics/state_groups.h"
 #include "log/deletion_settings.h"
@@ -128,11 +129,18 @@ asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
 
 asio::awaitable<absl::Status> SettingsKeeper::Store() {
   if (known_.empty() || tasks_.cancelled()) co_return absl::OkStatus();
-  SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic stored, co_await ReadStoredSettings(target_));
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.ReadOffsets(kSettingsGroup));
+  std::map<std::string, std::string> stored;
+  for (const FetchedOffsetsOfTopic& topic : topics)
+    for (const FetchedOffset& offset : topic.partitions) stored[topic.name] += offset.metadata.value_or("");
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
   std::vector<OffsetCommitTopic> changed;
   for (const auto& [copy, settings] : known_) {
-    const std::string text = PrintStoredSettings(settings);
-    if (linked_.Find(copy) == nullptr || text == PrintStoredSettings(stored[copy])) continue;
+    const LinkedTopic* const link = linked_.Find(copy);
+    if (link == nullptr) continue;
+    const NotedOrigin origin{link->source_topic, noted_at_.try_emplace(copy, now).first->second};
+    const std::string text = PrintStoredSettings(settings) + PrintOriginLine(link->source_cluster, origin);
+    if (text == stored[copy]) continue;
     changed.push_back({copy, {{.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = text}}});
   }
   co_return co_await StoreInGroup(target_, kSettingsGroup, std::move(changed));

@@ -1,8 +1,10 @@
 // Keeps the settings of the source's topics in the target, for a failover that has neither the source nor the link's
-// disk. They are the metadata of a group's offset in partition 0 of each copy. Also lets the target compact the copies
-// of compacted topics, which would grow without limit otherwise.
+// disk. They are the metadata of a group's offset in partition 0 of each copy, with its origin (noted_origins.h). Also
+// lets the target compact the copies of compacted topics, which would grow without limit otherwise.
 #pragma once
 
+#include <chrono>
+#include <map>
 #include <string>
 
 #include "link/linked_topics.h"
@@ -50,6 +52,7 @@ class SettingsKeeper {
   const MayChange may_change_;
   Admin source_, target_;
   SettingsByTopic known_;
+  std::map<std::string, std::chrono::sys_seconds> noted_at_;  // when this run first noted the origin of each copy
   InterruptibleSleep pause_;
   FailureNotice failure_, compaction_failure_;
   bool is_changing_copies_ = false;

@@ -2,6 +2,7 @@
 
 #include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <array>
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "link/topics/copy_check.h"
+#include "link/topics/source_settings.h"
 #include "log/status.h"
 #include "mirror/advice.h"
 #include "session/admin/broker_connections.h"
@@ -18,9 +20,6 @@ namespace {
 
 constexpr size_t kReplicasAtOthers = 3;  // of each partition, if the user does not say
 
-// While this broker alone has all records, nothing may delete them, and one member of the ISR is enough.
-const TopicSettings kSettingsOfCopies = {
-    {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"min.insync.replicas", "1"}};
 // What topics that existed before must not keep: copies have these settings or the defaults.
 constexpr std::array<absl::string_view, 5> kReplaced = {"cleanup.policy", "retention.ms", "retention.bytes",
                                                         "min.insync.replicas", "segment.bytes"};
@@ -39,7 +38,8 @@ TopicPlacement::TopicPlacement(TaskGroup& tasks, const LinkConfig& config, Broke
       linked_(linked),
       notice_(notice),
       source_partitions_(tasks.io(), config.source.client, source, "source"),
-      target_partitions_(tasks.io(), config.target.client, target.metadata(), "target") {
+      target_partitions_(tasks.io(), config.target.client, target.metadata(), "target"),
+      failback_(tasks_, config, source, target.metadata(), target_partitions_) {
   tasks_.CloseOnCancel(target_);
   tasks_.CloseOnCancel(source_partitions_);
   tasks_.CloseOnCancel(target_partitions_);
@@ -55,13 +55,22 @@ void TopicPlacement::TellRefusal(absl::string_view what, const std::string& topi
                                why && !why->empty() ? ": " + *why : "", "; trying again"));
 }
 
-std::vector<BrokerId> TopicPlacement::NextReplicas() {
+void TopicPlacement::NoteRefusal(absl::string_view what, const std::string& topic, KafkaError error,
+                                 const std::optional<std::string>& why) {
+  TellRefusal(what, topic, error, why);
+  if (IsRetriable(error))
+    obstacles_[topic] = {MirrorState::kFindingPosition, absl::UnavailableError(told_[topic])};
+  else
+    obstacles_[topic] = {MirrorState::kFailed, absl::FailedPreconditionError(told_[topic])};
+}
+
+std::vector<BrokerId> TopicPlacement::NextReplicas(size_t count) {
   const std::vector<BrokerId> others = LiveBrokerIds(image_, self_);
-  const size_t wanted =
-      config_.replication_factor > 0 ? static_cast<size_t>(config_.replication_factor) : kReplicasAtOthers;
   std::vector<BrokerId> replicas{self_};
-  for (size_t i = 0; i < std::min(wanted, others.size()); ++i) replicas.push_back(others[(next_ + i) % others.size()]);
+  for (size_t i = 0; i < std::min(count, others.size()); ++i) replicas.push_back(others[(next_ + i) % others.size()]);
   ++next_;
+  for (const auto& [id, broker] : image_.brokers())
+    if (replicas.size() <= count && !absl::c_linear_search(replicas, id)) replicas.push_back(id);
   return replicas;
 }
 
@@ -79,27 +88,44 @@ asio::awaitable<absl::Status> TopicPlacement::Create(const MirroredTopics& topic
   MirroredTopics missing, grown, taken;
   for (const auto& [from, to] : topics) {
     const ClusterTopic* const there = image_.FindTopic(to);
-    if (there == nullptr) no_copies_.erase(to);
-    if (there == nullptr)
+    const CopyObstacle* const before = FindObstacle(to);
+    if (there != nullptr && before != nullptr && before->state == MirrorState::kDiverged) continue;
+    obstacles_.erase(to);
+    if (there == nullptr) {
       missing.emplace(from, to);
-    else if (linked_.Find(to) != nullptr && there->partitions.size() < source_.topics.at(from).partitions.size())
-      grown.emplace(from, to);
-    else if (linked_.Find(to) == nullptr && config_.failback && !given_back_.contains(to) && WhyNoCopy(to).ok())
-      taken.emplace(from, to);
-    else if (linked_.Find(to) == nullptr && !config_.failback)
+    } else if (linked_.Find(to) != nullptr) {
+      if (there->partitions.size() < source_.topics.at(from).partitions.size()) grown.emplace(from, to);
+    } else if (!config_.failback) {
       TellOnce(to, absl::StrCat("topic ", from, " is not copied: the target has another topic ", to,
                                 "; leave the topic out with --exclude, use --topic-prefix, or ",
                                 HowToCopyAgain(to, target_.metadata())));
+      obstacles_[to] = {MirrorState::kFailed, absl::FailedPreconditionError(told_[to])};
+    } else if (!given_back_.contains(to)) {
+      taken.emplace(from, to);
+    }
   }
+  taken = co_await OnlyReturning(std::move(taken));
   taken = co_await OnlyCopies(std::move(taken));
   SLIP_CO_RETURN_IF_ERROR(co_await TakeOver(std::move(taken)));
   SLIP_CO_RETURN_IF_ERROR(co_await CreateTopics(missing));
   co_return co_await CreatePartitions(grown);
 }
 
-absl::Status TopicPlacement::WhyNoCopy(const std::string& topic) const {
-  const auto found = no_copies_.find(topic);
-  return found == no_copies_.end() ? absl::OkStatus() : found->second;
+const CopyObstacle* TopicPlacement::FindObstacle(const std::string& topic) const {
+  const auto found = obstacles_.find(topic);
+  return found == obstacles_.end() ? nullptr : &found->second;
+}
+
+asio::awaitable<MirroredTopics> TopicPlacement::OnlyReturning(MirroredTopics topics) {
+  CopyObstacles found = co_await failback_.FindObstacles(topics);
+  std::erase_if(topics, [&found](const auto& topic) { return found.contains(topic.second); });
+  for (const auto& [topic, obstacle] : found) {
+    const std::string text(obstacle.why.message());
+    if (obstacle.state == MirrorState::kLeftOut && std::exchange(told_[topic], text) != text)
+      notice_({.severity = NoticeSeverity::kWarning, .text = text});
+  }
+  obstacles_.merge(found);
+  co_return topics;
 }
 
 asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics) {
@@ -118,8 +144,10 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics
       if (checked.ok()) checked = co_await CheckCopy(source_partitions_, there, target_partitions_, here);
     if (checked.ok()) {
       copies.emplace(from, to);
-    } else if (!IsRetriable(checked)) {
-      no_copies_.emplace(to, checked);
+    } else if (IsRetriable(checked)) {
+      obstacles_[to] = {MirrorState::kFindingPosition, checked};
+    } else {
+      obstacles_[to] = {MirrorState::kDiverged, checked};
       TellOnce(to, absl::StrCat("topic ", to, " stays as it is, and with its brokers, because it is no copy: ",
                                 checked.message(), "; ", HowToCopyAgain(to, target_.metadata())));
     }
@@ -173,10 +201,10 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ReplaceSe
   for (const DescribeConfigsResult& result : described) {
     if (result.error_code != KafkaError::kNone) {
       refused.insert(result.resource_name);
-      TellRefusal("describe topic", result.resource_name, result.error_code, result.error_message);
+      NoteRefusal("describe topic", result.resource_name, result.error_code, result.error_message);
       continue;
     }
-    of_copies[result.resource_name] = kSettingsOfCopies;
+    of_copies[result.resource_name] = SettingsOfCopies();
     TopicSettings& settings = own[result.resource_name];
     for (const DescribeConfigsResourceResult& config : result.configs)
       if (config.config_source == static_cast<int8_t>(ConfigSource::kTopic) &&
@@ -220,9 +248,29 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ChangeSet
   for (const AlterConfigsResourceResponse& result : results) {
     if (result.error_code == KafkaError::kNone) continue;
     refused.insert(result.resource_name);
-    TellRefusal("change settings of topic", result.resource_name, result.error_code, result.error_message);
+    NoteRefusal("change settings of topic", result.resource_name, result.error_code, result.error_message);
   }
   co_return refused;
+}
+
+asio::awaitable<absl::Status> TopicPlacement::PutSettingsBack(Admin::SettingChanges changes) {
+  if (changes.empty()) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(changes));
+  const auto print = [](std::string* text, const IncrementalAlterableConfig& setting) {
+    absl::StrAppend(text, setting.name, "=", setting.value.value_or(""));
+  };
+  for (const AlterConfigsResourceResponse& result : results) {
+    const std::string& topic = result.resource_name;
+    if (result.error_code != KafkaError::kNone)
+      TellRefusal("restore the protecting settings of topic", topic, result.error_code, result.error_message);
+    else
+      notice_(
+          {.severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat("settings that protect the copy ", topic, " were changed, so the link has put back ",
+                                absl::StrJoin(changes[topic], ", ", print),
+                                "; let no tool manage the settings of this topic before promote")});
+  }
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> TopicPlacement::ClaimLeadership() {
@@ -242,22 +290,25 @@ asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics&
   if (missing.empty()) co_return absl::OkStatus();
   // First: from its creation on, nobody else may write to it.
   SLIP_CO_RETURN_IF_ERROR(linked_.Add(LinksTo(missing)));
+  const size_t others =
+      std::min(config_.replication_factor > 0 ? static_cast<size_t>(config_.replication_factor) : kReplicasAtOthers,
+               LiveBrokerIds(image_, self_).size());
   std::vector<CreatableTopic> wanted;
   for (const auto& [from, to] : missing) {
     CreatableTopic& topic = wanted.emplace_back();
     topic.name = to;
     topic.num_partitions = -1;
     topic.replication_factor = -1;
-    for (const auto& [name, value] : kSettingsOfCopies) topic.configs.push_back({name, value});
+    for (const auto& [name, value] : SettingsOfCopies()) topic.configs.push_back({name, value});
     for (const auto& [number, leader] : source_.topics.at(from).partitions)
-      topic.assignments.push_back({number, NextReplicas()});
+      topic.assignments.push_back({number, NextReplicas(others)});
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(std::move(wanted)));
   for (const CreatableTopicResult& result : results) {
     if (result.error_code == KafkaError::kNone)
       notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
     else if (result.error_code != KafkaError::kTopicAlreadyExists)  // by an earlier request, without its response
-      TellRefusal("create topic", result.name, result.error_code, result.error_message);
+      NoteRefusal("create topic", result.name, result.error_code, result.error_message);
   }
   co_return absl::OkStatus();
 }
@@ -266,18 +317,20 @@ asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTop
   std::vector<CreatePartitionsTopic> wanted;
   for (const auto& [from, to] : grown) {
     const ClusterTopic* const there = image_.FindTopic(to);
-    if (there == nullptr) continue;  // deleted a moment ago
+    if (there == nullptr || there->partitions.empty()) continue;  // deleted a moment ago
+    // Kafka refuses a partition with another number of replicas than the first one has.
+    const size_t others = there->partitions.begin()->second.replicas.size() - 1;
     CreatePartitionsTopic& topic = wanted.emplace_back();
     topic.name = to;
     topic.count = static_cast<int32_t>(source_.topics.at(from).partitions.size());
     topic.assignments.emplace();
     for (size_t i = there->partitions.size(); i < static_cast<size_t>(topic.count); ++i)
-      topic.assignments->push_back({NextReplicas()});
+      topic.assignments->push_back({NextReplicas(others)});
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreatePartitions(std::move(wanted)));
   for (const CreatePartitionsTopicResult& result : results)
     if (result.error_code != KafkaError::kNone)
-      TellRefusal("add partitions to topic", result.name, result.error_code, result.error_message);
+      NoteRefusal("add partitions to topic", result.name, result.error_code, result.error_message);
   co_return absl::OkStatus();
 }
 

@@ -16,6 +16,7 @@
 #include "link/link_config.h"
 #include "link/linked_topics.h"
 #include "link/promote/chosen_topics.h"
+#include "link/topics/failback_choice.h"
 #include "log/task_group.h"
 #include "mirror/failure_notice.h"
 #include "mirror/topics/topic_sync.h"
@@ -42,14 +43,17 @@ class TopicPlacement {
   asio::awaitable<absl::Status> GiveAway(const ChosenCopies& copies);
   // Returns a topic that was taken over to its brokers, and does not take it again.
   absl::Status GiveBack(const std::string& topic);
-  // Returns why a topic of the target was not taken over: it is no copy. OK: it was, or may be later.
-  absl::Status WhyNoCopy(const std::string& topic) const;
+  // Returns why the last Create did not make the target's topic a whole copy; nullptr: nothing is known against it.
+  const CopyObstacle* FindObstacle(const std::string& topic) const;
+  // Changes settings of copies, and tells the user that somebody else had changed them.
+  asio::awaitable<absl::Status> PutSettingsBack(Admin::SettingChanges changes);
 
  private:
   asio::awaitable<absl::Status> CreateTopics(const MirroredTopics& missing);
   asio::awaitable<absl::Status> CreatePartitions(const MirroredTopics& grown);
   asio::awaitable<absl::Status> TakeOver(MirroredTopics topics);
-  // Leaves the others alone, and says so once.
+  // Both leave the others alone, and say so once.
+  asio::awaitable<MirroredTopics> OnlyReturning(MirroredTopics topics);
   asio::awaitable<MirroredTopics> OnlyCopies(MirroredTopics topics);
   // Gives topics the settings of copies, and notes their own ones before. Returns those that the target refuses.
   asio::awaitable<absl::StatusOr<std::set<std::string>>> ReplaceSettings(const MirroredTopics& topics);
@@ -65,8 +69,11 @@ class TopicPlacement {
   // `what`: "create topic", for example. `why`: in the target's words.
   void TellRefusal(absl::string_view what, const std::string& topic, KafkaError error,
                    const std::optional<std::string>& why);
-  // Returns the replicas of a new partition: this broker first.
-  std::vector<BrokerId> NextReplicas();
+  // The same for a refusal to create something, which is an obstacle.
+  void NoteRefusal(absl::string_view what, const std::string& topic, KafkaError error,
+                   const std::optional<std::string>& why);
+  // Returns the replicas of a new partition: this broker, and up to `count` others. Live ones come first.
+  std::vector<BrokerId> NextReplicas(size_t count);
   // Returns the replicas of a partition without this broker. Another one takes its place if `replace` and there is one.
   std::vector<BrokerId> WithoutUs(const AssignedPartition& partition, bool replace);
 
@@ -78,10 +85,11 @@ class TopicPlacement {
   Admin target_;
   LinkedTopics& linked_;
   const std::function<void(const FollowNotice&)>& notice_;
-  std::map<std::string, std::string> told_;        // the last trouble, by topic
-  std::set<std::string> given_back_;               // topics
-  std::map<std::string, absl::Status> no_copies_;  // topics that were never taken over
+  std::map<std::string, std::string> told_;  // the last trouble, by topic
+  std::set<std::string> given_back_;         // topics
+  CopyObstacles obstacles_;                  // kDiverged stays until the topic is deleted
   PartitionReader source_partitions_, target_partitions_;
+  FailbackChoice failback_;
   std::map<TopicPartition, std::vector<BrokerId>> given_away_to_;  // partitions that are on their way
   size_t next_ = 0;                                                // which of the other brokers gets the next partition
 };

@@ -10,6 +10,16 @@
 
 namespace slipstream {
 
+static void StopAt(const CopyObstacle& obstacle, LinkedPartition& partition) {
+  if (partition.copy.state() == obstacle.state && partition.copy.reason() == obstacle.why) return;
+  partition.SearchAgain(obstacle.why);
+  partition.copy.ForgetSourceEnd();
+  if (obstacle.state == MirrorState::kLeftOut)
+    partition.copy.BecomeLeftOut(obstacle.why);
+  else if (obstacle.state != MirrorState::kFindingPosition)
+    partition.copy.BecomeTroubled(obstacle.state, obstacle.why);
+}
+
 absl::Status TopicRoster::CheckRules() const {
   const absl::StatusOr<MirroredTopics> topics = SelectTopics(source_.metadata(), config_);
   return topics.ok() ? naming_.CheckRules(*topics, {}) : absl::OkStatus();
@@ -56,13 +66,14 @@ void TopicRoster::AddPartitions(const MirroredTopics& topics) {
     if (topic == source_.metadata().topics.end()) continue;
     for (const auto& [number, leader] : topic->second.partitions) {
       const LinkedTopic* const linked = linked_.Find(to);
-      const absl::Status no_copy = target_.placement().WhyNoCopy(to);
-      if (linked == nullptr && no_copy.ok()) break;  // refused, or given back by LinkedPartitions::Stop
+      const CopyObstacle* const obstacle = target_.placement().FindObstacle(to);
+      if (linked == nullptr && obstacle == nullptr) break;  // given back by LinkedPartitions::Stop
       LinkedPartition* const partition = &partitions_.FindOrAdd({from, number}, to);
-      if (linked == nullptr) {
-        partition->copy.BecomeTroubled(MirrorState::kDiverged, no_copy);  // reported already
+      if (obstacle != nullptr && (linked == nullptr || image_.Find(partition->copy.target) == nullptr)) {
+        StopAt(*obstacle, *partition);  // reported already
         continue;
       }
+      if (!partition->copy.is_copied_here()) partition->SearchAgain(absl::OkStatus());
       const bool is_another = AreDifferentTopics(topic->second.topic_id, linked->source_topic_id) ||
                               linked->source_cluster != source_.metadata().cluster_id || linked->source_topic != from;
       if (is_another && !partition->copy.needs_help())
@@ -81,37 +92,31 @@ void TopicRoster::AddPartitions(const MirroredTopics& topics) {
   }
 }
 
-absl::Status TopicRoster::CheckTopics(const TopicPatterns* only) const {
-  const auto counts = [&](const std::string& source_topic, const std::string& copy) {
-    return !linked_.IsPromoted(copy) && (only == nullptr || only->Matches(source_topic).value_or(true));
-  };
+absl::Status TopicRoster::CheckTopics(const std::function<bool(const std::string&)>& counts) const {
   const std::map<std::string, TopicMetadata>& at_source = source_.metadata().topics;
   for (const auto& [topic, why] : naming_.refused())
-    if (counts(topic, "")) return why;
+    if (counts(topic)) return why;
   for (const auto& [name, link] : linked_.topics()) {
-    if (!counts(link.source_topic, name) || !IsWanted(link.source_topic, config_).value_or(true)) continue;
+    if (linked_.IsPromoted(name) || !counts(link.source_topic) || !IsWanted(link.source_topic, config_).value_or(true))
+      continue;
     if (const std::string now = config_.names.Of(link.source_topic); now != name && image_.FindTopic(name) != nullptr)
       return absl::FailedPreconditionError(absl::StrCat(
           name, " lacks the newer records of topic ", link.source_topic, ", which the link now copies to ", now,
           "; if that name is meant, delete ", name, " at the target, else start the link with the earlier names"));
     const auto found = at_source.find(link.source_topic);
+    if (found == at_source.end() && source_.FateOf(link.source_topic) == TopicFate::kDeleted &&
+        link.source_cluster == source_.metadata().cluster_id)
+      continue;
     const bool is_whole = found != at_source.end() && std::ranges::all_of(found->second.partitions, [&](const auto& p) {
                             return partitions_.all().contains({link.source_topic, p.first});
                           });
     if (!is_whole)
       return absl::FailedPreconditionError(absl::StrCat(
-          "the link has not found all of ", name, " at the source; if the link has just started, or the topic is new ",
-          "or has grown, try again; if the source has deleted the topic, or hides it from this client, allow the ",
-          "client to describe it or start the link with --exclude to hand this topic over as it is"));
+          "the link has not found all of ", name,
+          " at the source; try again if the link has just started, or the topic ",
+          "has just grown or been deleted. If the source hides it, allow DESCRIBE, or accept it with --excuse topic:",
+          link.source_topic));
   }
-  // Not ListedTopics, which leaves out a topic that a pattern takes too long for.
-  SLIP_ASSIGN_OR_RETURN(const MirroredTopics wanted, SelectTopics(source_.metadata(), config_));
-  for (const auto& [from, to] : wanted)
-    if (counts(from, to) && !leadership_.IsLinked(to) &&
-        !partitions_.all().contains({from, 0}))  // else it was given back
-      return absl::FailedPreconditionError(
-          absl::StrCat("topic ", from, " of the source is not copied; if it is new, try again; if the target has ",
-                       "another topic ", to, ", start the link with --exclude to leave this one out"));
   return absl::OkStatus();
 }
 
@@ -139,19 +144,19 @@ void TopicRoster::AddForbidden() {
   }
 }
 
-void TopicRoster::StopMissing() {
+void TopicRoster::StopMissing(bool source_responds) {
   AddForbidden();
   for (const auto& [name, partition] : partitions_.all()) {
-    if (!partition->copy.name_refusal.ok()) continue;
-    partition->is_deleted_at_source = false;
-    if (partition->copy.needs_help() || source_.metadata().topics.contains(name.topic)) continue;
-    if (const TopicFate fate = source_.FateOf(name.topic); fate == TopicFate::kForbidden) {
+    if (!partition->copy.name_refusal.ok() || source_.metadata().topics.contains(name.topic)) continue;
+    if (source_responds) partition->heard_at = std::chrono::system_clock::now();
+    const bool is_linked = leadership_.IsLinked(partition->copy.target.topic);
+    if (partition->copy.needs_help() && is_linked) continue;
+    if (const TopicFate fate = source_.FateOf(name.topic); fate == TopicFate::kForbidden && is_linked) {
       partitions_.Stop(*partition, MirrorState::kFailed, source_.Forbidden(name.topic));
     } else if (fate == TopicFate::kDeleted) {
       const absl::Status why = absl::NotFoundError(absl::StrCat("topic ", name.topic, " was deleted at the source"));
-      partition->SearchAgain(why);
-      partition->is_deleted_at_source = true;
-      if (name.partition == 0 && partition->copy.IsNewsToUser(why))
+      StopAt({MirrorState::kLeftOut, why}, *partition);
+      if (is_linked && name.partition == 0 && partition->copy.IsNewsToUser(why))
         notice_({.text = absl::StrCat(why.message(), "; the target keeps its copy")});
     }
   }

@@ -38,10 +38,10 @@ class TopicRoster {
   MirroredTopics WithoutHeld(MirroredTopics topics) const;
   void AddPartitions(const MirroredTopics& topics);
   // Stops the partitions whose topics the source has deleted, or hides.
-  void StopMissing();
-  // Returns an error with advice if a topic is not copied, or not all of it, and was not left out on purpose or
-  // promoted. `only`: looks at the source's topics that match; nullptr: at all.
-  absl::Status CheckTopics(const TopicPatterns* only) const;
+  void StopMissing(bool source_responds);
+  // Returns an error with advice if a topic gets no name or has two copies, or if the link has not begun to copy all of
+  // a topic that is not promoted, deleted or left out. `counts` gets the source's names.
+  absl::Status CheckTopics(const std::function<bool(const std::string&)>& counts) const;
 
  private:
   // Adds the partitions of copies whose topics the source has hidden since the start, so that they can fail.

@@ -16,6 +16,7 @@ from test_join import AUTHORIZER, MANY_SNAPSHOTS, SHORT_SESSIONS
 from test_mirror import MirrorTestCase
 
 OURS = 3
+CREATE_PARTITIONS = 37
 RIGHTS = {"authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS"}
 
 
@@ -174,6 +175,19 @@ class LinkTest(AuthorizedLinkTestCase):
         wait_until(lambda: self.target.driver.end_offsets("backup") == self.driver.end_offsets("backup"), "all records")
         self.assertEqual(self.target.driver.start_offsets("backup"), [77, 0])
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+
+    def test_new_partitions_get_as_many_replicas_as_the_others(self):
+        """Kafka refuses any other number."""
+        self.driver.create_topic("growing", [[1]])
+        config = self.config("grower")
+        link = self.link(config, "growing", extra=("--replication-factor", 1))
+        link.wait_for_output("1/1 partitions caught up")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        grow = array([string("growing") + int32(2) + int32(-1)]) + int32(10000) + int8(0)
+        with WireClient(self.cluster.bootstrap) as client:
+            client.call(request(CREATE_PARTITIONS, 0, grow))
+        self.link(config, "growing").wait_for_output("2/2 partitions caught up")
+        self.assertEqual([len(partition["replicas"]) for partition in self.target.driver.describe("growing")], [2, 2])
 
     def test_a_cut_over_ends_after_a_restart(self):
         """Before, the link started to copy again, and told the user to delete the topic that it had handed over."""

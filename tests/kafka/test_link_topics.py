@@ -1,12 +1,14 @@
-"""A link between real Kafka clusters: `promote --topic`, compacted copies, and the settings after a failover."""
+"""A link between real Kafka clusters: `promote --topic`, its audit, a failback, compacted copies, and the settings after a failover."""
 
+import json
 import re
 import shutil
 import time
 import urllib.request
 
-from harness import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
+from harness import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, write_config
 from kafka_cluster import wait_until
+from log_files import read_log
 from test_link import OURS, LinkTestCase
 
 NOTES = "slipstream-mirror-promoted"
@@ -34,6 +36,14 @@ class TopicsTestCase(LinkTestCase):
     def wait_until_caught_up(self, link, partitions):
         seen = len(link.stdout)
         wait_until(lambda: f"{partitions}/{partitions} partitions caught up" in link.stdout[seen:], lambda: f"all records: {link}")
+
+    def status_of(self, link):
+        page = link.wait_for_output(r"status on http://(\S+)/")[1]
+        with urllib.request.urlopen(f"http://{page}/status", timeout=30) as response:
+            return json.load(response)
+
+    def states_of(self, link):
+        return {partition["partition"].rpartition("-")[0]: partition["state"] for partition in self.status_of(link)["partition_states"]}
 
     def assert_promoted(self, topic):
         wait_until(lambda: all(p["replicas"] == [1] for p in self.target.driver.describe(topic)), f"{topic} without the link's broker")
@@ -136,6 +146,94 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertEqual(self.target.driver.consume("moved"), self.driver.consume("moved"))
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
 
+    def test_promote_refuses_what_the_audit_does_not_prove(self):
+        month_ago = int(time.time() * 1000) - 30 * DAY_MS
+        for topic in ("audited-ledger", "audited-fresh", "audited-taken", "audited-deleted"):
+            self.driver.create_topic(topic, [[1]], retention_ms=-1)
+        self.driver.produce("audited-ledger", 100, first_timestamp=month_ago)
+        self.driver.produce("audited-fresh", 100)
+        self.driver.commit_offset("audited-fresh", "rehearsed", 40)
+        self.target.driver.create_topic("audited-taken", [[1]])
+        config = self.config("audited")
+        flags = ("--group", "rehearsed", "--http", "127.0.0.1:0")
+        plan = self.check(EXIT_DONE, "mirror", "--mode", "link", "--source", self.cluster.bootstrap, "--target-config", config,
+                          "--topic", "audited-.*", "--dry-run")
+        self.assertEqual(re.findall(r"topic (\S+) would not be copied", plan.stderr), ["audited-taken"])
+        link = self.link(config, "audited-.*", extra=flags)
+        self.assert_copied("audited-ledger")
+        wait_until(lambda: self.target.driver.committed_offset("audited-fresh", "rehearsed") == 40, "the group's offset")
+        self.assertEqual(self.states_of(link)["audited-taken"], "failed")
+        self.target.driver.alter_topic("audited-fresh", retention_ms=DAY_MS, min_insync_replicas=2)
+        link.wait_for_output("protect the copy audited-fresh were changed, .* put back min.insync.replicas=1, retention.ms=-1")
+        wait_until(lambda: self.target.driver.topic_settings("audited-fresh")["retention.ms"] == "-1", "the protecting setting")
+
+        # Only the target's broker deletes the records. The link's own log keeps them, and leads until the promote.
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        self.target.driver.alter_topic("audited-ledger", retention_ms=DAY_MS)
+        wait_until(lambda: not (self.target.data_dir(1) / "audited-ledger-0" / f"{0:020}.log").exists(), "the retention check")
+        self.target.driver.commit_offset("audited-fresh", "rehearsed", 90)
+        link = self.link(config, "audited-.*", extra=flags)
+        link.wait_for_output("protect the copy audited-ledger were changed")
+        wait_until(lambda: self.states_of(link).get("audited-deleted") == "leading" and "3/4 partitions caught up" in link.stdout, "the copies")
+        self.driver.delete_topic("audited-deleted")
+        self.assertTrue(read_log(self.work / "audited" / "audited-ledger-0"))
+        wait_until(lambda: {trouble["cause"] for audit in self.status_of(link)["audits"] for trouble in audit["troubles"]}
+                   == {"start-lost", "topic-missing"}, lambda: f"the troubles in {self.status_of(link)['audits']}")
+        wait_until(lambda: self.states_of(link)["audited-deleted"] == "left_out", "the deleted topic", 90)
+
+        lost = self.promote(config, extra=("--without-source", "--dry-run")).stdout
+        self.assertIn("and all those of 1 topic that the target lacks", lost)
+        self.assertIn("partition audited-ledger-0: the copy lacks older records", lost)
+        self.assertIn("names no item", self.promote(config, extra=("--excuse", "audited-ledger"), expected=EXIT_USAGE).stderr)
+        items = ("partition:audited-ledger-0", "topic:audited-taken", "group:rehearsed")
+
+        def excuses(*but):
+            return [word for item in items if item not in but for word in ("--excuse", item)]
+
+        for item in items:
+            for dry_run in (), ("--dry-run",):
+                refused = self.promote(config, extra=(*excuses(item), *dry_run), expected=EXIT_RUNTIME)
+                self.assertIn(f"accept it with --excuse {item}", refused.stderr)
+        self.driver.produce("audited-ledger", 10, first=100)
+        accepted = self.promote(config, extra=excuses()).stdout
+        self.assertIn("excused: topic audited-deleted: the source has deleted the topic", accepted)
+        self.assertNotIn("has all records", accepted)
+        self.assertNotIn("after the cut-over", accepted)
+        self.assertEqual(self.target.driver.end_offsets("audited-ledger"), [110])
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
+
+    def test_one_wave_moves_back(self):
+        """The second link has the first one's pattern. It must not stop the producers of the topics that have not moved."""
+        for topic in ("wave-moved", "wave-live"):
+            self.driver.create_topic(topic, [[1]])
+            self.driver.produce(topic, 100)
+        config = self.config("forth")
+        forth = self.link(config, "wave-.*")
+        self.wait_until_caught_up(forth, 2)
+        self.assertIn("the target has all records\n", self.promote(config, "wave-moved").stdout)
+        self.target.driver.produce("wave-moved", 20, first=100)
+        self.driver.delete_records("wave-moved", 0, 50)  # as its retention does meanwhile
+        self.target.driver.create_topic("wave-apart", [[1]])
+        self.assertEqual(forth.terminate(), EXIT_DONE, str(forth))
+        self.driver.create_topic("wave-apart", [[1]])
+        forth = self.link(config, "wave-moved", "wave-live")
+        self.wait_until_caught_up(forth, 1)
+
+        back_config = write_config(self.work, "back", f"127.0.0.1:{self.cluster.port}", OURS)
+        back = self.link(back_config, "wave-.*", source=self.target.bootstrap, extra=("--failback",))
+        back.wait_for_output("leaves topic wave-live alone, because a link still copies it")
+        back.wait_for_output("leaves topic wave-apart alone, because no note")
+        self.wait_until_caught_up(back, 1)
+        self.driver.produce("wave-live", 10, first=100)
+        self.assertEqual(self.driver.end_offsets("wave-moved"), [120])
+        returned = self.promote(back_config).stdout
+        self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (--failback)", returned)
+        self.assertEqual(back.wait(60), EXIT_DONE, str(back))
+        self.driver.produce("wave-moved", 5, first=120)
+        self.assertIn("the target has all records\n", self.promote(config).stdout)
+        self.assertEqual(forth.wait(60), EXIT_DONE, str(forth))
+        self.assertNotIn("since the topic was promoted", forth.output)
+
 
 class StandbyTest(TopicsTestCase):
     def test_a_failover_keeps_the_settings_and_the_keys(self):
@@ -173,6 +271,7 @@ class StandbyTest(TopicsTestCase):
         link = self.link(config, *topics)
         self.wait_until_caught_up(link, 3)
         self.assertNotIn("not mirrored any more", link.stderr)
+        self.assertNotIn("excused", self.promote(config, extra=("--dry-run",)).stdout, "compaction is no finding")
 
         expected, settings = values(self.cluster), {topic: self.driver.topic_settings(topic) for topic in topics}
         self.cluster.kill(1)

@@ -25,6 +25,22 @@ TEST(LinkedTopics, SurviveARestart) {
   EXPECT_EQ(linked.Find("orders"), nullptr) << "the name at the target counts";
 }
 
+TEST(LinkedTopics, KeepTheFirstStartsOfAFailback) {
+  const TempDir dir;
+  {
+    LinkedTopics linked;
+    ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+    ASSERT_EQ(linked.Add({{"a", {"cluster-1", "a", Uuid{1, 2}}}}), absl::OkStatus());
+    ASSERT_EQ(linked.NoteStarts({{"a", {{0, Offset{5}}}}}), absl::OkStatus());
+    ASSERT_EQ(linked.NoteStarts({{"a", {{0, Offset{9}}, {1, Offset{7}}}}}), absl::OkStatus());
+  }
+  LinkedTopics linked;
+  ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(linked.StartsOf("a"), (LinkedTopics::Starts{{0, Offset{5}}, {1, Offset{7}}}));
+  ASSERT_EQ(linked.Remove({"a"}), absl::OkStatus());
+  EXPECT_TRUE(linked.StartsOf("a").empty());
+}
+
 TEST(LinkedTopics, ACutOverIsOnUntilAllTopicsHaveLeft) {
   const TempDir dir;
   {

@@ -60,5 +60,26 @@ TEST(StoredSettings, IncludeInheritedOnesThatACompactedCopyGets) {
               ElementsAre(IncrementalAlterableConfig{"segment.ms", ConfigOperation::kDelete, std::nullopt}));
 }
 
+TEST(SettingsToPutBack, AreThoseThatWereChangedOrRemoved) {
+  EXPECT_THAT(SettingsToPutBack(SettingsOfCopies(), nullptr), ElementsAre());
+  for (const auto& [name, value] : SettingsOfCopies()) {
+    const DescribedSettings source = {{"cleanup.policy", {.value = "delete"}}};
+    const IncrementalAlterableConfig set{name, ConfigOperation::kSet, value};
+    TopicSettings own = SettingsOfCopies();
+    own[name] = name == "cleanup.policy" ? "compact" : "2";
+    EXPECT_THAT(SettingsToPutBack(own, &source), ElementsAre(set));
+    own.erase(name);
+    EXPECT_THAT(SettingsToPutBack(own, &source), ElementsAre(set));
+  }
+}
+
+TEST(SettingsToPutBack, LeaveTheCopyOfACompactedTopicCompacted) {
+  TopicSettings own = SettingsOfCopies();
+  own["cleanup.policy"] = "compact";
+  const DescribedSettings source = {{"cleanup.policy", {.value = "compact,delete"}}};
+  EXPECT_THAT(SettingsToPutBack(own, &source), ElementsAre());
+  EXPECT_THAT(SettingsToPutBack(own, nullptr), ElementsAre());
+}
+
 }  // namespace
 }  // namespace slipstream

@@ -12,7 +12,7 @@
 namespace slipstream {
 
 absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
-                           bool json) {
+                           bool json, std::vector<std::string>* chosen) {
   if (!choice.patterns.ok()) return WithExitCode(choice.patterns.status(), ExitCode::kUsage);
   absl::Status failure;
   const ReportFinding report = [&failure](const Finding& finding) {
@@ -28,6 +28,7 @@ absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice
     return failure;
   }
   const std::vector<std::string> topics = ChooseTopics(checkup, choice);
+  if (chosen != nullptr) *chosen = topics;
   for (const std::string& topic : topics) {
     const size_t partitions = checkup.metadata().topics.at(topic).partitions.size();
     if (json)

@@ -4,6 +4,7 @@
 #include <absl/status/status.h>
 
 #include <string>
+#include <vector>
 
 #include "fetcher/follow_config.h"
 #include "tool/doctor/cluster_checks.h"
@@ -11,8 +12,8 @@
 namespace slipstream {
 
 // Prints the topics that would be copied to `destination`, and on stderr what `doctor` finds wrong with the cluster.
-// Changes nothing. Fails if a check does, or if no topic would be copied.
+// Changes nothing. Fails if a check does, or if no topic would be copied. `chosen` gets the topics.
 absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
-                           bool json);
+                           bool json, std::vector<std::string>* chosen = nullptr);
 
 }  // namespace slipstream

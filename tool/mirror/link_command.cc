@@ -5,7 +5,10 @@
 #include <chrono>
 #include <cstdio>
 #include <memory>
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "link/link.h"
 #include "link/link_cluster.h"
@@ -77,7 +80,7 @@ class LinkTask final : public BrokerTask {
     SLIP_CO_ASSIGN_OR_RETURN(TopicPatterns topics, TopicPatterns::Parse(flags.topics));
     const bool dry_run = flags.dry_run;
     if (promoted_) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to end");
-    CutOver cut_over(*parts_, *link_, {std::move(topics), flags.without_source},
+    CutOver cut_over(*parts_, *link_, {std::move(topics), flags.without_source, flags.excused},
                      [this, tell = std::move(tell)](const std::string& line) {
                        progress_.Notice({.text = line});
                        tell(line);
@@ -125,6 +128,31 @@ absl::StatusOr<JoinSettings> ReadTargetConfig(const std::string& path) {
   return ReadJoinSettings({.config = path, .properties = {}, .mode = "member", .http = {}});
 }
 
+asio::awaitable<absl::Status> WarnOfTakenNames(LostLink& target, const LinkConfig& config,
+                                               const std::vector<std::string>& topics) {
+  SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> others, co_await target.ListOtherTopics());
+  for (const std::string& topic : topics)
+    if (const std::string copy = config.names.Of(topic); others.contains(copy))
+      PrintTrouble(Printable(absl::StrCat("topic ", topic, " would not be copied: the target has a topic ", copy,
+                                          " already; if that is empty, delete it, or use --failback to take it over")));
+  co_return absl::OkStatus();
+}
+
+absl::Status PrintLinkPlan(const LinkConfig& config, const KraftMemberConfig& member, bool json) {
+  FollowConfig source;
+  source.bootstrap = config.source.bootstrap;
+  source.client = config.source.client;
+  std::vector<std::string> topics;
+  SLIP_RETURN_IF_ERROR(
+      PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target", json, &topics));
+  if (config.failback) return absl::OkStatus();
+  asio::io_context io;
+  LostLink target(io, member, [](const std::string&) {});
+  if (const absl::Status asked = RunMain(io, WarnOfTakenNames(target, config, topics)); !asked.ok())
+    PrintTrouble(absl::StrCat("not checked whether the target has these topics already: ", asked.message()));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConfig options) {
@@ -133,14 +161,8 @@ absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConf
   absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
   if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
   for (const std::string& notice : settings->notices) PrintTrouble(notice);
-  if (run.dry_run) {
-    FollowConfig source;
-    source.bootstrap = config.source.bootstrap;
-    source.client = config.source.client;
-    return PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target",
-                         run.format == "json");
-  }
   config.failback = flags.failback;
+  if (run.dry_run) return PrintLinkPlan(config, settings->member, run.format == "json");
   config.target.client = settings->member.replicas.client;
   config.target.bootstrap = settings->member.controllers;
   settings->member.auto_create_topics = false;  // a client may ask for a copy before the link has created it

@@ -18,6 +18,7 @@
 #include <exception>
 #include <utility>
 
+#include "audit/judge.h"
 #include "log/status.h"
 #include "tool/output/print.h"
 
@@ -30,7 +31,8 @@ constexpr char kName[] = "slipstream-link.socket";
 constexpr size_t kLineBytesMax = 64 << 10;
 constexpr absl::string_view kDone = "done", kFailed = "failed: ";
 constexpr absl::string_view kPromote = "promote", kDryRun = " --dry-run", kWithoutSource = " --without-source";
-constexpr absl::string_view kTopicInCommand = " --topic=";  // then a pattern in Base64, as it may have any character
+constexpr absl::string_view kTopicInCommand = " --topic=";    // then a pattern in Base64, as it may have any character
+constexpr absl::string_view kExcuseInCommand = " --excuse=";  // then an item, likewise
 
 // The address of a socket has room for about 100 characters. A path through a descriptor of the directory fits always.
 class SocketAddress {
@@ -101,6 +103,12 @@ absl::StatusOr<std::string> PrintPromoteCommand(const PromoteFlags& flags) {
   if (!flags.topics.empty() && patterns->size() == 0) return absl::InvalidArgumentError("--topic names no topic");
   std::string command =
       absl::StrCat(kPromote, flags.without_source ? kWithoutSource : "", flags.dry_run ? kDryRun : "");
+  for (const std::string& excuse : flags.excused) {
+    SLIP_RETURN_IF_ERROR(Annotate(CheckExcuse(excuse), "--excuse"));
+    absl::StrAppend(&command, kExcuseInCommand, absl::Base64Escape(excuse));
+  }
+  if (command.size() >= kLineBytesMax)
+    return absl::InvalidArgumentError("--excuse: there are too many items; use fewer, such as 'group:*'");
   for (const std::string& topic : flags.topics) absl::StrAppend(&command, kTopicInCommand, absl::Base64Escape(topic));
   if (command.size() >= kLineBytesMax)
     return absl::InvalidArgumentError("--topic: the patterns are too long; use fewer, such as 'billing.*'");
@@ -112,6 +120,11 @@ absl::StatusOr<PromoteFlags> ParsePromoteCommand(absl::string_view command) {
   bool is_known = absl::ConsumePrefix(&command, kPromote);
   flags.without_source = absl::ConsumePrefix(&command, kWithoutSource);
   flags.dry_run = absl::ConsumePrefix(&command, kDryRun);
+  while (is_known && absl::ConsumePrefix(&command, kExcuseInCommand)) {
+    const absl::string_view excuse = command.substr(0, command.find(' '));
+    is_known = absl::Base64Unescape(excuse, &flags.excused.emplace_back());
+    command.remove_prefix(excuse.size());
+  }
   if (absl::ConsumePrefix(&command, kTopicInCommand))
     for (const absl::string_view topic : absl::StrSplit(command, kTopicInCommand))
       is_known = is_known && absl::Base64Unescape(topic, &flags.topics.emplace_back());

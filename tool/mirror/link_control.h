@@ -40,7 +40,7 @@ class LinkControl {
   asio::local::stream_protocol::acceptor acceptor_;
 };
 
-// Returns the line that tells the link these flags. kInvalidArgument: a pattern is wrong.
+// Returns the line that tells the link these flags. kInvalidArgument: a pattern or an excuse is wrong.
 absl::StatusOr<std::string> PrintPromoteCommand(const PromoteFlags& flags);
 absl::StatusOr<PromoteFlags> ParsePromoteCommand(absl::string_view command);
 

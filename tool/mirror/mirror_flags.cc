@@ -48,6 +48,9 @@ void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
               "may be repeated")
       ->excludes(without_source)
       ->check(NotEmpty());
+  AddListFlag(command, "--excuse", flags.excused,
+              "hand over although the audit does not prove this item: topic:NAME, settings:TOPIC, "
+              "partition:TOPIC-NUMBER or group:NAME; may be repeated");
   command.add_flag("--dry-run", flags.dry_run, "check the link and say what would be done, but change nothing");
 }
 

@@ -28,7 +28,8 @@ struct MirrorFlags : MirrorOverrides {
 // Of `slipstream mirror promote`.
 struct PromoteFlags {
   std::string target_config;
-  std::vector<std::string> topics;  // none: all
+  std::vector<std::string> topics;   // none: all
+  std::vector<std::string> excused;  // items of the audit
   bool dry_run = false, without_source = false;
 };
 

@@ -31,7 +31,7 @@ void AddSilence(TimePoint last, TimePoint now, const std::string& known, Partiti
 }
 
 bool FailsBySilence(const LinkedPartition& linked, TimePoint listening_since, TimePoint now) {
-  return !linked.copy.needs_help() && !linked.is_deleted_at_source &&
+  return !linked.copy.needs_help() && linked.copy.is_copied_here() &&
          now - linked.heard_at.value_or(listening_since) > kSilenceMax;
 }
 
@@ -48,17 +48,12 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   status.records = of_copy.records;
   status.latency_seconds = of_copy.latency_seconds;
   if (status.severity == NoticeSeverity::kError) return;  // its own log has failed
-  if (linked.is_deleted_at_source && !linked.copy.needs_help()) {
-    status.reason = "the source has deleted the topic; the target keeps its copy";
-    status.awaits_leader = 0;
-    return;
-  }
   status.severity = of_copy.severity;
   status.reason = of_copy.reason;
   status.reason_code = of_copy.reason_code;
   status.reason_trouble = of_copy.reason_trouble;
   status.since = of_copy.since;
-  if (linked.copy.needs_help()) {
+  if (linked.copy.needs_help() || !linked.copy.is_copied_here()) {
     status.state = of_copy.state;
     return;
   }
@@ -116,6 +111,7 @@ RunStatus LinkStatus::Status() {
   RunStatus status = Summary();
   status.partitions = leader_.Status().partitions;
   status.clusters = {clusters_};
+  status.audits = {AuditStatus::Of(link_.audits())};
   std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
   for (const auto& [name, partition] : link_.partitions())
     if (partition->copy.name_refusal.ok()) copies.emplace(partition->copy.target, partition.get());

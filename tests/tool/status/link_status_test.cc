@@ -47,7 +47,7 @@ TEST_F(LinkStatusTest, ASourceThatIsSilentForLongIsAnError) {
 
 TEST_F(LinkStatusTest, ATopicThatTheSourceHasDeletedIsNoTrouble) {
   linked_.SearchAgain(absl::NotFoundError("deleted"));
-  linked_.is_deleted_at_source = true;
+  linked_.copy.BecomeLeftOut(absl::NotFoundError("topic t was deleted at the source"));
   EXPECT_EQ(After(seconds(31)).severity, NoticeSeverity::kInfo);
   EXPECT_EQ(After(seconds(31)).awaits_leader, 0);
 }

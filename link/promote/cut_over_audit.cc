@@ -1,0 +1,152 @@
+// The audits of a CutOver: what it proves before the step that cannot be undone, and what it reports.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "audit/judge.h"
+#include "link/promote/cut_over.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kAuditAgain{200};
+
+bool LacksNewestRecords(const AuditReport& report) {
+  return std::ranges::any_of(report.items,
+                             [](const AuditItem& item) { return item.fails && item.cause == Cause::kLag; });
+}
+
+bool ProvesAllRecords(const AuditReport& report) {
+  return report.Count(ItemKind::kPartition, Verdict::kProven) > 0 &&
+         std::ranges::all_of(report.items, [](const AuditItem& item) {
+           return item.verdict() == Verdict::kProven || item.kind == ItemKind::kSettings ||
+                  item.kind == ItemKind::kGroup;
+         });
+}
+
+}  // namespace
+
+LinkAuditOrder CutOver::AuditOrder(LinkAuditOrder::Moment moment) const {
+  return {.moment = moment,
+          .copies = chosen_,
+          .only = chosen_.all ? nullptr : &order_.topics,
+          .asks_source = !order_.without_source && link_.has_source(),
+          .excused = order_.excused};
+}
+
+asio::awaitable<absl::StatusOr<AuditReport>> CutOver::Audit() {
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil([this] { return link_.has_target(); }, "the target does not respond"));
+  LinkAudit audit(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kBeforeCutOver));
+  AuditReport report = co_await audit.Run();
+  if (link_.stopping()) co_return absl::CancelledError("the link was stopped");
+  co_return report;
+}
+
+bool CutOver::IsAwaited(const LinkedPartition& partition) const {
+  AuditItem item;
+  item.kind = ItemKind::kPartition;
+  item.name = partition.copy.source.topic;
+  item.partition = partition.copy.source.partition;
+  return fresh_.Has(partition.copy.target.topic) && partition.copy.is_copied_here() &&
+         std::ranges::none_of(order_.excused, [&item](const std::string& excuse) { return IsExcused(item, excuse); });
+}
+
+asio::awaitable<absl::Status> CutOver::AskForEnds(bool producers_have_stopped) {
+  std::vector<TopicPartition> names;
+  for (const auto& [name, partition] : link_.partitions())
+    if (IsAwaited(*partition)) names.push_back(name);
+  co_return co_await link_.source_ends().AskForEnds(std::move(names), producers_have_stopped);
+}
+
+bool CutOver::CatchesUp() const {
+  return std::ranges::any_of(link_.partitions(), [this](const auto& entry) {
+    const MirroredPartition& copy = entry.second->copy;
+    return fresh_.Has(copy.target.topic) && link_.IsCopying(copy.target.topic) &&
+           copy.state() == MirrorState::kRunning && copy.lag() > 0;
+  });
+}
+
+asio::awaitable<absl::StatusOr<AuditReport>> CutOver::AuditStoppedSource() {
+  // Before the audit: the records then include the ends of all transactions that have ended here.
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
+  SLIP_CO_RETURN_IF_ERROR(co_await AskForEnds(/*producers_have_stopped=*/true));
+  SLIP_CO_ASSIGN_OR_RETURN(AuditReport report, co_await Audit());
+  if (!report.holds()) co_return report;
+  for (const UnendedTransaction& open : fresh_.OpenTransactions()) {
+    const auto known = transactions.find(open.producer_id);
+    if (known == transactions.end()) co_return absl::UnavailableError("a transaction has just begun at the source");
+    if (IsEnding(known->second))
+      co_return absl::UnavailableError(absl::StrCat("the source has not yet ended transaction ",
+                                                    known->second.transactional_id, " in all partitions"));
+  }
+  co_return report;
+}
+
+asio::awaitable<absl::StatusOr<AuditReport>> CutOver::WaitForProof(bool is_paused) {
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  InterruptibleSleep pause(tasks_);
+  bool has_told = false;
+  for (;;) {
+    if (link_.copies_groups()) link_.groups().BeginPassSoon();
+    const absl::StatusOr<AuditReport> report = co_await AuditStoppedSource();
+    if (link_.stopping()) co_return absl::CancelledError("the link was stopped");
+    if (!report.ok() && (is_paused || !IsRetriable(report.status()))) co_return report;
+    if (is_by_topic() && LastArrival() > silent_since_) co_return StillWritten();
+    const bool is_late = std::chrono::steady_clock::now() >= end;
+    // An excuse for a lost start must not cost the newest records too.
+    if (report.ok() && report->holds() && (is_late || !CatchesUp())) co_return report;
+    if (report.ok() && !report->holds()) {
+      if (!report->is_only_behind()) co_return Refusal(*report, /*counts_lag=*/false);
+      if (is_paused && LacksNewestRecords(*report))
+        co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
+    }
+    if (is_late) {
+      const absl::Status why = report.ok() ? Refusal(*report, /*counts_lag=*/true) : report.status();
+      co_return absl::DeadlineExceededError(absl::StrCat("after ", kPatience.count(), " s: ", why.message()));
+    }
+    if (!report.ok() && !std::exchange(has_told, true)) tell_(absl::StrCat("waiting: ", report.status().message()));
+    co_await pause.For(kAuditAgain);
+  }
+}
+
+absl::Status CutOver::Refusal(const AuditReport& report, bool counts_lag) const {
+  absl::Status first;
+  for (const AuditLine& line : SummarizeItems(report.items)) {
+    if (!line.example.fails || (!counts_lag && line.example.verdict() == Verdict::kBehind)) continue;
+    const std::string text =
+        absl::StrCat(line.Describe(), "; ", line.Remedy(), ", or accept it with --excuse ", line.example.Label());
+    if (first.ok())
+      first = absl::FailedPreconditionError(text);
+    else
+      tell_(absl::StrCat("not proven: ", text));
+  }
+  return first;
+}
+
+void CutOver::TellOfExcuses(const AuditReport& report) const {
+  for (const AuditLine& line : SummarizeItems(report.items))
+    if (line.example.verdict() == Verdict::kExcused) tell_(absl::StrCat("excused: ", line.Describe()));
+  for (const std::string& warning : report.Warnings()) tell_(warning);
+}
+
+void CutOver::TellOfProof(const AuditReport& report) const {
+  TellOfExcuses(report);
+  if (!ProvesAllRecords(report))
+    tell_("the audit has found nothing else that the target lacks");
+  else if (link_.promoted_watch().written().empty())
+    tell_("the target has all records");
+  else
+    tell_("the target has all records of the topics that are promoted now");
+}
+
+void CutOver::TellOfFindings(const AuditReport& report, absl::string_view prefix) const {
+  const bool asks_source = AuditOrder(LinkAuditOrder::Moment::kBeforeCutOver).asks_source;
+  for (const AuditLine& line : SummarizeItems(report.items)) {
+    const bool needs_source = line.example.cause == Cause::kSourceUnknown || line.example.cause == Cause::kLag;
+    if (line.example.fails && (asks_source || !needs_source)) tell_(absl::StrCat(prefix, line.Describe()));
+  }
+}
+
+}  // namespace slipstream

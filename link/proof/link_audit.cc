@@ -1,0 +1,270 @@
+#include "link/proof/link_audit.h"
+
+#include <absl/algorithm/container.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "audit/judge.h"
+#include "link/proof/linked_groups.h"
+#include "link/topics/source_settings.h"
+#include "log/deletion_settings.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kAuditPatience{15}, kHurriedAuditPatience{3}, kHurriedAuditMax{10};
+
+// Returns -1 if the follower has not fetched yet.
+Offset LogStartOfFollower(const HostedPartition& hosted, BrokerId follower) {
+  const auto is_it = [follower](BrokerId replica) { return replica == follower; };
+  return hosted.replicas.LowWatermark(Offset{std::numeric_limits<int64_t>::max()}, is_it);
+}
+
+}  // namespace
+
+LinkAudit::LinkAudit(const LinkParts& parts, Link& link, LinkAuditOrder order)
+    : parts_(parts), link_(link), order_(std::move(order)), tasks_(link.tasks()) {
+  facts_.promise = order_.moment == Moment::kRunning ? Promise::kRunning : Promise::kComplete;
+  facts_.excused = order_.excused;
+  facts_.is_share = order_.moment != Moment::kRunning;  // promote may hand over copies that are all excluded
+  for (const auto& [copy, linked] : parts_.linked.topics()) {
+    const bool is_begun = parts_.linked.IsPromoted(copy) && order_.moment != Moment::kAfterCutOver;
+    if (order_.copies.Has(copy) && !is_begun) AddCopy(copy, linked);
+  }
+  if (link_.has_source() && order_.moment != Moment::kAfterCutOver) AddUncopied();
+}
+
+const LinkedPartition* LinkAudit::FindPartition(const std::string& source_topic, int32_t number) const {
+  const auto found = link_.partitions().find({source_topic, number});
+  return found == link_.partitions().end() ? nullptr : found->second.get();
+}
+
+void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
+  const bool is_wanted = IsWanted(linked.source_topic, link_.config()).value_or(true);
+  if (is_wanted && link_.config().names.Of(linked.source_topic) != copy) return;  // see TopicRoster::CheckTopics
+  TopicFacts& topic = facts_.topics.emplace_back();
+  topic.name = linked.source_topic;
+  topic.copy_name = copy;
+  topic.excuse = is_wanted ? "" : "--topic or --exclude leaves it out";
+  topic.was_copied = linked.source_cluster == link_.source_metadata().cluster_id;
+  topic.is_handed_over = order_.moment == Moment::kAfterCutOver;
+  topic.source_id = linked.source_topic_id;
+  AddSettings(topic);
+  if (parts_.linked.own_settings().contains(copy)) taken_over_[copy] = parts_.linked.StartsOf(copy);
+  if (const auto promoted = parts_.linked.promoted().find(copy); promoted != parts_.linked.promoted().end()) {
+    int32_t number = 0;
+    for (const Offset end : promoted->second.ends) topic.notes[number++] = CopyNote::SameOffsets(Offset{0}, end, end);
+    return;
+  }
+  // The state of a partition that is not being copied says why, so a running link needs no finding about it.
+  if (order_.moment == Moment::kRunning) topic.share.emplace();
+  const LinkedPartitions::Map& all = link_.partitions();
+  for (auto each = all.lower_bound({topic.name, 0}); each != all.end() && each->first.topic == topic.name; ++each) {
+    const std::optional<CopyNote> note = NoteOf(*each->second);
+    if (note) topic.notes[each->first.partition] = *note;
+    if (topic.share && (note || parts_.member.image().Find(each->second->copy.target) == nullptr))
+      topic.share->insert(each->first.partition);
+  }
+}
+
+void LinkAudit::AddSettings(TopicFacts& topic) const {
+  const DescribedSettings* const source = link_.FindSourceSettings(topic.copy_name);
+  if (topic.is_handed_over) {  // the source's retention may delete records from now on
+    if (source == nullptr) return;
+    for (const auto& [name, setting] : *source)
+      if (DecidesAboutDeletion(name) && setting.value) topic.asked->emplace(name, *setting.value);
+    return;
+  }
+  topic.judges_settings = true;
+  topic.protecting = SettingsOfCopies();
+  topic.protecting.erase(kCleanupPolicy);
+  if (source != nullptr) topic.asked = DeletionAllowedInCopy(*source);
+}
+
+std::optional<CopyNote> LinkAudit::NoteOf(const LinkedPartition& partition) const {
+  const MirroredPartition& copy = partition.copy;
+  const bool is_copying = order_.asks_source && order_.moment != Moment::kAfterCutOver;
+  if (copy.copied_to < Offset{0} || (is_copying ? copy.state() != MirrorState::kRunning : copy.needs_help()))
+    return std::nullopt;
+  // An empty log moves to the source's log start with its first batch.
+  const HostedPartition* const hosted = link_.Led(copy.target);
+  if (hosted != nullptr && hosted->log.log_end_offset() == Offset{0} && copy.copied_to > Offset{0} &&
+      copy.copied_to <= partition.source_start)
+    return std::nullopt;
+  // The last batch counts once it is compared with the source's.
+  const bool is_compared = !partition.last_batch || !is_copying;
+  const Offset confirmed = is_compared ? copy.copied_to : std::min(partition.last_batch->base_offset, copy.copied_to);
+  CopyNote note = CopyNote::SameOffsets(Offset{0}, confirmed, copy.copied_to);
+  if (link_.config().PassesGaps(copy.source.topic)) note.gap_excuse = "--on-gap continue";
+  return note;
+}
+
+void LinkAudit::AddUncopied() {
+  const LinkConfig& config = link_.config();
+  absl::StatusOr<MirroredTopics> wanted = SelectTopics(link_.source_metadata(), config);
+  facts_.topics_listed = wanted.status();
+  if (!wanted.ok()) return;
+  std::set<std::string> copied;
+  for (const auto& [copy, linked] : parts_.linked.topics())
+    if (config.names.Of(linked.source_topic) == copy) copied.insert(linked.source_topic);
+  for (const auto& [copy, promoted] : parts_.linked.promoted()) copied.insert(promoted.link.source_topic);
+  if (order_.asks_source) {
+    std::vector<std::string> known(copied.begin(), copied.end());
+    for (const auto& [name, topic] : link_.source_metadata().topics) known.push_back(name);
+    const std::vector<std::string> misses = config.topics.FindMisses(known).value_or(std::vector<std::string>());
+    for (const std::string& name : config.topics.LiteralNames())
+      if (absl::c_linear_search(misses, name) && IsWanted(name, config).value_or(true))
+        wanted->emplace(name, config.names.Of(name));
+  }
+  for (const auto& [from, to] : *wanted) {
+    if (copied.contains(from) || (order_.only != nullptr && !order_.only->Matches(from).value_or(true))) continue;
+    const LinkedPartition* const first = FindPartition(from, 0);
+    const bool is_undecided = (first == nullptr || first->copy.state() == MirrorState::kFindingPosition) &&
+                              parts_.member.image().FindTopic(to) != nullptr;
+    if (is_undecided && order_.moment == Moment::kRunning) {
+      facts_.is_share = true;  // so something is selected
+      continue;
+    }
+    TopicFacts& topic = facts_.topics.emplace_back();
+    topic.name = from;
+    topic.copy_name = to;
+    if (config.failback && first != nullptr && !first->copy.is_copied_here() &&
+        link_.source_metadata().topics.contains(from) && parts_.member.image().FindTopic(to) != nullptr)
+      topic.excuse = "--failback leaves it alone";
+    uncopied_.insert(from);
+  }
+}
+
+asio::awaitable<AuditReport> LinkAudit::Run() {
+  if (!order_.asks_source || order_.moment == Moment::kAfterCutOver) tasks_.Spawn(CancelAfter(kHurriedAuditMax));
+  co_await Ask();
+  tasks_.Cancel();
+  co_await tasks_.WaitForAll();
+  AuditReport report = Judge(facts_, RefusedChecks::kSkip);
+  for (AuditItem& item : report.items) AddReason(item);
+  co_return report;
+}
+
+asio::awaitable<void> LinkAudit::CancelAfter(std::chrono::seconds limit) {
+  InterruptibleSleep pause(tasks_);
+  co_await pause.For(limit);
+  tasks_.Cancel();
+}
+
+asio::awaitable<void> LinkAudit::Ask() {
+  const std::chrono::seconds patience = order_.asks_source ? kAuditPatience : kHurriedAuditPatience;
+  const ClusterMetadata others{.cluster_id = parts_.catalog.cluster_id(), .brokers = parts_.member.OtherBrokers()};
+  AuditedCluster copy(tasks_, link_.config().target.client, others, "target", patience);
+  AuditedCluster source(tasks_, link_.config().source.client, link_.source_metadata(), "source", patience);
+  std::optional<LinkedGroups> groups;
+  if (order_.asks_source && link_.copies_groups()) {
+    groups.emplace(tasks_, link_, facts_);
+    co_await groups->Read(patience);
+    if (order_.only == nullptr && order_.moment != Moment::kAfterCutOver) groups->AddMissingNames();
+  }
+  co_await copy.AskAsCopy(facts_);
+  for (TopicFacts& topic : facts_.topics)
+    if (uncopied_.contains(topic.name)) topic.copy = absl::NotFoundError("the link has no copy");
+  const Starts settled = AddStartsOfFollowers();
+  AcceptStartsOfFailback(settled);
+  if (order_.asks_source)
+    co_await source.AskAsSource(facts_);
+  else
+    RecallSource();
+  CompleteNotes();
+  co_await copy.AskSizes(facts_);
+  if (groups) co_await groups->Complete();
+}
+
+LinkAudit::Starts LinkAudit::AddStartsOfFollowers() {
+  Starts settled;
+  for (TopicFacts& topic : facts_.topics) {
+    if (!topic.copy.ok()) continue;
+    for (auto& [number, ends] : topic.copy->partitions) {
+      const HostedPartition* const hosted = link_.Led({topic.copy_name, number});
+      if (hosted == nullptr || !ends.ok()) continue;
+      bool knows_all = true;
+      for (const auto& [follower, end] : hosted->replicas.LogEnds()) {
+        if (!parts_.member.image().IsAlive(follower)) continue;
+        const Offset start = LogStartOfFollower(*hosted, follower);
+        knows_all = knows_all && start >= Offset{0};
+        ends->start = std::max(ends->start, start);
+      }
+      if (knows_all && topic.notes.contains(number)) settled[topic.copy_name][number] = ends->start;
+    }
+  }
+  return settled;
+}
+
+void LinkAudit::AcceptStartsOfFailback(const Starts& settled) {
+  Starts added;
+  for (TopicFacts& topic : facts_.topics) {
+    const auto noted = taken_over_.find(topic.copy_name);
+    if (noted == taken_over_.end() || !topic.copy.ok()) continue;
+    const auto known = settled.find(topic.copy_name);
+    for (const auto& [number, ends] : topic.copy->partitions) {
+      const auto note = topic.notes.find(number);
+      if (!ends.ok() || note == topic.notes.end()) continue;
+      const auto [start, is_new] = noted->second.try_emplace(number, ends->start);
+      if (is_new && known != settled.end() && known->second.contains(number))
+        added[topic.copy_name][number] = start->second;
+      const Offset begin = std::min(start->second, note->second.position().source);
+      note->second.pairs.back() = {begin, begin};
+      note->second.start_excuse = "--failback";
+    }
+  }
+  if (order_.moment == Moment::kRunning) parts_.linked.NoteStarts(added).IgnoreError();  // the next audit tries again
+}
+
+void LinkAudit::RecallSource() {
+  const absl::Status silent = absl::UnavailableError("it was not asked");
+  for (TopicFacts& topic : facts_.topics) {
+    TopicSide side;
+    if (const auto listed = link_.source_metadata().topics.find(topic.name);
+        listed != link_.source_metadata().topics.end()) {
+      for (const auto& [number, leader] : listed->second.partitions) side.partitions[number] = silent;
+    } else if (topic.copy.ok()) {
+      for (const auto& [number, ends] : topic.copy->partitions) side.partitions[number] = silent;
+    }
+    for (auto& [number, ends] : side.partitions)
+      if (const LinkedPartition* const partition = FindPartition(topic.name, number);
+          partition != nullptr && partition->heard_end)
+        ends = LogEnds{partition->source_start, std::max(*partition->heard_end, partition->copy.copied_to)};
+    topic.source = std::move(side);
+  }
+}
+
+void LinkAudit::CompleteNotes() {
+  for (TopicFacts& topic : facts_.topics) {
+    for (auto& [number, note] : topic.notes) {
+      const LinkedPartition* const partition = FindPartition(topic.name, number);
+      if (partition == nullptr) continue;
+      note.sent_to = std::max(note.sent_to, partition->copy.copied_to);
+      if (const HostedPartition* const hosted = link_.Led(partition->copy.target);
+          hosted != nullptr && partition->is_appending)
+        note.sent_to = std::max(note.sent_to, hosted->log.log_end_offset());
+    }
+    if (!topic.is_handed_over || !topic.source.ok() || !topic.copy.ok()) continue;
+    // A link that was started during its cut-over has no positions. Both logs have the same offsets.
+    for (const auto& [number, source] : topic.source->partitions) {
+      const auto copy = topic.copy->partitions.find(number);
+      if (!source.ok() || copy == topic.copy->partitions.end() || !copy->second.ok()) continue;
+      const Offset end = std::min(source->end, copy->second->end);
+      const Offset begin = taken_over_.contains(topic.copy_name) ? copy->second->start : Offset{0};
+      topic.notes.try_emplace(number, CopyNote::SameOffsets(begin, end, end));
+    }
+  }
+}
+
+void LinkAudit::AddReason(AuditItem& item) const {
+  if (item.cause != Cause::kTopicMissing && item.cause != Cause::kPartitionMissing && item.cause != Cause::kNoNote)
+    return;
+  const LinkedPartition* const partition = FindPartition(item.name, std::max(item.partition, 0));
+  if (partition != nullptr && !partition->copy.reason().ok())
+    item.detail = std::string(partition->copy.reason().message());
+}
+
+}  // namespace slipstream
