@@ -120,7 +120,7 @@ class FixedCleanupPolicyTest(MoveTestCase):
         act_as_msk_serverless(self.target.proxy, self.policy_of)
         self.target.create("orders")
         self.assert_planned(self.plan(expected=EXIT_RUNTIME), "topic settings", "failed", "keep less", "delete instead of compact")
-        self.assertIn("cleanup.policy is delete instead of compact", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertIn("cleanup.policy=delete instead of compact", self.mirror(expected=EXIT_RUNTIME).stderr)
 
 
 class OtherServicesTest(MoveTestCase):

@@ -2,7 +2,7 @@
 
 from client import numbered
 from program import ProgramTest
-from program_runs import EXIT_DONE
+from program_runs import EXIT_DIVERGENCE
 
 
 def copies(partition, numbers):
@@ -21,13 +21,17 @@ class MirrorTest(ProgramTest):
         self.mirror = ("mirror", "--source", self.source.address, "--target", self.target.address, "--topic", "orders", "--group", "readers",
                        "--until", "caught-up")
 
+    def resume(self):
+        """The only finding is that the target has deleted records of partition 1, which the stored position shows."""
+        (finding,) = self.check(EXIT_DIVERGENCE, *self.mirror).complaints
+        self.assertIn("partition orders-1: the copy lacks older records that the source still has (it starts at offset 20 instead of 0)", finding)
+
     def test_the_mirror_resumes_without_duplicate_or_gap(self):
-        run = self.check(EXIT_DONE, *self.mirror)
-        self.assertEqual(run.complaints, [])
+        self.resume()
         self.assertEqual(self.target.read("orders", 0), copies(0, range(10, 45)))
         self.assertEqual(self.target.read("orders", 1), copies(1, range(30, 40)))
         self.source.produce("orders", 1, range(40, 50))
-        self.check(EXIT_DONE, *self.mirror)
+        self.resume()
         self.assertEqual(self.target.read("orders", 1), copies(1, range(30, 50)))
 
     def test_without_its_positions_the_mirror_cannot_resume(self):
@@ -41,14 +45,14 @@ class MirrorTest(ProgramTest):
     def test_offsets_among_the_earlier_copies_are_translated(self):
         self.assertEqual(self.target.committed("readers")["orders", 0][0], 5)
         self.source.commit("readers", "orders", 0, 27)
-        self.check(EXIT_DONE, *self.mirror)
+        self.resume()
         self.assertEqual(self.target.committed("readers")["orders", 0][0], 17)
 
     def test_the_mirror_remembers_the_retention_that_it_set(self):
         # It shortens a retention only if the group slipstream-mirror-origins says that a mirror has set it.
         self.assertEqual(self.target.settings("orders")["retention.ms"], "3153600000000")
         self.source.set("orders", "retention.ms", 3000000000000)
-        self.check(EXIT_DONE, *self.mirror)
+        self.resume()
         self.assertEqual(self.target.settings("orders")["retention.ms"], "3000000000000")
 
 
