@@ -205,14 +205,32 @@ asio::awaitable<AuditFacts> ClusterRestore::AskTarget() {
 asio::awaitable<AuditReport> ClusterRestore::Audit() {
   AuditFacts facts = co_await AskTarget();
   AuditReport report = Judge(facts);
-  if (report.holds() || report.Count(Verdict::kBehind) + report.Count(Verdict::kShort) == 0) co_return report;
-  NoteMissingOffsets(facts.groups, partitions_);
-  const absl::StatusOr<RestoredGroups> again = co_await RestoreGroups(target_, partitions_);
-  if (again.ok()) groups_ = std::min(groups_ + again->set, facts.groups.size());
-  InterruptibleSleep pause(io_.get_executor());
-  if (!report.is_only_behind()) co_await pause.For(kSecondRestoreAuditAfter);
-  facts = co_await AskTarget();
-  co_return Judge(facts);
+  if (!report.holds() && report.Count(Verdict::kBehind) + report.Count(Verdict::kShort) > 0) {
+    NoteMissingOffsets(facts.groups, partitions_);
+    const absl::StatusOr<RestoredGroups> again = co_await RestoreGroups(target_, partitions_);
+    if (again.ok()) groups_ = std::min(groups_ + again->set, facts.groups.size());
+    InterruptibleSleep pause(io_.get_executor());
+    if (!report.is_only_behind()) co_await pause.For(kSecondRestoreAuditAfter);
+    facts = co_await AskTarget();
+    report = Judge(facts);
+  }
+  co_await NoteShortTopics(report);
+  co_return report;
+}
+
+asio::awaitable<void> ClusterRestore::NoteShortTopics(const AuditReport& report) {
+  std::set<std::string> short_topics;
+  for (const AuditItem& item : report.items)
+    if (item.fails && item.verdict() == Verdict::kShort &&
+        (item.kind == ItemKind::kTopic || item.kind == ItemKind::kPartition))
+      short_topics.insert(item.name);
+  for (auto& [name, partition] : partitions_) {
+    const auto before = target_.notes().find(partition.copy.target);
+    if (before != target_.notes().end() && before->second.is_handed_over()) continue;
+    const bool is_short = short_topics.contains(name.topic) || (partition.note.is_short && !report.holds());
+    if (std::exchange(partition.note.is_short, is_short) != is_short) partition.is_note_stored = false;
+  }
+  (co_await StoreChangedNotes(target_, partitions_)).IgnoreError();  // the report says more
 }
 
 std::vector<const RestoredTopic*> ClusterRestore::TopicsAt(RestoreStep step) const {

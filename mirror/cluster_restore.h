@@ -50,6 +50,8 @@ class ClusterRestore {
   // Stores the first notes of these partitions, unless another restore has done so.
   asio::awaitable<absl::Status> StoreFirstNotes(std::vector<TopicPartition> fresh, ProducerStamp producer);
   asio::awaitable<AuditFacts> AskTarget();
+  // Keeps the next run from taking what is wrong with a topic for the work of its clients.
+  asio::awaitable<void> NoteShortTopics(const AuditReport& report);
   // Returns the topics that have a partition in this step, and none in an earlier one.
   std::vector<const RestoredTopic*> TopicsAt(RestoreStep step) const;
 

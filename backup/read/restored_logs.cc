@@ -12,6 +12,7 @@
 #include "backup/read/log_dir_facts.h"
 #include "broker/groups/group_offsets.h"
 #include "broker/topic_settings_file.h"
+#include "log/batch_header_reader.h"
 #include "log/directory_lock.h"
 #include "log/io/io_ring.h"
 #include "log/status.h"
@@ -98,6 +99,7 @@ absl::StatusOr<ByteSpan> RestoredLogs::Append(const MomentReader::Batches& batch
     return absl::AbortedError(absl::StrCat(
         "the store has lost offset ", batches.lost->value,
         " since an earlier run wrote it. Save the partition's files if you need them: the next run begins it again"));
+  SLIP_RETURN_IF_ERROR(CheckKeptEnd(restored, batches.bytes));
   ByteSpan bytes = batches.bytes;
   for (BatchWalker walker(bytes); walker.Next() && walker.batch().base_offset() < restored.kept_end;)
     bytes = batches.bytes.subspan(walker.valid_bytes());
@@ -110,6 +112,26 @@ absl::StatusOr<ByteSpan> RestoredLogs::Append(const MomentReader::Batches& batch
   gathered_bytes_ += bytes.size();
   if (gathered_bytes_ >= kGatheredBytesMax) SLIP_RETURN_IF_ERROR(WriteAllGathered());
   return bytes;
+}
+
+absl::Status RestoredLogs::CheckKeptEnd(Log& restored, ByteSpan batches) {
+  if (restored.kept_end == Offset{0} || restored.is_kept_end_checked) return absl::OkStatus();
+  for (BatchWalker walker(batches); walker.Next();) {
+    const RecordBatchView wanted = walker.batch();
+    if (wanted.next_offset() < restored.kept_end) continue;
+    restored.is_kept_end_checked = true;
+    if (restored.log->log_start_offset() >= restored.kept_end) break;  // the audit names a start that is too late
+    SLIP_ASSIGN_OR_RETURN(const LogSlice last, restored.log->Read(restored.kept_end + -1, restored.kept_end, 1));
+    if (last.file == nullptr) break;  // an empty segment begins after offsets that compaction has removed
+    BatchHeaderReader kept(*last.file, last.position, FilePosition{last.position.value + last.bytes});
+    SLIP_ASSIGN_OR_RETURN(const bool has_batch, kept.Next());
+    if (has_batch && kept.header().base_offset() == wanted.base_offset() && kept.header().crc() == wanted.crc()) break;
+    SLIP_RETURN_IF_ERROR(unfinished_.SetHole(restored.log->partition(), true));
+    return absl::AbortedError(
+        absl::StrCat("its log has another batch before offset ", restored.kept_end.value,
+                     " than the backup. Save the partition's files if you need them: the next run begins it again"));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RestoredLogs::WriteGathered(Log& log) {

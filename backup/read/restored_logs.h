@@ -42,11 +42,14 @@ class RestoredLogs {
     PartitionLog* log = nullptr;
     Offset kept_end{0};                    // of the batches of earlier runs
     std::vector<std::byte> gathered = {};  // small ranges, for one write
+    bool is_kept_end_checked = false;
   };
 
   RestoredLogs(FileIo& io, const RestorePlan& plan, std::unique_ptr<LogDirectory> directory);
   absl::Status DeleteUnusable();
   absl::Status OpenLogs();
+  // Compares the last batch of earlier runs with the backup's, if that is among `batches`.
+  absl::Status CheckKeptEnd(Log& restored, ByteSpan batches);
   absl::Status Write(PartitionLog& log, ByteSpan batches);
   absl::Status WriteGathered(Log& log);
   absl::Status WriteAllGathered();

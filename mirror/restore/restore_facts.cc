@@ -57,7 +57,7 @@ AuditFacts ExpectRestored(const RestoreOrder& order, const RestoredPartitions& p
   for (const auto& [name, partition] : partitions) {
     const RestoreNote& note = partition.note;
     const auto before = earlier.find(partition.copy.target);
-    const bool was_finished = before != earlier.end() && before->second.step == RestoreStep::kConfigured;
+    const bool was_finished = before != earlier.end() && before->second.is_handed_over();
     TopicFacts& topic = topics.at(name.topic);
     topic.is_handed_over &= was_finished;
     topic.share->insert(name.partition);
@@ -75,7 +75,7 @@ AuditFacts ExpectRestored(const RestoreOrder& order, const RestoredPartitions& p
       group.name = group.copy_name = commit.group;
       if (!group.offsets.ok()) group.offsets = std::vector<AuditedOffset>();
       group.offsets->push_back(ExpectRestoredOffset(partition, commit.offset));
-      if (!was_finished || before->second.LacksGroup(commit.group)) continue;
+      if (before == earlier.end() || before->second.LacksGroup(commit.group)) continue;
       group.is_handed_over = true;
       group.offsets->back().place.lowest = Offset{0};  // its owner may have reset it
     }

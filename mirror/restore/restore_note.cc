@@ -38,6 +38,7 @@ std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
   if (note.unset_groups) json["unset"] = *note.unset_groups;
   if (note.has_hole) json["hole"] = true;
   if (note.has_retention) json["retention"] = true;
+  if (note.is_short) json["short"] = true;
   if (note.places) {
     nlohmann::json& places = json["places"] = nlohmann::json::array();
     for (const auto& [source, target] : *note.places) places.push_back({source.value, target.value});
@@ -69,7 +70,8 @@ std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
                      .places = std::nullopt,
                      .unset_groups = std::nullopt,
                      .has_hole = json.contains("hole"),
-                     .has_retention = json.contains("retention")};
+                     .has_retention = json.contains("retention"),
+                     .is_short = json.contains("short")};
     if (json.contains("unset")) note.unset_groups = json.at("unset").get<std::set<uint32_t>>();
     if (!json.contains("places")) return note;
     note.places.emplace();

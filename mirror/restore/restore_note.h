@@ -40,9 +40,11 @@ struct RestoreNote {
   std::optional<std::set<uint32_t>> unset_groups;
   bool has_hole = false;       // a run has passed lost records
   bool has_retention = false;  // --apply-retention has run, so any other value is its owner's
+  bool is_short = false;       // the audit after its last record has failed, so it was never handed over
 
   // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;
+  bool is_handed_over() const { return step == RestoreStep::kConfigured && !is_short; }  // clients may use it
   bool LacksGroup(const std::string& group) const;
 };
 

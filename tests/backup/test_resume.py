@@ -69,6 +69,20 @@ class ResumeTest(RestoreTestCase):
         self.into_log_dir()
         self.assert_identical()
 
+    def test_a_foreign_batch_at_the_end_of_a_kept_log_is_replaced(self):
+        self.break_off_at(self.back_up_three_days()[2])
+        other = self.start("lead", "--log-dir", self.home / "other", "--listen", "127.0.0.1:0", "--auto-create")
+        self.addCleanup(other.kill)
+        self.address = other.wait_for_output(r"listening on (\S+)")[1]
+        self.produce("orders", "foreign")
+        [segment] = (self.restored / "orders-0").glob("*.log")
+        epoch = segment.read_bytes()[12:16]
+        foreign = read_log(self.home / "other" / "orders-0")
+        segment.write_bytes(segment.read_bytes() + (200).to_bytes(8, "big") + foreign[8:12] + epoch + foreign[16:])
+        self.assertIn("another batch before offset 201", self.into_log_dir(expected=EXIT_RUNTIME).stderr)
+        self.into_log_dir()
+        self.assert_identical()
+
     def test_kills_change_nothing_in_the_result(self):
         self.leader.kill()
         shutil.rmtree(self.home / "source")

@@ -127,6 +127,8 @@ class AuditTest(RestoreTestCase):
                 run = self.restore(name=name, expected=EXIT_DIVERGENCE)
                 self.assertIn(words, run.stderr)
                 self.assertNotRegex(run.stdout, "restored:|keep all records")
+        for name in ("copy0", "copy1"):  # the third has just the source's retention, which a finished restore may have
+            self.restore(name=name, expected=EXIT_DIVERGENCE)
 
     def test_clients_may_use_a_finished_restore(self):
         self.restore()
