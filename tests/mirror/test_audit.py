@@ -11,15 +11,15 @@ from two_leaders import TwoLeadersTestCase
 # isort: split
 import messages
 from client import array, data, int32, string
-from messages import DESCRIBE_SETTINGS, OFFSET_FETCH, TEXT
-from program_runs import EXIT_DIVERGENCE, EXIT_RUNTIME, wait_until
+from messages import DESCRIBE_SETTINGS, FETCH, OFFSET_FETCH, TEXT
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
 JOIN_GROUP, HEARTBEAT = 11, 12
 TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
 WITH_GROUP = ("--group", "billing")
 
 
-class AuditTest(TwoLeadersTestCase):
+class AuditTestCase(TwoLeadersTestCase):
     def fill(self):
         self.source.produce("orders", 0, range(100))
         self.source.commit("billing", "orders", 0, 40)
@@ -33,6 +33,8 @@ class AuditTest(TwoLeadersTestCase):
         (self.source.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(log))
         self.source = self.lead("source")
 
+
+class AuditTest(AuditTestCase):
     def refuse_group(self, cluster):
         def rule(call):
             response = call.forward()
@@ -140,3 +142,45 @@ class AuditTest(TwoLeadersTestCase):
         run, status = self.start_with_status()
         run.wait_for_output("audit: partition orders-0: the copy lacks older records")
         self.assertIn("start-lost", json.dumps(status()))
+
+
+class StoredNotesTest(AuditTestCase):
+    """`verify --complete` has only the notes in the target."""
+
+    def gate(self, expected):
+        return self.check(expected, "verify", "--complete", *self.mirror_args()[1:]).stdout
+
+    def test_a_copy_that_is_longer_than_its_note(self):
+        self.fill()
+        run = self.run_mirror()
+        for numbers in range(100, 110), range(110, 120):  # while the mirror runs, and after a kill
+            self.source.produce("orders", 0, numbers)
+            wait_until(lambda end=numbers.stop: self.target.offset("orders", 0) == end, "the copy", step=0.01)
+            if numbers.stop == 120:
+                run.kill()
+            self.target.commit("billing", "orders", 0, 40)
+            self.gate(EXIT_DONE)
+        for cluster in self.source, self.target:
+            cluster.produce("orders", 0, range(120, 121))
+        self.assertIn("records that this job did not write", self.gate(EXIT_DIVERGENCE))
+
+    def test_records_tell_the_place_of_a_group_between_transactions(self):
+        self.fill_with_transactions()
+        self.source.commit("billing", "orders", 0, 8)
+        self.mirror(*WITH_GROUP)
+        for offset, code, words in (1, EXIT_DIVERGENCE, "lacks the newest commits"), (2, EXIT_DONE, "1 group"), (3, EXIT_DIVERGENCE, "3 instead of 2"):
+            with self.subTest(offset):
+                self.target.commit("billing", "orders", 0, offset)
+                self.assertIn(words, self.gate(code))
+
+    def test_the_flags_of_the_mirror_excuse_without_reading_records(self):
+        self.fill()
+        self.source.set("orders", "retention.ms", -1)
+        self.mirror(*WITH_GROUP, "--start-at", "orders-0=60", "--topic-config", "retention.ms=1000")
+        self.target.delete_records("orders", 0, 40)
+        fetches = []
+        self.source.proxy.rules = self.target.proxy.rules = {FETCH: lambda call: fetches.append(call) or call.forward()}
+        found = self.gate(EXIT_DONE)
+        for words in "retention.ms=1000", "past its retention", "before the start of the copy":
+            self.assertIn(words, found)
+        self.assertEqual(fetches, [])
