@@ -105,8 +105,8 @@ class ClustersGateTest(GateTestCase):
 
 
 class StoredGateTest(GateTestCase):
-    def follow(self):
-        self.check(EXIT_DONE, "follow", "-b", self.source.address, "--topic", ".*", "--log-dir", self.home / "files", "--until", "caught-up")
+    def follow(self, *flags):
+        self.check(EXIT_DONE, "follow", "-b", self.source.address, "--topic", ".*", "--log-dir", self.home / "files", "--until", "caught-up", *flags)
         return self.home / "files"
 
     def back_up(self):
@@ -129,6 +129,14 @@ class StoredGateTest(GateTestCase):
         for copy in copies:
             self.assertEqual(self.findings(url(self.source), copy, "--exclude", "new"), {"topic:orders": "source-unknown"})
 
+    def test_a_segment_that_is_lost_in_the_middle_fails(self):
+        self.source.produce("orders", 0, range(10, 15))
+        files = self.follow("--property", "log.segment.bytes=300")
+        self.assertEqual(self.findings(url(self.source), files), {})
+        _, middle, _ = sorted((files / "orders-0").glob("*.log"))
+        middle.unlink()
+        self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "copy-unknown"})
+
     def test_a_cluster_with_the_same_batches_needs_no_notes(self):
         shutil.copytree(self.follow(), self.home / "served")
         served = self.lead("served")
@@ -147,6 +155,7 @@ class StoredGateTest(GateTestCase):
         for copy in restored, url(self.target):
             self.assertEqual(self.findings(store, copy, "--group", "billing"), {})
             self.assertEqual(self.findings(store, copy, "--records"), {})
+        self.assertEqual(self.findings(store, url(self.target), "--acls"), {"acls": "source-unknown"})  # `lead` has no authorizer
         shutil.rmtree(restored / "orders-0")
         self.assertEqual(self.findings(store, restored), {"topic:orders": "topic-missing"})
         self.target.delete_records("orders", 0, 3)

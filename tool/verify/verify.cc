@@ -177,7 +177,8 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
               "regular expression for the consumer groups to check; may be repeated (default with --complete and two "
               "clusters: all that have offsets of these topics)")
       ->check(NotEmpty());
-  command.add_flag("--acls", options.acls, "also prove that B has the ACLs that a mirror copies")->needs(complete);
+  command.add_flag("--acls", options.acls, "also prove that B has the ACLs that a mirror or a restore copies")
+      ->needs(complete);
   AddListFlag(command, "--excuse", options.excused,
               "accept what is wrong with this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or "
               "acls; NAME may be *; may be repeated")

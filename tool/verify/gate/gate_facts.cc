@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "log/status.h"
 #include "mirror/proof/noted_copy.h"
+#include "mirror/topics/acl_sync.h"
+#include "session/admin/topic_facts.h"
 #include "tool/backup/backup_source.h"
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
@@ -18,6 +20,42 @@
 
 namespace slipstream {
 namespace {
+
+// The arguments outlive the call.
+asio::awaitable<AclFacts> AskRestoredAcls(const SourceDescription& source, Admin& target,
+                                          const MirroredTopics& topics) {
+  const auto print = [](const std::string& topic, const auto& acl, auto operation, auto permission) {
+    return PrintAcl({.resource_type = AclResourceType::kTopic,
+                     .resource_name = topic,
+                     .principal = acl.principal,
+                     .host = acl.host,
+                     .operation = static_cast<AclOperation>(operation),
+                     .permission_type = static_cast<AclPermission>(permission)});
+  };
+  AclFacts facts;
+  std::set<std::string> wanted, present;
+  for (const auto& [from, to] : topics) {
+    const std::optional<std::vector<TopicAcl>>& acls = source.topics.at(from).acls;
+    if (!acls) {
+      facts.wanted = absl::NotFoundError(absl::StrCat("the backup does not have the ACLs of topic ", from));
+      co_return facts;
+    }
+    for (const TopicAcl& acl : *acls) wanted.insert(print(to, acl, acl.operation, acl.permission));
+  }
+  facts.wanted = std::move(wanted);
+  const absl::StatusOr<std::vector<DescribeAclsResource>> there = co_await target.DescribeTopicAcls();
+  if (!there.ok()) {
+    facts.present = there.status();
+    co_return facts;
+  }
+  for (const auto& [from, to] : topics)
+    for (const DescribeAclsResource& resource : *there)
+      if (AppliesToTopic(resource, to))
+        for (const AclDescription& acl : resource.acls)
+          present.insert(print(to, acl, acl.operation, acl.permission_type));
+  facts.present = std::move(present);
+  co_return facts;
+}
 
 // One call of GatherGateFacts.
 class GateGatherer {
@@ -45,6 +83,8 @@ class GateGatherer {
     else if (!AskRestored())
       co_await AskWithSameOffsets();
     co_await AddUnlistedTopics();
+    if (options_.acls && a_->backup() != nullptr)
+      facts().acls = co_await AskRestoredAcls(a_->backup()->plan().source, b_->cluster()->admin(), listed_);
     facts().promise = promise();
     facts().excused = options_.excused;
     for (const AuditedSide* const side : {a_.get(), b_.get()})
@@ -65,7 +105,8 @@ class GateGatherer {
 
   absl::Status ReadFlags() {
     const bool are_clusters = !order_.a.brokers.empty() && !order_.b.brokers.empty();
-    if (options_.acls && !are_clusters) return absl::InvalidArgumentError("--acls compares the ACLs of two clusters");
+    if (options_.acls && !are_clusters && (!order_.a.backup || order_.b.brokers.empty()))
+      return absl::InvalidArgumentError("--acls needs a cluster or a backup as A, and a cluster as B");
     std::vector<std::string> groups = options_.groups;
     if (groups.empty() && are_clusters) groups.emplace_back(".*");
     absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(groups);

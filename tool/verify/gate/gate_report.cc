@@ -46,8 +46,10 @@ std::string ListProven(const AuditReport& report) {
 std::string RemedyAtGate(const AuditLine& line) {
   const AuditItem& item = line.example;
   if (item.kind == ItemKind::kPartition && (item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt))
-    return "add --records, which compares each record";
-  if (item.verdict() == Verdict::kBehind || (item.name.empty() && item.kind == ItemKind::kTopic))
+    return "check that A is the source, and add --records, which compares each record";
+  if (item.cause == Cause::kNoNote)
+    return absl::StrCat("check its offsets at the copy yourself, and accept them with --excuse '", item.Label(), "'");
+  if (!item.fails || item.verdict() == Verdict::kBehind || (item.name.empty() && item.kind == ItemKind::kTopic))
     return std::string(line.Remedy());
   return absl::StrCat(line.Remedy(), "; or accept it with --excuse '", item.Label(), "'");
 }
@@ -61,7 +63,7 @@ void PrintItemAsJson(const AuditItem& item) {
                  {"fails", item.fails},
                  {"offsets", item.offsets},
                  {"detail", item.detail},
-                 {"remedy", std::string(AuditLine{item}.Remedy())}});
+                 {"remedy", RemedyAtGate(AuditLine{item})}});
 }
 
 }  // namespace

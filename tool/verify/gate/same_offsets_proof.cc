@@ -7,6 +7,7 @@
 
 #include "audit/batch_difference.h"
 #include "fetcher/client/same_topic.h"
+#include "link/topics/noted_origins.h"
 #include "link/topics/state_groups.h"
 #include "session/admin/ask_at_once.h"
 
@@ -17,11 +18,11 @@ constexpr size_t kLastBatchesInMemory = 128;
 
 // What links have noted in their target, by its names.
 struct NotesOfLinks {
-  std::set<std::string> copies;
-  std::map<TopicPartition, Offset> promoted_ends;
+  std::set<std::string> copies, promoted;
+  std::map<TopicPartition, Offset> promoted_ends;  // only `promote --topic` notes them
 };
 
-asio::awaitable<NotesOfLinks> ReadNotesOfLinks(AuditedSide& copy) {
+asio::awaitable<NotesOfLinks> ReadNotesOfLinks(AuditedSide& copy, std::string source_cluster) {
   NotesOfLinks notes;
   if (copy.cluster() == nullptr) co_return notes;
   const Admin::GroupFilter is_of_links = [](const ListedGroup& group) {
@@ -31,12 +32,21 @@ asio::awaitable<NotesOfLinks> ReadNotesOfLinks(AuditedSide& copy) {
   const GroupsWithOffsets read = co_await copy.cluster()->admin().ReadGroups(is_of_links, only_listed);
   for (const FetchedOffsetsOfGroup& group : read.groups) {
     for (const FetchedOffsetsOfTopic& topic : group.topics) {
+      OriginsOfTopic origins;  // earlier releases have noted none
+      for (const FetchedOffset& offset : topic.partitions)
+        origins.merge(ParseNotedOrigins(group.group_id, offset.metadata.value_or("")));
+      if (!origins.empty() && !origins.contains(source_cluster)) continue;
       notes.copies.insert(topic.name);
       for (const FetchedOffset& end : topic.partitions)
         if (group.group_id == kPromotedGroup && end.committed_offset >= Offset{0})
           notes.promoted_ends[{topic.name, end.partition_index}] = end.committed_offset;
     }
   }
+  if (notes.copies.empty()) co_return notes;
+  std::vector<std::string> names(notes.copies.begin(), notes.copies.end());
+  const auto linked = co_await FindCopiesOfLinks(copy.cluster()->admin(), std::move(names));
+  for (const std::string& name : notes.copies)
+    if (linked.ok() && !linked->contains(name)) notes.promoted.insert(name);
   co_return notes;
 }
 
@@ -82,7 +92,7 @@ class SameOffsetsProver {
       names.insert(from);
       copy_names.insert(to);
     }
-    links_ = co_await ReadNotesOfLinks(copy_);
+    links_ = co_await ReadNotesOfLinks(copy_, source_.cluster_id());
     AuditedCluster::Topics copies = co_await copy_.AskTopics(std::move(copy_names));
     AuditedCluster::Topics originals = co_await source_.AskTopics(std::move(names));
     for (const auto& [from, to] : topics)
@@ -116,10 +126,9 @@ class SameOffsetsProver {
       if (!of_source.ok() || of_copy == copy.partitions.end() || !of_copy->second.ok()) continue;
       PairOfLogs logs{{name, index}, {copy_name, index}, *of_source, *of_copy->second, of_copy->second->end};
       logs.is_related = is_same_topic || links_.copies.contains(copy_name);
-      if (const auto end = links_.promoted_ends.find(logs.copy_name); end != links_.promoted_ends.end()) {
+      if (const auto end = links_.promoted_ends.find(logs.copy_name); end != links_.promoted_ends.end())
         logs.copied_to = end->second;
-        proof_.promoted.insert(name);
-      }
+      if (links_.promoted.contains(copy_name)) proof_.promoted.insert(name);
       logs_.push_back(std::move(logs));
     }
   }
