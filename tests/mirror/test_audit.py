@@ -168,10 +168,10 @@ class StoredNotesTest(AuditTestCase):
         self.fill_with_transactions()
         self.source.commit("billing", "orders", 0, 8)
         self.mirror(*WITH_GROUP)
-        for offset, code, words in (1, EXIT_DIVERGENCE, "lacks the newest commits"), (2, EXIT_DONE, "1 group"), (3, EXIT_DIVERGENCE, "3 instead of 2"):
+        for offset, words in (1, "lacks the newest commits"), (2, "1 group"), (3, "3 instead of 2"):
             with self.subTest(offset):
                 self.target.commit("billing", "orders", 0, offset)
-                self.assertIn(words, self.gate(code))
+                self.assertIn(words, self.gate(EXIT_DONE if offset == 2 else EXIT_DIVERGENCE))
 
     def test_the_flags_of_the_mirror_excuse_without_reading_records(self):
         self.fill()
