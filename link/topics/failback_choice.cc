@@ -43,7 +43,7 @@ FailbackChoice::FailbackChoice(TaskGroup& tasks, const MirrorConfig& config, con
 asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopics& topics) {
   CopyObstacles obstacles;
   if (topics.empty()) co_return obstacles;
-  std::vector<std::string> names, watched;
+  std::vector<std::string> names, watched, moved;
   for (const auto& [from, to] : topics) names.push_back(from);
   const absl::StatusOr<std::set<std::string>> linked = co_await FindCopiesOfLinks(source_, std::move(names));
   NotedOrigins noted = co_await ReadNotedOrigins(source_);
@@ -71,8 +71,14 @@ asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopic
           LeftAlone(to, "no note in the source says that it came from here; name it with --topic to take it over");
     else if (verdict == FailbackVerdict::kTakeIfQuiet)
       watched.push_back(to);
+    if (verdict == FailbackVerdict::kTakeIfQuiet && facts.is_noted) moved.push_back(to);
   }
   co_await WatchForWrites(std::move(watched), obstacles);
+  // Such a topic has moved, so its newer records are missing here, and promote must not excuse it by itself.
+  for (const std::string& name : moved)
+    if (const auto found = obstacles.find(name);
+        found != obstacles.end() && found->second.state == MirrorState::kLeftOut)
+      found->second.state = MirrorState::kFailed;
   co_return obstacles;
 }
 

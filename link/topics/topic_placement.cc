@@ -121,7 +121,7 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyReturning(MirroredTopics top
   std::erase_if(topics, [&found](const auto& topic) { return found.contains(topic.second); });
   for (const auto& [topic, obstacle] : found) {
     const std::string text(obstacle.why.message());
-    if (obstacle.state == MirrorState::kLeftOut && std::exchange(told_[topic], text) != text)
+    if (obstacle.state != MirrorState::kFindingPosition && std::exchange(told_[topic], text) != text)
       notice_({.severity = NoticeSeverity::kWarning, .text = text});
   }
   obstacles_.merge(found);

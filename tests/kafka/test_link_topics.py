@@ -204,13 +204,14 @@ class PromoteByTopicTest(TopicsTestCase):
 
     def test_one_wave_moves_back(self):
         """The second link has the first one's pattern. It must not stop the producers of the topics that have not moved."""
-        for topic in ("wave-moved", "wave-live"):
+        for topic in ("wave-moved", "wave-straggling", "wave-live"):
             self.driver.create_topic(topic, [[1]])
             self.driver.produce(topic, 100)
         config = self.config("forth")
         forth = self.link(config, "wave-.*")
-        self.wait_until_caught_up(forth, 2)
-        self.assertIn("the target has all records\n", self.promote(config, "wave-moved").stdout)
+        self.wait_until_caught_up(forth, 3)
+        self.assertIn("the target has all records\n", self.promote(config, "wave-moved", "wave-straggling").stdout)
+        self.driver.start_load("wave-straggling", 20)
         self.target.driver.produce("wave-moved", 20, first=100)
         self.driver.delete_records("wave-moved", 0, 50)  # as its retention does meanwhile
         self.target.driver.create_topic("wave-apart", [[1]])
@@ -223,10 +224,13 @@ class PromoteByTopicTest(TopicsTestCase):
         back = self.link(back_config, "wave-.*", source=self.target.bootstrap, extra=("--failback",))
         back.wait_for_output("leaves topic wave-live alone, because a link still copies it")
         back.wait_for_output("leaves topic wave-apart alone, because no note")
-        self.wait_until_caught_up(back, 1)
+        back.wait_for_output("leaves topic wave-straggling alone, because it is still written to")
+        back.wait_for_output("1/2 partitions caught up")
+        self.driver.stop_load("wave-straggling")
         self.driver.produce("wave-live", 10, first=100)
         self.assertEqual(self.driver.end_offsets("wave-moved"), [120])
-        returned = self.promote(back_config).stdout
+        self.assertIn("--excuse topic:wave-straggling", self.promote(back_config, expected=EXIT_RUNTIME).stderr)
+        returned = self.promote(back_config, extra=("--excuse", "topic:wave-straggling")).stdout
         self.assertIn("excused: partition wave-moved-0: older records were left out on purpose (--failback)", returned)
         self.assertEqual(back.wait(60), EXIT_DONE, str(back))
         self.driver.produce("wave-moved", 5, first=120)
