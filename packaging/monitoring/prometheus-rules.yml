@@ -196,7 +196,7 @@ groups:
           runbook: "SlipstreamLogDirOffline in /usr/share/doc/slipstream/operate/monitoring.md"
 
       - alert: SlipstreamGroupFailed
-        expr: slipstream_group_state{state!~"synced|active_at_target"} > 0
+        expr: slipstream_group_state{state!~"synced|active_at_target|ahead"} > 0
         for: 10m
         labels:
           severity: warning

@@ -15,7 +15,7 @@ PROMTOOL = pathlib.Path(sys.executable).parent / "promtool"  # scripts/setup tes
 NEW = "of_a_later_release"
 # left_out has a trouble, unless the source has deleted the topic.
 GOOD_STATES = {"running", "fetching", "throttled", "leading", "promoted", "left_out"}
-GOOD_GROUP_STATES = {"synced", "active_at_target"}
+GOOD_GROUP_STATES = {"synced", "active_at_target", "ahead"}  # the last two have moved
 # They stand in where no other alert names the trouble.
 GENERAL_ALERTS = "SlipstreamPartitionTrouble|SlipstreamAuditTrouble|SlipstreamNoAudit"
 PARTITION = {"topic": "orders", "partition": "0"}
