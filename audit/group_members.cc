@@ -1,6 +1,11 @@
 #include "audit/group_members.h"
 
+#include <utility>
+#include <vector>
+
 #include "log/status.h"
+#include "session/admin/request_parts.h"
+#include "session/wire/messages/describe_groups.h"
 
 namespace slipstream {
 
@@ -15,9 +20,22 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(Adm
   };
   const GroupsOfCluster unknown = co_await cluster.ListGroups(lacks_state);
   SLIP_CO_RETURN_IF_ERROR(unknown.incomplete);
-  for (const std::string& group : unknown.ids) {  // before Kafka 2.6 the list has no states
-    SLIP_CO_ASSIGN_OR_RETURN(const bool has_members, co_await cluster.HasMembers(group));
-    if (has_members) with_members.insert(group);
+  if (unknown.ids.empty()) co_return with_members;
+  const std::vector<BrokerId> brokers = cluster.LiveBrokers();
+  for (const BrokerId broker : brokers) {  // before Kafka 2.6 the list has no states
+    SLIP_CO_ASSIGN_OR_RETURN(std::vector<std::string> ids, co_await cluster.ListGroups(broker, lacks_state));
+    std::vector<std::vector<std::string>> parts = DivideAmongRequests(std::move(ids));
+    for (std::vector<std::string>& some : parts) {
+      DescribeGroupsRequest request;
+      request.groups = std::move(some);
+      DescribeGroupsResponse response;
+      SLIP_CO_RETURN_IF_ERROR(co_await CallVia(cluster.ConnectTo(broker), request, response));
+      for (const DescribedGroup& group : response.groups) {
+        if (!group.members.empty()) with_members.insert(group.group_id);
+        if (group.error_code != KafkaError::kGroupIdNotFound)
+          SLIP_CO_RETURN_IF_ERROR(cluster.GroupRefusal(group.group_id, "describing a group", group.error_code));
+      }
+    }
   }
   co_return with_members;
 }
