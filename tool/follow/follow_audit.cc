@@ -18,6 +18,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kLookAtFollower{10};
+constexpr int kRefreshesToCatchUp = 12;
 constexpr int32_t kHoleReadBytes = 16 << 10;
 
 asio::awaitable<absl::StatusOr<bool>> HasRecordsWithin(PartitionReader& reader, TopicPartition partition,
@@ -76,7 +77,9 @@ asio::awaitable<bool> FollowAudit::AwaitGoal() {
 }
 
 asio::awaitable<std::optional<AuditReport>> FollowAudit::AuditRunning() {
-  if (follower_.source().metadata().brokers.empty()) co_return std::nullopt;
+  const auto refreshes = (std::chrono::steady_clock::now() - began_) / AuditRefreshOf(config_.client);
+  const bool is_due = follower_.started() ? follower_.CaughtUp() || refreshes >= kRefreshesToCatchUp : refreshes >= 1;
+  if (!is_due || follower_.source().metadata().brokers.empty()) co_return std::nullopt;
   co_return co_await Audit(Promise::kRunning);
 }
 

@@ -1,6 +1,7 @@
 // Audits `follow`: the source against the files in the log dirs. It asks nothing of the fetcher threads.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <optional>
 #include <vector>
@@ -21,7 +22,8 @@ class FollowAudit {
 
   // Writes the excuses into the log dirs, once. Call it when the follower has started.
   void StoreExcuses();
-  // Returns nullopt until the follower has found the cluster.
+  // Returns nullopt while the follower starts, and for up to a minute while it catches up: where a broker limits
+  // connections, the fetchers get theirs first.
   asio::awaitable<std::optional<AuditReport>> AuditRunning();
   // Waits until the follower is caught up with all that the source lists. False: cancelled, or the follower has ended.
   asio::awaitable<bool> AwaitGoal();
@@ -49,6 +51,7 @@ class FollowAudit {
   LogManager& logs_;
   TopicFollower& follower_;
   InterruptibleSleep pause_;
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   CopyExcuses excuses_;
   bool are_excuses_stored_ = false;
   std::map<TopicPartition, Offset> compacted_to_;   // by earlier runs
