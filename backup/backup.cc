@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "audit/subscribed_source.h"
 #include "backup/write/backup_audit.h"
 #include "backup/write/lost_ranges.h"
 #include "backup/write/moment_taker.h"
@@ -97,7 +96,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   if (until_caught_up && !partitions().empty()) co_await Heal(config_.rechecks);
   store_tasks.Spawn(PruneRegularly());
   const auto audit = [this] { return parts_->audit.AuditRunning([this] { return Heal(/*reads_records=*/false); }); };
-  if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_.client)));
+  if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_)));
   source_tasks_.Spawn(parts_->source.Run());
   source_tasks_.Spawn(NameShareGroups());
   source_tasks_.Spawn(parts_->moments.Run([this] { watch_sleep_.Interrupt(); }));
@@ -296,6 +295,7 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   if (!lost_entry.ok()) {
     ReportLostEntry(lost_entry);
     parts_->uploader.WantState();
+    parts_->audit.CheckAgain();
   }
   lost_ranges_ += lost.size();
   for (const LostRange& each : lost) {

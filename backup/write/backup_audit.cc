@@ -46,6 +46,10 @@ void CutAtLostRanges(const std::vector<LostRange>& lost, std::vector<TopicFacts>
 
 }  // namespace
 
+std::chrono::milliseconds AuditRefreshOf(const BackupConfig& config) {
+  return std::min(AuditRefreshOf(config.client), std::max(config.interval, std::chrono::milliseconds(250)));
+}
+
 BackupAudit::BackupAudit(TaskGroup& owner, const BackupConfig& config, Subscription& source, const SourceTopics& topics,
                          Store store, NoticeReporter::Sink notice)
     : tasks_(owner), config_(config), source_(source), topics_(topics), store_(store), notice_(std::move(notice)) {}
@@ -72,8 +76,9 @@ void BackupAudit::NoteCheck(const absl::Status& checked, std::vector<StoredObjec
 asio::awaitable<bool> BackupAudit::NeedsCheck() {
   const auto requests = static_cast<int64_t>(1 + listed_.size() / kObjectsPerListRequest);
   const auto now = std::chrono::steady_clock::now();
-  if (now < *listed_at_ + requests * kRefreshesPerListRequest * AuditRefreshOf(config_.client)) co_return false;
+  if (now < *listed_at_ + requests * kRefreshesPerListRequest * AuditRefreshOf(config_)) co_return false;
   std::vector<StoredObject> expected = store_.uploader.TakeNamedObjects();
+  if (std::exchange(checks_again_, false)) co_return true;
   if (!checked_.ok()) co_return !IsRefusedByStore(checked_);
   std::ranges::move(std::exchange(listed_, {}), std::back_inserter(expected));
   std::vector<StoredObject> listed;

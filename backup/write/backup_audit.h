@@ -14,6 +14,9 @@
 
 namespace slipstream {
 
+// Returns the `refresh` of AuditWatch::Run. A backup with a short interval is audited more often.
+std::chrono::milliseconds AuditRefreshOf(const BackupConfig& config);
+
 // Used on one thread. It reads records only to confirm that an object is lost.
 class BackupAudit {
  public:
@@ -28,6 +31,8 @@ class BackupAudit {
 
   // Takes the result of FindLostRanges, before the ranges are copied again. `listed`: the data objects that it saw.
   void NoteCheck(const absl::Status& checked, std::vector<StoredObject> listed, const std::vector<LostRange>& lost);
+  // Lets a later audit call `heal`: a catalog that has lost entries does not name all that the store has lost.
+  void CheckAgain() { checks_again_ = true; }
 
   // Audits a running backup with at most one listing. Reading the catalog takes many requests, so it calls `heal` only
   // if an object has vanished. `heal` calls NoteCheck. Returns nullopt before the first NoteCheck.
@@ -44,7 +49,7 @@ class BackupAudit {
   };
 
   void NoteStore(const absl::Status& checked);
-  // Returns true if the store has lost an object since the last listing, or if the last check has failed.
+  // Returns true if the store has lost an object since the last listing, or if the last check was incomplete.
   asio::awaitable<bool> NeedsCheck();
   std::vector<TopicFacts> ListTopics(const Moment& moment, Promise promise) const;
   asio::awaitable<AuditReport> AskAndJudge(AuditFacts facts);
@@ -58,6 +63,7 @@ class BackupAudit {
   absl::Status checked_;              // why the objects were not checked the last time
   std::vector<StoredObject> listed_;  // in data/
   std::optional<std::chrono::steady_clock::time_point> listed_at_;
+  bool checks_again_ = false;
   std::map<TopicPartition, Loss> losses_;
 };
 

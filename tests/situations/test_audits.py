@@ -18,6 +18,11 @@ ONE_BATCH_EACH = "segment.bytes=100"
 FREQUENT_AUDITS = "metadata.max.age.ms=250"
 
 
+class FrequentBackup(Backup):
+    def arguments(self, flags):
+        return ["250ms" if argument == "1s" else argument for argument in super().arguments(flags)]
+
+
 def segment(command, offset):
     return command.directory / "orders-0" / f"{offset:020}.log"
 
@@ -168,15 +173,29 @@ class AuditTest(ProgramTestCase):
         job.catch_up()
 
     def test_running_backup_heals_a_lost_object(self):
-        job = self.job(Backup, log("abcde"), FREQUENT_AUDITS)
+        """The check before the first prune may find one loss. Only an audit can find the other."""
+        job = self.job(FrequentBackup, log("abcde"))
         run = job.command.start()
         job.wait_for(lambda: job.audit().get("proven") == 2, "a proven topic and partition")
-        lose_objects(job.command)
+        for losses in (1, 2):
+            lose_objects(job.command)
+            job.wait_for(lambda losses=losses: run.stderr.count("the store has lost records") >= losses, "an error")
+            job.wait_for(lambda: job.command.copied() == "abcde", "a whole moment")
+
+    def test_running_backup_heals_a_store_that_keeps_only_its_newest_entries(self):
+        """The writer finds its last entry, and the rest of the catalog names no object."""
+        job = self.job(FrequentBackup, log("abcde"))
+        job.catch_up()
+        stored = [path for folder in ("log", "state", "data") for path in (job.command.directory / folder).rglob("*") if path.is_file()]
+        run = job.command.start()
+        job.wait_for(lambda: job.audit().get("proven") == 2 and len(list((job.command.directory / "log").iterdir())) > len(stored), "entries")
+        for path in stored:
+            path.unlink()
         job.wait_for(lambda: "the store has lost records" in run.stderr, "an error")
         job.wait_for(lambda: job.command.copied() == "abcde", "a whole moment")
 
     def test_a_selection_of_nothing_is_not_healthy(self):
-        for kind in (Follow, Backup):
+        for kind in (Follow, FrequentBackup):
             with self.subTest(kind.__name__):
                 job = self.job(kind, log("abcde"), FREQUENT_AUDITS)
                 job.command.topics = "other"
