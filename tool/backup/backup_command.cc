@@ -85,7 +85,7 @@ class BackupRun {
     tick_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
       if (backup_.has_topics()) BecomeReady();
-      if (backup_.started()) progress_.Print(status_.Summary());
+      if (backup_.started()) progress_.Print(ProgressOf(status_));
       PrintEverySecond();
     });
   }

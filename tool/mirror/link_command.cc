@@ -21,6 +21,7 @@
 #include "tool/mirror/link_control.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
+#include "tool/status/diagnosis.h"
 #include "tool/status/link_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/wipe_freed_memory.h"
@@ -105,7 +106,7 @@ class LinkTask final : public BrokerTask {
     tick_->expires_after(std::chrono::seconds(1));
     tick_->async_wait([this](const boost::system::error_code& error) {
       if (error || stopped_) return;
-      progress_.Print(status_->Summary());
+      progress_.Print(ProgressOf(*status_));
       PrintEverySecond();
     });
   }

@@ -271,7 +271,7 @@ class MirrorRun {
     tick_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
       if (ClustersAreFound()) BecomeReady();
-      progress_.Print(status_.Summary());
+      progress_.Print(ProgressOf(status_));
       PrintEverySecond();
     });
   }

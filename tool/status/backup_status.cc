@@ -61,7 +61,6 @@ PartitionStatus BackupStatusOf(const SourcePartition& partition) {
 RunStatus BackupStatus::Status() {
   RunStatus status = Summary();
   status.clusters = {clusters_};
-  if (const AuditWatch* const audits = backup_.audits()) status.audits = {AuditStatus::Of(*audits)};
   for (const auto& [name, partition] : backup_.partitions())
     if (!IsInternalTopic(name.topic) || !partition->trouble.ok())
       status.partitions.push_back(BackupStatusOf(*partition));
@@ -82,6 +81,7 @@ RunStatus BackupStatus::Summary() const {
   const BackupTotals totals = backup_.Totals();
   RunStatus status{.command = "backup", .started = started_, .bytes = totals.bytes, .records = totals.records};
   status.counts = BackupCountsOf(backup_.partitions(), totals);
+  if (const AuditWatch* const audits = backup_.audits()) status.audits = {AuditStatus::Of(*audits)};
   BackupFigures& figures = status.backup.emplace(BackupFigures{
       .spool_bytes = totals.spool_bytes, .moments_held = totals.moments_held, .lost_ranges = totals.lost_ranges});
   figures.age_seconds = std::chrono::duration<double>(std::chrono::system_clock::now() - started_).count();

@@ -96,7 +96,7 @@ class AuditedRows {
     const auto group = groups_.find(item.name);
     if (group == groups_.end()) return false;
     if (TakeAuditTrouble(item, *group->second)) group->second->trouble = item.trouble();
-    return group->second->severity != NoticeSeverity::kInfo;
+    return group->second->trouble || group->second->severity == NoticeSeverity::kError;
   }
 
   CopyCounts& counts_;

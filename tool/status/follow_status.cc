@@ -60,20 +60,22 @@ void FollowStatus::NoteStates(const std::vector<PartitionSnapshot>& partitions,
 
 RunStatus FollowStatus::Summary() const {
   const FollowSnapshot now = follower_.Snapshot();
-  return {.command = "follow",
-          .started = started_,
-          .bytes = now.bytes,
-          .records = now.records,
-          .counts = {.partitions = now.partitions,
-                     .caught_up = now.caught_up,
-                     .failed = now.failed,
-                     .lag = now.lag,
-                     .lag_unknown = now.lag_unknown},
-          .follow = FollowFigures{.awaiting_leader = now.awaiting_leader,
-                                  .delayed = now.delayed,
-                                  .moving = now.moving,
-                                  .truncations = now.truncations,
-                                  .truncated_offsets = now.truncated_offsets}};
+  RunStatus status{.command = "follow",
+                   .started = started_,
+                   .bytes = now.bytes,
+                   .records = now.records,
+                   .counts = {.partitions = now.partitions,
+                              .caught_up = now.caught_up,
+                              .failed = now.failed,
+                              .lag = now.lag,
+                              .lag_unknown = now.lag_unknown},
+                   .follow = FollowFigures{.awaiting_leader = now.awaiting_leader,
+                                           .delayed = now.delayed,
+                                           .moving = now.moving,
+                                           .truncations = now.truncations,
+                                           .truncated_offsets = now.truncated_offsets}};
+  if (audits_ != nullptr) status.audits = {AuditStatus::Of(*audits_)};
+  return status;
 }
 
 RunStatus FollowStatus::Status() {
@@ -81,7 +83,6 @@ RunStatus FollowStatus::Status() {
   const FollowMetrics metrics = follower_.Metrics();
   RunStatus status = Summary();
   status.clusters = {clusters_};
-  if (audits_ != nullptr) status.audits = {AuditStatus::Of(*audits_)};
   status.gauges = {
       {"kafka_server_replicafetchermanager_maxlag", static_cast<double>(metrics.fetchers.max_lag)},
       {"kafka_server_replicafetchermanager_minfetchrate", metrics.fetchers.min_fetch_rate},

@@ -103,6 +103,7 @@ RunStatus LinkStatus::Summary() const {
   for (const auto& [name, copy] : link_.partitions())
     status.counts.failed += FailsBySilence(*copy, started_, now) && link_.IsCopying(copy->copy.target.topic) ? 1 : 0;
   status.counts.failed += link_.promoted_watch().written().size();
+  status.audits = {AuditStatus::Of(link_.audits())};
   return status;
 }
 
@@ -111,7 +112,6 @@ RunStatus LinkStatus::Status() {
   RunStatus status = Summary();
   status.partitions = leader_.Status().partitions;
   status.clusters = {clusters_};
-  status.audits = {AuditStatus::Of(link_.audits())};
   std::map<TopicPartition, const LinkedPartition*> copies;  // by their names in this cluster
   for (const auto& [name, partition] : link_.partitions())
     if (partition->copy.name_refusal.ok()) copies.emplace(partition->copy.target, partition.get());

@@ -93,7 +93,6 @@ RunStatus MirrorStatus::Status() {
   status.partitions.reserve(status.counts.partitions);
   for (const auto& [clusters, mirror] : mirrors_) {
     status.clusters.push_back(clusters);
-    status.audits.push_back(AuditStatus::Of(mirror->audit(), clusters.flow));
     for (const auto& [name, partition] : mirror->partitions()) {
       const bool is_elsewhere = partition->state() == MirrorState::kElsewhere;
       if (is_elsewhere && mirror->has_share()) continue;  // the status of that mirror has it
@@ -126,9 +125,14 @@ RunStatus MirrorStatus::Status() {
 RunStatus MirrorStatus::Summary() const {
   MirrorTotals all;
   for (const auto& [clusters, mirror] : mirrors_) all += mirror->Totals();
-  CopyCounts counts = CopyCountsOf(all);
-  for (const auto& [clusters, mirror] : mirrors_) counts.elsewhere += mirror->CountElsewhere();
-  return {.command = "mirror", .started = started_, .bytes = all.bytes, .records = all.records, .counts = counts};
+  RunStatus status{.command = "mirror", .started = started_, .bytes = all.bytes, .records = all.records};
+  status.counts = CopyCountsOf(all);
+  status.audits.reserve(mirrors_.size());
+  for (const auto& [clusters, mirror] : mirrors_) {
+    status.counts.elsewhere += mirror->CountElsewhere();
+    status.audits.push_back(AuditStatus::Of(mirror->audit(), clusters.flow));
+  }
+  return status;
 }
 
 std::vector<LaggingPartition> MirrorStatus::Lagging() const {

@@ -138,8 +138,8 @@ class StatusSource {
  public:
   virtual ~StatusSource() = default;
   virtual RunStatus Status() = 0;
-  // Returns the status without its lists. It allocates nothing per partition, so it can be called for each progress
-  // line.
+  // Returns the status without partitions and groups. It allocates nothing for a partition that is well, so it can be
+  // called for each progress line.
   virtual RunStatus Summary() const { return {.has_source = false}; }
   // Pauses the partitions of these topics, or resumes them. Returns how many there are, whatever their state was.
   virtual absl::StatusOr<size_t> SetPaused(const TopicPatterns& topics, bool paused) {
