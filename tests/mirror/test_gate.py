@@ -144,9 +144,22 @@ class StoredGateTest(GateTestCase):
         self.assertEqual(self.findings(url(self.source), url(served)), {})
         served.delete_records("orders", 0, 5)
         self.assertEqual(self.findings(url(self.source), url(served)), {"partition:orders-0": "start-lost"})
-        served.put("orders", 0, [("key", "theirs")])
+        served.put("orders", 0, [("key", "theirs")] * 2)
         self.source.put("orders", 0, [("key", "ours")])
         self.assertEqual(self.findings(url(self.source), url(served), "--excuse", "group:*"), {"partition:orders-0": "no-note"})
+        self.source.put("orders", 0, [("key", "ours")] * 2)
+        self.assertEqual(self.findings(url(self.source), url(served), "--excuse", "group:*"), {"partition:orders-0": "no-note"})
+
+    def test_clients_may_use_a_promoted_copy_but_not_its_source(self):
+        shutil.copytree(self.follow(), self.home / "promoted")
+        promoted = self.lead("promoted")
+        promoted.produce("orders", 0, range(10, 15))
+        promoted.commit("billing", "orders", 0, 12)
+        self.assertEqual(self.findings(url(self.source), url(promoted)), {"partition:orders-0": "foreign-records", "group:billing": "group-ahead"})
+        promoted.commit("slipstream-mirror-settings", "orders", 0, 0, "own retention.ms=-1\n")  # as a link leaves it
+        self.assertEqual(self.findings(url(self.source), url(promoted)), {})
+        self.source.produce("orders", 0, range(10, 13))
+        self.assertEqual(self.findings(url(self.source), url(promoted), "--excuse", "group:*"), {"partition:orders-0": "no-note"})
 
     def test_restores_are_complete_until_they_lose_something(self):
         store, restored = self.back_up(), self.home / "restored"
@@ -160,7 +173,8 @@ class StoredGateTest(GateTestCase):
         self.assertEqual(self.findings(store, restored), {"topic:orders": "topic-missing"})
         self.target.delete_records("orders", 0, 3)
         self.assertEqual(self.findings(store, url(self.target)), {"partition:orders-0": "start-lost"})
-        max((path for path in store.rglob("*") if path.is_file() and "catalog" not in path.parts), key=lambda path: path.stat().st_size).unlink()
+        for path in (store / "data").glob("*/*"):
+            path.unlink()
         self.assertEqual(self.findings(url(self.source), store), {"topic:*": "copy-unknown"})
 
 

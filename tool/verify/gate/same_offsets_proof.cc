@@ -57,6 +57,7 @@ struct PairOfLogs {
   bool is_related = false;  // ids or notes say so
   Offset stable_end = {};   // of the source, if a transaction is open there
   bool ends_with_markers = false;
+  bool may_end_with_clients = false;  // it was promoted, and no note says at which offset
 
   Offset common_end() const { return std::min(source.end, copied_to); }
   bool has_common_offsets() const { return common_end() > std::max(source.start, copy.start); }
@@ -72,14 +73,20 @@ std::optional<RecordBatchView> FindBatchWith(Offset offset, const BatchesOfSide&
   return std::nullopt;
 }
 
+bool HasOtherLastRecord(const RecordBatchView& batch, const RecordBatchView& other) {
+  const std::optional<LastRecord> record = LastRecordOf(batch);
+  return record && CompareAtOffset(*record, other) == Sameness::kDifferent;
+}
+
 // Between related logs, compaction or an open transaction may hide the batch, and only another record disproves them.
+// But once clients write to the copy, its offsets may have their records, so the batch must be seen.
 bool HaveSameLastBatch(const PairOfLogs& logs, const BatchesOfSide& of_source, const BatchesOfSide& of_copy) {
   const Offset last = logs.common_end() + -1;
   const std::optional<RecordBatchView> original = FindBatchWith(last, of_source), copy = FindBatchWith(last, of_copy);
-  if (!original || !copy) return logs.is_related;
+  if (!original || !copy) return logs.is_related && !logs.may_end_with_clients;
   if (SameExceptEpoch(*original, *copy)) return true;
-  const std::optional<LastRecord> record = LastRecordOf(*copy);
-  return logs.is_related && (!record || CompareAtOffset(*record, *original) != Sameness::kDifferent);
+  if (logs.may_end_with_clients) return IsCompactedFrom(*copy, *original) || IsCompactedFrom(*original, *copy);
+  return logs.is_related && !HasOtherLastRecord(*copy, *original) && !HasOtherLastRecord(*original, *copy);
 }
 
 class SameOffsetsProver {
@@ -129,6 +136,7 @@ class SameOffsetsProver {
       if (const auto end = links_.promoted_ends.find(logs.copy_name); end != links_.promoted_ends.end())
         logs.copied_to = end->second;
       if (links_.promoted.contains(copy_name)) proof_.promoted.insert(name);
+      logs.may_end_with_clients = links_.promoted.contains(copy_name) && !links_.promoted_ends.contains(logs.copy_name);
       logs_.push_back(std::move(logs));
     }
   }
