@@ -8,7 +8,7 @@ from typing import NamedTuple
 from jobs import Has
 from messages import DESCRIBE_SETTINGS, FETCH, LIST_GROUPS, METADATA, OFFSET_FETCH, partitions_of
 from troubles import NO_DATA, READS, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC, withhold_records
-from wire_client import FIND_COORDINATOR, OFFSET_COMMIT, Refused
+from wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, Refused
 from workload import FIRST_WAVE, HOUR_MS
 
 GROUP_AUTHORIZATION_FAILED = 30
@@ -85,13 +85,17 @@ def hide_group(group):
         response = call.forward()
         return response | {"groups": [listed for listed in response["groups"] if listed["name"] != group]}
 
+    def describe(call):
+        response = call.forward()
+        return response | {"groups": [each | refusal | {"members": []} if each["name"] == group else each for each in response["groups"]]}
+
     def find(call):
         response = call.forward()
         for coordinator in response.get("coordinators", []):
             coordinator |= refusal if coordinator["key"] == group else {}
         return response
 
-    return refuse_commits(group) | {LIST_GROUPS: list_groups, FIND_COORDINATOR: find,
+    return refuse_commits(group) | {LIST_GROUPS: list_groups, DESCRIBE_GROUPS: describe, FIND_COORDINATOR: find,
                                     OFFSET_FETCH: lambda call: call.forward() | (refusal if call.request["group"] == group else {})}
 
 

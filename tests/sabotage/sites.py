@@ -13,10 +13,10 @@ import urllib.parse
 import messages
 from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from log_files import last_offset
-from messages import FETCH, LIST_GROUPS, LIST_OFFSETS, METADATA, OFFSET_FETCH, PRODUCE, TEXT, Codec, partitions_of
+from messages import BYTES, FETCH, LIST_GROUPS, LIST_OFFSETS, METADATA, OFFSET_FETCH, PRODUCE, TEXT, Codec, partitions_of
 from proxy import Proxy
 from reader import records_of, whole_batches
-from wire_client import FIND_COORDINATOR, OFFSET_COMMIT, SYNC_GROUP, Client
+from wire_client import DESCRIBE_GROUPS, FIND_COORDINATOR, OFFSET_COMMIT, SYNC_GROUP, Client
 
 DESCRIBE_CLUSTER = 60
 BROKER_SETTINGS = ("log.retention.check.interval.ms=200", "log.cleaner.backoff.ms=200", "log.cleaner.dedupe.buffer.size=2000000",
@@ -27,7 +27,7 @@ KAFKA_SETTINGS = (*BROKER_SETTINGS, "log.initial.task.delay.ms=0", "broker.sessi
 # The messages that only this table changes.
 BROKER = [("node", "i"), ("host", TEXT), ("port", "i")]
 messages.FLEXIBLE_FROM |= {FIND_COORDINATOR: 3, OFFSET_COMMIT: 8}
-messages.VERSIONS_MAX |= {FIND_COORDINATOR: 4, OFFSET_COMMIT: 8, SYNC_GROUP: 3}
+messages.VERSIONS_MAX |= {FIND_COORDINATOR: 4, OFFSET_COMMIT: 8, SYNC_GROUP: 3, DESCRIBE_GROUPS: 4}
 messages.REQUESTS |= {
     OFFSET_COMMIT: [("group", TEXT), ("generation", "i"), ("member", TEXT), ("instance", TEXT, 7), ("retention_ms", "q", 2, 4),
                     ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("offset", "q"), ("epoch", "i", 6), ("text", TEXT)])])],
@@ -36,11 +36,15 @@ messages.REQUESTS |= {
 messages.RESPONSES |= {
     FIND_COORDINATOR: [("throttle_ms", "i", 1), ("error", "h", 0, 3), ("reason", TEXT, 1, 3), *((*one, 0, 3) for one in BROKER),
                        ("coordinators", [("key", TEXT), *BROKER, ("error", "h"), ("reason", TEXT)], 4)],
+    DESCRIBE_GROUPS: [("throttle_ms", "i", 1), ("groups", [
+        ("error", "h"), ("name", TEXT), ("state", TEXT), ("type", TEXT), ("protocol", TEXT),
+        ("members", [("id", TEXT), ("instance", TEXT, 4), ("client", TEXT), ("host", TEXT), ("metadata", BYTES), ("assignment", BYTES)]),
+        ("rights", "i", 3)])],
     OFFSET_COMMIT: [("throttle_ms", "i", 3), ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("error", "h")])])],
 }
 messages.VERSIONS_MAX[OFFSET_FETCH] = 5  # the last one without tagged fields, so that its beginning can be read alone
 CHANGED_APIS = (METADATA, FIND_COORDINATOR, FETCH, LIST_OFFSETS, LIST_GROUPS, OFFSET_COMMIT, OFFSET_FETCH, messages.EPOCH_END,
-                messages.DESCRIBE_SETTINGS)
+                messages.DESCRIBE_SETTINGS, DESCRIBE_GROUPS)
 
 
 class Hold:
