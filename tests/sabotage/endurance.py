@@ -17,7 +17,6 @@ from program_runs import ProgramTestCase
 from scene import Scene
 from sites import Kafkas
 from wire_client import GROUP_RESOURCE, TOPIC_RESOURCE
-from workload import FIRST_WAVE
 
 MINUTES = float(os.environ.get("SLIPSTREAM_ENDURANCE_MINUTES", 20))
 SOURCE_KEEPS_MS, STANDBY_KEEPS_MS = 120_000, 60_000
@@ -60,7 +59,8 @@ class LastingJob:
         self.use_admin()
         workload.add_topic(f"{name}-on-time", 2, {"retention.ms": SOURCE_KEEPS_MS, "segment.ms": 5000})
         workload.add_topic(f"{name}-on-size", 1, {"retention.bytes": 4 << 20, "segment.bytes": 1 << 20})
-        workload.write_wave(FIRST_WAVE)
+        for number in range(4):
+            workload.work(number, has_transactions=False)
         if name == "standby":
             self.job.retention_ms = STANDBY_KEEPS_MS
 
