@@ -9,9 +9,9 @@
 #include "audit/group_members.h"
 #include "audit/judge.h"
 #include "fetcher/client/read_connection.h"
+#include "fetcher/client/same_topic.h"
 #include "log/deletion_settings.h"
 #include "session/admin/ask_at_once.h"
-#include "session/admin/setting_values.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -19,11 +19,19 @@ namespace {
 
 constexpr std::chrono::milliseconds kAskAgainAfter{250};
 constexpr int64_t kClockSkewMs = 60'000;  // by which the copy's clock may be ahead of ours
+// All that a verdict depends on. Kafka has over 30 settings for each topic, and would send their synonyms too.
+constexpr const char* kJudgedSettings[] = {kCleanupPolicy,        "delete.retention.ms",   "min.compaction.lag.ms",
+                                           "min.insync.replicas", "remote.storage.enable", "retention.bytes",
+                                           "retention.ms"};
 
 // Adds what another broker knows better: the topic itself, further partitions, and newer leaders.
 void MergeView(TopicMetadata& known, const TopicMetadata& other) {
-  if (known.error != KafkaError::kNone && other.error == KafkaError::kNone) known = other;
-  if (known.topic_id != other.topic_id) return;
+  if (known.error == KafkaError::kUnknownTopicOrPartition ||
+      (known.error != KafkaError::kNone && other.error == KafkaError::kNone))
+    known = other;
+  if (other.error != KafkaError::kNone) return;
+  // One of the two is stale, and ids have no order. The next try asks another pair of brokers.
+  if (AreDifferentTopics(known.topic_id, other.topic_id)) known.error = KafkaError::kInconsistentTopicId;
   for (const auto& [index, leader] : other.partitions)
     if (PartitionLeader& own = known.partitions.try_emplace(index, leader).first->second;
         leader.leader_epoch > own.leader_epoch)
@@ -33,6 +41,8 @@ void MergeView(TopicMetadata& known, const TopicMetadata& other) {
 absl::Status RefusalOfTopic(KafkaError error, const std::string& topic, const std::string& cluster) {
   if (error == KafkaError::kUnknownTopicOrPartition)
     return absl::NotFoundError(absl::StrCat("the ", cluster, " has no topic ", topic));
+  if (error == KafkaError::kInconsistentTopicId)
+    return absl::UnavailableError(absl::StrCat("two brokers of the ", cluster, " have different ids for ", topic));
   return StatusOfRefusal(error, topic, cluster);
 }
 
@@ -136,14 +146,14 @@ asio::awaitable<AuditedCluster::Settings> AuditedCluster::AskSettings(std::set<s
   Settings settings;
   for (const Deadline deadline = NewDeadline(); !names.empty();) {
     std::vector<std::string> asked(names.begin(), names.end());
-    const auto described = co_await admin_.DescribeSettings(std::move(asked));
+    const auto described = co_await admin_.DescribeSettings(std::move(asked), kJudgedSettings);
     for (const std::string& name : names)
       settings[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
     for (size_t i = 0; described.ok() && i < described->size(); ++i) {
       const DescribeConfigsResult& topic = (*described)[i];
       TopicSettings values;
       for (const DescribeConfigsResourceResult& config : topic.configs)
-        if (config.value) values[config.name] = *AsValueOfKafka(config.name, config.value);
+        if (config.value) values[config.name] = *config.value;
       if (topic.error_code == KafkaError::kNone)
         settings[topic.resource_name] = std::move(values);
       else if (IsRetriable(topic.error_code))
