@@ -150,7 +150,12 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     if (!last_audit_ && partition->is_copied_here()) result.Update(CheckRetention(*partition));
   result.Update(repair_.refusal());
   result.Update(idle_patterns_["--repair-keys"]);
-  if (last_audit_) result.Update(audit_.Conclude(*last_audit_));
+  if (last_audit_)
+    result.Update(audit_.Conclude(*last_audit_));
+  else if (until_caught_up && !is_ending())  // the trouble that ended the run may be over by now
+    result.Update(
+        WithTrouble(absl::FailedPreconditionError("a trouble has ended the run before its audit; run it again"),
+                    TroubleKind::kUnproven));
   Stop();
   co_await tasks_.WaitForAll();
   co_return result;

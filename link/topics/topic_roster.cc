@@ -9,8 +9,9 @@
 #include "mirror/records/source_consumer.h"
 
 namespace slipstream {
+namespace {
 
-static void StopAt(const CopyObstacle& obstacle, LinkedPartition& partition) {
+void StopAt(const CopyObstacle& obstacle, LinkedPartition& partition) {
   if (partition.copy.state() == obstacle.state && partition.copy.reason() == obstacle.why) return;
   partition.SearchAgain(obstacle.why);
   partition.copy.ForgetSourceEnd();
@@ -19,6 +20,8 @@ static void StopAt(const CopyObstacle& obstacle, LinkedPartition& partition) {
   else if (obstacle.state != MirrorState::kFindingPosition)
     partition.copy.BecomeTroubled(obstacle.state, obstacle.why);
 }
+
+}  // namespace
 
 absl::Status TopicRoster::CheckRules() const {
   const absl::StatusOr<MirroredTopics> topics = SelectTopics(source_.metadata(), config_);
