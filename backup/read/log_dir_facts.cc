@@ -3,66 +3,26 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "backup/read/partition_files.h"
 #include "broker/groups/group_offsets.h"
 #include "broker/topic_settings_file.h"
-#include "log/batch_header_reader.h"
-#include "log/bytes.h"
 #include "log/checkpoint_file.h"
-#include "log/partition_metadata.h"
-#include "log/segment_name.h"
-#include "log/status.h"
 
 namespace slipstream {
 namespace {
 
-// Returns the position in the last entry of a segment's offset index, which is that of one of its last batches.
-absl::StatusOr<FilePosition> ReadLastIndexedPosition(FileIo& io, const std::filesystem::path& index) {
-  std::array<std::byte, 4> position{};
-  if (!io.Exists(index)) return FilePosition{0};
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io.Open(index, OpenMode::kRead));
-  SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  if (size < position.size()) return FilePosition{0};
-  SLIP_RETURN_IF_ERROR(file->ReadAt(position, FilePosition{size - position.size()}).status());
-  return FilePosition{ReadBigEndian<uint32_t>(position, 0)};
-}
-
-absl::StatusOr<Offset> ReadSegmentEnd(FileIo& io, const std::filesystem::path& directory, Offset base) {
-  SLIP_ASSIGN_OR_RETURN(const FilePosition from,
-                        ReadLastIndexedPosition(io, directory / SegmentFileName(base, kOffsetIndexSuffix)));
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
-                        io.Open(directory / SegmentFileName(base, kLogSuffix), OpenMode::kRead));
-  SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  BatchHeaderReader headers(*file, from.value < size ? from : FilePosition{0}, FilePosition{size});
-  for (Offset end = base;; end = headers.header().next_offset()) {
-    SLIP_ASSIGN_OR_RETURN(const bool has_batch, headers.Next());
-    if (!has_batch) return end;
-  }
-}
-
 // `checkpointed`: the log start offset in the log dir's checkpoint.
-absl::StatusOr<LogEnds> ReadEndsOfFiles(FileIo& io, const std::filesystem::path& directory, Offset checkpointed,
-                                        const ExpectedLog& expected) {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, io.List(directory, /*directories=*/false));
-  std::vector<Offset> bases;
+absl::StatusOr<LogEnds> EndsOfSegments(const std::vector<SegmentOnDisk>& segments, Offset checkpointed,
+                                       const ExpectedLog& expected) {
+  if (segments.empty()) return LogEnds{checkpointed, checkpointed};
   uint64_t bytes = 0;
-  for (const std::string& name : names) {
-    const std::optional<Offset> base = OffsetFromFileName(name);
-    if (!base || name != SegmentFileName(*base, kLogSuffix)) continue;
-    bases.push_back(*base);
-    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io.Open(directory / name, OpenMode::kRead));
-    SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-    bytes += size;
-  }
-  if (bases.empty()) return LogEnds{checkpointed, checkpointed};
-  SLIP_ASSIGN_OR_RETURN(const Offset end, ReadSegmentEnd(io, directory, std::ranges::max(bases)));
-  const LogEnds ends{std::max(checkpointed, std::ranges::min(bases)), end};
+  for (const SegmentOnDisk& segment : segments) bytes += segment.bytes;
+  const LogEnds ends{std::max(checkpointed, segments.front().base), segments.back().end};
   if (bytes >= expected.bytes || ends.start != expected.ends.start || ends.end != expected.ends.end) return ends;
   return absl::DataLossError(absl::StrCat("its segments have ", bytes, " bytes instead of ", expected.bytes));
 }
@@ -72,15 +32,15 @@ void AddLogOnDisk(FileIo& io, const std::filesystem::path& log_dir, const absl::
   const std::filesystem::path directory = log_dir / name.ToString();
   if (!io.Exists(directory)) return;
   absl::StatusOr<LogEnds>& ends = topic.copy->partitions[name.partition];
-  const absl::StatusOr<std::optional<Uuid>> id = ReadPartitionMetadata(io, directory);
-  if (!id.ok())
-    ends = id.status();
-  else if (*id != topic.copy_id)
+  const absl::StatusOr<PartitionFiles> files = LookAtPartitionFiles(io, directory, PartitionFiles());
+  if (!files.ok())
+    ends = files.status();
+  else if (files->topic_id != topic.copy_id)
     ends = absl::DataLossError("its partition.metadata lacks the topic's id");
   else if (!starts.ok())
     ends = starts.status();
   else
-    ends = ReadEndsOfFiles(io, directory, starts->contains(name) ? starts->at(name) : Offset{0}, expected);
+    ends = EndsOfSegments(files->segments, starts->contains(name) ? starts->at(name) : Offset{0}, expected);
 }
 
 std::vector<GroupFacts> ReadGroupsOnDisk(FileIo& io, const std::filesystem::path& log_dir,

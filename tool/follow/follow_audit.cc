@@ -12,6 +12,7 @@
 #include "audit/deletion_rules.h"
 #include "audit/judge.h"
 #include "audit/subscribed_source.h"
+#include "log/status.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {
@@ -119,7 +120,8 @@ void FollowAudit::AddPartition(const TopicPartition& partition, const PartitionS
   const std::filesystem::path log_dir = logs_.log_dir(partition);
   if (log_dir.empty()) return;  // the follower has just replaced it
   absl::StatusOr<PartitionFiles> files = absl::UnavailableError(absl::StrCat(log_dir.native(), " is offline"));
-  if (!logs_.IsOffline(partition)) files = LookAtPartitionFiles(log_dir / partition.ToString(), files_[partition]);
+  if (!logs_.IsOffline(partition))
+    files = LookAtPartitionFiles(SystemFileIo(), log_dir / partition.ToString(), files_[partition]);
   if (!files.ok()) {
     topic.copy->partitions[index] = files.status();
     return;

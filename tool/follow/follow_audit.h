@@ -8,9 +8,9 @@
 
 #include "audit/audit_report.h"
 #include "audit/audited_cluster.h"
+#include "backup/read/partition_files.h"
 #include "fetcher/topic_follower.h"
 #include "tool/follow/copy_excuses.h"
-#include "tool/follow/partition_files.h"
 
 namespace slipstream {
 

@@ -6,6 +6,7 @@
 
 #include "audit/deletion_rules.h"
 #include "backup/read/coordinator_state.h"
+#include "backup/read/partition_files.h"
 #include "backup/restore.h"
 #include "backup/source_description.h"
 #include "backup/unfinished_restore.h"
@@ -14,7 +15,6 @@
 #include "settings/paths.h"
 #include "tool/backup/backup_source.h"
 #include "tool/follow/copy_excuses.h"
-#include "tool/follow/partition_files.h"
 #include "tool/verify/gate/audited_side.h"
 #include "tool/verify/log_dir_source.h"
 
@@ -156,9 +156,10 @@ class LogDirSide final : public StoredSide {
   absl::StatusOr<LogEnds> FindEnds(const TopicPartition& partition, Uuid& topic_id) override {
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream, logs_->Open(partition));
     SLIP_ASSIGN_OR_RETURN(const PartitionFiles files,
-                          LookAtPartitionFiles(logs_->DirectoryOf(partition), PartitionFiles()));
+                          LookAtPartitionFiles(SystemFileIo(), logs_->DirectoryOf(partition), PartitionFiles()));
     if (!files.topic_id.IsZero()) topic_id = files.topic_id;
-    const Offset start = stream->start_offset();
+    Offset start = stream->start_offset();
+    if (!files.segments.empty()) start = std::max(start, files.segments.front().base);  // retention may have just run
     // Compaction leaves holes between segments too.
     const auto described = description_.topics.find(partition.topic);
     const bool has_all_offsets = described != description_.topics.end() && described->second.settings &&

@@ -1,4 +1,4 @@
-#include "tool/follow/partition_files.h"
+#include "backup/read/partition_files.h"
 
 #include <algorithm>
 #include <array>
@@ -16,9 +16,9 @@ namespace slipstream {
 namespace {
 
 // Returns the last position below `bytes` that the index has, or 0. The index of an active segment ends with zeros.
-FilePosition LastIndexedPosition(const std::filesystem::path& path, uint64_t bytes) {
+FilePosition LastIndexedPosition(FileIo& io, const std::filesystem::path& path, uint64_t bytes) {
   FilePosition last{0};
-  const absl::StatusOr<std::unique_ptr<File>> index = SystemFileIo().Open(path, OpenMode::kRead);
+  const absl::StatusOr<std::unique_ptr<File>> index = io.Open(path, OpenMode::kRead);
   if (!index.ok()) return last;
   for (uint64_t low = 0, high = (*index)->Size().value_or(0) / OffsetIndex::kEntryBytes; low < high;) {
     const uint64_t middle = low + (high - low) / 2;
@@ -45,16 +45,16 @@ absl::StatusOr<std::optional<Offset>> EndOfWholeBatches(File& log, FilePosition 
   }
 }
 
-absl::StatusOr<SegmentOnDisk> LookAtSegmentFile(const std::filesystem::path& directory, Offset base,
+absl::StatusOr<SegmentOnDisk> LookAtSegmentFile(FileIo& io, const std::filesystem::path& directory, Offset base,
                                                 const PartitionFiles& before) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> log,
-                        SystemFileIo().Open(directory / SegmentFileName(base, kLogSuffix), OpenMode::kRead));
+                        io.Open(directory / SegmentFileName(base, kLogSuffix), OpenMode::kRead));
   SLIP_ASSIGN_OR_RETURN(const uint64_t bytes, log->Size());
   // The last segment may be written within its size.
   const auto known = std::ranges::lower_bound(before.segments, base, {}, &SegmentOnDisk::base);
   if (before.segments.end() - known > 1 && known->base == base && known->bytes == bytes && known->end == known[1].base)
     return *known;
-  const FilePosition indexed = LastIndexedPosition(directory / SegmentFileName(base, kOffsetIndexSuffix), bytes);
+  const FilePosition indexed = LastIndexedPosition(io, directory / SegmentFileName(base, kOffsetIndexSuffix), bytes);
   SLIP_ASSIGN_OR_RETURN(std::optional<Offset> end, EndOfWholeBatches(*log, indexed, bytes));
   if (!end && indexed.value > 0) {
     SLIP_ASSIGN_OR_RETURN(end, EndOfWholeBatches(*log, FilePosition{0}, bytes));
@@ -64,18 +64,18 @@ absl::StatusOr<SegmentOnDisk> LookAtSegmentFile(const std::filesystem::path& dir
 
 }  // namespace
 
-absl::StatusOr<PartitionFiles> LookAtPartitionFiles(const std::filesystem::path& directory,
+absl::StatusOr<PartitionFiles> LookAtPartitionFiles(FileIo& io, const std::filesystem::path& directory,
                                                     const PartitionFiles& before) {
   PartitionFiles files;
-  const absl::StatusOr<std::vector<std::string>> names = SystemFileIo().List(directory, /*directories=*/false);
-  if (!names.ok() && !SystemFileIo().Exists(directory)) return files;
+  const absl::StatusOr<std::vector<std::string>> names = io.List(directory, /*directories=*/false);
+  if (!names.ok() && !io.Exists(directory)) return files;
   if (!names.ok()) return names.status();
-  SLIP_ASSIGN_OR_RETURN(const std::optional<Uuid> topic_id, ReadPartitionMetadata(SystemFileIo(), directory));
+  SLIP_ASSIGN_OR_RETURN(const std::optional<Uuid> topic_id, ReadPartitionMetadata(io, directory));
   files.topic_id = topic_id.value_or(Uuid());
   for (const std::string& name : *names) {
     const std::optional<Offset> base = OffsetFromFileName(name);
     if (!base || name != SegmentFileName(*base, kLogSuffix)) continue;
-    const absl::StatusOr<SegmentOnDisk> segment = LookAtSegmentFile(directory, *base, before);
+    const absl::StatusOr<SegmentOnDisk> segment = LookAtSegmentFile(io, directory, *base, before);
     if (absl::IsNotFound(segment.status())) continue;  // retention has just deleted it
     if (!segment.ok()) return segment.status();
     files.segments.push_back(*segment);

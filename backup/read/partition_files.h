@@ -1,4 +1,4 @@
-// Finds out which offsets the files of a partition have, without its PartitionLog, which belongs to a fetcher thread.
+// Finds out which offsets the files of a partition have, without a PartitionLog: the log may be in use, or closed.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "log/io/file_io.h"
 #include "log/offset.h"
 #include "log/uuid.h"
 
@@ -23,7 +24,7 @@ struct PartitionFiles {
 };
 
 // Reads the last batch headers of each segment, unless `before` has it with the same size. Blocks.
-absl::StatusOr<PartitionFiles> LookAtPartitionFiles(const std::filesystem::path& directory,
+absl::StatusOr<PartitionFiles> LookAtPartitionFiles(FileIo& io, const std::filesystem::path& directory,
                                                     const PartitionFiles& before);
 
 }  // namespace slipstream
