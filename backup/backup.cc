@@ -242,7 +242,8 @@ std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
                                                      " partitions; the others are backed up"));
   if (moments.awaits_records() || moments.sealed() > stored) return std::nullopt;
   if (moments.has_nothing())
-    return absl::NotFoundError("nothing to back up: the source lists no topic that matches any more");
+    return WithTrouble(absl::NotFoundError("nothing to back up: the source lists no topic that matches any more"),
+                       TroubleKind::kNoTopics);
   if (moments.failing_for() >= 2 * kPatienceWithPartition) return moments.last_failure();
   if (!moments.is_busy()) moments.TakeSoon();
   return std::nullopt;

@@ -157,9 +157,11 @@ int64_t CountKeysInDoubt(const RunStatus& status) {
 
 absl::Status WithTroubleExitCode(const absl::Status& error) {
   const std::optional<TroubleKind> kind = TroubleOfCode(error.code(), NoticeSeverity::kError);
-  if (kind == TroubleKind::kGap || TroubleOf(error) == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
-  if (TroubleOf(error) == TroubleKind::kIncomplete || TroubleOf(error) == TroubleKind::kUnproven)
+  const std::optional<TroubleKind> named = TroubleOf(error);
+  if (kind == TroubleKind::kGap || named == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
+  if (named == TroubleKind::kIncomplete || named == TroubleKind::kUnproven || named == TroubleKind::kKeepsLess)
     return WithExitCode(error, ExitCode::kDivergence);
+  if (named == TroubleKind::kNoTopics) return WithExitCode(error, ExitCode::kCannotStart);
   if (kind == TroubleKind::kAuthentication) return WithExitCode(error, ExitCode::kAuthentication);
   return error;
 }

@@ -29,8 +29,8 @@ struct TroubleCount {
 std::map<TroubleKind, TroubleCount> CountTroubles(const RunStatus& status);
 int64_t CountKeysInDoubt(const RunStatus& status);
 
-// Attaches the exit code of its trouble to the error that ended a run: kGap or kAuthentication. Others stay as they
-// are.
+// Attaches the exit code of its trouble to the error that ended a run: of a gap, of an audit's finding, or of a failed
+// authentication. Other errors stay as they are.
 absl::Status WithTroubleExitCode(const absl::Status& error);
 
 }  // namespace slipstream
