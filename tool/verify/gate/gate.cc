@@ -50,6 +50,16 @@ absl::StatusOr<GateFacts> GatherUntilSignal(const GateOrder& order) {
   return GatherGateFacts(order);
 }
 
+// A group that lacks an offset at the copy has no lag to count, and exceeds every limit.
+void FailLaggingGroups(const AuditFacts& facts, int64_t lag_max, AuditReport& report) {
+  const auto is_missing = [](const AuditedOffset& offset) { return !offset.copy; };
+  std::set<std::string> lacking;
+  for (const GroupFacts& group : facts.groups)
+    if (group.offsets.ok() && std::ranges::any_of(*group.offsets, is_missing)) lacking.insert(group.name);
+  for (AuditItem& item : report.items)
+    item.fails |= item.cause == Cause::kGroupLag && (item.offsets > lag_max || lacking.contains(item.name));
+}
+
 void SettleByRecords(const VerifyReport& compared, AuditReport& report) {
   for (AuditItem& item : report.items) {
     const bool is_open = item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt;
@@ -83,8 +93,7 @@ absl::Status VerifyGroups(const GateOrder& order) {
   const bool has_topics = gathered.facts.topics_listed.ok();
   std::erase_if(report.items, [&](const AuditItem& item) { return item.kind != ItemKind::kGroup && has_topics; });
   if (report.items.empty()) return absl::OkStatus();
-  for (AuditItem& item : report.items)
-    item.fails |= item.verdict() == Verdict::kBehind && item.offsets > order.options.lag_max.value_or(item.offsets);
+  if (order.options.lag_max) FailLaggingGroups(gathered.facts, *order.options.lag_max, report);
   PrintAuditItems(report, order.options.format == "json");
   return WithExitCode(report.Conclude(), ExitCode::kDivergence);
 }

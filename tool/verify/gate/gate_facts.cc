@@ -74,8 +74,8 @@ class GateGatherer {
     both.Spawn(OpenSide(*a_, result_.source_opened));
     both.Spawn(OpenSide(*b_, result_.copy_opened));
     co_await both.WaitForAll();
-    for (const absl::Status& opened : {result_.source_opened, result_.copy_opened})
-      if (ExitCodeOf(opened) == ExitCode::kUsage) co_return opened;
+    if (ExitCodeOf(result_.source_opened) == ExitCode::kUsage) co_return result_.source_opened;
+    if (ExitCodeOf(result_.copy_opened) == ExitCode::kUsage) co_return result_.copy_opened;
     if (!result_.source_opened.ok() || !result_.copy_opened.ok()) co_return std::move(result_);
     SLIP_CO_RETURN_IF_ERROR(ChooseTopics());
     if (a_->cluster() != nullptr && b_->cluster() != nullptr)
