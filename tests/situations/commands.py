@@ -60,6 +60,11 @@ class Command:
         partitions = [each for each in status.pop("partition_states", []) if each["partition"] == self.partition_in_status()]
         return (partitions[0] if partitions else {}) | status
 
+    def is_ready(self) -> bool:
+        with contextlib.closing(http.client.HTTPConnection(self._http, timeout=PATIENCE_SECONDS)) as connection:
+            connection.request("GET", "/readyz")
+            return connection.getresponse().status == http.HTTPStatus.OK
+
     def partition_in_status(self) -> str:
         return f"{TOPIC}-0"
 

@@ -201,8 +201,8 @@ class AuditTest(ProgramTestCase):
                 job.command.topics = "other"
                 job.command.start()
                 job.wait_for(lambda job=job: job.troubles() == ["nothing-selected"], "a trouble")
-                self.assertTrue(job.command.status()["starting"])
+                self.assertFalse(job.command.is_ready())
                 self.assertIsNone(job.command.status().get("newest_moment"))
                 job.source.create_topic("other")
-                job.wait_for(lambda job=job: job.audit().get("proven") == 2 and not job.command.status().get("starting"), "readiness")
+                job.wait_for(lambda job=job: job.audit().get("proven") == 2 and job.command.is_ready(), "readiness")
                 self.assertEqual(job.troubles(), [])

@@ -159,7 +159,8 @@ absl::Status WithTroubleExitCode(const absl::Status& error) {
   const std::optional<TroubleKind> kind = TroubleOfCode(error.code(), NoticeSeverity::kError);
   const std::optional<TroubleKind> named = TroubleOf(error);
   if (kind == TroubleKind::kGap || named == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
-  if (named == TroubleKind::kIncomplete || named == TroubleKind::kUnproven || named == TroubleKind::kKeepsLess)
+  // kKeepsLess stays at kRuntime, which scripts know from before the audit.
+  if (named == TroubleKind::kIncomplete || named == TroubleKind::kUnproven)
     return WithExitCode(error, ExitCode::kDivergence);
   if (named == TroubleKind::kNoTopics) return WithExitCode(error, ExitCode::kCannotStart);
   if (kind == TroubleKind::kAuthentication) return WithExitCode(error, ExitCode::kAuthentication);
