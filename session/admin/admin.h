@@ -111,7 +111,6 @@ class Admin {
   absl::Status GroupRefusal(const std::string& group, absl::string_view what, KafkaError error);
   Result<std::vector<std::string>> ListGroups(BrokerId coordinator, const GroupFilter& is_wanted);
   asio::awaitable<GroupsOfCluster> ListGroups(const GroupFilter& is_wanted);  // asks all brokers at once
-  Result<bool> HasMembers(std::string group);
   // Returns those that this client may not read; with `describe`, those that it may not describe.
   Result<std::vector<std::string>> FindForbiddenGroups(std::vector<std::string> groups, bool describe);
   // Reads the offsets of all wanted groups. No broker lists a group whose coordinator is changing, so the `known` ones

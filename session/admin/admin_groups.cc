@@ -143,14 +143,6 @@ asio::awaitable<GroupsOfCluster> Admin::ListGroups(const GroupFilter& is_wanted)
   co_return found;
 }
 
-Admin::Result<bool> Admin::HasMembers(std::string group) {
-  DescribeGroupsRequest request;
-  request.groups.push_back(group);
-  DescribeGroupsResponse response;
-  SLIP_CO_RETURN_IF_ERROR(co_await CallVia(CoordinatorOf(group), request, response));
-  co_return !response.groups.empty() && !response.groups.front().members.empty();
-}
-
 // Any broker checks the permission first, and then says that it is not the group's coordinator, or that we are no
 // member. To look the coordinator up would create the topic of offsets in a new cluster.
 Admin::Result<std::vector<std::string>> Admin::FindForbiddenGroups(std::vector<std::string> groups, bool describe) {
