@@ -10,6 +10,7 @@
 
 #include "log/kernel_random.h"
 #include "log/status.h"
+#include "session/admin/ask_at_once.h"
 #include "session/backoff.h"
 
 namespace slipstream {
@@ -18,6 +19,9 @@ namespace {
 // For connecting to another broker while the present connection still works. TLS and a login take several round trips.
 constexpr std::chrono::seconds kTurnTimeoutMin{1};
 constexpr int kTurnRoundTrips = 12;
+
+// At the start. Brokers that have lost their controller together agree with each other.
+constexpr size_t kBrokersComparedMax = 16;
 
 // For a first connection to each broker. One that needs longer is treated as down.
 constexpr std::chrono::seconds kIntroductionTimeout{3};
@@ -87,20 +91,22 @@ bool LacksBrokerOf(const ClusterMetadata& metadata, const ClusterMetadata& other
 asio::awaitable<std::shared_ptr<Connection>> FindFresherBroker(asio::io_context& io, const ClientConfig& config,
                                                                const Connection& present, const ClusterMetadata& known,
                                                                std::vector<std::shared_ptr<Connection>>& open) {
-  // Two, because one may be dead, or be the present broker under another name.
   for (const auto& [id, endpoint] : known.brokers)
-    if (known.brokers.size() > 1 && endpoint != present.endpoint() && open.size() < 2)
+    if (known.brokers.size() > 1 && endpoint != present.endpoint() && open.size() < kBrokersComparedMax)
       open.push_back(Connection::Create(io.get_executor(), endpoint, config));
-  const auto is_present = [&](const auto& broker) { return broker.second == present.endpoint(); };
   std::shared_ptr<Connection> fresher;
-  for (const std::shared_ptr<Connection>& other : open) {
+  ClusterMetadata freshest{.brokers = known.brokers};
+  const auto ask = [&](const std::shared_ptr<Connection>& other) -> asio::awaitable<absl::Status> {
     other->NotAfter(EndOfTurn(present));
-    const absl::Status opened = co_await other->Open();
-    if (!opened.ok()) continue;
-    const absl::StatusOr<ClusterMetadata> found = co_await AskForBrokers(*other, known.cluster_id);
-    if (found.ok() && LacksBrokerOf(*found, known)) fresher = other;
-    if (fresher != nullptr || (found.ok() && std::ranges::any_of(known.brokers, is_present))) break;
-  }
+    SLIP_CO_RETURN_IF_ERROR(co_await other->Open());
+    SLIP_CO_ASSIGN_OR_RETURN(ClusterMetadata found, co_await AskForBrokers(*other, known.cluster_id));
+    if (LacksBrokerOf(found, freshest) && (fresher == nullptr || !LacksBrokerOf(freshest, found))) {
+      fresher = other;
+      freshest = std::move(found);
+    }
+    co_return absl::OkStatus();
+  };
+  (co_await AskAtOnce(io, open, ask)).IgnoreError();  // a dead broker shows nothing
   for (const std::shared_ptr<Connection>& other : std::exchange(open, {}))
     if (other != fresher) other->Close();
   co_return fresher;

@@ -285,9 +285,16 @@ def stale_metadata_has_an_older_topic_at_start(scene):
 
 @row(18, {column: replace(cell, ends=column not in ("link", "consume"), status={}) for column, cell in all_continue("abcde").items()})
 def stale_metadata_lacks_the_topic_at_start(scene):
-    """No request fails, so only a second broker can tell."""
+    """No request fails, and the first broker in the list is as stale. So only a third broker can tell."""
     scene.serve()
     cut_off_bootstrap_server(scene, scene.source)
-    stale = scene.source.proxy.rules[METADATA]
-    scene.apply({METADATA: lambda call: stale(call) | {"topics": []}})
+    stale, twin = scene.source.proxy.rules[METADATA], scene.workspace.start_proxy()
+
+    def without_topics(call):
+        response = stale(call)
+        return response | {"topics": [], "brokers": [{"id": 0, "host": "127.0.0.1", "port": twin.port, "rack": None}, *response["brokers"]]}
+
+    twin.rules = {METADATA: without_topics}
+    twin.connect_to(scene.source.broker_port)
+    scene.apply({METADATA: without_topics})
     scene.start_until_caught_up()
