@@ -1,5 +1,6 @@
 #include "settings/printable.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
@@ -75,6 +76,31 @@ void HideQuotedParts(std::string& message, absl::string_view value, const std::s
   }
 }
 
+// Hides the X of "password=X" and "secret:X", as in a URL's query or a line with two settings.
+void HideNamedPasswords(std::string& text) {
+  constexpr char kEnds[] = " \t\n'\"&;,";
+  for (const std::string name : {"password=", "password:", "secret=", "secret:"}) {
+    for (size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
+      const size_t begin = at + name.size(), end = std::min(text.find_first_of(kEnds, begin), text.size());
+      // A reference such as ${file:/run/secret:key} has no secret in it.
+      const bool is_reference = text.find("${", text.find_last_of(kEnds, at) + 1) < end;
+      if (end > begin && !is_reference) text.replace(begin, end - begin, kHiddenValue);
+    }
+  }
+}
+
+// Hides the X of "http://user:X@host" and "user:X@host:9092", but not of the principal "User:X@REALM".
+void HidePasswordsOfAddresses(std::string& text) {
+  for (size_t at = text.find('@'); at != std::string::npos; at = text.find('@', at + 1)) {
+    const size_t user = text.find_last_of(" '/,=", at) + 1;  // npos + 1 is 0
+    const size_t colon = text.find(':', user), port = text.find_first_of(" '/,:", at);
+    const bool has_port = port != std::string::npos && text[port] == ':' && absl::ascii_isdigit(text[port + 1]);
+    if (colon > at || (!has_port && !absl::EndsWith(absl::string_view(text).substr(0, user), "://"))) continue;
+    text.replace(colon + 1, at - colon - 1, kHiddenValue);
+    at = text.find('@', colon);
+  }
+}
+
 }  // namespace
 
 bool LooksLikeSecret(absl::string_view value) {
@@ -83,9 +109,9 @@ bool LooksLikeSecret(absl::string_view value) {
   if (has("PRIVATE KEY-----")) return true;
   if ((has("LoginModule ") || has("\n")) && (has("password=") || has("ecret="))) return true;
   if (value.size() >= kStoreBytesMin && absl::StrContains(value, '\0')) return true;
-  // PKCS12 or DER, PEM and JKS in Base64, as a secret of Kubernetes has them.
-  return value.size() >= kBase64StoreBytesMin &&
-         (absl::StartsWith(value, "MI") || absl::StartsWith(value, "LS0tLS1C") || absl::StartsWith(value, "/u3+7Q")) &&
+  // PEM, PKCS12 or DER, and JKS in Base64, as a secret of Kubernetes has them.
+  if (absl::StartsWith(value, "LS0tLS1CRUdJTi")) return true;
+  return value.size() >= kBase64StoreBytesMin && (absl::StartsWith(value, "MI") || absl::StartsWith(value, "/u3+7Q")) &&
          value.find_first_of(".,_-") == absl::string_view::npos;
 }
 
@@ -125,6 +151,8 @@ std::string WithoutHiddenValues(absl::string_view message, Hiding hiding) {
       absl::StrReplaceAll({{value, shown}}, &text);
     HideQuotedParts(text, value, shown);
   }
+  HideNamedPasswords(text);
+  HidePasswordsOfAddresses(text);
   return text;
 }
 

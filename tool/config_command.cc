@@ -32,7 +32,8 @@ constexpr char kConfigFooter[] =
     "Write `config` in front of a subcommand to see the settings that result from its flags, files and SLIPSTREAM_* "
     "variables. Passwords and keys are not shown.\n";
 
-void PrintSetting(const SettingInUse& setting, bool json) {
+void PrintSetting(SettingInUse setting, bool json) {
+  setting.value = WithoutHiddenValues(setting.value);
   if (json) {
     PrintJsonLine({{"type", "setting"},
                    {"name", setting.name},
