@@ -79,6 +79,16 @@ class PruneTest(LeaderBackupTestCase):
         self.assertEqual(self.prune("--keep", "30d")["withdrawn"], 0)
         self.assert_all_restore()
 
+    def test_a_file_that_asks_for_a_dry_run_changes_nothing(self):
+        self.nights(3)
+        config, stored = self.home / "backup.properties", self.objects("")
+        config.write_text(f"to={self.location}\nkeep.ms=1s\ndry.run=true\n")
+        for command in (("backup", "prune", "--grace", 0), ("restore", "--log-dir", self.home / "unwritten"), ("restore", "--target", self.address)):
+            self.assert_one_line(EXIT_USAGE, ["dry.run=true", "--dry-run"], *command, "--config", config)
+        self.check(EXIT_DONE, "backup", "prune", "--grace", 0, "--config", config, "--dry-run")
+        self.assertEqual(self.objects(""), stored)
+        self.assertFalse((self.home / "unwritten").exists())
+
     def test_an_interrupted_prune_lists_only_whole_moments_and_is_finished(self):
         self.nights(4)
         before = shutil.copytree(self.location, self.home / "before")

@@ -212,6 +212,7 @@ void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
 
 absl::Status RunPrune(const PruneFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
+  SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
   PruneOptions options{.dry_run = flags.dry_run};
   if (settings.has_keep) options.keep = settings.backup.keep;

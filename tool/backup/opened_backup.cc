@@ -54,6 +54,13 @@ absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, cons
   return settings;
 }
 
+absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes) {
+  if (!settings.run.dry_run || !changes) return absl::OkStatus();
+  return WithExitCode(
+      absl::InvalidArgumentError("dry.run=true is only for `backup`; add --dry-run, or remove that setting"),
+      ExitCode::kUsage);
+}
+
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
                                                          const std::atomic<bool>* stop) {
   static const std::atomic<bool> never = false;

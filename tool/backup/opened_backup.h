@@ -15,6 +15,9 @@ namespace slipstream {
 
 // Reads the settings, and prints their warnings. An error if they name no location, or one that CheckLocation refuses.
 absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, const BeginRun& begin = nullptr);
+// For restore and prune, which have their own --dry-run: refuses a run that `changes` something if the file asks for a
+// dry run.
+absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes);
 
 // Opens a store that prints a line when it begins to fail, and one when it works again. `stop` outlives it.
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,

@@ -244,6 +244,7 @@ absl::Status RestoreToCluster(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(TopicRenaming names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   SLIP_RETURN_IF_ERROR(ParsePatternFlag("--group", flags.groups).status());
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
+  SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
   const EndOnSignal signals([] {});  // the next run resumes, as after a kill
   return ClusterRestoreRun(flags, *std::move(config), std::move(names), backup).Run();

@@ -93,6 +93,7 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
 absl::Status RestoreToLogDir(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns groups, ParsePatternFlag("--group", flags.groups));
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
+  SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run && !flags.check));
   const bool writes = !flags.log_dir.empty();
   if (writes)
     SLIP_RETURN_IF_ERROR(
