@@ -8,11 +8,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 from clusters import Cluster, Workspace
-from commands import UNTIL_CAUGHT_UP, Backup, Follow
-from messages import LIST_OFFSETS
-from program_runs import EXIT_DIVERGENCE, EXIT_DONE, ProgramTestCase
+from commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow
+from messages import FETCH, LIST_OFFSETS
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, ProgramTestCase
 from records import log
-from troubles import TOPIC_AUTHORIZATION_FAILED, compact_away, refuse
+from troubles import TOPIC_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR, compact_away, refuse, withhold_records
 
 ONE_BATCH_EACH = "segment.bytes=100"
 FREQUENT_AUDITS = "metadata.max.age.ms=250"
@@ -193,6 +193,13 @@ class AuditTest(ProgramTestCase):
             path.unlink()
         job.wait_for(lambda: "the store has lost records" in run.stderr, "an error")
         job.wait_for(lambda: job.command.copied() == "abcde", "a whole moment")
+
+    def test_consume_fails_if_its_time_passes_below_the_end(self):
+        for rules, code in (({}, EXIT_DONE), (withhold_records(), EXIT_RUNTIME), (refuse(UNKNOWN_SERVER_ERROR, FETCH), EXIT_RUNTIME)):
+            job = self.job(Consume, log("abcde"))
+            job.source.proxy.rules = rules
+            run = job.command.start("--timeout-ms", "3000")
+            self.assertEqual(job.workspace.wait_for_end(run), code, str(run))
 
     def test_a_selection_of_nothing_is_not_healthy(self):
         for kind in (Follow, FrequentBackup):

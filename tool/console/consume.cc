@@ -50,7 +50,7 @@ class ConsumeRun {
     if (HasAll()) return absl::OkStatus();
     asio::co_spawn(io_, Watch(), RethrowException{});
     absl::Status result = RunMain(io_, reader_->Run());
-    result.Update(output_error_);
+    result.Update(failure_);
     if (result.ok()) PrintTo(stderr, "Processed a total of {} messages\n", count_);  // as kafka-console-consumer does
     return result;
   }
@@ -79,7 +79,7 @@ class ConsumeRun {
       } else if (errno != EINTR && errno != EAGAIN) {
         ends_ = true;
         if (errno != EPIPE)  // else the reader has all it wanted
-          output_error_ = absl::UnavailableError(
+          failure_ = absl::UnavailableError(
               absl::StrCat("cannot write to standard output: ", std::system_category().message(errno)));
       }
     }
@@ -96,6 +96,8 @@ class ConsumeRun {
       const bool reader_is_gone = ::poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
       const auto idle = std::chrono::steady_clock::now() - last_written_;
       const bool is_late = flags_.timeout_ms >= 0 && idle >= std::chrono::milliseconds(flags_.timeout_ms);
+      if (is_late && !ends_ && !reader_is_gone)
+        failure_ = Annotate(reader_->HoldUp(), "--timeout-ms has passed before the end");
       ends_ = ends_ || reader_is_gone || is_late;
     }
     reader_->Close();
@@ -106,7 +108,7 @@ class ConsumeRun {
   std::string text_;  // lines that are not written yet
   int64_t count_ = 0;
   bool output_is_file_ = false, ends_ = false;
-  absl::Status output_error_;
+  absl::Status failure_;  // of the output, or of --timeout-ms
   std::chrono::steady_clock::time_point last_written_ = std::chrono::steady_clock::now();
   asio::io_context io_{1};
   StopSignals signals_;

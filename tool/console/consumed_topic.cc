@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/lane/withheld_records.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
 
@@ -55,6 +56,18 @@ ConsumedTopic::ConsumedTopic(asio::io_context& io, ConsumeReaderConfig config, S
 }
 
 void ConsumedTopic::Close() { End(absl::OkStatus()); }
+
+absl::Status ConsumedTopic::HoldUp() const {
+  for (const auto& [number, partition] : partitions_) {
+    const Cursor& cursor = partition.cursor;
+    if (partition.end && cursor.offset() >= *partition.end) continue;
+    if (!partition.failure.ok()) return partition.failure;
+    if (partition.end)
+      return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not sent offsets ",
+                                                 cursor.offset().value, " to ", partition.end->value - 1));
+  }
+  return absl::OkStatus();
+}
 
 void ConsumedTopic::End(absl::Status result) {
   if (tasks_.cancelled()) return;
@@ -168,14 +181,19 @@ void ConsumedTopic::OnRecords(Cursor& cursor, const PartitionData& data, const R
   LeaderEpoch last_epoch = cursor.last_epoch();
   for (BatchWalker walker(data.records.bytes); walker.Next();) last_epoch = walker.batch().partition_leader_epoch();
   cursor.Advance(next, last_epoch);
-  if (config_.read_committed) partitions_.at(number).transaction.Note(data, next);
+  Partition& partition = partitions_.at(number);
+  partition.end = ReadableEnd(data, config_.read_committed);
+  partition.failure = absl::OkStatus();
+  if (config_.read_committed) partition.transaction.Note(data, next);
 }
 
 void ConsumedTopic::OnEvent(Cursor& cursor, const ReadEvent& event) {
   Partition& partition = partitions_.at(cursor.partition().partition);
   switch (event.kind) {
     case ReadEvent::Kind::kInterrupted:
-    case ReadEvent::Kind::kRefused: return OnFailure(LeaderOf(cursor.partition()), event.why);
+    case ReadEvent::Kind::kRefused:
+      partition.failure = event.why;
+      return OnFailure(LeaderOf(cursor.partition()), event.why);
     case ReadEvent::Kind::kOutOfRange:
       if (event.log_start_offset > cursor.offset() && config_.stops_at_gap)
         return End(StopAtGap(absl::StrCat(cursor.partition().ToString(), " lacks offsets ", cursor.offset().value,

@@ -54,6 +54,8 @@ class ConsumedRecords {
   // or partition, the client has no right to it, or a batch is damaged.
   virtual asio::awaitable<absl::Status> Run() = 0;
   virtual void Close() = 0;
+  // Returns why records that exist, or may exist, are not read yet. OK: no partition is known to be held up.
+  virtual absl::Status HoldUp() const { return absl::OkStatus(); }
 };
 
 class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, private Subscription::Events {
@@ -62,6 +64,7 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, pr
 
   asio::awaitable<absl::Status> Run() override;
   void Close() override;
+  absl::Status HoldUp() const override;
 
  private:
   struct Outage {
@@ -73,6 +76,8 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, pr
     Cursor cursor;
     std::optional<Timestamp> seek_to;  // an end of the log or a time, which has to be looked up first
     OpenTransaction transaction;
+    std::optional<Offset> end;  // as far as the last response allowed reading
+    absl::Status failure;       // since that response
   };
 
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
