@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
+#include "fetcher/client/topic_filter.h"
 
 namespace slipstream {
 namespace {
@@ -59,7 +60,7 @@ std::vector<TopicFacts> ListAskedTopics(Subscription& source, const std::set<std
     topic.name = topic.copy_name = name;
     topic.was_copied = copied.contains(name);
     topic.copy = TopicSide{};
-    if (!is_selected) topic.excuse = IsInternalTopic(name) ? "internal topics are left out" : "--exclude";
+    if (!is_selected) topic.excuse = IsInternal(name, {}) ? "internal topics are left out" : "--exclude";
     if (const auto only = selection.rules().partitions.find(name); only != selection.rules().partitions.end())
       topic.share = only->second;
   }

@@ -12,9 +12,10 @@
 
 namespace slipstream {
 
-// Returns true for a topic that each cluster writes for itself, such as __consumer_offsets.
+// Returns true for a topic that each cluster writes for itself, such as __consumer_offsets. Kafka does not
+// mark the one of its tiered storage as internal.
 inline bool IsInternal(const std::string& name, const TopicMetadata& topic) {
-  return topic.internal || IsInternalTopic(name);
+  return topic.internal || IsInternalTopic(name) || name == "__remote_log_metadata";
 }
 
 // Selects no internal topic. Errors are those of TopicPatterns::Matches.

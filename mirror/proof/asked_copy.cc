@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "audit/deletion_rules.h"
+#include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
 #include "session/admin/setting_values.h"
 
@@ -30,7 +31,7 @@ TopicFacts AskedTopic(const std::string& name, const MirrorConfig& config) {
 std::vector<TopicFacts> NamedTopics(const MirrorConfig& config) {
   std::vector<TopicFacts> topics;
   for (const std::string& name : config.topics.LiteralNames()) {
-    if (IsInternalTopic(name)) continue;
+    if (IsInternal(name, {})) continue;
     TopicFacts& topic = topics.emplace_back(AskedTopic(name, config));
     if (config.exclude.Matches(name).value_or(false)) topic.excuse = "--exclude";
   }

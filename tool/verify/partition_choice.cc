@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "fetcher/client/topic_filter.h"
 #include "fetcher/follow/name_pattern.h"
 #include "log/status.h"
 #include "tool/exit_code.h"
@@ -52,7 +53,7 @@ absl::Status NothingToCompare(const BatchSource& a, const BatchSource& b, const 
 void LeaveOutInternal(PartitionChoice& choice) {
   std::erase_if(choice.one_sided, [&](const Difference& difference) {
     const std::string& topic = difference.partition.topic;
-    if (!IsInternalTopic(topic)) return false;
+    if (!IsInternal(topic, {})) return false;
     if (std::ranges::find(choice.left_out, topic) == choice.left_out.end()) choice.left_out.push_back(topic);
     return true;
   });
@@ -80,7 +81,7 @@ absl::Status SidePatterns::Exclude(const std::vector<std::string>& patterns) {
 
 absl::StatusOr<bool> SidePatterns::Selects(const std::string& topic) const {
   // A copy made with .* has no internal topics, so a comparison with .* must not expect them.
-  if (!patterns_.empty() && IsInternalTopic(topic) && !names_internal_) return false;
+  if (!patterns_.empty() && IsInternal(topic, {}) && !names_internal_) return false;
   for (const OfSide& side : patterns_) {
     absl::StatusOr<bool> matches = false;
     for (const std::string& name : side.SpellingsOf(topic))
@@ -170,7 +171,7 @@ absl::StatusOr<MirroredTopics> RenameCompared(const std::vector<TopicPartition>&
   SLIP_ASSIGN_OR_RETURN(const std::vector<TopicPartition> wanted, WantedOf(partitions, filter));
   std::vector<std::string> topics;
   for (const TopicPartition& each : wanted)
-    if (!IsInternalTopic(each.topic) && (topics.empty() || topics.back() != each.topic)) topics.push_back(each.topic);
+    if (!IsInternal(each.topic, {}) && (topics.empty() || topics.back() != each.topic)) topics.push_back(each.topic);
   return RenameAll(names, topics);
 }
 

@@ -11,7 +11,8 @@ namespace {
 class TopicSelectionTest : public ::testing::Test {
  protected:
   TopicSelectionTest() {
-    for (const char* const name : {"orders", "payments", "__consumer_offsets"}) source_.topics[name].partitions[0] = {};
+    for (const char* const name : {"orders", "payments", "__consumer_offsets", "__remote_log_metadata"})
+      source_.topics[name].partitions[0] = {};
   }
   // Returns the error of a run that ends when it has caught up.
   std::string Check(const char* topics, const char* exclude, const std::vector<std::string>& forbidden = {}) {

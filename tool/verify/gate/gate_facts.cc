@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "fetcher/client/topic_filter.h"
 #include "log/status.h"
 #include "mirror/proof/noted_copy.h"
 #include "mirror/topics/acl_sync.h"
@@ -125,7 +126,7 @@ class GateGatherer {
     const std::set<std::string> listed = a_->ListTopics();
     for (const std::string& name : listed) {
       SLIP_ASSIGN_OR_RETURN(const bool is_wanted, order_.filter.Wants(name));
-      if (is_wanted && !IsInternalTopic(name)) listed_[name] = order_.names.Of(name);
+      if (is_wanted && !IsInternal(name, {})) listed_[name] = order_.names.Of(name);
       if (order_.filter.IsExcluded(name)) excluded_.insert(name);
     }
     if (!options_.records && options_.complete) order_.filter.WarnOfMisses(listed);
@@ -251,7 +252,7 @@ class GateGatherer {
     std::set<std::string> unlisted = literal;
     if (a_->cluster() != nullptr) unlisted.merge(order_.filter.SourcesOf(in_b, order_.names, TopicOwners()));
     for (const TopicFacts& topic : facts().topics) unlisted.erase(topic.name);
-    std::erase_if(unlisted, [](const std::string& name) { return IsInternalTopic(name); });
+    std::erase_if(unlisted, [](const std::string& name) { return IsInternal(name, {}); });
     const AuditedCluster::Topics found = co_await a_->AskTopics(std::move(unlisted));
     for (const auto& [name, source] : found) {
       const bool was_copied = IsStoredCopyOfA() && in_b.contains(order_.names.Of(name));
