@@ -46,6 +46,7 @@ void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition los
     if (!partition.needs_help()) partition.BecomeFindingPosition();  // it may come from another mirror
     return partition.BecomeTroubled(MirrorState::kFailed, partition.name_refusal);
   }
+  lost.has_batches_in_doubt = partition.unconfirmed_bytes > 0;
   Detach(partition);
   if (lost.must_jump) notes_.RequireJump(partition);
   if (lost.is_fenced) {
@@ -66,6 +67,8 @@ void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<Mirror
     return clusters_.WantRefresh();  // there may be a new leader
   }
   if (!position.ok()) return StopPartition(partition, MirrorState::kFailed, position.status());
+  if (position->question == OpenQuestion::kTargetLacksRecords && position->lacking > 0)
+    notes_.NoteLoss(partition, *position);
   if (position->question != OpenQuestion::kNone)
     return StopPartition(partition, MirrorState::kDiverged,
                          absl::FailedPreconditionError(decider_.DescribeQuestionOf(partition, *position)));

@@ -18,7 +18,7 @@ enum class OpenQuestion : uint8_t {
   kOtherRecords,        // the same, or the source has lost records: it has neither ids nor epochs that tell which
   kSourceLostRecords,   // which were copied already
   kOthersWrote,         // to the target's partition
-  kTargetLacksRecords,  // between others that were copied
+  kTargetLacksRecords,  // before others that were copied
   kAhead,               // on the way back after a failover: the target has records that were never copied
 };
 
@@ -30,6 +30,7 @@ struct LostPosition {
   bool must_compare = false;                    // last records, even if the topic ids agree
   bool must_jump = false;                       // the target has forgotten the producer
   bool is_fenced = false;                       // another mirror has copied since, and has written a newer note
+  bool has_batches_in_doubt = false;            // they were sent, and may lie anywhere in the target's log
 };
 
 // Invariants, whatever the clusters have sent:
@@ -53,6 +54,7 @@ struct MirrorPosition {
   // Consumers may see records twice: the source has deleted some that had to be counted, so the place may be too early.
   bool may_double = false;
   int64_t doubled = 0;  // records that the target has twice, because its leader had forgotten who writes them
+  int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
   Offset ahead_from;    // with kAhead: where the target's own records begin
   OpenQuestion question = OpenQuestion::kNone;
   // With kOthersWrote: the mirror has written after them, so the last records prove nothing.

@@ -102,9 +102,22 @@ asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(P
   co_return ProducerAfter((*last)->view);
 }
 
+int64_t CountLostBefore(Offset end, const ProducerStamp& next) {
+  return next.producer_id < 0 ? 0 : std::max<int64_t>(0, next.base_sequence - end.value);
+}
+
 CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::optional<ProducerStamp>& next) {
   const int64_t more = end - note.next.target;
   if (end <= Offset{0} && more < 0) return {SinceNote::kNoLongerCounts};  // a new topic, or one that lost everything
+  if (next && next->producer_id >= 0 && next->producer_id == note.producer.producer_id) {
+    // Also where the ends agree: as many records as a log has lost may have come after them.
+    if (next->producer_epoch == note.producer.producer_epoch) {
+      const int64_t sent = SequencesBetween(note.producer.base_sequence, next->base_sequence, more);
+      if (sent > more) return {SinceNote::kLacksRecords, sent};
+    } else if (CountLostBefore(end, *next) > 0) {
+      return {SinceNote::kLacksRecords, 0};
+    }
+  }
   if (more == 0) return {SinceNote::kCopied, 0};
   if (!next) return more > 0 ? CopiedSince{SinceNote::kCopied, more} : CopiedSince{SinceNote::kLostEnd};
   if (next->producer_id != note.producer.producer_id || next->producer_id < 0)
@@ -114,7 +127,6 @@ CopiedSince CompareWithNote(const PositionNote& note, Offset end, const std::opt
     return {more < 0 ? SinceNote::kLostEnd : SinceNote::kJumpNotBegun};
   const int64_t copied = SequencesBetween(note.producer.base_sequence, next->base_sequence, more);
   if (copied == more) return more < 0 ? CopiedSince{SinceNote::kLostEnd} : CopiedSince{SinceNote::kCopied, copied};
-  if (copied > more) return {SinceNote::kLacksRecords, copied};
   return {copied < 0 ? SinceNote::kNoLongerCounts : SinceNote::kHasMore, copied};
 }
 
@@ -178,10 +190,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
   const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
   if (!target_end.ok()) co_return target_end.status();
   std::optional<ProducerStamp> next;
-  if (*target_end != note.next.target && *target_end > Offset{0}) {
+  if (*target_end > Offset{0}) {
     const absl::StatusOr<std::optional<ProducerStamp>> read = co_await ReadNextProducer(target, to, *target_end);
-    if (!read.ok()) co_return read.status();
-    next = *read;
+    // Where the ends agree, a mirror that may not read the target goes on.
+    if (!read.ok() && (*target_end != note.next.target || IsRetriable(read.status()))) co_return read.status();
+    if (read.ok()) next = *read;
   }
   MirrorPosition position = AtNote(note);
   position.target_end = *target_end;
@@ -221,7 +234,11 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
       position.doubled = *target_end - note.next.target - since.count - since_note->others_offsets;
       break;
     }
-    case SinceNote::kLacksRecords: position.question = OpenQuestion::kTargetLacksRecords; break;
+    case SinceNote::kLacksRecords:
+      position.question = OpenQuestion::kTargetLacksRecords;
+      if (next && next->producer_epoch >= note.producer.producer_epoch) position.producer = *next;
+      position.lacking = std::max<int64_t>(1, note.next.target + since.count - *target_end);
+      break;
     case SinceNote::kNoLongerCounts: co_return std::nullopt;
   }
   // Fails while a new leader's high watermark lags: then the records to count may lie above it.

@@ -16,6 +16,10 @@ namespace slipstream {
 asio::awaitable<absl::StatusOr<std::optional<ProducerStamp>>> ReadNextProducer(PartitionReader& reader,
                                                                                TopicPartition partition, Offset end);
 
+// Returns how many records a log that ends at `end` has lost at least. Each sequence number before `next` has taken an
+// offset, which neither retention nor compaction gives back. Pure.
+int64_t CountLostBefore(Offset end, const ProducerStamp& next);
+
 // What the target's log has behind the note.
 enum class SinceNote : uint8_t {
   kCopied,         // `count` records, copied one after the other; 0: none

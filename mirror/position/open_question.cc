@@ -29,9 +29,8 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
       return absl::StrCat("something else has written to the target's ", target.ToString(),
                           " since its records were copied up to offset ", next, " of the source");
     case OpenQuestion::kTargetLacksRecords:
-      return absl::StrCat(
-          "the target's ", target.ToString(),
-          " has lost records between others that were copied: a replica without them became the leader");
+      return absl::StrCat("the target's ", target.ToString(), " has lost records before others that were copied: ",
+                          "its topic was created again, or a replica without them became the leader");
     case OpenQuestion::kAhead: break;  // see DescribeAhead
   }
   return "";
@@ -56,6 +55,9 @@ std::string DescribeQuestion(const MirrorPosition& position, const TopicPartitio
   if (position.question == OpenQuestion::kNewTopic || position.question == OpenQuestion::kOtherRecords)
     return absl::StrCat(what, "; --start-at '", source.topic, "=beginning' appends the new topic to the copy; or ",
                         HowToCopyAgain(target.topic, target_cluster));
+  if (position.question == OpenQuestion::kTargetLacksRecords)
+    return absl::StrCat(what, "; --start-at common-end resumes at offset ", position.source_next.value,
+                        " without them; or ", HowToCopyAgain(target.topic, target_cluster));
   if (position.question == OpenQuestion::kNoPlace)
     return absl::StrCat(what, ". Check that source and target are not swapped, then see ", kTroubleshooting);
   const char* const unless_moved =

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "log/status.h"
+#include "mirror/position/noted_position.h"
 
 namespace slipstream {
 namespace {
@@ -87,12 +88,12 @@ PositionFinding AddKnown(const PositionEvidence& evidence, PositionChoice& choic
   MirrorPosition& position = choice.position;
   if (evidence.deleted_copy_of >= 0 && position.producer.producer_id == evidence.deleted_copy_of) {
     // The topic was created again while a batch was on its way, which went to its beginning.
-    if (evidence.lacks(PositionFinding::kSourceStart)) return PositionFinding::kSourceStart;
-    position = {.source_next = evidence.source_start,
-                .last_epoch = {},
-                .target_end = position.target_end,
-                .producer = position.producer,
-                .is_jump = true};
+    position.is_jump = true;
+    if (!position.is_empty) {
+      position.question = OpenQuestion::kTargetLacksRecords;
+      position.lacking =
+          std::max({position.lacking, CountLostBefore(position.target_end, position.producer), int64_t{1}});
+    }
   }
   // The lost records may have been fetched, but not written.
   const bool is_before_loss =

@@ -41,7 +41,7 @@ void PositionDecider::CheckNote(SearchedPartition& searched) {
   const PositionNote* const note = notes_.Find(partition);
   if (note == nullptr) return;
   if (AreDifferentTopics(note->target_topic_id, partition.target_topic_id.value_or(Uuid{}))) {
-    searched.deleted_copy_of = note->producer.producer_id;
+    searched.deleted_copy = *note;
     return notes_.Discard(partition);
   }
   if (AreDifferentTopics(note->source_topic_id, partition.source_topic_id)) searched.question = OpenQuestion::kNewTopic;
@@ -77,7 +77,7 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
     const absl::StatusOr<Offset>& target_end = target_ends.at(partition.target);
     std::optional<MirrorPosition>& position = positions.emplace_back();
     if (!start.ok() || !end.ok() || !target_end.ok() || search.of->question != OpenQuestion::kNone) continue;
-    if (search.of->must_compare && *target_end > Offset{0}) continue;
+    if ((search.of->must_compare || search.of->has_batches_in_doubt) && *target_end > Offset{0}) continue;
     if (const PositionNote* const note = notes_.Find(partition)) {
       position = PositionFromEnds(*note, {*start, *end, *target_end});
     } else if (*target_end == Offset{0}) {
@@ -162,10 +162,6 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
       break;
     }
     case PositionFinding::kKnown: co_return GatherKnown(search, choice, evidence);
-    case PositionFinding::kSourceStart: {
-      SLIP_CO_ASSIGN_OR_RETURN(evidence.source_start, co_await source.StartOf(from));
-      break;
-    }
     case PositionFinding::kAskedOffsets: {
       SLIP_CO_ASSIGN_OR_RETURN(evidence.asked, co_await PrepareAnswer(partition, choice));
       break;
@@ -197,7 +193,11 @@ absl::Status PositionDecider::GatherKnown(PositionSearch search, const PositionC
   if (!choice.follows_note) notes_.Discard(searched.partition);
   evidence.question = searched.question;
   evidence.lost_from = searched.lost_from;
-  evidence.deleted_copy_of = searched.deleted_copy_of;
+  // A note that fits was made for the new topic, before the metadata had its id.
+  if (const std::optional<PositionNote>& deleted = searched.deleted_copy;
+      deleted &&
+      CompareWithNote(*deleted, choice.position.target_end, choice.position.producer).what != SinceNote::kCopied)
+    evidence.deleted_copy_of = deleted->producer.producer_id;
   evidence.are_notes_read = notes_.are_read();
   evidence.answers = AnswersFor(searched.partition);
   return absl::OkStatus();

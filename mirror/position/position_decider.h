@@ -23,7 +23,8 @@ struct SearchedPartition {
   OpenQuestion question = OpenQuestion::kNone;
   Offset lost_from;
   bool must_compare = false;
-  int64_t deleted_copy_of = -1;  // the producer of a copy whose topic was deleted at the target; -1: none was
+  bool has_batches_in_doubt = false;
+  std::optional<PositionNote> deleted_copy;  // the note of a copy whose topic was deleted at the target
 };
 
 struct PositionSearch {

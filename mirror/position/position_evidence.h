@@ -25,7 +25,6 @@ enum class PositionFinding : uint8_t {
   kSourceEpoch,   // the leader epoch that the source has now
   kEpochEnd,      // where LastCopiedEpoch ends at the source
   kKnown,         // what this run knows without a request
-  kSourceStart,   // the source's log start offset
   kAskedOffsets,  // the offsets that --start-at can mean
 };
 
@@ -62,14 +61,13 @@ struct PositionEvidence {
   LeaderEpoch source_epoch;
   std::optional<EpochEndOffset> epoch_end;  // nullopt: the leader cannot tell
 
-  // kKnown. The first three are as in SearchedPartition.
+  // kKnown. The first two are as in SearchedPartition.
   OpenQuestion question = OpenQuestion::kNone;
   Offset lost_from;
-  int64_t deleted_copy_of = -1;
+  int64_t deleted_copy_of = -1;  // the producer of a deleted topic, if its note does not fit the new one; -1: none
   bool are_notes_read = false;
   StartAnswers answers;
 
-  Offset source_start;
   AskedOffsets asked;
 
   bool lacks(PositionFinding finding) const { return gathered < finding; }

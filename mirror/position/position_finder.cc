@@ -118,10 +118,8 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
   co_return search;
 }
 
-}  // namespace
-
-asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& source, TopicPartition from,
-                                                            PartitionReader& target, TopicPartition to) {
+asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader& source, TopicPartition from,
+                                                                PartitionReader& target, TopicPartition to) {
   MirrorPosition position{.last_epoch = {}};
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
@@ -187,6 +185,20 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& sou
     // nothing.
     position.has_gap = true;
   }
+  co_return position;
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<MirrorPosition>> CompareLogs(PartitionReader& source, TopicPartition from,
+                                                            PartitionReader& target, TopicPartition to) {
+  SLIP_CO_ASSIGN_OR_RETURN(MirrorPosition position, co_await FindLastRecords(source, from, target, std::move(to)));
+  if (position.question != OpenQuestion::kNone || CountLostBefore(position.target_end, position.producer) == 0)
+    co_return position;
+  // The log was emptied under its producer. That is no loss if the source has no earlier records either.
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
+  if (position.source_next - source_start > position.target_end.value)
+    position.question = OpenQuestion::kTargetLacksRecords;
   co_return position;
 }
 

@@ -127,6 +127,22 @@ bool PositionNotes::Begin(MirroredPartition& partition, MirrorPosition position)
   return !waits;
 }
 
+void PositionNotes::NoteLoss(MirroredPartition& partition, const MirrorPosition& position) {
+  Noted& noted = Of(partition);
+  const Offset source = position.gap_start >= Offset{0} ? position.gap_start : position.source_next;
+  // It has no older pairs, since the records that are left lie at other offsets.
+  noted.note = PositionNote{.source_topic_id = partition.source_topic_id,
+                            .target_topic_id = partition.target_topic_id.value_or(Uuid{}),
+                            .next = {source, position.target_end + position.lacking},
+                            .last_epoch = position.last_epoch,
+                            .read_epoch = position.last_epoch,
+                            .producer = position.producer,
+                            .older = {}};
+  noted.noted_to = {};
+  store_all_at_ = std::chrono::steady_clock::now();
+  pause_.Interrupt();
+}
+
 bool PositionNotes::MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) {
   Noted& noted = Of(partition);
   LeaderEpoch& read_epoch = noted.note->read_epoch;

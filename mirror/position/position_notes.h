@@ -45,6 +45,8 @@ class PositionNotes {
   std::optional<PositionNote> NoteNow(const MirroredPartition& partition) const;  // of a running partition
   void Discard(MirroredPartition& partition) { Of(partition).note = std::nullopt; }
   void RequireJump(MirroredPartition& partition) { Of(partition).must_jump = true; }
+  // Notes that the copy ends too early, so that later runs and audits see the loss. REQUIRES: it is detached.
+  void NoteLoss(MirroredPartition& partition, const MirrorPosition& position);
   void Forget(const MirroredPartition& partition) { partitions_.erase(partition.source); }
 
   // Gets the producer for partitions that the target has no batch of. `broker`: -1 is any. Errors are those of Admin.

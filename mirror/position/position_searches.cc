@@ -47,6 +47,7 @@ SearchedPartition& PositionSearches::Of(MirroredPartition& partition) {
 void PositionSearches::KeepReason(MirroredPartition& partition, const LostPosition& lost) {
   SearchedPartition& searched = Of(partition);
   searched.must_compare = searched.must_compare || lost.must_compare;
+  searched.has_batches_in_doubt = searched.has_batches_in_doubt || lost.has_batches_in_doubt;
   if (lost.question == OpenQuestion::kNone) return;
   searched.question = lost.question;
   searched.lost_from = lost.lost_from;
@@ -166,8 +167,8 @@ void PositionSearches::End(const PositionSearch& search, absl::StatusOr<MirrorPo
     searched.lost_from = {};
   }
   if (position.ok() && position->question == OpenQuestion::kNone) {
-    searched.must_compare = false;
-    searched.deleted_copy_of = -1;
+    searched.must_compare = searched.has_batches_in_doubt = false;
+    searched.deleted_copy = std::nullopt;
   }
   owner_.OnPosition(searched.partition, std::move(position));
 }

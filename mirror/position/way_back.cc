@@ -16,6 +16,18 @@ struct WrittenByMirror {
   int64_t tombstones = 0;  // of a repair that was killed, which are no copies
 };
 
+// Returns true if another producer's batch lies where the note has the mirror's last one. The copy has lost records
+// then, and clients' records have taken their offsets.
+asio::awaitable<absl::StatusOr<bool>> HasOthersBeforeNote(PartitionReader& reader, TopicPartition partition,
+                                                          const PositionNote& note) {
+  if (note.producer.base_sequence <= 0) co_return false;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition));
+  if (end < note.next.target) co_return false;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<ProducerStamp> last,
+                           co_await ReadNextProducer(reader, std::move(partition), note.next.target));
+  co_return last.has_value() && last->producer_id != note.producer.producer_id;
+}
+
 // Returns what the mirror has written after its note.
 asio::awaitable<absl::StatusOr<WrittenByMirror>> ReadAfterNote(PartitionReader& reader, TopicPartition partition,
                                                                Offset start, ProducerStamp producer) {
@@ -74,6 +86,8 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindWayBack(Parti
   if (source_start > there.next.target) {
     position.has_gap = true;  // nobody knows how many of the deleted records were copied from the target
   } else {
+    SLIP_CO_ASSIGN_OR_RETURN(const bool has_lost, co_await HasOthersBeforeNote(source, from, there));
+    if (has_lost) co_return std::nullopt;
     SLIP_CO_ASSIGN_OR_RETURN(const WrittenByMirror written,
                              co_await ReadAfterNote(source, from, there.next.target, there.producer));
     const absl::StatusOr<CountedPlace> place =

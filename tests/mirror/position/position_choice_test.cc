@@ -120,7 +120,6 @@ PositionEvidence Unchanged() {
           .gathered = Finding::kAskedOffsets,
           .compared = At(10, kNoPlace),
           .are_notes_read = true,
-          .source_start = {10},
           .asked = {{10}, {1000}, Offset{900}}};
 }
 
@@ -161,7 +160,6 @@ Outcome Gather(const PositionEvidence& all) {
     if (needs == Finding::kLastRecords) evidence.last_records = all.last_records;
     if (needs == Finding::kSourceEpoch) evidence.source_epoch = all.source_epoch;
     if (needs == Finding::kEpochEnd) evidence.epoch_end = all.epoch_end;
-    if (needs == Finding::kSourceStart) evidence.source_start = all.source_start;
     if (needs == Finding::kAskedOffsets) evidence.asked = all.asked;
     if (needs != Finding::kKnown) continue;
     std::tie(evidence.question, evidence.lost_from, evidence.deleted_copy_of, evidence.are_notes_read,
@@ -179,6 +177,7 @@ std::string Shown(const absl::StatusOr<PositionChoice>& choice) {
                                                                  {kOtherRecords, " other-records?"},
                                                                  {kSourceLostRecords, " lost?"},
                                                                  {kOthersWrote, " others?"},
+                                                                 {kTargetLacksRecords, " lacks?"},
                                                                  {kAhead, " ahead?"}};
   const MirrorPosition& position = choice->position;
   return absl::StrCat(position.source_next.value, position.is_jump ? " jump" : "", position.has_gap ? " gap" : "",
@@ -237,7 +236,10 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
       {{"note", "lost-fetched"}, "500 by-note"},
       {{"note-jump", "lost-fetched"}, "500 jump by-note lost?"},
       {{"lost-copied"}, "470 lost?"},
-      {{"equal", "copy-deleted"}, "10 jump"},
+      {{"equal", "copy-deleted"}, "550 jump lacks?"},
+      {{"equal", "copy-deleted", "t=beginning"}, "550 jump lacks?"},
+      {{"equal", "copy-deleted", "common-end"}, "550 jump"},
+      {{"expired", "copy-deleted"}, "10 jump"},
       {{"equal", "notes-unread"}, "550"},
       {{"new", "notes-unread"}, "10"},
       {{"expired", "notes-unread"}, "UNAVAILABLE"},
@@ -277,7 +279,7 @@ TEST(PositionChoice, OnlyDoubtsCostFurtherRequests) {
        {Finding::kWayBack, Finding::kNoted, Finding::kLastRecords, Finding::kSourceEpoch, Finding::kEpochEnd,
         Finding::kKnown}},
       {{"note-others", "repair"}, {Finding::kWayBack, Finding::kNoted, Finding::kRepaired, Finding::kKnown}},
-      {{"same", "copy-deleted"}, {Finding::kWayBack, Finding::kSameOffsets, Finding::kKnown, Finding::kSourceStart}},
+      {{"same", "copy-deleted"}, {Finding::kWayBack, Finding::kSameOffsets, Finding::kKnown}},
       {{"t=beginning"},
        {Finding::kWayBack, Finding::kSameOffsets, Finding::kRepaired, Finding::kCompared, Finding::kKnown,
         Finding::kAskedOffsets}}};
@@ -318,7 +320,7 @@ void CheckRules(const PositionEvidence& evidence) {
   EXPECT_LE(position.source_next, end.source_next) << "records are left out";
   EXPECT_TRUE(position.source_next == end.source_next || position.is_jump) << "another place in the same epoch";
   EXPECT_TRUE(evidence.question == kNone || position.source_next < evidence.lost_from) << "a question is lost";
-  EXPECT_TRUE(end.question == kNone || evidence.deleted_copy_of >= 0) << "a question is lost";
+  EXPECT_EQ(end.question, kNone) << "a question is lost";
 }
 
 TEST(PositionChoice, TheRulesHoldWhateverTheMethodsFind) {

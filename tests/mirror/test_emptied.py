@@ -1,0 +1,81 @@
+"""A batch that is on its way lands in a log that was emptied. Nobody may report success for that copy."""
+
+import itertools
+
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from client import array, int32, string
+from messages import PRODUCE
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+
+DELETE_TOPICS = 20
+COPIED = 10
+LOSS = "orders-0 has lost records before others that were copied"
+
+
+class EmptiedLogTest(TwoLeadersTestCase):
+    def delete_copy(self):
+        self.target._call(DELETE_TOPICS, 1, array([string("orders")]) + int32(10_000))
+        wait_until(lambda: "orders" not in self.target.topics(), lambda: "the deletion")
+
+    def create_copy_again(self):
+        self.delete_copy()
+        self.target.create("orders")
+
+    def verify(self, expected):
+        self.check(expected, "verify", "--complete", *(f"kafka://{side.proxy.address}/orders" for side in (self.source, self.target)))
+
+    def empty_before_next_batch(self):
+        def rule(call):
+            self.target.proxy.rules = {}
+            self.create_copy_again()
+            return call.forward()
+
+        self.target.proxy.rules = {PRODUCE: rule}
+
+    def check_loss(self, on_their_way, loses_notes):
+        self.source.produce("orders", 0, range(COPIED))
+        run = self.run_mirror()
+        self.empty_before_next_batch()
+        self.source.produce("orders", 0, range(COPIED, COPIED + on_their_way))
+        run.wait_for_output(LOSS)
+        self.assertEqual(run.terminate(), EXIT_RUNTIME, str(run))
+        for group in self.target.groups() if loses_notes else ():
+            self.target.delete_group(group)
+        self.verify(EXIT_DIVERGENCE)
+        self.assertIn(LOSS, self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.verify(EXIT_DIVERGENCE)
+        self.assertEqual(self.target.offset("orders", 0), on_their_way)
+        self.delete_copy()
+        self.mirror()
+        self.verify(EXIT_DONE)
+        self.assertEqual(self.target.read("orders", 0), self.source.read("orders", 0))
+
+    def test_the_loss_is_found_until_the_topic_is_copied_again(self):
+        """With as many records on their way as were copied, the log ends where the note says."""
+        for number, (release, on_their_way, loses_notes) in enumerate(itertools.product((None, "2.4"), (2, COPIED), (False, True))):
+            with self.subTest(release=release, on_their_way=on_their_way, loses_notes=loses_notes):
+                self.source, self.target = self.lead(f"source{number}"), self.lead(f"target{number}")
+                self.target.proxy.release = release
+                self.source.create("orders")
+                self.check_loss(on_their_way, loses_notes)
+
+    def test_the_first_batch_of_a_copy_may_land_in_the_new_topic(self):
+        self.source.produce("orders", 0, range(COPIED))
+        self.empty_before_next_batch()
+        self.mirror()
+        self.verify(EXIT_DONE)
+        self.assertEqual(self.target.read("orders", 0), self.source.read("orders", 0))
+
+    def test_the_way_back_leaves_out_no_record_that_clients_wrote_to_such_a_copy(self):
+        self.source.produce("orders", 0, range(COPIED))
+        run = self.run_mirror()
+        self.empty_before_next_batch()
+        self.source.produce("orders", 0, range(COPIED, COPIED + 2))
+        run.wait_for_output(LOSS)
+        run.terminate()
+        self.target.put("orders", 0, [("client", f"after the failover {number}") for number in range(2 * COPIED)])
+        self.source, self.target = self.target, self.source
+        self.mirror()
+        self.assertEqual(self.target.offset("orders", 0), COPIED + 2 + 2 * COPIED)
