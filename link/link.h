@@ -70,6 +70,7 @@ class Link final : private Subscription::Events {
   const DescribedSettings* FindSourceSettings(const std::string& copy) const;    // nullptr: not known
   TaskGroup& tasks() { return tasks_; }
   SourceEnds& source_ends() { return ends_; }
+  PositionFinder& positions() { return positions_; }
   PromotedWatch& promoted_watch() { return promoted_watch_; }
   NoteKeeper& notes() { return target_.notes(); }                 // REQUIRES: has_target()
   SettingsKeeper& settings() { return *WithSource().settings_; }  // REQUIRES: has_source()

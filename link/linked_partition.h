@@ -40,6 +40,7 @@ struct LinkedPartition {
   std::optional<LastRecord> last_record;            // of that batch
   bool is_empty = true;                             // so the first batch may begin below the fetch offset
   bool has_changed = false;                         // this run has written records to it, or has tried to
+  bool has_sound_log = false;                       // FindLostRecords has found none in this run
   Offset source_start;                              // the log start offset there
 
   // Fetches no more, and drops what waits for the log.

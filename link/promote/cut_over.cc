@@ -121,6 +121,7 @@ asio::awaitable<absl::Status> CutOver::Prepare() {
   SLIP_CO_RETURN_IF_ERROR(
       co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); }, "the target's brokers lack records"));
   if (order_.without_source) co_return absl::OkStatus();
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost());
   // Last, so that it sees the logs of the followers as they will be handed over.
   SLIP_CO_ASSIGN_OR_RETURN(const AuditReport proof, co_await WaitForProof(/*is_paused=*/true));
   TellOfProof(proof);

@@ -72,6 +72,9 @@ class CutOver {
   // Returns true for a chosen partition that has to be complete: it is neither excused nor deleted at the source.
   bool IsAwaited(const LinkedPartition& partition) const;
   asio::awaitable<absl::Status> AskForEnds(bool producers_have_stopped);  // of these
+  // An audit sees only the ends of a log. A follower may have skipped records that the link's log has lost between
+  // them.
+  asio::awaitable<absl::Status> CheckNothingIsLost();
   bool CatchesUp() const;  // a chosen partition, also an excused one, is still getting records
   // Audits, and checks what offsets do not show. kUnavailable: the source has records or ends of transactions that
   // nobody can copy yet.

@@ -1,6 +1,9 @@
 // The audits of a CutOver: what it proves before the step that cannot be undone, and what it reports.
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -58,6 +61,16 @@ asio::awaitable<absl::Status> CutOver::AskForEnds(bool producers_have_stopped) {
   for (const auto& [name, partition] : link_.partitions())
     if (IsAwaited(*partition)) names.push_back(name);
   co_return co_await link_.source_ends().AskForEnds(std::move(names), producers_have_stopped);
+}
+
+asio::awaitable<absl::Status> CutOver::CheckNothingIsLost() {
+  for (const auto& [name, partition] : link_.partitions()) {
+    if (!IsAwaited(*partition) || link_.Led(partition->copy.target) == nullptr) continue;
+    co_await asio::post(parts_.io, asio::use_awaitable);  // each check blocks the thread
+    const absl::Status checked = co_await link_.positions().CheckNothingIsLost(*partition, partition->source_start);
+    if (!checked.ok()) co_return Annotate(checked, name.ToString());
+  }
+  co_return absl::OkStatus();
 }
 
 bool CutOver::CatchesUp() const {

@@ -33,6 +33,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     SLIP_CO_RETURN_IF_ERROR(co_await AskForEnds(/*producers_have_stopped=*/false));
     SLIP_CO_ASSIGN_OR_RETURN(report, co_await Audit());
     SLIP_CO_RETURN_IF_ERROR(Refusal(report, /*counts_lag=*/false));
+    SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost());
   }
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   const ProducerIdPlan ids = PlanProducerIds();

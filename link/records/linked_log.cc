@@ -100,7 +100,8 @@ asio::awaitable<absl::Status> LinkedLogWriter::Append(HostedPartition& partition
     StampLeaderEpoch(batches.subspan(static_cast<size_t>(batch.data() - batches.data()), batch.size()),
                      partition.leader_epoch);
   }
-  const Offset begin = std::min(source_start, RecordBatchView(batches).base_offset());
+  // A log that has lost all its records keeps its start. With a lower one the loss would look like compaction.
+  const Offset begin = std::min(std::max(source_start, log.log_end_offset()), RecordBatchView(batches).base_offset());
   if (IsEmpty(log) && begin != log.log_end_offset()) SLIP_CO_RETURN_IF_ERROR(RestartAt(partition, begin));
   const bool is_large = batches.size() >= kUncachedBytesMin;
   const WriteHint hint = is_large ? WriteHint::kUncached : WriteHint::kCached;

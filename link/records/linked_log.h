@@ -47,11 +47,11 @@ class LinkedLogWriter {
  public:
   LinkedLogWriter(IoQueue& queue, LogManager& logs) : queue_(queue), logs_(logs) {}
 
-  // Appends whole batches. An empty log begins at `source_start`, the source's log start, or with the first batch if
-  // that begins below. After compaction the first batch may lie far above. kAborted: this broker does not lead the
-  // partition any more. Other errors as PartitionLog::AppendAsFollower. The caller keeps `partition` by a PartitionUse.
-  // `memory` keeps the batches: large ones go past the page cache, and stay in memory
-  // until the followers have them. `held`: see RecentRecords::Add.
+  // Appends whole batches. An empty log moves up to `source_start`, the source's log start, or begins with the first
+  // batch if that begins below. After compaction the first batch may lie far above. kAborted: this broker does not lead
+  // the partition any more. Other errors as PartitionLog::AppendAsFollower. The caller keeps `partition` by a
+  // PartitionUse. `memory` keeps the batches: large ones go past the page cache, and stay in memory until the followers
+  // have them. `held`: see RecentRecords::Add.
   asio::awaitable<absl::Status> Append(HostedPartition& partition, Offset source_start, std::span<std::byte> batches,
                                        std::shared_ptr<const void> memory, std::shared_ptr<const void> held = nullptr);
   // Drops all records and begins at `offset`, when the source has nothing left below.

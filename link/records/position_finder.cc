@@ -4,7 +4,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
+#include <utility>
+#include <vector>
 
+#include "link/records/lost_records.h"
 #include "log/status.h"
 
 namespace slipstream {
@@ -58,10 +62,31 @@ asio::awaitable<absl::Status> PositionFinder::CompareLogs(LinkedPartition& parti
   SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source_partitions_.StartOf(partition.copy.source));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset end,
                            co_await source_partitions_.EndOf(partition.copy.source, partition.copy.copied_to));
+  if (!partition.has_sound_log) SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost(partition, start));
   HostedPartition* const hosted = leadership_.Led(partition.copy.target);
   if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);
   co_return co_await SetPosition(partition, *hosted, start, end);
+}
+
+// The link cannot fill a gap: a follower that has fetched past it would keep it.
+asio::awaitable<absl::Status> PositionFinder::CheckNothingIsLost(LinkedPartition& partition, Offset start) {
+  partition.has_sound_log = false;
+  const TopicPartition& target = partition.copy.target;
+  HostedPartition* const hosted = leadership_.Led(target);
+  if (hosted == nullptr) co_return absl::AbortedError("this broker does not lead the partition now");
+  const bool is_uncompacted =
+      !hosted->log.compacted() && !hosted->log.first_dirty_offset() && !leadership_.WasTakenOver(target.topic);
+  SLIP_CO_ASSIGN_OR_RETURN(std::vector<LogGap> gaps, FindGapsAtSegments(hosted->log, is_uncompacted));
+  const absl::StatusOr<std::optional<LogGap>> lost =
+      co_await FindLostRecords(source_partitions_, partition.copy.source, start, std::move(gaps));
+  SLIP_CO_RETURN_IF_ERROR(lost.status());
+  if (const std::optional<LogGap>& gap = *lost)
+    co_return absl::DataLossError(absl::StrCat("the link's log has lost offsets ", gap->begin.value, " to ",
+                                               gap->end.value - 1, ", where the source has records; ",
+                                               partitions_.HowToCopyAgain(target.topic)));
+  partition.has_sound_log = true;
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> PositionFinder::SetPosition(LinkedPartition& partition, HostedPartition& hosted,

@@ -26,6 +26,8 @@ class PositionFinder {
   // Begins to copy the partitions that this broker leads alone by now. A follower in the ISR could be elected without
   // the last records, and this broker would truncate them.
   void BeginWhereLeading();
+  // kDataLoss: the log lacks records between its ends that the source has. `start`: of the source's log.
+  asio::awaitable<absl::Status> CheckNothingIsLost(LinkedPartition& partition, Offset start);
 
  private:
   asio::awaitable<void> FindPosition(LinkedPartition& partition);

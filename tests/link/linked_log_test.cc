@@ -72,6 +72,13 @@ TEST_F(LinkedLogTest, BeginsWhereACompactedSourceDoes) {
   EXPECT_EQ(partition_.log.log_end_offset(), Offset{190});
 }
 
+// With the source's start, an audit would not see that the records before it are missing.
+TEST_F(LinkedLogTest, ALogThatHasLostAllRecordsKeepsItsStart) {
+  ASSERT_EQ(Await(writer_.BeginAt(partition_, Offset{10})), absl::OkStatus());
+  ASSERT_EQ(Append(BatchAt(10, 5, 30), 0), absl::OkStatus());
+  EXPECT_EQ(partition_.log.log_start_offset(), Offset{10});
+}
+
 TEST_F(LinkedLogTest, DeletesWhatTheSourceHasDeleted) {
   ASSERT_EQ(Append(BatchAt(100, 40, 30)), absl::OkStatus());
   ASSERT_EQ(Await(writer_.RaiseLogStart(partition_, Offset{137})), absl::OkStatus());
