@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "audit/deletion_rules.h"
@@ -23,6 +24,14 @@ constexpr int64_t kClockSkewMs = 60'000;  // by which the copy's clock may be ah
 constexpr const char* kJudgedSettings[] = {kCleanupPolicy,        "delete.retention.ms",   "min.compaction.lag.ms",
                                            "min.insync.replicas", "remote.storage.enable", "retention.bytes",
                                            "retention.ms"};
+
+// A question for the first offset from a time on.
+struct OffsetByTime {
+  TopicPartition partition;
+  int64_t time_ms;
+  Offset end;  // the result if all records are older
+  absl::StatusOr<Offset>* result;
+};
 
 // Adds what another broker knows better: the topic itself, further partitions, and newer leaders.
 void MergeView(TopicMetadata& known, const TopicMetadata& other) {
@@ -231,19 +240,26 @@ asio::awaitable<void> AuditedCluster::AskAsSource(AuditFacts& facts) {
   Topics topics = co_await AskTopics(NamesOf(facts, &TopicOrder::name));
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const int64_t now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-  std::vector<std::pair<TopicFacts*, int32_t>> late;
+  std::vector<OffsetByTime> late;
   for (TopicFacts& topic : facts.topics) {
     topic.source = topics[topic.name];
-    if (topic.asked.ok() && RetentionOf(*topic.asked).ms)
-      for (const LateStart& start : FindLateStarts(topic)) late.emplace_back(&topic, start.partition);
+    if (!topic.asked.ok()) continue;
+    const std::optional<int64_t> ms = RetentionOf(*topic.asked).ms;
+    const FormerRetention& former = topic.former;
+    const int64_t expired_before = std::max(ms ? now_ms - *ms : 0, former.expired_before);
+    for (const LateStart& start : FindLateStarts(topic)) {
+      const TopicPartition partition{topic.name, start.partition};
+      const Offset end = topic.source->partitions.at(start.partition)->end;
+      if (ms || former.expired_before > 0)
+        late.push_back({partition, expired_before, end, &topic.retained_from[start.partition]});
+      if (former.bytes_until > 0)
+        late.push_back({partition, former.bytes_until, end, &topic.raised_from[start.partition]});
+    }
   }
-  const auto ask = [&](const std::pair<TopicFacts*, int32_t>& one) -> asio::awaitable<absl::Status> {
-    TopicFacts& topic = *one.first;
-    const TopicPartition partition{topic.name, one.second};
-    const Timestamp oldest{std::max<int64_t>(0, now_ms + kClockSkewMs - *RetentionOf(*topic.asked).ms)};
-    const absl::StatusOr<std::optional<Offset>> found = co_await reader_.OffsetAt(partition, oldest);
-    const Offset end = topic.source->partitions.at(one.second)->end;
-    topic.retained_from[one.second] = found.ok() ? absl::StatusOr<Offset>(found->value_or(end)) : found.status();
+  const auto ask = [&](const OffsetByTime& one) -> asio::awaitable<absl::Status> {
+    const Timestamp oldest{std::min(one.time_ms, std::numeric_limits<int64_t>::max() - kClockSkewMs) + kClockSkewMs};
+    const absl::StatusOr<std::optional<Offset>> found = co_await reader_.OffsetAt(one.partition, oldest);
+    *one.result = found.ok() ? absl::StatusOr<Offset>(found->value_or(one.end)) : found.status();
     co_return found.status();
   };
   (co_await AskAtOnce(tasks_.io(), std::move(late), ask)).IgnoreError();  // each partition has its own
@@ -253,7 +269,7 @@ asio::awaitable<void> AuditedCluster::AskSizes(AuditFacts& facts) {
   std::map<TopicPartition, absl::StatusOr<int64_t>*> wanted;
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   for (TopicFacts& topic : facts.topics) {
-    if (!topic.asked.ok() || !RetentionOf(*topic.asked).bytes) continue;
+    if (!topic.asked.ok() || (!RetentionOf(*topic.asked).bytes && topic.former.bytes_until == 0)) continue;
     const bool is_tiered = topic.copy_settings.ok() && topic.copy_settings->contains("remote.storage.enable") &&
                            topic.copy_settings->at("remote.storage.enable") == "true";
     for (const LateStart& start : FindLateStarts(topic)) {

@@ -30,7 +30,7 @@ class AuditedCluster {
 
   // Fills `copy` and `copy_settings` of the topics, and what the copy says of the groups.
   asio::awaitable<void> AskAsCopy(AuditFacts& facts);
-  // Fills `source` and `retained_from` of the topics. REQUIRES: `copy`, `notes` and `asked` are filled.
+  // Fills `source`, `retained_from` and `raised_from`. REQUIRES: `copy`, `notes`, `asked` and `former` are filled.
   asio::awaitable<void> AskAsSource(AuditFacts& facts);
   // Fills `copy_bytes`, where a size may excuse a start. Call it at the copy.
   asio::awaitable<void> AskSizes(AuditFacts& facts);

@@ -50,4 +50,24 @@ RetentionLimits RetentionOf(const TopicSettings& settings) {
   return {limit("retention.ms"), limit("retention.bytes"), policies.contains("compact")};
 }
 
+FormerRetention RaisedLimits(const RetentionLimits& before, const RetentionLimits& after, int64_t now_ms) {
+  const auto is_raised = [](std::optional<int64_t> from, std::optional<int64_t> to) {
+    return from && (!to || *to > *from);
+  };
+  FormerRetention former;
+  if (is_raised(before.ms, after.ms)) former.expired_before = std::max<int64_t>(0, now_ms - before.ms.value_or(0));
+  if (is_raised(before.bytes, after.bytes)) {
+    former.bytes = before.bytes.value_or(0);
+    former.bytes_until = now_ms;
+  }
+  return former;
+}
+
+FormerRetention Combine(const FormerRetention& one, const FormerRetention& other) {
+  FormerRetention both = one.bytes_until == 0 || (other.bytes_until != 0 && other.bytes < one.bytes) ? other : one;
+  both.expired_before = std::max(one.expired_before, other.expired_before);
+  both.bytes_until = std::max(one.bytes_until, other.bytes_until);
+  return both;
+}
+
 }  // namespace slipstream

@@ -28,4 +28,9 @@ struct RetentionLimits {
 };
 RetentionLimits RetentionOf(const TopicSettings& settings);
 
+// Returns what a copy may have deleted by those limits of `before` that `after` raises at this time.
+FormerRetention RaisedLimits(const RetentionLimits& before, const RetentionLimits& after, int64_t now_ms);
+// Returns what covers both.
+FormerRetention Combine(const FormerRetention& one, const FormerRetention& other);
+
 }  // namespace slipstream

@@ -40,6 +40,15 @@ struct TopicSide {
 
 using TopicSettings = std::map<std::string, std::string, std::less<>>;  // the same as the broker has
 
+// What a copy may have deleted by limits that were asked for earlier, and have been raised since. Times are timestamps
+// of records, in ms; 0: no such limit was raised.
+struct FormerRetention {
+  int64_t expired_before = 0;  // by retention.ms
+  int64_t bytes = 0;           // the lowest retention.bytes
+  int64_t bytes_until = 0;     // when that was last raised
+  bool operator==(const FormerRetention&) const = default;
+};
+
 // What the job knows of a topic before anybody is asked.
 struct TopicOrder {
   std::string name, copy_name;
@@ -55,6 +64,7 @@ struct TopicOrder {
   // The deletion settings that the copy is to have: the source's, with what the user has changed. They excuse a later
   // start. Empty: the copy keeps all records.
   absl::StatusOr<TopicSettings> asked = TopicSettings();
+  FormerRetention former;        // excuses a later start too
   bool judges_settings = false;  // the copy is in a cluster, and must delete nothing earlier than `asked`
   std::string settings_excuse;   // the flag by which `asked` deletes earlier than the source
   TopicSettings protecting;      // values that the copy must have
@@ -64,7 +74,8 @@ struct TopicFacts : TopicOrder {
   absl::StatusOr<TopicSide> source, copy;
   absl::StatusOr<TopicSettings> copy_settings;
   // The following are asked only for partitions whose copy may start too late.
-  std::map<int32_t, absl::StatusOr<Offset>> retained_from;  // the source's first offset within the asked retention.ms
+  std::map<int32_t, absl::StatusOr<Offset>> retained_from;  // the source's first offset that no retention.ms covers
+  std::map<int32_t, absl::StatusOr<Offset>> raised_from;    // the source's first offset after `former.bytes_until`
   std::map<int32_t, absl::StatusOr<int64_t>> copy_bytes;
 };
 

@@ -70,21 +70,29 @@ std::optional<Judgement> JudgeByRetention(const TopicFacts& topic, const NotedPa
   const RetentionLimits limits = RetentionOf(*topic.asked);
   const int64_t lacking = std::max<int64_t>(0, partition.copy.start - partition.FirstPlace().highest);
   std::optional<Judgement> open;
-  if (limits.ms) {
-    const absl::StatusOr<Offset> retained = FactOf(topic.retained_from, partition.index);
-    if (!retained.ok())
-      open = UnansweredOptional(Cause::kSourceUnknown, retained.status());
-    else if (*retained > partition.first() && (*retained >= partition.note.position().source ||
-                                               partition.copy.start <= partition.note.PlaceOf(*retained).highest))
-      return Judgement{Cause::kRetention, absl::StrCat("retention.ms=", *limits.ms), lacking};
-  }
-  if (limits.bytes) {
-    // A broker deletes a segment only if the rest still has this size. Compaction may shrink the rest afterwards.
+  // Returns true if the copy lacks only records before this offset of the source.
+  const auto lacks_only_before = [&](const std::map<int32_t, absl::StatusOr<Offset>>& offsets) {
+    const absl::StatusOr<Offset> kept = FactOf(offsets, partition.index);
+    if (!kept.ok()) open = UnansweredOptional(Cause::kSourceUnknown, kept.status());
+    return kept.ok() && *kept > partition.first() &&
+           (*kept >= partition.note.position().source || partition.copy.start <= partition.note.PlaceOf(*kept).highest);
+  };
+  // A broker deletes a segment only if the rest still has this size. Compaction may shrink the rest afterwards.
+  const auto still_has = [&](int64_t limit) {
     const absl::StatusOr<int64_t> bytes = FactOf(topic.copy_bytes, partition.index);
-    if (limits.compacts || (bytes.ok() && *bytes >= *limits.bytes))
-      return Judgement{Cause::kRetention, absl::StrCat("retention.bytes=", *limits.bytes), lacking};
     if (!bytes.ok()) open = UnansweredOptional(Cause::kCopyUnknown, bytes.status());
+    return limits.compacts || (bytes.ok() && *bytes >= limit);
+  };
+  const FormerRetention& former = topic.former;
+  if ((limits.ms || former.expired_before > 0) && lacks_only_before(topic.retained_from)) {
+    std::string limit = limits.ms ? absl::StrCat("retention.ms=", *limits.ms) : "";
+    if (former.expired_before > 0) absl::StrAppend(&limit, limits.ms ? ", or " : "", "an earlier retention.ms");
+    return Judgement{Cause::kRetention, limit, lacking};
   }
+  if (limits.bytes && still_has(*limits.bytes))
+    return Judgement{Cause::kRetention, absl::StrCat("retention.bytes=", *limits.bytes), lacking};
+  if (former.bytes_until > 0 && lacks_only_before(topic.raised_from) && still_has(former.bytes))
+    return Judgement{Cause::kRetention, absl::StrCat("an earlier retention.bytes=", former.bytes), lacking};
   return open;
 }
 

@@ -192,6 +192,7 @@ asio::awaitable<std::optional<AuditReport>> MirrorAudit::Ask(Promise promise, Gr
     // Even without copy_settings, a topic that the mirror creates is to get them.
     const bool are_copied = config_.copy_settings || !parts_.settings.CheckRetention(topic.copy_name).ok();
     FillAskedSettings(limits[topic.name], {config_.setting_rules, are_copied}, topic);
+    topic.former = parts_.origins.FormerRetentionOf(topic.copy_name);
   }
   co_await source.AskAsSource(facts);
   co_await copy.AskSizes(facts);

@@ -188,8 +188,10 @@ class NotedCopy {
       if (!topic.excuse.empty()) continue;
       ChosenSettings chosen{config_.setting_rules, config_.copy_settings};
       if (const auto noted = origins_.find(topic.copy_name);
-          noted != origins_.end() && noted->second.origins.contains(source_.metadata().cluster_id))
+          noted != origins_.end() && noted->second.origins.contains(source_.metadata().cluster_id)) {
         chosen.given = noted->second.given;
+        topic.former = noted->second.former;
+      }
       FillAskedSettings(limits_[topic.name], chosen, topic);
       if (!topic.notes.empty() || !topic.copy.ok() || !order_.same_offsets) continue;
       for (const auto& [index, ends] : topic.copy->partitions) {

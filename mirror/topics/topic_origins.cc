@@ -33,7 +33,16 @@ bool HaveSameClusters(const Origins& a, const Origins& b) {
   return std::ranges::equal(a, b, {}, &Origins::value_type::first, &Origins::value_type::first);
 }
 
-constexpr char kEnded[] = "ended", kStopped[] = "stopped", kCopyOf[] = "topic";  // in notes
+RetentionLimits LimitsIn(const CopiedSettings& given) {
+  TopicSettings settings;
+  for (const auto& [name, value] : given)
+    if (value) settings[name] = *value;
+  return RetentionOf(settings);
+}
+
+// In notes. Earlier releases skip a field that they do not know, if it has no space.
+constexpr char kEnded[] = "ended", kStopped[] = "stopped", kCopyOf[] = "topic", kExpiredBefore[] = "expired",
+               kTrimmedTo[] = "trimmed";
 
 }  // namespace
 
@@ -62,6 +71,9 @@ std::string PrintNote(const TopicNote& note) {
   if (const auto seconds = note.stopped.time_since_epoch().count(); seconds != 0)
     absl::StrAppend(&text, ",", kStopped, "=", seconds);
   for (const auto& [cluster, topic] : note.copy_of) absl::StrAppend(&text, ",", kCopyOf, "=", topic, "@", cluster);
+  const FormerRetention& former = note.former;
+  if (former.expired_before > 0) absl::StrAppend(&text, ",", kExpiredBefore, "=", former.expired_before);
+  if (former.bytes_until > 0) absl::StrAppend(&text, ",", kTrimmedTo, "=", former.bytes, "@", former.bytes_until);
   return text;
 }
 
@@ -76,6 +88,12 @@ TopicNote ParseNote(absl::string_view text) {
       note.copy_of.emplace(setting.second.substr(at + 1), setting.second.substr(0, at));
     if (int64_t seconds = 0; setting.first == kStopped && absl::SimpleAtoi(setting.second, &seconds))
       note.stopped = std::chrono::sys_seconds(std::chrono::seconds(seconds));
+    const std::pair<absl::string_view, absl::string_view> numbers = absl::StrSplit(setting.second, '@');
+    FormerRetention former;
+    if ((setting.first == kExpiredBefore && absl::SimpleAtoi(setting.second, &former.expired_before)) ||
+        (setting.first == kTrimmedTo && absl::SimpleAtoi(numbers.first, &former.bytes) &&
+         absl::SimpleAtoi(numbers.second, &former.bytes_until)))
+      note.former = Combine(note.former, former);
   }
   return note;
 }
@@ -182,7 +200,15 @@ const CopiedSettings& TopicOrigins::GivenSettings(const std::string& topic_at_ta
 }
 
 void TopicOrigins::NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given) {
-  at_target_[topic_at_target].given = std::move(given);
+  TopicNote& note = at_target_[topic_at_target];
+  const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+  note.former = Combine(note.former, RaisedLimits(LimitsIn(note.given), LimitsIn(given), now.count()));
+  note.given = std::move(given);
+}
+
+FormerRetention TopicOrigins::FormerRetentionOf(const std::string& topic_at_target) const {
+  const auto note = at_target_.find(topic_at_target);
+  return note == at_target_.end() ? FormerRetention() : note->second.former;
 }
 
 asio::awaitable<void> TopicOrigins::Store(const MirroredTopics& topics) {
@@ -230,6 +256,7 @@ asio::awaitable<absl::StatusOr<NotesByTopic>> ReadTopicNotes(Admin& cluster, boo
       TopicNote note = ParseNote(partition.metadata.value_or(""));
       Merge(note.origins, all[topic.name].origins);
       all[topic.name].given.merge(note.given);
+      all[topic.name].former = Combine(all[topic.name].former, note.former);
       all[topic.name].ended.merge(note.ended);
       all[topic.name].copy_of.merge(note.copy_of);
       all[topic.name].stopped = std::max(all[topic.name].stopped, note.stopped);
@@ -250,10 +277,11 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     note.origins[source_.cluster_id] = Now();
     note.copy_of[source_.cluster_id] = from;
     note.given = GivenSettings(to);
+    note.former = FormerRetentionOf(to);
     if (const auto known = at_target_.find(to); known != at_target_.end()) note.stopped = known->second.stopped;
     const auto stored = stored_.find(to);
     const bool is_stored = stored != stored_.end() && stored->second.given == note.given &&
-                           stored->second.stopped == note.stopped &&
+                           stored->second.former == note.former && stored->second.stopped == note.stopped &&
                            HaveSameClusters(stored->second.origins, note.origins);
     if (all_are_due || !is_stored) changed.push_back(to);
   }
@@ -265,6 +293,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     TopicNote& merged = at_target[topic];
     Merge(wanted[topic].origins, merged.origins);
     merged.stopped = wanted[topic].stopped;
+    merged.former = Combine(merged.former, wanted[topic].former);
     merged.copy_of[source_.cluster_id] = wanted[topic].copy_of[source_.cluster_id];
     if (has_ended)
       merged.ended.insert(source_.cluster_id);

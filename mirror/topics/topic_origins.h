@@ -40,6 +40,7 @@ struct TopicNote {
   std::set<std::string> ended;       // origins whose mirror has ended as it should
   std::chrono::sys_seconds stopped;  // the last sign of a mirror in the other direction, which has stopped; 0: none
   std::map<std::string, std::string> copy_of = {};  // the topic's name in each cluster that a mirror copies it from
+  FormerRetention former = {};  // of values that `given` had: "expired=TIME,trimmed=BYTES@TIME", in ms
 };
 
 // Whether a topic's records would go round in a circle.
@@ -80,7 +81,9 @@ class TopicOrigins {
   void ChangeNothing() { changes_nothing_ = true; }
   // The settings that the mirrors have given to the topic, as far as they decide about deletion.
   const CopiedSettings& GivenSettings(const std::string& topic_at_target) const;
-  void NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given);  // for the next Store
+  // For the next Store. Also notes what the topic may have deleted by the limits that this raises.
+  void NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given);
+  FormerRetention FormerRetentionOf(const std::string& topic_at_target) const;
 
   // Stores the origins of the target's topics, for mirrors that copy from there; the first time it waits up to 10
   // seconds for that. Call it before the first record is copied, but only for topics that are copied.
