@@ -225,12 +225,15 @@ asio::awaitable<void> AuditedCluster::AskAsCopy(AuditFacts& facts) {
   Settings settings = co_await AskSettings(std::move(described));
   absl::StatusOr<std::map<std::string, int16_t>> replicas;
   if (counts_replicas) replicas = co_await ReadReplicaCounts(admin_);
+  // Services that replicate by other means show one replica, whatever was asked for.
+  const bool shows_replicas =
+      replicas.ok() && std::ranges::any_of(*replicas, [](const auto& topic) { return topic.second > 1; });
   for (TopicFacts& topic : facts.topics) {
     topic.copy_settings = settings[topic.copy_name];
     if (topic.replicas == 0 || !topic.copy.ok()) continue;
     if (!replicas.ok())
       topic.copy = replicas.status();
-    else if (const auto found = replicas->find(topic.copy_name); found != replicas->end())
+    else if (const auto found = replicas->find(topic.copy_name); shows_replicas && found != replicas->end())
       topic.copy->replicas = found->second;
   }
   co_await AskGroups(facts.groups);

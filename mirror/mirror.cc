@@ -56,7 +56,8 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
               mirror_maker_topics_, notice_),
       purges_(tasks_, config_, clusters_, partitions_, control_.notes(), preparer_.directions(), groups_, notice_),
       repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
-      audit_(tasks_, config_, {clusters_, partitions_, control_.notes(), groups_, origins_, preparer_.settings()},
+      audit_(tasks_, config_,
+             {clusters_, partitions_, control_.notes(), groups_, origins_, preparer_.topics(), preparer_.settings()},
              notice_, std::bind_front(&Mirror::MendFindings, this)),
       pause_(tasks_),
       end_pause_(tasks_) {}

@@ -52,6 +52,10 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
   topic.was_copied = linked.source_cluster == link_.source_metadata().cluster_id;
   topic.is_handed_over = order_.moment == Moment::kAfterCutOver;
   topic.source_id = linked.source_topic_id;
+  if (const size_t others = link_.placement().CreatedReplicasOf(copy); others > 0) {
+    const bool is_replica = !topic.is_handed_over && !parts_.linked.HasCutOverBegun(copy);  // this broker
+    topic.replicas = static_cast<int16_t>(others + (is_replica ? 1 : 0));
+  }
   AddSettings(topic);
   if (parts_.linked.own_settings().contains(copy)) taken_over_[copy] = parts_.linked.StartsOf(copy);
   if (const auto promoted = parts_.linked.promoted().find(copy); promoted != parts_.linked.promoted().end()) {

@@ -102,6 +102,7 @@ asio::awaitable<absl::Status> TopicPlacement::Create(const MirroredTopics& topic
       obstacles_[to] = {MirrorState::kFailed, absl::FailedPreconditionError(told_[to])};
     } else if (!given_back_.contains(to)) {
       taken.emplace(from, to);
+      created_replicas_.erase(to);
     }
   }
   taken = co_await OnlyReturning(std::move(taken));
@@ -114,6 +115,11 @@ asio::awaitable<absl::Status> TopicPlacement::Create(const MirroredTopics& topic
 const CopyObstacle* TopicPlacement::FindObstacle(const std::string& topic) const {
   const auto found = obstacles_.find(topic);
   return found == obstacles_.end() ? nullptr : &found->second;
+}
+
+size_t TopicPlacement::CreatedReplicasOf(const std::string& topic) const {
+  const auto found = created_replicas_.find(topic);
+  return found == created_replicas_.end() ? 0 : found->second;
 }
 
 asio::awaitable<MirroredTopics> TopicPlacement::OnlyReturning(MirroredTopics topics) {
@@ -305,6 +311,8 @@ asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics&
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(std::move(wanted)));
   for (const CreatableTopicResult& result : results) {
+    if (result.error_code == KafkaError::kNone && config_.replication_factor > 0)
+      created_replicas_[result.name] = others;
     if (result.error_code == KafkaError::kNone)
       notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
     else if (result.error_code != KafkaError::kTopicAlreadyExists)  // by an earlier request, without its response

@@ -45,6 +45,9 @@ class TopicPlacement {
   absl::Status GiveBack(const std::string& topic);
   // Returns why the last Create did not make the target's topic a whole copy; nullptr: nothing is known against it.
   const CopyObstacle* FindObstacle(const std::string& topic) const;
+  // Returns how many replicas at other brokers this run has created the copy with; 0: it has not created it, or the
+  // user has named no number.
+  size_t CreatedReplicasOf(const std::string& topic) const;
   // Changes settings of copies, and tells the user that somebody else had changed them.
   asio::awaitable<absl::Status> PutSettingsBack(Admin::SettingChanges changes);
 
@@ -85,9 +88,10 @@ class TopicPlacement {
   Admin target_;
   LinkedTopics& linked_;
   const std::function<void(const FollowNotice&)>& notice_;
-  std::map<std::string, std::string> told_;  // the last trouble, by topic
-  std::set<std::string> given_back_;         // topics
-  CopyObstacles obstacles_;                  // kDiverged stays until the topic is deleted
+  std::map<std::string, std::string> told_;         // the last trouble, by topic
+  std::map<std::string, size_t> created_replicas_;  // by topic
+  std::set<std::string> given_back_;                // topics
+  CopyObstacles obstacles_;                         // kDiverged stays until the topic is deleted
   PartitionReader source_partitions_, target_partitions_;
   FailbackChoice failback_;
   std::map<TopicPartition, std::vector<BrokerId>> given_away_to_;  // partitions that are on their way

@@ -75,6 +75,8 @@ std::optional<AuditFacts> MirrorAudit::ListFacts(Promise promise) const {
     if (topic.was_copied) return;
     topic = AskedTopic(name, config_);
     topic.was_copied = true;
+    if (config_.replication_factor > 1 && parts_.topics.HasCreated(topic.copy_name))
+      topic.replicas = config_.replication_factor;
   };
   for (const auto& [name, watched] : source.topics()) add(name);
   for (const auto& [name, partition] : parts_.partitions)

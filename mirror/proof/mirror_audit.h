@@ -25,6 +25,7 @@ class MirrorAudit {
     const PositionNotes& notes;
     const GroupSync& groups;
     const TopicOrigins& origins;
+    const TopicSync& topics;
     const SettingSync& settings;
   };
   using ReportSink = std::function<void(const AuditReport&)>;

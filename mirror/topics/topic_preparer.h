@@ -30,6 +30,7 @@ class TopicPreparer {
   bool are_prepared() const { return are_prepared_; }  // Prepare has seen all partitions compared
   // Returns true if this topic of the target has its settings, or will get none.
   bool IsDoneWith(const std::string& topic) const { return are_prepared_ || has_settings_.contains(topic); }
+  const TopicSync& topics() const { return topics_; }
   const SettingSync& settings() const { return settings_; }
   CopyDirections& directions() { return directions_; }
   void CompareSettingsSoon() { settings_at_ = {}; }
