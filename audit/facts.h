@@ -64,10 +64,11 @@ struct TopicOrder {
   // The deletion settings that the copy is to have: the source's, with what the user has changed. They excuse a later
   // start. Empty: the copy keeps all records.
   absl::StatusOr<TopicSettings> asked = TopicSettings();
-  FormerRetention former;        // excuses a later start too
-  bool judges_settings = false;  // the copy is in a cluster, and must delete nothing earlier than `asked`
-  std::string settings_excuse;   // the flag by which `asked` deletes earlier than the source
-  TopicSettings protecting;      // values that the copy must have
+  FormerRetention former;             // excuses a later start too
+  bool judges_settings = false;       // the copy is in a cluster, and must delete nothing earlier than `asked`
+  std::string settings_excuse;        // the flag by which `asked` deletes earlier than the source
+  absl::Status source_settings_read;  // an error: `asked` is right about the start, and lacks the rest
+  TopicSettings protecting;           // values that the copy must have
 };
 
 struct TopicFacts : TopicOrder {

@@ -180,6 +180,7 @@ Judgement JudgeSettings(const TopicFacts& topic) {
     if (const auto found = has.find(name); found != has.end() && found->second != wanted)
       return {Cause::kUnprotected, differs(name, found->second, wanted)};
   if (!topic.asked.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.asked.status());
+  if (!topic.source_settings_read.ok()) return UnansweredOptional(Cause::kSourceUnknown, topic.source_settings_read);
   const auto policy = has.find(std::string(kCleanupPolicy));
   const std::set<std::string> policies = PoliciesOf(policy == has.end() ? "" : policy->second);
   for (const auto& [name, wanted] : *topic.asked)

@@ -11,6 +11,7 @@
 #include "link/proof/linked_groups.h"
 #include "link/topics/source_settings.h"
 #include "log/deletion_settings.h"
+#include "session/admin/setting_values.h"
 
 namespace slipstream {
 namespace {
@@ -85,7 +86,11 @@ void LinkAudit::AddSettings(TopicFacts& topic) const {
   topic.judges_settings = true;
   topic.protecting = SettingsOfCopies();
   topic.protecting.erase(kCleanupPolicy);
-  if (source != nullptr) topic.asked = DeletionAllowedInCopy(*source);
+  // A copy has no retention whatever the source has, so its start is judged in any case.
+  if (source != nullptr)
+    topic.asked = DeletionAllowedInCopy(*source);
+  else
+    topic.source_settings_read = absl::FailedPreconditionError("the link has not read the topic's settings");
 }
 
 std::optional<CopyNote> LinkAudit::NoteOf(const LinkedPartition& partition) const {
@@ -179,8 +184,25 @@ asio::awaitable<void> LinkAudit::Ask() {
   else
     RecallSource();
   CompleteNotes();
+  if (order_.asks_source) co_await AskMissingSettings(source);
   co_await copy.AskSizes(facts_);
   if (groups) co_await groups->Complete();
+}
+
+asio::awaitable<void> LinkAudit::AskMissingSettings(AuditedCluster& source) {
+  std::set<std::string> names;
+  for (const TopicFacts& topic : facts_.topics)
+    if (topic.source.ok() && !topic.source_settings_read.ok()) names.insert(topic.name);
+  const AuditedCluster::Settings settings = co_await source.AskSettings(std::move(names));
+  for (TopicFacts& topic : facts_.topics) {
+    const auto found = settings.find(topic.name);
+    if (found == settings.end() || topic.source_settings_read.ok()) continue;
+    topic.source_settings_read = found->second.status();
+    if (!found->second.ok()) continue;
+    DescribedSettings described;
+    for (const auto& [name, value] : *found->second) described[name].value = AsValueOfKafka(name, value);
+    topic.asked = DeletionAllowedInCopy(described);
+  }
 }
 
 LinkAudit::Starts LinkAudit::AddStartsOfFollowers() {

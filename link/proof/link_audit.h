@@ -52,6 +52,8 @@ class LinkAudit {
   // Each replica deletes by itself, and a follower leads after the cut-over. So a copy starts where the shortest of
   // its logs does. Returns the starts of the partitions whose live followers have all reported theirs.
   Starts AddStartsOfFollowers();
+  // Asks for the source's settings that the link has not read. REQUIRES: `source` of the topics is filled.
+  asio::awaitable<void> AskMissingSettings(AuditedCluster& source);
   void RecallSource();
   void CompleteNotes();
   // A topic that a failback took over had deleted records by its own settings. Its proof begins where it started then.
