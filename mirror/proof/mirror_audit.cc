@@ -51,8 +51,21 @@ MirrorAudit::MirrorAudit(TaskGroup& owner, const MirrorConfig& config, const Par
 }
 
 asio::awaitable<void> MirrorAudit::Watch(std::function<bool()> is_ready) {
+  std::chrono::steady_clock::time_point list_at;
+  // Listing the facts of all partitions costs much, and rarely yields any before the first position.
+  const auto has_facts = [&] {
+    const auto is_decided = [](const auto& entry) {
+      return HasPosition(*entry.second) || entry.second->state() == MirrorState::kElsewhere;
+    };
+    if (std::ranges::any_of(parts_.partitions, is_decided)) return true;
+    const auto now = std::chrono::steady_clock::now();
+    if (now < list_at) return false;
+    if (ListFacts(Promise::kRunning)) return true;
+    list_at = now + config_.intervals.refresh;
+    return false;
+  };
   const AuditWatch::Audit audit = [&]() -> asio::awaitable<std::optional<AuditReport>> {
-    if (!is_ready() || !ListFacts(Promise::kRunning)) co_return std::nullopt;
+    if (!is_ready() || !has_facts()) co_return std::nullopt;
     GroupsAtSource groups = co_await ReadGroups();
     co_return co_await Ask(Promise::kRunning, std::move(groups));
   };
