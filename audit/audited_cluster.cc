@@ -155,21 +155,17 @@ asio::awaitable<AuditedCluster::Settings> AuditedCluster::AskSettings(std::set<s
   Settings settings;
   for (const Deadline deadline = NewDeadline(); !names.empty();) {
     std::vector<std::string> asked(names.begin(), names.end());
-    const auto described = co_await admin_.DescribeSettings(std::move(asked), kJudgedSettings);
-    for (const std::string& name : names)
-      settings[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
-    for (size_t i = 0; described.ok() && i < described->size(); ++i) {
-      const DescribeConfigsResult& topic = (*described)[i];
+    const JudgedSettings described = co_await DescribeJudgedSettings(admin_, std::move(asked));
+    for (const auto& [name, topic] : described) {
+      if (!topic.ok()) {  // a broker may not know a new topic yet
+        settings[name] =
+            absl::IsNotFound(topic.status()) ? absl::UnavailableError(topic.status().message()) : topic.status();
+        continue;
+      }
       TopicSettings values;
-      for (const DescribeConfigsResourceResult& config : topic.configs)
+      for (const DescribeConfigsResourceResult& config : topic->configs)
         if (config.value) values[config.name] = *config.value;
-      if (topic.error_code == KafkaError::kNone)
-        settings[topic.resource_name] = std::move(values);
-      else if (IsRetriable(topic.error_code))
-        settings[topic.resource_name] = absl::UnavailableError(KafkaErrorName(topic.error_code));
-      else
-        settings[topic.resource_name] =
-            absl::PermissionDeniedError(absl::StrCat("DescribeConfigs: ", KafkaErrorName(topic.error_code)));
+      settings[name] = std::move(values);
     }
     std::erase_if(names, [&](const std::string& name) { return !IsRetriable(settings[name].status()); });
     if (names.empty()) break;
@@ -299,10 +295,23 @@ asio::awaitable<void> AuditedCluster::AskSizes(AuditFacts& facts) {
   (co_await AskAtOnce(tasks_.io(), std::move(leaders), ask)).IgnoreError();  // each partition has its own
 }
 
-asio::awaitable<void> AskBothClusters(AuditedCluster& source, AuditedCluster& copy, AuditFacts& facts) {
-  co_await copy.AskAsCopy(facts);
-  co_await source.AskAsSource(facts);
-  co_await copy.AskSizes(facts);
+asio::awaitable<JudgedSettings> DescribeJudgedSettings(Admin& cluster, std::vector<std::string> names) {
+  auto described = co_await cluster.DescribeSettings(names, kJudgedSettings);
+  JudgedSettings settings;
+  for (const std::string& name : names)
+    settings[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
+  if (!described.ok()) co_return settings;
+  for (DescribeConfigsResult& topic : *described) {
+    absl::StatusOr<DescribeConfigsResult>& result = settings[topic.resource_name];
+    const std::string error = absl::StrCat("DescribeConfigs: ", KafkaErrorName(topic.error_code));
+    if (topic.error_code == KafkaError::kNone)
+      result = std::move(topic);
+    else if (topic.error_code == KafkaError::kUnknownTopicOrPartition)
+      result = absl::NotFoundError(error);
+    else
+      result = IsRetriable(topic.error_code) ? absl::UnavailableError(error) : absl::PermissionDeniedError(error);
+  }
+  co_return settings;
 }
 
 }  // namespace slipstream

@@ -40,6 +40,7 @@ class AuditedCluster {
   using Settings = std::map<std::string, absl::StatusOr<TopicSettings>>;
   // Both have a result for each name.
   asio::awaitable<Topics> AskTopics(std::set<std::string> names);
+  // Asks only for the settings that verdicts use, so the result may lack all others.
   asio::awaitable<Settings> AskSettings(std::set<std::string> names);
   // These know the leaders of the topics that were asked for last.
   Admin& admin() { return admin_; }
@@ -66,7 +67,9 @@ class AuditedCluster {
   size_t next_broker_ = 0;
 };
 
-// Asks both clusters in the right order, for notes that do not change meanwhile.
-asio::awaitable<void> AskBothClusters(AuditedCluster& source, AuditedCluster& copy, AuditFacts& facts);
+// Asks once for the settings that verdicts use. Has a result for each name; kNotFound: the broker calls the topic
+// unknown.
+using JudgedSettings = std::map<std::string, absl::StatusOr<DescribeConfigsResult>>;
+asio::awaitable<JudgedSettings> DescribeJudgedSettings(Admin& cluster, std::vector<std::string> names);
 
 }  // namespace slipstream

@@ -17,7 +17,7 @@ constexpr std::chrono::milliseconds kAskForIdAgain{100};
 constexpr std::chrono::milliseconds kLookForEnd{20};
 constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
 constexpr std::chrono::milliseconds kStartAgain{5'000};
-// Brokers may differ about a new topic or setting for a moment, and the mirror mends some findings.
+// Brokers may differ about a new topic or setting for a moment, and the mirror fixes some findings.
 constexpr int kLastAuditsMax = 3;
 constexpr std::chrono::milliseconds kAuditAgain{500};
 constexpr std::chrono::minutes kShortRun{1};  // with an end: it is audited only then
@@ -58,7 +58,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       repair_(tasks_, config_, clusters_, partitions_, control_, preparer_.directions(), notice_),
       audit_(tasks_, config_,
              {clusters_, partitions_, control_.notes(), groups_, origins_, preparer_.topics(), preparer_.settings()},
-             notice_, std::bind_front(&Mirror::MendFindings, this)),
+             notice_, std::bind_front(&Mirror::FixFindings, this)),
       pause_(tasks_),
       end_pause_(tasks_) {}
 
@@ -393,7 +393,7 @@ asio::awaitable<void> Mirror::CatchUp() {
   source.Stop();
 }
 
-void Mirror::MendFindings(const AuditReport& report) {
+void Mirror::FixFindings(const AuditReport& report) {
   for (const AuditItem& item : report.items) {
     if (item.cause == Cause::kKeepsLess || item.cause == Cause::kAclsMissing) {
       preparer_.CompareSettingsSoon();

@@ -100,7 +100,7 @@ class Mirror final : private Subscription::Events {
   asio::awaitable<void> CatchUp();
   // Waits for a pass over the groups that begins now.
   asio::awaitable<void> AwaitGroupPass(InterruptibleSleep& pause);
-  void MendFindings(const AuditReport& report);
+  void FixFindings(const AuditReport& report);
   asio::awaitable<void> NoteAndClose();
   asio::awaitable<void> CloseLater();
 

@@ -267,10 +267,6 @@ const MirroredPartition* GroupSync::FindCopy(const TopicPartition& source,
   return is_copy ? partition : nullptr;
 }
 
-bool GroupSync::HasMoved(const std::string& group, const std::string& topic) const {
-  return HasMoved(group, topic, config_.names.Of(topic));
-}
-
 std::vector<std::string> GroupSync::MovedGroups(const std::string& topic) const {
   const std::string copy = config_.names.Of(topic);
   std::vector<std::string> moved;

@@ -84,10 +84,9 @@ class GroupSync {
   uint64_t passes_done() const { return passes_done_; }
   // Returns true if the last pass has found all groups of the source, and the target has responded about its own.
   bool has_found_all() const { return has_found_all_ && knows_target_; }
-  // Returns true if the group reads this topic of the source, and has members at the target, or an offset of its copy
-  // that no mirror has written. The target is asked every 10 seconds, and after BeginPassSoon.
-  bool HasMoved(const std::string& group, const std::string& topic) const;
-  // Returns the selected groups for which HasMoved, also those that the source no longer has.
+  // Returns the selected groups that read this topic of the source, and have members at the target, or an offset of its
+  // copy that no mirror has written. Includes those that the source no longer has. The target is asked every 10
+  // seconds, and after BeginPassSoon.
   std::vector<std::string> MovedGroups(const std::string& topic) const;
   absl::StatusOr<bool> IsWanted(const ListedGroup& group) const;
 

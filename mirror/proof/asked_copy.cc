@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "audit/audited_cluster.h"
 #include "audit/deletion_rules.h"
 #include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
@@ -55,20 +56,11 @@ asio::awaitable<SourceLimits> ReadSourceLimits(Admin& source, const AuditFacts& 
   std::vector<std::string> names;
   for (const TopicFacts& topic : facts.topics)
     if (topic.excuse.empty()) names.push_back(topic.name);
-  const auto described = co_await source.DescribeSettings(names, kAuditedSettings);
+  const JudgedSettings described = co_await DescribeJudgedSettings(source, std::move(names));
   SourceLimits limits;
-  for (const std::string& name : names)
-    limits[name] = described.ok() ? absl::UnimplementedError("it does not describe the topic") : described.status();
-  if (!described.ok()) co_return limits;
-  for (const DescribeConfigsResult& topic : *described) {
-    const std::string error = absl::StrCat("DescribeConfigs: ", KafkaErrorName(topic.error_code));
-    absl::StatusOr<DescribedSettings>& settings = limits[topic.resource_name];
-    if (topic.error_code == KafkaError::kNone)
-      settings = ReadSettings(topic);
-    else if (topic.error_code == KafkaError::kUnknownTopicOrPartition)
-      settings = absl::NotFoundError(error);
-    else
-      settings = IsRetriable(topic.error_code) ? absl::UnavailableError(error) : absl::PermissionDeniedError(error);
+  for (const auto& [name, topic] : described) {
+    absl::StatusOr<DescribedSettings>& settings = limits[name];
+    settings = topic.ok() ? absl::StatusOr<DescribedSettings>(ReadSettings(*topic)) : topic.status();
     if (settings.ok()) std::erase_if(*settings, [](const auto& each) { return !DecidesAboutDeletion(each.first); });
   }
   co_return limits;
