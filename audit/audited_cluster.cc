@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kAskAgainAfter{250};
 constexpr int64_t kClockSkewMs = 60'000;  // by which the copy's clock may be ahead of ours
+constexpr int64_t kAuditedTimeMax = std::numeric_limits<int64_t>::max() - kClockSkewMs;
 // All that a verdict depends on. Kafka has over 30 settings for each topic, and would send their synonyms too.
 constexpr const char* kJudgedSettings[] = {kCleanupPolicy,        "delete.retention.ms",   "min.compaction.lag.ms",
                                            "min.insync.replicas", "remote.storage.enable", "retention.bytes",
@@ -256,7 +257,7 @@ asio::awaitable<void> AuditedCluster::AskAsSource(AuditFacts& facts) {
     }
   }
   const auto ask = [&](const OffsetByTime& one) -> asio::awaitable<absl::Status> {
-    const Timestamp oldest{std::min(one.time_ms, std::numeric_limits<int64_t>::max() - kClockSkewMs) + kClockSkewMs};
+    const Timestamp oldest{one.time_ms > 0 ? std::min(one.time_ms, kAuditedTimeMax) + kClockSkewMs : 0};
     const absl::StatusOr<std::optional<Offset>> found = co_await reader_.OffsetAt(one.partition, oldest);
     *one.result = found.ok() ? absl::StatusOr<Offset>(found->value_or(one.end)) : found.status();
     co_return found.status();

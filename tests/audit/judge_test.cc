@@ -93,6 +93,8 @@ std::vector<JudgedCase> JudgedCases() {
       {kCopyUnknown, gate, [](auto& p) { p.topic.copy_settings->clear(); }},
       {kCopyUnknown, all, [](auto& p) { p.topic.copy_settings = silent; }},
       {kSourceUnknown, gate, [](auto& p) { p.topic.asked = refused; }},
+      {kSourceUnknown, gate, [](auto& p) { p.topic.source_settings_read = refused; }},
+      {kSourceUnknown, all, [](auto& p) { p.topic.source_settings_read = silent; }},
       {kFlag, none, [](auto& p) { p.topic.settings_excuse = "--topic-config"; }},
 
       {kEndLost, all, [](auto& p) { p.copy.end = Offset{99}; }},

@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import time
 import urllib.request
 from unittest import mock
 
@@ -11,12 +12,13 @@ from two_leaders import TwoLeadersTestCase
 # isort: split
 import messages
 from client import array, data, int32, string
-from messages import DESCRIBE_SETTINGS, FETCH, OFFSET_FETCH, TEXT
+from messages import CREATE_TOPICS, DESCRIBE_SETTINGS, FETCH, METADATA, OFFSET_FETCH, TEXT
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
 JOIN_GROUP, HEARTBEAT = 11, 12
 TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
 WITH_GROUP = ("--group", "billing")
+MINUTE_MS, HOUR_MS = 60_000, 3_600_000
 
 
 class AuditTestCase(TwoLeadersTestCase):
@@ -32,6 +34,9 @@ class AuditTestCase(TwoLeadersTestCase):
                for i, end in zip(range(10), itertools.cycle((COMMIT, ABORT)))]
         (self.source.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(log))
         self.source = self.lead("source")
+
+    def gate(self, expected):
+        return self.check(expected, "verify", "--complete", *self.mirror_args()[1:]).stdout
 
 
 class AuditTest(AuditTestCase):
@@ -143,12 +148,90 @@ class AuditTest(AuditTestCase):
         run.wait_for_output("audit: partition orders-0: the copy lacks older records")
         self.assertIn("start-lost", json.dumps(status()))
 
+    def test_replicas_count_where_the_target_shows_them(self):
+        shown = {}
+
+        def create(call):
+            return call.forward_changed(topics=[topic | {"replicas": 1} for topic in call.request["topics"]])
+
+        def describe(call):
+            response = call.forward()
+            for topic in response["topics"]:
+                for partition in topic["partitions"]:
+                    partition["replicas"] += range(100, 99 + shown.get(topic["name"], 1))
+            return response
+
+        self.fill()
+        self.target.create("other")
+        self.target.proxy.rules = {CREATE_TOPICS: create, METADATA: describe}
+        cases = (3, 1, 1, False), (3, 1, 3, True), (3, 2, 1, True), (3, 3, 3, False), (3, 4, 3, False), (-1, 1, 3, False)
+        for asked, of_copy, of_other, fails in cases:
+            with self.subTest(asked=asked, of_copy=of_copy, of_other=of_other):
+                prefix = f"copy{len(shown)}."
+                shown |= dict.fromkeys([*shown, "other"], of_other) | {prefix + "orders": of_copy}
+                flags = ("--topic-prefix", prefix, *(("--replication-factor", asked) if asked > 0 else ()))
+                run = self.mirror(*flags, expected=EXIT_DIVERGENCE if fails else EXIT_DONE)
+                self.assertEqual(f"fewer replicas than were asked for ({of_copy} instead of {asked})" in run.stderr, fails, run.stderr)
+                if fails:
+                    self.mirror(*flags)  # this run has not created the topic
+
+
+class RaisedRetentionTest(AuditTestCase):
+    """DeleteRecords stands in for the target's retention."""
+
+    def fill_with_ages(self, *ages_ms):
+        """Writes ten records of each age."""
+        self.source.set("orders", "retention.ms", -1)
+        for index, age in enumerate(ages_ms):
+            with mock.patch("client.time") as clock:
+                clock.time_ns.return_value = time.time_ns() - age * 1_000_000
+                self.source.produce("orders", 0, range(10 * index, 10 * index + 10))
+
+    def assert_only_ten_are_excused(self):
+        for _run_that_raises_and_next in range(2):
+            self.assertEqual(self.mirror().complaints, [])
+            self.assertIn("an earlier retention", self.gate(EXIT_DONE))
+        self.target.delete_records("orders", 0, 11)
+        self.assertIn("lacks older records", self.mirror(expected=EXIT_DIVERGENCE).stderr)
+        self.assertIn("lacks older records", self.gate(EXIT_DIVERGENCE))
+
+    def test_a_dropped_flag_still_excuses_what_it_covered(self):
+        self.fill_with_ages(2 * HOUR_MS, HOUR_MS // 2)
+        self.mirror("--topic-config", f"retention.ms={HOUR_MS}")
+        self.target.delete_records("orders", 0, 10)
+        self.assert_only_ten_are_excused()
+
+    def test_a_retention_of_the_source_still_excuses_what_it_covered(self):
+        self.fill_with_ages(2 * HOUR_MS, HOUR_MS // 2)
+        self.source.set("orders", "retention.ms", HOUR_MS)
+        self.mirror()
+        self.target.delete_records("orders", 0, 10)
+        self.source.set("orders", "retention.ms", 24 * HOUR_MS)
+        self.assert_only_ten_are_excused()
+
+    def test_a_size_excuses_no_record_after_its_raise(self):
+        self.fill_with_ages(0, -30 * MINUTE_MS)
+        self.mirror("--topic-config", "retention.bytes=100")
+        self.target.delete_records("orders", 0, 10)
+        self.assert_only_ten_are_excused()
+
+    def test_a_size_that_was_never_reached_excuses_nothing(self):
+        self.fill_with_ages(0, 0)
+        self.mirror("--topic-config", "retention.bytes=1000000")
+        self.target.delete_records("orders", 0, 10)
+        self.assertIn("lacks older records", self.mirror(expected=EXIT_DIVERGENCE).stderr)
+
+    def test_a_retention_that_nobody_asked_for_excuses_nothing(self):
+        self.fill_with_ages(2 * HOUR_MS, 0)
+        self.mirror()
+        self.target.set("orders", "retention.ms", HOUR_MS)
+        self.target.delete_records("orders", 0, 10)
+        self.assertIn("lacks older records", self.mirror(expected=EXIT_DIVERGENCE).stderr)
+        self.assertEqual(self.target.settings("orders")["retention.ms"], "-1")
+
 
 class StoredNotesTest(AuditTestCase):
     """`verify --complete` has only the notes in the target."""
-
-    def gate(self, expected):
-        return self.check(expected, "verify", "--complete", *self.mirror_args()[1:]).stdout
 
     def test_a_copy_that_is_longer_than_its_note(self):
         self.fill()

@@ -10,9 +10,11 @@ from clusters import PATIENCE_SECONDS, TOPIC, Cluster, Workspace, produce
 from commands import UNTIL_CAUGHT_UP, Backup, Consume, Follow, Link, Mirror
 from kafka_cluster import SHORT_LIVED_JVM, KafkaCluster
 from kafka_wire import CREATE_TOPICS, WireClient, array, int8, int16, int32, request, string
-from program_runs import EXIT_DONE, wait_until
+from messages import DESCRIBE_SETTINGS
+from program_runs import EXIT_DONE, EXIT_RUNTIME, wait_until
 from records import letters_in, log
 from runner import TableTestCase
+from troubles import TOPIC_AUTHORIZATION_FAILED
 
 # Sessions outlast the pauses of a busy machine. But a link that starts again has to wait until its old one has expired.
 PROPERTIES = ("broker.session.timeout.ms=15000", "zookeeper.session.timeout.ms=300000", "log.cleaner.dedupe.buffer.size=2000000")
@@ -30,13 +32,40 @@ def create_topic(controller):
 class WithKafkaTest(TableTestCase):
     @classmethod
     def set_up_class(cls):
-        target = KafkaCluster(cls.work / "target", 1, PROPERTIES, SHORT_LIVED_JVM)
+        target = cls.target = KafkaCluster(cls.work / "target", 1, PROPERTIES, SHORT_LIVED_JVM)
         cls.addClassCleanup(target.close)
         target.start()
         cls.make_link = staticmethod(functools.partial(Link, controller=f"127.0.0.1:{target.port}"))
 
     def test_link_does_what_its_cells_say(self):
         self.check_columns({"link": self.make_link}, at_a_time=24)
+
+    def test_link_audits_its_replicas_and_names_unread_settings(self):
+        def refuse_settings(call):
+            response = call.forward()
+            return response | {"topics": [topic | {"error": TOPIC_AUTHORIZATION_FAILED, "settings": []} for topic in response["topics"]]}
+
+        workspace = self.enterContext(Workspace(self.work / "audited"))
+        source = Cluster(workspace, "source")
+        source.serve(log("abc"))
+        source.create_topic("other")  # whose copy keeps two replicas
+        source.proxy.rules = {DESCRIBE_SETTINGS: refuse_settings}
+        link = self.make_link(workspace, source.address)
+        link.topics = "o.*"
+        run = link.start()
+        run.wait_for_output("2/2 partitions caught up", PATIENCE_SECONDS)
+        rehearsal = link.rehearse_promote()
+        self.assertEqual(rehearsal.wait(), EXIT_DONE, str(rehearsal))
+        self.assertRegex(rehearsal.output, "not checked: .*settings.*TOPIC_AUTHORIZATION_FAILED")
+        source.proxy.rules = {}
+        self.assertNotIn("not checked", link.rehearse_promote().output)
+        copy = link.partition_in_status().removesuffix("-0")
+        own = self.target.driver.describe(copy)[0]["replicas"][:1]
+        self.target.driver.reassign(copy, [own])
+        wait_until(lambda: self.target.driver.describe(copy)[0]["replicas"] == own, "the reassignment", PATIENCE_SECONDS)
+        rehearsal = link.rehearse_promote()
+        self.assertEqual(rehearsal.wait(), EXIT_RUNTIME, str(rehearsal))
+        self.assertRegex(rehearsal.stderr, f"topic {TOPIC}: .*fewer replicas.*1 instead of 2")
 
     def test_kafka_1_1(self):
         self.check_release("1.1.1", brokers=1)

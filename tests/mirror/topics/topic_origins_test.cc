@@ -36,5 +36,16 @@ TEST(TopicNotes, OlderReleasesReadOnlyTheOrigins) {
   EXPECT_EQ(ParseNote(text).stopped, note.stopped);
 }
 
+TEST(TopicNotes, AFormerRetentionIsNeitherOriginNorSetting) {
+  TopicNote note = ParseNote("lkc-1a2b 17");
+  note.former = {.expired_before = 5'000, .bytes = 100, .bytes_until = 9'000};
+  const std::string text = PrintNote(note);
+  EXPECT_EQ(text, "lkc-1a2b 17,expired=5000,trimmed=100@9000");
+  EXPECT_EQ(ParseOrigins(text), note.origins);
+  EXPECT_TRUE(ParseNote(text).given.empty());
+  EXPECT_EQ(ParseNote(text).former, note.former);
+  EXPECT_EQ(ParseNote("expired=x,trimmed=100,trimmed=@9").former, FormerRetention());
+}
+
 }  // namespace
 }  // namespace slipstream
