@@ -33,6 +33,16 @@ TEST(FirstCopyTest, ADiskHasOnlyAPartOfATieredTopic) {
   EXPECT_EQ(MeasureFirstCopy({topic}, {}).bytes, 10'000'000);
 }
 
+TEST(FirstCopyTest, UnreadPartitionsLeaveTheTimeOpen) {
+  const auto time = [](const FirstCopy& copy) { return DescribeCopyTime(copy, {}, {}, kUnlimitedRate); };
+  EXPECT_EQ(time({.largest = {}}).text, "nothing is left to copy");
+  const Finding unknown = time({.largest = {}, .unknown_partitions = 3});
+  EXPECT_EQ(unknown.text, "not known, because 3 partitions could not be read");
+  EXPECT_EQ(unknown.health, Health::kWarning);
+  EXPECT_FALSE(unknown.figures.contains("seconds"));
+  EXPECT_THAT(time({.bytes_left = 1, .largest = {}, .unknown_partitions = 1}).text, HasSubstr("may take longer"));
+}
+
 TEST(FirstCopyTest, TheLowestRateDecidesTheTime) {
   const FirstCopy copy{.bytes_left = 1'000'000'000, .largest = {"t", 3}, .largest_bytes = 200'000'000};
   struct Row {

@@ -39,6 +39,10 @@ Finding DescribeCopySize(const FirstCopy& copy) {
 Finding DescribeCopyTime(const FirstCopy& copy, const std::optional<ExpectedRate>& from_source,
                          const std::optional<ExpectedRate>& to_target, int64_t throttle) {
   const auto bytes = static_cast<double>(copy.bytes_left);
+  const std::string unread =
+      absl::StrCat(Counted(copy.unknown_partitions, "partition", "partitions"), " could not be read");
+  if (copy.bytes_left == 0 && copy.unknown_partitions > 0)
+    return {.check = "time", .health = Health::kWarning, .text = absl::StrCat("not known, because ", unread)};
   if (copy.bytes_left == 0) return {.check = "time", .text = "nothing is left to copy", .figures = {{"seconds", 0}}};
   double seconds = 0;
   std::string limit;
@@ -57,6 +61,7 @@ Finding DescribeCopyTime(const FirstCopy& copy, const std::optional<ExpectedRate
         absl::StrCat("The limit is ", copy.largest.ToString(), ", whose ",
                      HumanBytes(static_cast<double>(copy.largest_bytes)), " take one connection to the ", cluster));
   }
+  if (copy.unknown_partitions > 0) absl::StrAppend(&limit, ". It may take longer, because ", unread);
   return {
       .check = "time",
       .text = absl::StrCat("the first copy takes about ", RoughDuration(std::ceil(seconds)), " at ",
