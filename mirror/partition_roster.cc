@@ -60,6 +60,7 @@ void PartitionRoster::Update(const MirroredTopics& topics, const std::map<std::s
   for (const auto& [from, to] : topics) {
     if (!clusters_.target().topics.contains(to)) missing.insert(to);
     const TopicMetadata& topic = clusters_.source().topics.at(from);
+    TakeOtherPartitionCount(from, to);
     for (const auto& [index, leader] : topic.partitions) AddPartition({from, index}, {to, index}, topic.topic_id);
   }
   MirroredTopics selected = topics;
@@ -108,6 +109,40 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
   } else if (partition.state() == MirrorState::kFailed &&
              std::chrono::system_clock::now() - partition.since() > config_.intervals.retry) {
     control_.LookForPosition(partition, {.why = partition.reason()});
+  }
+}
+
+void PartitionRoster::TakeOtherPartitionCount(const std::string& from, const std::string& to) {
+  const TopicMetadata& topic = clusters_.source().topics.at(from);
+  bool has_new_id = false, has_diverged = false;
+  std::vector<MirroredPartition*> gone;
+  for (auto each = partitions_.lower_bound({from, 0}); each != partitions_.end() && each->first.topic == from; ++each) {
+    MirroredPartition& partition = *each->second;
+    if (!topic.partitions.contains(each->first.partition)) {
+      if (partition.is_copied_here() && !guessed_.contains(each->first)) gone.push_back(&partition);
+      continue;
+    }
+    has_diverged = has_diverged || partition.state() == MirrorState::kDiverged;
+    if (!AreDifferentTopics(partition.source_topic_id, topic.topic_id)) continue;
+    has_new_id = true;
+    if (!partition.needs_help()) preparer_.DoubtCopy(partition);
+  }
+  // Without an id only the records tell: a broker that is behind may lack some partitions too.
+  if (!has_new_id && !(has_diverged && topic.topic_id.IsZero())) return;
+  for (MirroredPartition* const partition : gone) {
+    control_.Detach(*partition);
+    partition->offsets = {};
+    partition->source_topic_id = topic.topic_id;
+    partition->BecomeLeftOut(absl::NotFoundError(
+        absl::StrCat("topic ", from, " was deleted and created again at the source, without this partition")));
+  }
+  if (!has_new_id) return;
+  for (const auto& [index, leader] : topic.partitions) {
+    const TopicPartition source{from, index}, target{to, index};
+    if (partitions_.contains(source) || !clusters_.TopicIdAtTarget(target)) continue;
+    // The copy has this partition already, and no note shows that it belongs to the old topic.
+    AddPartition(source, target, topic.topic_id);
+    control_.searches().KeepReason(*partitions_.at(source), {.question = OpenQuestion::kNewTopic});
   }
 }
 

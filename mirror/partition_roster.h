@@ -40,6 +40,9 @@ class PartitionRoster : private Membership::Events {
   void AddRefused(const TopicPartition& source, const absl::Status& why);
   // Adds the partitions of topics that only earlier runs have seen, because the source hides them now.
   void AddForbidden();
+  // Call it before AddPartition. If the source has created the topic again, it keeps the added partitions out of the
+  // old copy, and leaves out those that are gone.
+  void TakeOtherPartitionCount(const std::string& from, const std::string& to);
   void MarkMissingAtTarget(MirroredPartition& partition);
   void LeaveOutOthers(const MirroredTopics& topics);
   void ForgetDeleted();

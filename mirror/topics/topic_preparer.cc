@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/client/same_topic.h"
 #include "log/status.h"
 #include "mirror/advice.h"
 
@@ -56,7 +57,11 @@ TopicEvidence TopicPreparer::EvidenceOf(const std::string& from, const std::stri
                                                         : CopyEvidence::kUnknown);
       continue;
     }
-    const bool has_diverged = partition->second->state() == MirrorState::kDiverged;
+    // A partition in trouble keeps the id of the topic that it has copied.
+    const auto listed = clusters_.source().topics.find(from);
+    const bool is_replaced = partition->second->needs_help() && listed != clusters_.source().topics.end() &&
+                             AreDifferentTopics(partition->second->source_topic_id, listed->second.topic_id);
+    const bool has_diverged = is_replaced || partition->second->state() == MirrorState::kDiverged;
     const CopyEvidence known = EvidenceOf(*partition->second);
     evidence.Add(has_diverged                                    ? CopyEvidence::kForeign
                  : is_created && known == CopyEvidence::kUnknown ? CopyEvidence::kEmpty
@@ -99,6 +104,11 @@ void TopicPreparer::ForgetCopy(const std::string& topic) {
     // Nobody here looks for its position, which would note the new topic's id.
     if (!partition->is_copied_here()) partition->target_topic_id = std::nullopt;
   }
+}
+
+void TopicPreparer::DoubtCopy(MirroredPartition& partition) {
+  topics_.Forget(partition.target.topic);  // one that this run has created counts as empty without evidence
+  control_.searches().ForgetEvidence(partition);
 }
 
 asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topics, const Membership* membership) {
