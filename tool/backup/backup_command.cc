@@ -8,9 +8,12 @@
 
 #include <csignal>
 #include <memory>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "backup/backup.h"
+#include "backup/store/open_store.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
 #include "tool/doctor/copy_plan.h"
@@ -109,6 +112,20 @@ class BackupRun {
   absl::Status timed_out_;  // OK: the time is not over
 };
 
+// A dry run also lists topics for a user without access to the store, so it tries once and does not fail.
+std::set<std::string> TopicsInBackup(const BackupSettings& settings) {
+  const std::atomic<bool> never = false;
+  const absl::StatusOr<std::unique_ptr<ObjectStore>> store =
+      OpenObjectStore(settings.location, {.s3 = settings.s3, .stop = &never, .patience = std::chrono::seconds(0)});
+  const absl::StatusOr<Catalog> catalog = store.ok() ? Catalog::Open(**store) : store.status();
+  std::set<std::string> topics;
+  if (catalog.ok())
+    for (const auto& [partition, tail] : catalog->head().tails) topics.insert(partition.topic);
+  else if (!absl::IsNotFound(catalog.status()))
+    PrintTrouble(absl::StrCat("the topics of earlier runs are not checked: ", catalog.status().message()));
+  return topics;
+}
+
 }  // namespace
 
 absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin) {
@@ -121,8 +138,9 @@ absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin) {
     FollowConfig source;
     source.bootstrap = settings.backup.bootstrap;
     source.client = settings.backup.client;
-    return PrintCopyPlan(source, {.patterns = settings.backup.topics, .exclude = settings.backup.exclude},
-                         settings.location, settings.run.format == "json");
+    const TopicChoice choice{
+        .patterns = settings.backup.topics, .exclude = settings.backup.exclude, .copied = TopicsInBackup(settings)};
+    return PrintCopyPlan(source, choice, settings.location, settings.run.format == "json");
   }
   // Over a long link responses vary in size. On the heap they would leave 50 MiB of holes.
   (void)::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet

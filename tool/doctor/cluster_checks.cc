@@ -63,6 +63,18 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
                     .health = Health::kFailed,
                     .text = absl::StrCat("this client may not describe ", ListTopics(hidden), ": ",
                                          HowToAllow(checkup.address(), checkup.security(), hidden))});
+  std::vector<std::string> unlisted;
+  for (const std::string& name : choice.copied)
+    if (!checkup.metadata().topics.contains(name) && std::ranges::find(hidden, name) == hidden.end() &&
+        patterns.Matches(name).value_or(false) && !choice.exclude.Matches(name).value_or(false))
+      unlisted.push_back(name);
+  SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> forbidden, co_await FindHidden(cluster, unlisted));
+  if (!forbidden.empty())
+    checkup.Report({.check = "describe",
+                    .health = Health::kWarning,
+                    .text = absl::StrCat("copied before, and would fail because this client may not describe it: ",
+                                         ListTopics(forbidden), ". Exclude it, or ",
+                                         HowToAllow(checkup.address(), checkup.security(), forbidden))});
   co_return absl::OkStatus();
 }
 

@@ -2,6 +2,7 @@
 // and the right to read them. Changes nothing there.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct TopicChoice {
   absl::StatusOr<TopicPatterns> patterns;
   TopicPatterns exclude;
   bool exclude_internal_topics = true;
+  std::set<std::string> copied = {};  // by earlier runs, which the next one asks for by name
 };
 
 ExitCode ExitCodeOf(const Finding& failed);

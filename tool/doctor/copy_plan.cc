@@ -2,8 +2,10 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <system_error>
 #include <vector>
 
+#include "log/topic_partition.h"
 #include "tool/exit_code.h"
 #include "tool/output/counted.h"
 #include "tool/output/json_line.h"
@@ -41,6 +43,17 @@ absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice
   else
     checkup.ReadTopics(topics);
   return failure;
+}
+
+std::set<std::string> TopicsInLogDirs(const std::vector<std::filesystem::path>& log_dirs) {
+  std::set<std::string> topics;
+  for (const std::filesystem::path& log_dir : log_dirs) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator each(log_dir, error), end; !error && each != end; each.increment(error))
+      if (const auto partition = ParsePartitionDirectoryName(each->path().filename().string()); partition.ok())
+        topics.insert(partition->topic);
+  }
+  return topics;
 }
 
 }  // namespace slipstream

@@ -3,6 +3,8 @@
 
 #include <absl/status/status.h>
 
+#include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,5 +17,8 @@ namespace slipstream {
 // Changes nothing. Fails if a check does, or if no topic would be copied. `chosen` gets the topics.
 absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
                            bool json, std::vector<std::string>* chosen = nullptr);
+
+// Returns the topics that have a partition in these log dirs. Skips a log dir that it cannot read.
+std::set<std::string> TopicsInLogDirs(const std::vector<std::filesystem::path>& log_dirs);
 
 }  // namespace slipstream

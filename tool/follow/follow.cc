@@ -366,8 +366,9 @@ absl::Status RunFollow(const FollowOptions& options, const BeginRun& begin) {
   if (const std::string warning = WarnOfPrivateTmp(settings.logs.log_dirs); !warning.empty()) PrintTrouble(warning);
   if (settings.run.dry_run) {
     const std::vector<std::string> log_dirs(settings.logs.log_dirs.begin(), settings.logs.log_dirs.end());
-    return PrintCopyPlan(settings.follow, TopicChoiceOf(settings), absl::StrJoin(log_dirs, ","),
-                         settings.run.format == "json");
+    TopicChoice choice = TopicChoiceOf(settings);
+    choice.copied = TopicsInLogDirs(settings.logs.log_dirs);
+    return PrintCopyPlan(settings.follow, choice, absl::StrJoin(log_dirs, ","), settings.run.format == "json");
   }
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   LocalRemoteStorage remote_storage(SystemFileIo(), settings.remote_log_storage_dir);
