@@ -8,6 +8,7 @@
 #include "log/status.h"
 #include "log/trouble.h"
 #include "mirror/records/source_consumer.h"
+#include "mirror/topics/copy_login.h"
 #include "mirror/topics/kept_names.h"
 
 namespace slipstream {
@@ -100,11 +101,49 @@ size_t Mirror::CountElsewhere() const {
   return count;
 }
 
-void Mirror::RememberCopies(const TopicOwners& noted) {
+asio::awaitable<void> Mirror::RememberCopies(const TopicOwners& noted) {
   Subscription& source = clusters_.subscription();
-  for (const auto& [copy, topic] : noted)
-    if (!source.topics().contains(topic) && source.selection().Selects(topic, {}) && config_.names.Of(topic) == copy)
+  const std::vector<std::string> named = config_.topics.LiteralNames();
+  std::set<std::string> doubtful;
+  for (const auto& [copy, topic] : noted) {
+    if (source.topics().contains(topic) || !source.selection().Selects(topic, {}) || config_.names.Of(topic) != copy)
+      continue;
+    const CopiedBy by = WhoHasCopied(origins_.at_target(), copy, source.metadata(), config_.source.client.security);
+    if (by == CopiedBy::kThisLogin || source.metadata().topics.contains(topic) ||
+        std::ranges::find(named, topic) != named.end())
       source.Remember(topic);
+    else if (!asked_copies_.contains(topic))
+      doubtful.insert(topic);
+  }
+  if (doubtful.empty()) co_return;
+  const absl::StatusOr<ClusterMetadata> found = co_await source.client().LookUp(doubtful);
+  if (!found.ok()) co_return;  // the next refresh asks again
+  std::vector<std::string> forbidden;
+  for (const auto& [name, topic] : found->topics) {
+    if (!doubtful.contains(name)) continue;
+    asked_copies_.insert(name);
+    if (topic.error == KafkaError::kTopicAuthorizationFailed)
+      forbidden.push_back(name);
+    else
+      source.Remember(name);
+  }
+  if (!forbidden.empty()) notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOthersCopies(forbidden)});
+}
+
+asio::awaitable<void> Mirror::ReportForbiddenCopies() {
+  const TopicOwners noted = origins_.NotedOwners();
+  co_await RememberCopies(noted);
+  Subscription& source = clusters_.subscription();
+  std::set<std::string> unlisted;
+  for (const auto& [name, watched] : source.topics())
+    if (!source.metadata().topics.contains(name)) unlisted.insert(name);
+  if (unlisted.empty()) co_return;
+  const absl::StatusOr<ClusterMetadata> found = co_await source.client().LookUp(unlisted);
+  if (!found.ok()) co_return;
+  for (const auto& [name, topic] : found->topics)
+    if (topic.error == KafkaError::kTopicAuthorizationFailed)
+      notice_({.severity = NoticeSeverity::kWarning,
+               .text = absl::StrCat(name, " was copied before, and would fail: ", source.Forbidden(name).message())});
 }
 
 asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
@@ -200,7 +239,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   const MirroredTopics selected = ListedTopics(clusters_.subscription(), config_);
   const MirroredTopics wanted = co_await WithoutReturning(selected);
   const TopicOwners noted = origins_.NotedOwners();
-  RememberCopies(noted);
+  co_await RememberCopies(noted);
   const MirroredTopics topics = copied_ = naming_.Decide(wanted, noted);
   MirroredTopics without_circles = topics;
   std::erase_if(without_circles, [this](const auto& topic) { return origins_.CircleOf(topic.first) != Circle::kNone; });
@@ -250,7 +289,8 @@ void Mirror::ReportIdlePatterns(const MirroredTopics& topics) {
 
 asio::awaitable<void> Mirror::LookForEarlierRuns() {
   co_await origins_.LookAtTarget();
-  RememberCopies(origins_.NotedOwners());
+  const TopicOwners noted = origins_.NotedOwners();
+  co_await RememberCopies(noted);
   if (config_.start_at.empty()) co_return;
   for (const auto& [name, topic] : clusters_.target().topics)
     if (origins_.IsNotedCopy(name)) control_.decider().EndFirstStart();
@@ -303,6 +343,7 @@ asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan(StaleKey
   const MirroredTopics wanted = co_await WithoutReturning(selected);
   SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(wanted, origins_.NotedOwners()));
   const MirroredTopics topics = naming_.Decide(wanted, origins_.NotedOwners());
+  co_await ReportForbiddenCopies();
   std::vector<PlannedTopic> plan;
   for (const auto& [from, to] : topics) {
     const auto there = clusters_.target().topics.find(to);

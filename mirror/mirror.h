@@ -80,7 +80,10 @@ class Mirror final : private Subscription::Events {
   asio::awaitable<absl::Status> Begin();
   // Reads the notes of both clusters. Returns these topics, except those that are left out as the target's own.
   asio::awaitable<MirroredTopics> WithoutReturning(MirroredTopics topics);
-  void RememberCopies(const TopicOwners& noted);  // of earlier runs
+  // Watches the topics that earlier runs have copied. Only warns of a forbidden one that may be another user's.
+  asio::awaitable<void> RememberCopies(const TopicOwners& noted);
+  // Warns of the copied topics that would fail a run, because the source forbids them.
+  asio::awaitable<void> ReportForbiddenCopies();
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
   asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override;
   bool IsRead(const TopicPartition& name) const override;
@@ -122,10 +125,11 @@ class Mirror final : private Subscription::Events {
   TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response
   InterruptibleSleep pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
-  MirroredTopics copied_;                              // as of the last refresh
-  std::optional<AuditReport> last_audit_;              // of a run with `until_caught_up`
-  absl::Status cannot_catch_up_;                       // ends a run with `until_caught_up`
-  std::set<std::string> with_other_offsets_;           // topics that were reported
+  MirroredTopics copied_;                     // as of the last refresh
+  std::optional<AuditReport> last_audit_;     // of a run with `until_caught_up`
+  absl::Status cannot_catch_up_;              // ends a run with `until_caught_up`
+  std::set<std::string> with_other_offsets_;  // topics that were reported
+  std::set<std::string> asked_copies_;        // unlisted topics that may be another user's; each is asked for once
   std::map<std::string, absl::Status> idle_patterns_;  // by flag, as reported
   bool has_all_topics_ = false;  // the roster has taken every change of the source, and no topic is in doubt
   bool until_caught_up_ = false, has_only_returning_ = false;

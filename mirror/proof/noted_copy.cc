@@ -15,6 +15,7 @@
 #include "mirror/proof/group_places.h"
 #include "mirror/proof/record_searches.h"
 #include "mirror/topics/acl_sync.h"
+#include "mirror/topics/copy_login.h"
 #include "mirror/topics/kept_names.h"
 #include "mirror/topics/topic_origins.h"
 #include "session/admin/ask_at_once.h"
@@ -138,6 +139,23 @@ class NotedCopy {
     return copied;
   }
 
+  // Returns those of the copied topics that the source forbids, that another login has copied, and that nobody named.
+  asio::awaitable<std::set<std::string>> FindOthersCopies(std::set<std::string> topics) {
+    for (const std::string& name : config_.topics.LiteralNames()) topics.erase(name);
+    std::erase_if(topics, [this](const std::string& name) {
+      return source_.metadata().topics.contains(name) ||
+             WhoHasCopied(origins_, config_.names.Of(name), source_.metadata(), config_.source.client.security) !=
+                 CopiedBy::kOtherLogin;
+    });
+    std::set<std::string> forbidden;
+    if (topics.empty()) co_return forbidden;
+    const absl::StatusOr<ClusterMetadata> found = co_await source_.LookUp(topics);
+    if (!found.ok()) co_return forbidden;  // the audit asks again
+    for (const auto& [name, topic] : found->topics)
+      if (topic.error == KafkaError::kTopicAuthorizationFailed) forbidden.insert(name);
+    co_return forbidden;
+  }
+
   // Begins the facts again. Returns true if another try may have fewer errors.
   asio::awaitable<absl::StatusOr<bool>> ReadWhatIsAsked() {
     facts_ = AuditFacts();
@@ -152,10 +170,13 @@ class NotedCopy {
     std::map<std::string, TopicFacts> topics;
     for (TopicFacts& topic : NamedTopics(config_)) topics[topic.name] = topic;
     for (const auto& [from, to] : selected) topics[from] = AskedTopic(from, config_);
-    for (const std::string& name : FindCopied()) (topics[name] = AskedTopic(name, config_)).was_copied = true;
+    const std::set<std::string> copied = FindCopied();
+    const std::set<std::string> of_others = co_await FindOthersCopies(copied);
+    for (const std::string& name : copied) (topics[name] = AskedTopic(name, config_)).was_copied = true;
     copies_.clear();
     for (auto& [name, topic] : topics) {
       if (returning.contains(name)) topic.excuse = kCameFromTarget;
+      if (of_others.contains(name)) topic.excuse = "another user has copied it, and the source forbids it to this one";
       if (topic.excuse.empty()) copies_[name] = topic.copy_name;
       TakePositions(topic);
       facts_.topics.push_back(std::move(topic));

@@ -11,6 +11,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "mirror/topics/copy_login.h"
 
 namespace slipstream {
 namespace {
@@ -42,7 +43,7 @@ RetentionLimits LimitsIn(const CopiedSettings& given) {
 
 // In notes. Earlier releases skip a field that they do not know, if it has no space.
 constexpr char kEnded[] = "ended", kStopped[] = "stopped", kCopyOf[] = "topic", kExpiredBefore[] = "expired",
-               kTrimmedTo[] = "trimmed";
+               kTrimmedTo[] = "trimmed", kNotedLogin[] = "login";
 
 }  // namespace
 
@@ -74,6 +75,7 @@ std::string PrintNote(const TopicNote& note) {
   const FormerRetention& former = note.former;
   if (former.expired_before > 0) absl::StrAppend(&text, ",", kExpiredBefore, "=", former.expired_before);
   if (former.bytes_until > 0) absl::StrAppend(&text, ",", kTrimmedTo, "=", former.bytes, "@", former.bytes_until);
+  for (const auto& [cluster, mark] : note.logins) absl::StrAppend(&text, ",", kNotedLogin, "=", mark, "@", cluster);
   return text;
 }
 
@@ -86,6 +88,8 @@ TopicNote ParseNote(absl::string_view text) {
     if (setting.first == kEnded) note.ended.emplace(setting.second);
     if (const size_t at = setting.second.find('@'); setting.first == kCopyOf && at != absl::string_view::npos)
       note.copy_of.emplace(setting.second.substr(at + 1), setting.second.substr(0, at));
+    if (const size_t at = setting.second.find('@'); setting.first == kNotedLogin && at != absl::string_view::npos)
+      note.logins.emplace(setting.second.substr(at + 1), setting.second.substr(0, at));
     if (int64_t seconds = 0; setting.first == kStopped && absl::SimpleAtoi(setting.second, &seconds))
       note.stopped = std::chrono::sys_seconds(std::chrono::seconds(seconds));
     const std::pair<absl::string_view, absl::string_view> numbers = absl::StrSplit(setting.second, '@');
@@ -259,6 +263,7 @@ asio::awaitable<absl::StatusOr<NotesByTopic>> ReadTopicNotes(Admin& cluster, boo
       all[topic.name].former = Combine(all[topic.name].former, note.former);
       all[topic.name].ended.merge(note.ended);
       all[topic.name].copy_of.merge(note.copy_of);
+      all[topic.name].logins.merge(note.logins);
       all[topic.name].stopped = std::max(all[topic.name].stopped, note.stopped);
     }
   }
@@ -295,6 +300,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     merged.stopped = wanted[topic].stopped;
     merged.former = Combine(merged.former, wanted[topic].former);
     merged.copy_of[source_.cluster_id] = wanted[topic].copy_of[source_.cluster_id];
+    merged.logins[source_.cluster_id] = LoginMark(config_.source.client.security);
     if (has_ended)
       merged.ended.insert(source_.cluster_id);
     else
@@ -303,6 +309,8 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     while (merged.origins.size() > kOriginsMax)
       merged.origins.erase(std::ranges::min_element(merged.origins, {}, &Origins::value_type::second));
     std::erase_if(merged.copy_of, [&](const auto& each) { return !merged.origins.contains(each.first); });
+    std::erase_if(merged.logins,
+                  [&](const auto& each) { return each.second.empty() || !merged.origins.contains(each.first); });
     offsets.push_back(
         {.name = topic,
          .partitions = {

@@ -41,6 +41,7 @@ struct TopicNote {
   std::chrono::sys_seconds stopped;  // the last sign of a mirror in the other direction, which has stopped; 0: none
   std::map<std::string, std::string> copy_of = {};  // the topic's name in each cluster that a mirror copies it from
   FormerRetention former = {};  // of values that `given` had: "expired=TIME,trimmed=BYTES@TIME", in ms
+  std::map<std::string, std::string> logins = {};  // "login=MARK@ID": that mirror's LoginMark there
 };
 
 // Whether a topic's records would go round in a circle.
@@ -77,6 +78,7 @@ class TopicOrigins {
   // Returns true if a mirror has noted in the target that this topic comes from the source.
   bool IsNotedCopy(const std::string& topic_at_target) const;
   TopicOwners NotedOwners() const { return OwnersIn(at_target_, source_, target_); }
+  const NotesByTopic& at_target() const { return at_target_; }
   // From now on it reads only notes that are listed. Asking for others would make a new cluster create a topic.
   void ChangeNothing() { changes_nothing_ = true; }
   // The settings that the mirrors have given to the topic, as far as they decide about deletion.

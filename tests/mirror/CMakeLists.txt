@@ -4,6 +4,7 @@ slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_t
 slipstream_python_test(mirror_audit 30 MODULES test_audit)
 slipstream_python_test(mirror_emptied 30 MODULES test_emptied)
 slipstream_python_test(mirror_names 40 MODULES test_names test_verify_keys)
+slipstream_python_test(mirror_changed_source 20 MODULES test_changed_source)
 slipstream_python_test(mirror_sharing 30 MODULES test_sharing)
 slipstream_python_test(verify_gate 60 MODULES test_gate)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)

@@ -10,6 +10,7 @@
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "log/task_group.h"
+#include "mirror/topics/copy_login.h"
 #include "mirror/topics/topic_origins.h"
 #include "mirror/topics/topic_sync.h"
 #include "tool/output/print.h"
@@ -74,29 +75,38 @@ asio::awaitable<void> ComparedTopics::Ask() {
 
 // A cluster with an authorizer also forbids names that it does not have, so B's own topics must not be asked for.
 asio::awaitable<ComparedTopics::Refusals> ComparedTopics::FindForbidden(const SidePatterns& patterns,
-                                                                        const TopicRenaming& names) {
+                                                                        const TopicRenaming& names,
+                                                                        const SecurityConfig& of_a) {
   std::set<std::string> copies;
   for (const auto& [partition, note] : notes_) copies.insert(partition.topic);
-  TopicOwners owners;
-  if (names.has_rules() && !copies.empty()) {
-    const absl::StatusOr<NotesByTopic> noted = co_await ReadTopicNotes(b_, /*only_listed=*/true);
-    if (noted.ok()) owners = OwnersIn(*noted, a_.metadata(), b_.metadata());
+  NotesByTopic origins;
+  if (!copies.empty()) {
+    absl::StatusOr<NotesByTopic> noted = co_await ReadTopicNotes(b_, /*only_listed=*/true);
+    if (noted.ok()) origins = *std::move(noted);
   }
-  std::set<std::string> hidden = patterns.SourcesOf(copies, names, owners);
-  for (const std::string& name : patterns.LiteralNames())
+  std::set<std::string> hidden = patterns.SourcesOf(copies, names, OwnersIn(origins, a_.metadata(), b_.metadata()));
+  const std::set<std::string> named = patterns.LiteralNames();
+  for (const std::string& name : named)
     if (b_.metadata().topics.contains(names.Of(name))) hidden.insert(name);
   std::erase_if(hidden, [this](const std::string& name) { return a_.metadata().topics.contains(name); });
   Refusals refusals;
   const std::vector<BrokerId> brokers = a_.LiveBrokers();
   if (hidden.empty() || brokers.empty()) co_return refusals;
   const absl::StatusOr<ClusterMetadata> found = co_await a_.LookUpTopics(brokers.front(), hidden);
+  std::vector<std::string> of_others;
   for (const std::string& name : hidden) {
-    if (!found.ok())
+    if (!found.ok()) {
       refusals[name] = Annotate(found.status(), absl::StrCat("topic ", name));
-    else if (const auto topic = found->topics.find(name);
-             topic != found->topics.end() && topic->second.error == KafkaError::kTopicAuthorizationFailed)
+      continue;
+    }
+    const auto topic = found->topics.find(name);
+    if (topic == found->topics.end() || topic->second.error != KafkaError::kTopicAuthorizationFailed) continue;
+    if (named.contains(name) || WhoHasCopied(origins, names.Of(name), a_.metadata(), of_a) == CopiedBy::kThisLogin)
       refusals[name] = StatusOfRefusal(topic->second.error, name, "first cluster");
+    else
+      of_others.push_back(name);
   }
+  if (!of_others.empty()) PrintTrouble(DescribeOthersCopies(of_others));
   co_return refusals;
 }
 

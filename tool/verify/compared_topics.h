@@ -30,8 +30,10 @@ class ComparedTopics {
 
   // Warns of topics that no side describes. Call it first, and before the clusters look up any end.
   asio::awaitable<void> Ask();
-  // Returns the topics that A hides from this client, although the user names them or a mirror has copied them.
-  asio::awaitable<Refusals> FindForbidden(const SidePatterns& patterns, const TopicRenaming& names);
+  // Returns the topics that A hides from this client, although the user names them or a mirror has copied them
+  // with the same login, `of_a`. Warns of the other copies whose topics A hides.
+  asio::awaitable<Refusals> FindForbidden(const SidePatterns& patterns, const TopicRenaming& names,
+                                          const SecurityConfig& of_a);
   // Prints what to do about topics in which B has keys that A lacks.
   asio::awaitable<void> ExplainFurtherKeys(std::set<std::string> topics);
 

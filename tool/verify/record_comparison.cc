@@ -251,7 +251,8 @@ asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedCluste
   for (size_t i = 0; i < common.size(); ++i) names.try_emplace(common[i].topic, copies[i].topic);
   ComparedTopics topics(io, a, b, std::move(names));
   co_await topics.Ask();
-  const ComparedTopics::Refusals forbidden = co_await topics.FindForbidden(clusters.patterns, clusters.names);
+  const ComparedTopics::Refusals forbidden =
+      co_await topics.FindForbidden(clusters.patterns, clusters.names, a.client().security);
   for (const auto& [topic, why] : forbidden)
     report.AddNotCompared({topic, 0}, WithExitCode(why, ExitCode::kDivergence));
   RecordComparison comparison(a, b, topics, lag_max, report);

@@ -26,14 +26,18 @@ TEST(TopicNotes, OlderReleasesReadOnlyTheOrigins) {
   const TopicNote note = {.origins = {{"lkc-1a2b", sys_seconds(seconds(17))}},
                           .given = {{"cleanup.policy", "compact,delete"}, {"retention.ms", "-1"}},
                           .ended = {"lkc-1a2b"},
-                          .stopped = sys_seconds(seconds(12))};
+                          .stopped = sys_seconds(seconds(12)),
+                          .logins = {{"lkc-1a2b", "0a1b2c3d"}}};
   const std::string text = PrintNote(note);
-  EXPECT_EQ(text, "lkc-1a2b 17,cleanup.policy=compact+delete,retention.ms=-1,ended=lkc-1a2b,stopped=12");
+  EXPECT_EQ(
+      text,
+      "lkc-1a2b 17,cleanup.policy=compact+delete,retention.ms=-1,ended=lkc-1a2b,stopped=12,login=0a1b2c3d@lkc-1a2b");
   EXPECT_EQ(ParseOrigins(text), note.origins);
   EXPECT_EQ(ParseNote(text).origins, note.origins);
   EXPECT_EQ(ParseNote(text).given, note.given);
   EXPECT_EQ(ParseNote(text).ended, note.ended);
   EXPECT_EQ(ParseNote(text).stopped, note.stopped);
+  EXPECT_EQ(ParseNote(text).logins, note.logins);
 }
 
 TEST(TopicNotes, AFormerRetentionIsNeitherOriginNorSetting) {
