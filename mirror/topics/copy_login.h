@@ -11,14 +11,14 @@
 
 namespace slipstream {
 
-// Returns what a note says about this login: a checksum of the user name, or "anonymous". "": only the cluster knows
-// the user, as with a certificate, a token or a ticket.
+// Returns what a note says about this login: "anonymous", or a checksum of the user name. A login without a name has
+// one of its mechanism, and of the path of its certificate or token.
 std::string LoginMark(const SecurityConfig& security);
 
 enum class CopiedBy : uint8_t {
   kThisLogin,
   kOtherLogin,
-  kUnknown,  // an earlier release has written the note, or one of the two logins has no mark
+  kUnknown,  // an earlier release has written the note
 };
 // Says which login of the source has last copied into `copy`. `notes`: of the target. `security`: ours at the source.
 CopiedBy WhoHasCopied(const NotesByTopic& notes, const std::string& copy, const ClusterMetadata& source,
