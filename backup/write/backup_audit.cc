@@ -44,6 +44,20 @@ void CutAtLostRanges(const std::vector<LostRange>& lost, std::vector<TopicFacts>
   }
 }
 
+// A broker does not list a group that this client may not describe, so a moment leaves it out without an error.
+asio::awaitable<void> ExplainLackingGroups(Admin& source, std::vector<std::string> groups, AuditFacts& facts) {
+  const auto forbidden = co_await source.FindForbiddenGroups(groups, /*describe=*/true);
+  for (const std::string& name : groups) {
+    absl::Status why = absl::IsUnimplemented(forbidden.status()) ? absl::OkStatus() : forbidden.status();
+    if (forbidden.ok() && std::ranges::count(*forbidden, name) > 0)
+      why = source.GroupRefusal(name, "describing the group", KafkaError::kGroupAuthorizationFailed);
+    if (why.ok() && facts.promise == Promise::kRunning) continue;  // it may have committed since the moment
+    GroupFacts& group = facts.groups.emplace_back();
+    group.name = group.copy_name = name;
+    group.offsets = why.ok() ? absl::NotFoundError("it has no offsets") : why;
+  }
+}
+
 }  // namespace
 
 std::chrono::milliseconds AuditRefreshOf(const BackupConfig& config) {
@@ -74,12 +88,17 @@ void BackupAudit::NoteCheck(const absl::Status& checked, std::vector<StoredObjec
 }
 
 asio::awaitable<bool> BackupAudit::NeedsCheck() {
+  // Only a new failure may confirm the last one, so that check does not wait.
+  if (!checked_.ok() && !IsRefusedByStore(checked_)) {
+    store_.uploader.TakeNamedObjects();  // the catalog names them too
+    co_return true;
+  }
   const auto requests = static_cast<int64_t>(1 + listed_.size() / kObjectsPerListRequest);
   const auto now = std::chrono::steady_clock::now();
   if (now < *listed_at_ + requests * kRefreshesPerListRequest * AuditRefreshOf(config_)) co_return false;
   std::vector<StoredObject> expected = store_.uploader.TakeNamedObjects();
   if (std::exchange(checks_again_, false)) co_return true;
-  if (!checked_.ok()) co_return !IsRefusedByStore(checked_);
+  if (!checked_.ok()) co_return false;
   std::ranges::move(std::exchange(listed_, {}), std::back_inserter(expected));
   std::vector<StoredObject> listed;
   const std::function<absl::Status()> list = [&]() -> absl::Status {
@@ -126,11 +145,20 @@ std::vector<TopicFacts> BackupAudit::ListTopics(const Moment& moment, Promise pr
   return topics;
 }
 
-asio::awaitable<AuditReport> BackupAudit::AskAndJudge(AuditFacts facts) {
+std::vector<std::string> BackupAudit::ListLackingGroups(const Moment& moment) const {
+  const absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups);
+  if (!wanted.ok() || moment.source.topics.contains(kOffsetsTopic)) return {};  // that topic has all groups
+  std::vector<std::string> groups = wanted->LiteralNames();
+  std::erase_if(groups, [&](const std::string& group) { return moment.source.groups.contains(group); });
+  return groups;
+}
+
+asio::awaitable<AuditReport> BackupAudit::AskAndJudge(AuditFacts facts, std::vector<std::string> lacking_groups) {
   if (!checked_.ok() && !IsRefusedByStore(checked_))
     for (TopicFacts& topic : facts.topics) topic.copy = Restate(checked_, absl::StatusCode::kUnavailable);
   AuditedCluster cluster(tasks_, config_.client, source_.metadata(), "source");
   co_await AskSubscribedSource(cluster, facts, OnOtherHistory::kCopiesAgain);
+  co_await ExplainLackingGroups(cluster.admin(), std::move(lacking_groups), facts);
   co_return Judge(facts);
 }
 
@@ -141,7 +169,8 @@ asio::awaitable<std::optional<AuditReport>> BackupAudit::AuditRunning(std::funct
   const std::optional<Moment>& newest = store_.uploader.newest_moment();
   AuditFacts facts;
   facts.topics = ListTopics(newest ? *newest : none, Promise::kRunning);
-  co_return co_await AskAndJudge(std::move(facts));
+  std::vector<std::string> groups = newest ? ListLackingGroups(*newest) : std::vector<std::string>();
+  co_return co_await AskAndJudge(std::move(facts), std::move(groups));
 }
 
 asio::awaitable<AuditReport> BackupAudit::AuditAtEnd() {
@@ -160,7 +189,8 @@ asio::awaitable<AuditReport> BackupAudit::AuditAtEnd() {
   if (!tasks_.cancelled()) NoteStore(checked);
   AuditFacts facts{.promise = Promise::kGoal, .topics = ListTopics(moment, Promise::kGoal)};
   CutAtLostRanges(lost, facts.topics);
-  co_return co_await AskAndJudge(std::move(facts));
+  std::vector<std::string> groups = ListLackingGroups(moment);
+  co_return co_await AskAndJudge(std::move(facts), std::move(groups));
 }
 
 absl::Status BackupAudit::CheckLossesAreHealed() const {

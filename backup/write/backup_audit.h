@@ -52,7 +52,9 @@ class BackupAudit {
   // Returns true if the store has lost an object since the last listing, or if the last check was incomplete.
   asio::awaitable<bool> NeedsCheck();
   std::vector<TopicFacts> ListTopics(const Moment& moment, Promise promise) const;
-  asio::awaitable<AuditReport> AskAndJudge(AuditFacts facts);
+  // Returns the groups that the user has named, and of which the moment has no offsets.
+  std::vector<std::string> ListLackingGroups(const Moment& moment) const;
+  asio::awaitable<AuditReport> AskAndJudge(AuditFacts facts, std::vector<std::string> lacking_groups);
 
   TaskGroup tasks_;
   const BackupConfig& config_;

@@ -201,6 +201,25 @@ class AuditTest(ProgramTestCase):
             run = job.command.start("--timeout-ms", "3000")
             self.assertEqual(job.workspace.wait_for_end(run), code, str(run))
 
+    def test_one_failed_listing_of_the_store_is_no_trouble(self):
+        job = self.job(FrequentBackup, log("abcde"))
+        run = job.command.start()
+        job.wait_for(lambda: job.audit().get("proven") == 2, "a proven topic and partition")
+        loop = job.command.directory / "data" / "loop"
+
+        def repair(call):
+            """An audit asks the source after the store, so the next one finds the store whole."""
+            if "the stored objects are not checked" in run.stderr:
+                loop.unlink(missing_ok=True)
+            return call.forward()
+
+        job.source.proxy.rules = {LIST_OFFSETS: repair}
+        loop.symlink_to(loop)
+        job.wait_for(lambda: not loop.is_symlink(), "a failed listing")
+        lose_objects(job.command)
+        job.wait_for(lambda: "the store has lost records" in run.stderr, "a later listing")
+        self.assertNotIn("audit: ", run.stderr)
+
     def test_a_selection_of_nothing_is_not_healthy(self):
         for kind in (Follow, FrequentBackup):
             with self.subTest(kind.__name__):
