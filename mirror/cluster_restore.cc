@@ -119,9 +119,19 @@ asio::awaitable<absl::Status> ClusterRestore::Run(const std::function<void()>& o
 
   const std::vector<const RestoredTopic*> written = TopicsAt(RestoreStep::kWritten);
   SLIP_CO_RETURN_IF_ERROR(co_await topics.Configure(written));
+  const RestoreTarget::Step refresh = [this] { return target_.Refresh(); };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(refresh));
   const std::set<const RestoredTopic*> configured(written.begin(), written.end());
-  for (auto& [name, partition] : partitions_)
-    if (configured.contains(&order_.topics.at(name.topic))) partition.BecomeConfigured();
+  for (auto& [name, partition] : partitions_) {
+    const RestoredTopic& topic = order_.topics.at(name.topic);
+    if (!configured.contains(&topic)) continue;
+    partition.BecomeConfigured();
+    partition.note.limits = topics.LimitsLeftOn(topic);
+    // This run may end before its audit, and the next one must not take further partitions for the work of clients.
+    const auto there = target_.metadata().topics.find(topic.target);
+    partition.note.is_short |=
+        there != target_.metadata().topics.end() && std::ssize(there->second.partitions) > topic.partitions;
+  }
   SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
   const absl::Status acls = co_await topics.CreateAcls(TopicsAt(RestoreStep::kConfigured));
   SLIP_CO_ASSIGN_OR_RETURN(const RestoredGroups groups, co_await RestoreGroups(target_, partitions_));
@@ -206,6 +216,7 @@ asio::awaitable<AuditReport> ClusterRestore::Audit() {
   AuditFacts facts = co_await AskTarget();
   AuditReport report = Judge(facts);
   if (!report.holds() && report.Count(Verdict::kBehind) + report.Count(Verdict::kShort) > 0) {
+    co_await NoteShortTopics(report);  // the run may be stopped before its second audit
     NoteMissingOffsets(facts.groups, partitions_);
     const absl::StatusOr<RestoredGroups> again = co_await RestoreGroups(target_, partitions_);
     if (again.ok()) groups_ = std::min(groups_ + again->set, facts.groups.size());

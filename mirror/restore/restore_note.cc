@@ -39,6 +39,7 @@ std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
   if (note.has_hole) json["hole"] = true;
   if (note.has_retention) json["retention"] = true;
   if (note.is_short) json["short"] = true;
+  if (!note.limits.empty()) json["limits"] = note.limits;
   if (note.places) {
     nlohmann::json& places = json["places"] = nlohmann::json::array();
     for (const auto& [source, target] : *note.places) places.push_back({source.value, target.value});
@@ -73,6 +74,7 @@ std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
                      .has_retention = json.contains("retention"),
                      .is_short = json.contains("short")};
     if (json.contains("unset")) note.unset_groups = json.at("unset").get<std::set<uint32_t>>();
+    if (json.contains("limits")) note.limits = json.at("limits").get<std::map<std::string, std::string>>();
     if (!json.contains("places")) return note;
     note.places.emplace();
     for (const nlohmann::json& place : json.at("places"))

@@ -40,7 +40,9 @@ struct RestoreNote {
   std::optional<std::set<uint32_t>> unset_groups;
   bool has_hole = false;       // a run has passed lost records
   bool has_retention = false;  // --apply-retention has run, so any other value is its owner's
-  bool is_short = false;       // the audit after its last record has failed, so it was never handed over
+  bool is_short = false;       // its topic was wrong after its last record, so it was never handed over
+  // The retention settings that the target has refused to lift, with the values that the restore has left.
+  std::map<std::string, std::string> limits = {};
 
   // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;

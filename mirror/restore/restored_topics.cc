@@ -79,6 +79,17 @@ size_t RestoredTopics::refused_changes() const {
   return count;
 }
 
+SettingValues RestoredTopics::LimitsLeftOn(const RestoredTopic& topic) const {
+  SettingValues limits;
+  if (!refused_.contains(topic.target) || !settings_.contains(topic.target)) return limits;
+  const DescribedSettings& present = settings_.at(topic.target);
+  for (const RefusedSetting& refused : refused_.at(topic.target))
+    if (const auto found = present.find(refused.change.name);
+        found != present.end() && topic.retention.contains(found->first))
+      limits[found->first] = found->second.value.value_or("-1");
+  return limits;
+}
+
 asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
   std::vector<CreatableTopic> missing;
   for (const RestoredTopic* const topic : topics) {

@@ -33,6 +33,8 @@ class RestoredTopics {
   asio::awaitable<absl::Status> CreateAcls(Topics topics);
 
   size_t refused_changes() const;  // by the last Change
+  // Returns the present values of the retention settings that the target has refused to lift. Call it after Configure.
+  SettingValues LimitsLeftOn(const RestoredTopic& topic) const;
 
  private:
   asio::awaitable<absl::Status> Create(const Topics& topics);

@@ -8,10 +8,10 @@ from two_leaders import TwoLeadersTestCase
 
 # isort: split
 from client import numbered
-from messages import DESCRIBE_SETTINGS, OFFSET_FETCH, PRODUCE
+from messages import CHANGE_SETTINGS, CREATE_TOPICS, DESCRIBE_SETTINGS, OFFSET_FETCH, PRODUCE
 from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
-JOIN_GROUP = 11
+JOIN_GROUP, POLICY_VIOLATION = 11, 44
 DAY, WEEK, YEAR = "86400000", "604800000", "31536000000"
 RECORDS = numbered("orders", 0, range(10))
 
@@ -130,6 +130,16 @@ class AuditTest(RestoreTestCase):
         for name in ("copy0", "copy1"):  # the third has just the source's retention, which a finished restore may have
             self.restore(name=name, expected=EXIT_DIVERGENCE)
 
+    def test_a_run_that_ends_before_its_audit_hides_no_partition(self):
+        def grow():
+            self.target.grow("orders", 2)
+            self.after_response(DESCRIBE_SETTINGS, 2, lambda: run.kill())  # the second request is the audit's
+
+        self.after_response(PRODUCE, 1, grow)
+        run = self.start(*self.restore_args("orders"))
+        self.assertLess(run.wait(), 0, str(run))
+        self.assertIn("more partitions", self.restore(expected=EXIT_DIVERGENCE).stderr)
+
     def test_clients_may_use_a_finished_restore(self):
         self.restore()
         self.restore("--apply-retention")
@@ -166,6 +176,22 @@ class AuditTest(RestoreTestCase):
 
 
 class RetentionTest(RestoreTestCase):
+    def test_a_limit_that_the_restore_could_not_lift_is_replaced(self):
+        def refuse_endless(call):
+            [topic] = call.request["topics"]
+            if ("retention.ms", "-1") not in [(setting["name"], setting["value"]) for setting in topic["settings"]]:
+                return call.forward()
+            return {"throttle_ms": 0, "topics": [{"name": topic["name"], "type": 2, "error": POLICY_VIOLATION, "reason": "not here"}]}
+
+        self.target = self.lead("hosted", "--property", f"log.retention.ms={YEAR}")
+        self.target.proxy.rules = dict.fromkeys((CREATE_TOPICS, CHANGE_SETTINGS), refuse_endless)
+        for name in ("untouched", "changed"):
+            self.assertIn("refuses endless retention", self.restore(name=name).stderr)
+        self.target.set("changed", "retention.ms", DAY)
+        for name, value in (("untouched", WEEK), ("changed", DAY)):
+            self.restore("--apply-retention", name=name)
+            self.assertEqual(self.target.settings(name).get("retention.ms"), value)
+
     def test_a_value_that_its_owner_has_changed_stays(self):
         for number, (applies_first, value) in enumerate([(False, YEAR), (False, DAY), (True, YEAR), (True, "-1")]):
             with self.subTest(applies_first=applies_first, value=value):

@@ -31,7 +31,7 @@ from kafka_wire import (
 )
 from log_files import BATCH_HEADER, batches
 
-FETCH, LIST_OFFSETS, LIST_GROUPS, CREATE_TOPICS, DELETE_RECORDS, DELETE_GROUPS = 1, 2, 16, 19, 21, 42
+FETCH, LIST_OFFSETS, LIST_GROUPS, CREATE_TOPICS, DELETE_RECORDS, CREATE_PARTITIONS, DELETE_GROUPS = 1, 2, 16, 19, 21, 37, 42
 TOPIC, BROKER = 2, 4  # what has settings
 SET_BY_CLIENT = (1, 2)  # the sources of a setting: DYNAMIC_TOPIC_CONFIG, DYNAMIC_BROKER_CONFIG
 EARLIEST, LATEST = -2, -1
@@ -160,6 +160,10 @@ class Client:
 
     def create(self, topic: str, partitions: int = 1) -> None:
         self._call(CREATE_TOPICS, 2, array([string(topic) + int32(partitions) + int16(1) + array([]) + array([])]) + int32(TIMEOUT_MS) + int8(0))
+        assert len(self.topics()[topic]) == partitions
+
+    def grow(self, topic: str, partitions: int) -> None:
+        self._call(CREATE_PARTITIONS, 0, array([string(topic) + int32(partitions) + int32(-1)]) + int32(TIMEOUT_MS) + int8(0))
         assert len(self.topics()[topic]) == partitions
 
     def produce(self, topic: str, partition: int, numbers: range) -> None:

@@ -25,6 +25,7 @@ struct RetainedTopic {
   TopicSettings retention;  // that it gets
   TopicSettings present;    // of the same settings
   TopicSettings left;       // the restore point's values of the settings that somebody has changed since
+  SettingValues limits;     // as in RestoreNote
   bool was_applied = false;
   bool deletes = true;  // false: it is only compacted, so its retention has no effect
 };
@@ -44,6 +45,7 @@ absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const Re
     RetainedTopic& topic = topics[partition.topic];
     topic.partitions.push_back(partition);
     topic.retention = RetentionOf(described);
+    topic.limits.insert(note.limits.begin(), note.limits.end());
     topic.was_applied |= note.has_retention;
     if (described.settings && described.settings->contains(kCleanupPolicy))
       topic.deletes = absl::StrContains(described.settings->at(kCleanupPolicy), "delete");
@@ -54,15 +56,16 @@ absl::StatusOr<std::map<std::string, RetainedTopic>> FindRetainedTopics(const Re
       "--topic-prefix and --rename as for the restore");
 }
 
-// A restore leaves its topics without limits. Any other value is their owner's, and so is each once the retention was
-// applied.
+// A restore leaves its topics without limits, or notes those that it could not lift. Any other value is their owner's,
+// and so is each once the retention was applied.
 void LeaveChangedValues(const DescribedSettings& described, RetainedTopic& topic) {
   for (const auto& [name, wanted] : topic.retention) {
     const auto found = described.find(name);
     if (found == described.end()) continue;
     const std::string value = found->second.value.value_or("-1");
     topic.present[name] = value;
-    if (value != wanted && (topic.was_applied || value != "-1")) topic.left[name] = wanted;
+    const bool is_as_restored = value == "-1" || (topic.limits.contains(name) && topic.limits.at(name) == value);
+    if (value != wanted && (topic.was_applied || !is_as_restored)) topic.left[name] = wanted;
   }
   for (const auto& [name, wanted] : topic.left) topic.retention.erase(name);
 }
