@@ -14,6 +14,7 @@
 namespace slipstream {
 
 inline constexpr char kCopyExcusesFile[] = "slipstream-excuses.txt";
+inline constexpr char kStartBeforeAudits[] = "the log dir began there before it was first audited";  // for `starts`
 
 // Plain data.
 struct CopyExcuses {

@@ -74,7 +74,21 @@ asio::awaitable<bool> FollowAudit::AwaitCaughtUp() {
 asio::awaitable<bool> FollowAudit::AwaitGoal() {
   if (const bool is_caught_up = co_await AwaitCaughtUp(); !is_caught_up) co_return false;
   topics_listed_ = co_await AwaitFreshSelection(tasks_, follower_.source());
+  NoteListedPartitions();
   co_return co_await AwaitCaughtUp();
+}
+
+void FollowAudit::NoteListedPartitions() {
+  for (const auto& [name, topic] : follower_.source().topics()) listed_partitions_[name] = 0;
+  for (const auto& [name, topic] : follower_.source().metadata().topics)
+    listed_partitions_[name] = topic.partitions.size();
+}
+
+bool FollowAudit::LiesBeyondGoal(const TopicPartition& partition) const {
+  if (const std::optional<Offset> goal = follower_.GoalOf(partition)) return *goal == Offset{0};
+  const auto listed = listed_partitions_.find(partition.topic);
+  return listed == listed_partitions_.end() ||
+         (listed->second > 0 && std::cmp_greater_equal(partition.partition, listed->second));
 }
 
 asio::awaitable<std::optional<AuditReport>> FollowAudit::AuditRunning() {
@@ -100,7 +114,7 @@ CopyNote FollowAudit::NoteOf(const TopicPartition& partition, const PartitionSna
   std::string excuse;
   if (const auto start = excuses_.starts.find(partition); start != excuses_.starts.end()) {
     begin = std::min(start->second, on_disk.start);
-    excuse = "the log dir began there before it was first audited";
+    excuse = kStartBeforeAudits;
   }
   // The copy takes its log start offset from the replica that it reads, which deletes by its own clock.
   if (snapshot != nullptr && !config_.client.client_rack.empty()) {
@@ -227,6 +241,7 @@ asio::awaitable<AuditReport> FollowAudit::Audit(Promise promise) {
 
   AuditReport report = Judge(facts);
   for (AuditItem& item : report.items) {
+    if (item.fails && item.cause == Cause::kLag) item.fails = !LiesBeyondGoal({item.name, item.partition});
     const auto hole = first_lost.find({item.name, item.partition});
     if (hole == first_lost.end() || item.cause != Cause::kEndLost) continue;
     item.offsets = hole->second.to - hole->second.from;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "audit/audit_report.h"
@@ -39,6 +40,9 @@ class FollowAudit {
   };
 
   asio::awaitable<bool> AwaitCaughtUp();
+  void NoteListedPartitions();
+  // Returns true if the source got all records of the partition after the run had looked for the last time.
+  bool LiesBeyondGoal(const TopicPartition& partition) const;
   asio::awaitable<AuditReport> Audit(Promise promise);
   void AddPartition(const TopicPartition& partition, const PartitionSnapshot* snapshot, Promise promise,
                     TopicFacts& topic, std::vector<Hole>& holes);
@@ -57,6 +61,7 @@ class FollowAudit {
   std::map<TopicPartition, Offset> compacted_to_;   // by earlier runs
   std::map<TopicPartition, PartitionFiles> files_;  // at the last audit
   absl::Status topics_listed_;
+  std::map<std::string, size_t> listed_partitions_;  // how many each topic had at the last look; 0: unknown
 };
 
 }  // namespace slipstream
