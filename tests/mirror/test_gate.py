@@ -6,7 +6,7 @@ import shutil
 from two_leaders import TwoLeadersTestCase
 
 # isort: split
-from messages import METADATA
+from messages import DESCRIBE_SETTINGS, LIST_GROUPS, METADATA
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE
 from troubles import TOPIC_AUTHORIZATION_FAILED
 
@@ -135,7 +135,60 @@ class StoredGateTest(GateTestCase):
         self.assertEqual(self.findings(url(self.source), files), {})
         _, middle, _ = sorted((files / "orders-0").glob("*.log"))
         middle.unlink()
+        self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "end-lost"})
+        (files / "slipstream-source.json").unlink()
+        self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "end-lost"})
+        self.assertEqual(self.findings(files, url(self.source), "--excuse", "settings:*"), {"partition:orders-0": "source-unknown"})
+        self.source.set("orders", "cleanup.policy", "compact")
+        self.assertEqual(self.findings(url(self.source), files), {})
+        self.source.proxy.lacks = {DESCRIBE_SETTINGS}
         self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "copy-unknown"})
+
+    def test_the_start_that_follow_excuses_is_no_loss(self):
+        files = self.follow("--property", "log.segment.bytes=300")
+        (files / "slipstream-excuses.txt").unlink()  # as an earlier release leaves a log dir after its retention
+        first, second = sorted((files / "orders-0").glob("*.log"))
+        first.unlink()
+        self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "start-lost"})
+        self.follow()
+        self.assertEqual(self.findings(url(self.source), files, "--group", "billing"), {})
+        second.unlink()
+        (files / "orders-0" / f"{10:020}.log").touch()
+        self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "start-lost"})
+        self.check(EXIT_DIVERGENCE, "verify", url(self.source), files)
+        (files / "slipstream-excuses.txt").unlink()
+        self.follow()
+        self.assertEqual(self.findings(url(self.source), files), {})
+        self.check(EXIT_DONE, "verify", url(self.source), files)
+
+    def test_records_after_the_goal_of_follow_fail_only_the_gate(self):
+        def write(call):
+            """`follow` lists the groups after it has stopped copying, and before its audit."""
+            self.source.proxy.rules = {}
+            self.source.grow("orders", 2)
+            self.source.create("new")
+            for topic, partition in ("orders", 1), ("new", 0), ("quiet", 0):
+                self.source.produce(topic, partition, range(3))
+            return call.forward()
+
+        self.source.proxy.rules = {LIST_GROUPS: write}
+        files = self.home / "files"
+        self.check(EXIT_DONE, "follow", "-b", self.source.address, "--topic", "orders,quiet,new", "--log-dir", files, "--until", "caught-up")
+        self.assertEqual(self.findings(url(self.source), files),
+                         {"partition:orders-1": "partition-missing", "partition:quiet-0": "lag", "topic:new": "topic-missing"})
+
+    def test_a_lost_object_fails_only_its_own_partitions(self):
+        store = self.back_up()
+        before = set((store / "data").glob("*/*"))
+        self.source.produce("quiet", 0, range(3))
+        self.back_up()
+        self.check(EXIT_DONE, "restore", store, "--target", self.target.proxy.address)
+        [newest] = set((store / "data").glob("*/*")) - before
+        for damage in lambda: newest.write_bytes(newest.read_bytes()[:20]), newest.unlink:
+            damage()
+            for a, b, cause in (url(self.source), store, "end-lost"), (store, url(self.target), "source-unknown"):
+                self.assertEqual(self.findings(a, b), {"partition:quiet-0": cause})
+                self.assertEqual(self.findings(a, b, "--topic", "orders", "--records"), {})
 
     def test_a_cluster_with_the_same_batches_needs_no_notes(self):
         shutil.copytree(self.follow(), self.home / "served")
@@ -175,7 +228,7 @@ class StoredGateTest(GateTestCase):
         self.assertEqual(self.findings(store, url(self.target)), {"partition:orders-0": "start-lost"})
         for path in (store / "data").glob("*/*"):
             path.unlink()
-        self.assertEqual(self.findings(url(self.source), store), {"topic:*": "copy-unknown"})
+        self.assertEqual(self.findings(url(self.source), store), {"partition:orders-0": "end-lost"})
 
 
 class UncomparedRecordsTest(GateTestCase):

@@ -76,11 +76,13 @@ void JudgeEmptiedPartitions(const VerifiedSide& a, const VerifiedSide& b, const 
     if (facts.topics.empty() || facts.topics.back().name != partition.topic) {
       TopicFacts& topic = facts.topics.emplace_back();
       topic.name = partition.topic;
+      topic.copy_name = names.Of(topic.name);
       topic.source = topic.copy = TopicSide();
-      if (const auto found = settings.find(names.Of(topic.name)); found != settings.end()) topic.asked = found->second;
+      if (const auto found = settings.find(topic.copy_name); found != settings.end()) topic.asked = found->second;
     }
     AddEmptiedPartition(older, facts.topics.back());
   }
+  if (!a.backup) ExcuseStartsOfLogDirs(b, facts.topics);
   bool has_warned = false;
   for (const AuditItem& item : Judge(facts).items) {
     if (item.kind != ItemKind::kPartition) continue;

@@ -82,7 +82,7 @@ absl::Status VerifyBatches(const GateOrder& order, VerifyReport& report) {
     PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
     are_recent.Update(backup->backup().ReportAge(options.age_max, options.format == "json"));
     std::fflush(stdout);
-    SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());
+    if (!options.complete) SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());  // the gate checks what is selected
   }
   report.Begin(choice.common.size(), std::move(choice.left_out));
   for (const Difference& difference : choice.one_sided) report.AddDifference(difference);

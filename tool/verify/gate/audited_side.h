@@ -42,6 +42,12 @@ class AuditedSide {
   virtual AuditedCluster* cluster() { return nullptr; }
   virtual const BackupSource* backup() const { return nullptr; }
 
+  // Returns an error if the side has lost stored records of one of its partitions. AskTopics reports that too.
+  virtual absl::Status CheckStored(const TopicPartition& /*partition*/) const { return absl::OkStatus(); }
+  // Log dirs may not know if a topic is compacted. They then take the settings of the other side, before AskTopics.
+  virtual bool NeedsSettingsOf(const std::string& /*topic*/) const { return false; }
+  virtual void TakeSettings(const std::string& /*topic*/, const TopicSettings& /*settings*/) {}
+
   // These are as those of AuditedCluster.
   virtual asio::awaitable<AuditedCluster::Topics> AskTopics(std::set<std::string> names) = 0;
   virtual asio::awaitable<AuditedCluster::Settings> AskSettings(std::set<std::string> names) = 0;
@@ -64,5 +70,8 @@ std::unique_ptr<AuditedSide> MakeStoredSide(const VerifiedSide& side, std::strin
 // Returns the retention that `follow` has noted in the side's log dirs; empty: it keeps all records, or has no log
 // dirs.
 TopicSettings ReadRetentionOfLogDirs(const VerifiedSide& side);
+// Lets the proof of each partition begin at the start that `follow` has excused in the log dirs of `copy`, if any.
+// REQUIRES: the topics have `copy` and `notes`, with the source's offsets.
+void ExcuseStartsOfLogDirs(const VerifiedSide& copy, std::vector<TopicFacts>& topics);
 
 }  // namespace slipstream

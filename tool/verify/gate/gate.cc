@@ -31,13 +31,28 @@ void MarkGroupsWithoutNotes(const AuditFacts& facts, const TopicRenaming& names,
       item = {ItemKind::kGroup, item.name, -1, Cause::kNoNote, item.fails, "its offsets cannot be translated"};
 }
 
+// Log dirs and backups report records that they have lost as kDataLoss. That is a finding, and no lack of a response.
+void MarkLostRecords(const AuditFacts& facts, AuditReport& report) {
+  std::set<TopicPartition> lost;
+  for (const TopicFacts& topic : facts.topics) {
+    if (!topic.copy.ok()) continue;
+    for (const auto& [index, ends] : topic.copy->partitions)
+      if (absl::IsDataLoss(ends.status())) lost.insert({topic.name, index});
+  }
+  for (AuditItem& item : report.items)
+    if (item.cause == Cause::kCopyUnknown && lost.contains({item.name, item.partition})) item.cause = Cause::kEndLost;
+}
+
 AuditReport JudgeGateFacts(const GateOrder& order, const GateFacts& gathered) {
   AuditReport report;
+  const Cause of_copy =
+      order.b.backup && absl::IsDataLoss(gathered.copy_opened) ? Cause::kEndLost : Cause::kCopyUnknown;
   for (const auto& [cause, opened] :
-       {std::pair(Cause::kSourceUnknown, gathered.source_opened), std::pair(Cause::kCopyUnknown, gathered.copy_opened)})
+       {std::pair(Cause::kSourceUnknown, gathered.source_opened), std::pair(of_copy, gathered.copy_opened)})
     if (!opened.ok()) report.items.push_back({ItemKind::kTopic, "", -1, cause, true, std::string(opened.message())});
   if (!report.items.empty()) return report;
   report = Judge(gathered.facts);
+  if (order.b.brokers.empty()) MarkLostRecords(gathered.facts, report);
   MarkGroupsWithoutNotes(gathered.facts, order.names, report);
   if (gathered.facts.groups.empty() && !order.options.groups.empty() && gathered.facts.groups_listed.ok())
     PrintTrouble(absl::StrCat("no group that matches '", absl::StrJoin(order.options.groups, ","),

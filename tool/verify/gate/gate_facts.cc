@@ -58,6 +58,19 @@ asio::awaitable<AclFacts> AskRestoredAcls(const SourceDescription& source, Admin
   co_return facts;
 }
 
+// `names` maps topics of `side` to those of `other`. The arguments outlive the call.
+asio::awaitable<void> LendSettings(AuditedSide& other, AuditedSide& side, const MirroredTopics& names) {
+  const std::set<std::string> listed = other.ListTopics();
+  std::set<std::string> asked;
+  for (const auto& [own, others] : names)
+    if (side.NeedsSettingsOf(own) && listed.contains(others)) asked.insert(others);
+  if (asked.empty()) co_return;
+  const AuditedCluster::Settings settings = co_await other.AskSettings(std::move(asked));
+  for (const auto& [own, others] : names)
+    if (const auto found = settings.find(others); found != settings.end() && found->second.ok())
+      side.TakeSettings(own, *found->second);
+}
+
 // One call of GatherGateFacts.
 class GateGatherer {
  public:
@@ -195,10 +208,17 @@ class GateGatherer {
     }
     if (std::ranges::all_of(asked->topics, [](const TopicFacts& topic) { return topic.notes.empty(); })) return false;
     facts() = *std::move(asked);
+    for (TopicFacts& topic : facts().topics)
+      for (auto& [index, ends] : topic.source->partitions)
+        if (const absl::Status stored = a_->CheckStored({topic.name, index}); !stored.ok()) ends = stored;
     return true;
   }
 
   asio::awaitable<void> AskWithSameOffsets() {
+    MirroredTopics originals;
+    for (const auto& [from, to] : listed_) originals[to] = from;
+    co_await LendSettings(*b_, *a_, listed_);
+    co_await LendSettings(*a_, *b_, originals);
     const SameOffsetsProof proof = co_await ProveSameOffsets(tasks_.io(), *a_, *b_, listed_);
     std::set<std::string> names;
     for (const auto& [from, to] : listed_) names.insert(from);
@@ -217,6 +237,7 @@ class GateGatherer {
     const GroupsAtSource groups = co_await ReadGroupsOfA();
     AddGroups(groups, config_, facts());
     co_await b_->AskAsCopy(facts());
+    if (a_->backup() == nullptr) ExcuseStartsOfLogDirs(order_.b, facts().topics);
     co_await a_->AskAsSource(facts());
     if (b_->cluster() != nullptr) co_await b_->cluster()->AskSizes(facts());
     PlaceGroups(groups, groups, names, facts());

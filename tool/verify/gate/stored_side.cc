@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <utility>
 
 #include "audit/deletion_rules.h"
@@ -10,6 +11,7 @@
 #include "backup/restore.h"
 #include "backup/source_description.h"
 #include "backup/unfinished_restore.h"
+#include "log/deletion_settings.h"
 #include "log/meta_properties.h"
 #include "log/status.h"
 #include "settings/paths.h"
@@ -20,6 +22,13 @@
 
 namespace slipstream {
 namespace {
+
+CopyExcuses ReadExcusesOfLogDirs(const VerifiedSide& side) {
+  CopyExcuses all;
+  for (const std::string& path : SplitPaths(SystemFileIo(), side.text))
+    if (const absl::StatusOr<CopyExcuses> noted = ReadCopyExcuses(path); noted.ok()) all.Add(*noted);
+  return all;
+}
 
 // What log dirs and backups have in common: a list of partitions, and a description of their source.
 class StoredSide : public AuditedSide {
@@ -116,6 +125,10 @@ class LogDirSide final : public StoredSide {
 
   asio::awaitable<absl::Status> Open() override { co_return OpenFiles(); }
   std::string cluster_id() const override { return cluster_id_; }
+  bool NeedsSettingsOf(const std::string& topic) const override { return !IsCompactedTopic(topic).has_value(); }
+  void TakeSettings(const std::string& topic, const TopicSettings& settings) override {
+    if (settings.contains(kCleanupPolicy)) compacts_elsewhere_[topic] = RetentionOf(settings).compacts;
+  }
 
   asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadBatches(TopicPartition partition, Offset from,
                                                              int32_t bytes) override {
@@ -150,6 +163,15 @@ class LogDirSide final : public StoredSide {
     return absl::OkStatus();
   }
 
+  // nullopt: no side says.
+  std::optional<bool> IsCompactedTopic(const std::string& topic) const {
+    if (is_compacted_) return true;
+    const auto described = description_.topics.find(topic);
+    if (described != description_.topics.end() && described->second.settings) return IsCompacted(described->second);
+    const auto other = compacts_elsewhere_.find(topic);
+    return other == compacts_elsewhere_.end() ? std::nullopt : std::optional(other->second);
+  }
+
   const std::vector<TopicPartition>& partitions() const override { return logs_->partitions(); }
   const SourceDescription& description() const override { return description_; }
   absl::StatusOr<OffsetsByGroup> ReadStoredGroups() const override { return description_.groups; }
@@ -161,14 +183,15 @@ class LogDirSide final : public StoredSide {
     Offset start = stream->start_offset();
     if (!files.segments.empty()) start = std::max(start, files.segments.front().base);  // retention may have just run
     // Compaction leaves holes between segments too.
-    const auto described = description_.topics.find(partition.topic);
-    const bool has_all_offsets = described != description_.topics.end() && described->second.settings &&
-                                 !IsCompacted(described->second) && !is_compacted_;
+    const std::optional<bool> is_compacted = IsCompactedTopic(partition.topic);
     Offset end = start;
     int64_t& bytes = bytes_[partition] = 0;
     for (const SegmentOnDisk& segment : files.segments) {
-      if (has_all_offsets && segment.base > end)
-        return absl::DataLossError(absl::StrCat("no segment has offsets ", end.value, " to ", segment.base.value - 1));
+      if (segment.base > end && !is_compacted.value_or(false)) {
+        const std::string hole = absl::StrCat("no segment has offsets ", end.value, " to ", segment.base.value - 1);
+        if (is_compacted.has_value()) return absl::DataLossError(hole);
+        return absl::FailedPreconditionError(absl::StrCat(hole, ", and no side says if the topic is compacted"));
+      }
       end = std::max(end, segment.end);
       bytes += static_cast<int64_t>(segment.bytes);
     }
@@ -180,6 +203,7 @@ class LogDirSide final : public StoredSide {
   std::string cluster_id_;
   bool is_compacted_ = false;  // by `follow` itself
   SourceDescription description_;
+  std::map<std::string, bool> compacts_elsewhere_;  // by topic: what the other side says
 };
 
 class BackupSide final : public StoredSide {
@@ -189,7 +213,30 @@ class BackupSide final : public StoredSide {
 
   asio::awaitable<absl::Status> Open() override {
     SLIP_CO_ASSIGN_OR_RETURN(backup_, BackupSource::Open(settings_, at_, /*reads_records=*/false));
-    co_return CheckObjects(*backup_->backup().store, backup_->plan().objects, /*may_be_larger=*/true);
+    SLIP_CO_ASSIGN_OR_RETURN(const std::vector<StoredObject> listed, backup_->backup().store->List(kDataFolder, ""));
+    for (const StoredObject& object : backup_->plan().objects) {
+      const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
+      stored_bytes_.push_back(found != listed.end() && found->name == object.name ? found->size : 0);
+      has_loss_ |= stored_bytes_.back() < object.size;
+    }
+    for (const auto& [partition, planned] : backup_->plan().partitions)  // each restore reads the internal topics
+      if (IsInternalTopic(partition.topic))
+        SLIP_CO_RETURN_IF_ERROR(Annotate(CheckStored(partition), partition.ToString()));
+    co_return absl::OkStatus();
+  }
+  absl::Status CheckStored(const TopicPartition& partition) const override {
+    const RestorePlan& plan = backup_->plan();
+    const auto planned = plan.partitions.find(partition);
+    if (!has_loss_ || planned == plan.partitions.end()) return absl::OkStatus();
+    for (RangeList::Cursor cursor = planned->second.ranges.From(Offset{0}); !cursor.at_end(); cursor.Advance()) {
+      const PlannedRange& range = cursor.range();
+      const uint64_t bytes = stored_bytes_[range.object];
+      if (bytes < range.position + range.size)
+        return absl::DataLossError(absl::StrCat(plan.objects[range.object].name, ", with offsets ", range.from.value,
+                                                " to ", range.end.value - 1,
+                                                bytes == 0 ? ", is missing" : ", is too short"));
+    }
+    return absl::OkStatus();
   }
   std::string cluster_id() const override { return backup_->backup().catalog.head().header.cluster_id; }
   const BackupSource* backup() const override { return backup_.get(); }
@@ -213,6 +260,7 @@ class BackupSide final : public StoredSide {
   absl::StatusOr<LogEnds> FindEnds(const TopicPartition& partition, Uuid& topic_id) override {
     const PartitionMark& mark = backup_->plan().partitions.at(partition).mark;
     topic_id = description().topics.at(partition.topic).id;
+    SLIP_RETURN_IF_ERROR(CheckStored(partition));
     if (is_copy_ || mark.is_whole()) {
       Offset start = mark.start;
       for (const OffsetRange& gap : mark.gaps) start = std::max(start, gap.to);
@@ -227,16 +275,32 @@ class BackupSide final : public StoredSide {
   const std::string at_;
   const bool is_copy_;
   std::unique_ptr<BackupSource> backup_;
+  std::vector<uint64_t> stored_bytes_;  // of each object of the plan; 0: it is missing
+  bool has_loss_ = false;
 };
 
 }  // namespace
 
 TopicSettings ReadRetentionOfLogDirs(const VerifiedSide& side) {
   if (side.backup || !side.brokers.empty()) return {};
-  CopyExcuses all;
-  for (const std::string& path : SplitPaths(SystemFileIo(), side.text))
-    if (const absl::StatusOr<CopyExcuses> noted = ReadCopyExcuses(path); noted.ok()) all.Add(*noted);
-  return all.AsSettings();
+  return ReadExcusesOfLogDirs(side).AsSettings();
+}
+
+void ExcuseStartsOfLogDirs(const VerifiedSide& copy, std::vector<TopicFacts>& topics) {
+  if (copy.backup || !copy.brokers.empty()) return;
+  const std::map<TopicPartition, Offset> starts = ReadExcusesOfLogDirs(copy).starts;
+  for (TopicFacts& topic : topics) {
+    if (!topic.copy.ok()) continue;
+    for (const auto& [index, ends] : topic.copy->partitions) {
+      const auto start = starts.find({topic.copy_name, index});
+      if (start == starts.end() || !ends.ok() || !topic.notes.contains(index)) continue;
+      CopyNote& note = topic.notes.at(index);
+      const Offset begin = std::min({start->second, ends->start, note.position().copy});
+      if (begin <= note.origin().copy) continue;
+      note.pairs.back() = {begin, begin};
+      note.start_excuse = kStartBeforeAudits;
+    }
+  }
 }
 
 std::unique_ptr<AuditedSide> MakeStoredSide(const VerifiedSide& side, std::string at, bool is_copy) {
