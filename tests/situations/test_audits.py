@@ -205,17 +205,17 @@ class AuditTest(ProgramTestCase):
         job = self.job(FrequentBackup, log("abcde"))
         run = job.command.start()
         job.wait_for(lambda: job.audit().get("proven") == 2, "a proven topic and partition")
-        loop = job.command.directory / "data" / "loop"
+        link = job.command.directory / "data" / "link"
 
         def repair(call):
             """An audit asks the source after the store, so the next one finds the store whole."""
             if "the stored objects are not checked" in run.stderr:
-                loop.unlink(missing_ok=True)
+                link.unlink(missing_ok=True)
             return call.forward()
 
         job.source.proxy.rules = {LIST_OFFSETS: repair}
-        loop.symlink_to(loop)
-        job.wait_for(lambda: not loop.is_symlink(), "a failed listing")
+        link.symlink_to("x" * 300)  # too long for a name, and no error that the store retries
+        job.wait_for(lambda: not link.is_symlink(), "a failed listing")
         lose_objects(job.command)
         job.wait_for(lambda: "the store has lost records" in run.stderr, "a later listing")
         self.assertNotIn("audit: ", run.stderr)
