@@ -195,11 +195,13 @@ class AuditTest(ProgramTestCase):
         job.wait_for(lambda: job.command.copied() == "abcde", "a whole moment")
 
     def test_consume_fails_if_its_time_passes_below_the_end(self):
-        for rules, code in (({}, EXIT_DONE), (withhold_records(), EXIT_RUNTIME), (refuse(UNKNOWN_SERVER_ERROR, FETCH), EXIT_RUNTIME)):
-            job = self.job(Consume, log("abcde"))
-            job.source.proxy.rules = rules
-            run = job.command.start("--timeout-ms", "3000")
-            self.assertEqual(job.workspace.wait_for_end(run), code, str(run))
+        for name, rules, code in (("whole", {}, EXIT_DONE), ("withheld", withhold_records(), EXIT_RUNTIME),
+                                  ("failing", refuse(UNKNOWN_SERVER_ERROR, FETCH), EXIT_RUNTIME)):
+            with Workspace(self.work / f"consume-{name}") as workspace:
+                job = Job(workspace, Consume, log("abcde"))
+                job.source.proxy.rules = rules
+                run = job.command.start("--timeout-ms", "3000")
+                self.assertEqual(workspace.wait_for_end(run), code, str(run))
 
     def test_one_failed_listing_of_the_store_is_no_trouble(self):
         job = self.job(FrequentBackup, log("abcde"))
