@@ -194,7 +194,7 @@ TEST(Judge, EachChangeHasOneCauseAndBreaksItsPromises) {
       EXPECT_EQ(NameOf(lines.empty() ? Cause::kAgrees : lines[0].example.cause),
                 NameOf(is_beyond_goal ? Cause::kAgrees : cause));
       if (report.holds()) continue;
-      EXPECT_THAT(report.Conclude().message(), testing::EndsWith(std::string(lines[0].Remedy())));
+      EXPECT_THAT(std::string(report.Conclude().message()), testing::EndsWith(std::string(lines[0].Remedy())));
       facts.excused = {"group:other", "partition:orders-9"};
       EXPECT_FALSE(Judge(facts).holds());
       facts.excused = {lines[0].example.Label()};
