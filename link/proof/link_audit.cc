@@ -289,8 +289,16 @@ void LinkAudit::AddReason(AuditItem& item) const {
   if (item.cause != Cause::kTopicMissing && item.cause != Cause::kPartitionMissing && item.cause != Cause::kNoNote)
     return;
   const LinkedPartition* const partition = FindPartition(item.name, std::max(item.partition, 0));
-  if (partition != nullptr && !partition->copy.reason().ok())
-    item.detail = std::string(partition->copy.reason().message());
+  if (partition == nullptr) return;
+  const MirroredPartition& copy = partition->copy;
+  if (!copy.reason().ok()) item.detail = std::string(copy.reason().message());
+  // The partition had no position when the audit began, and the link copies it by itself. So promote waits for it.
+  const bool begins = copy.state() == MirrorState::kRunning || copy.state() == MirrorState::kFindingPosition;
+  if (item.cause == Cause::kNoNote && begins && order_.asks_source && order_.moment != Moment::kAfterCutOver) {
+    item.cause = Cause::kLag;
+    item.fails = facts_.promise != Promise::kRunning;
+    if (item.detail.empty()) item.detail = "it is just beginning";
+  }
 }
 
 }  // namespace slipstream
