@@ -177,8 +177,11 @@ class GateGatherer {
 
   asio::awaitable<void> AskByNotes(const NotedCopyOrder& noted) {
     absl::StatusOr<AuditFacts> gathered = co_await GatherNotedCopy(tasks_, config_, noted);
-    facts() = gathered.ok() ? *std::move(gathered) : AuditFacts();
-    if (!gathered.ok()) facts().topics_listed = gathered.status();
+    facts() = AuditFacts();
+    if (gathered.ok())
+      facts() = *std::move(gathered);
+    else
+      facts().topics_listed = gathered.status();
     DropUnwanted();
   }
 
