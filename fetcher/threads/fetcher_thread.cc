@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <exception>
+#include <new>
 
 #include "fetcher/lane/lane_group.h"
 #include "log/io/io_ring.h"
@@ -66,6 +67,11 @@ void FetcherThread::Main(const LeaderEndpointFactory& make_leader) {
     return;
   } catch (const std::exception& error) {
     work_ = nullptr;
+    // Not every allocator asks the handler before it throws. Without memory for its start, each next thread would die
+    // too.
+    const bool lacks_memory = dynamic_cast<const std::bad_alloc*>(&error) != nullptr;
+    const std::new_handler handler = std::get_new_handler();
+    if (lacks_memory && handler != nullptr && config_.clock->Now() - began < kShortLife) handler();
     events_.OnNotice(absl::StrCat("fetcher thread ", name_, " died: ", error.what()));
     dead_.store(true, std::memory_order_release);
     // The next refresh of the metadata starts another thread (Tend). It is asked for at once, unless this thread died
