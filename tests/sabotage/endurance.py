@@ -1,11 +1,12 @@
 """A standby mirror, a link and a backup run on real Kafka beside applications, and raise no alarm.
 
-Each test lasts SLIPSTREAM_ENDURANCE_MINUTES, by default 20."""
+Each test lasts SLIPSTREAM_ENDURANCE_MINUTES, by default 20. Below 5 the retention has no time to delete, and the tests fail."""
 
 import folders  # noqa: F401, I001
 import contextlib
 import json
 import os
+import sys
 import time
 import urllib.request
 
@@ -19,7 +20,9 @@ from sites import Kafkas
 from wire_client import GROUP_RESOURCE, TOPIC_RESOURCE
 
 MINUTES = float(os.environ.get("SLIPSTREAM_ENDURANCE_MINUTES", 20))
-SOURCE_KEEPS_MS, STANDBY_KEEPS_MS = 120_000, 60_000
+SOURCE_KEEPS_MS, STANDBY_KEEPS_MS = 180_000, 120_000
+KEPT_BYTES = 1 << 20
+PAUSE_SECONDS = 0.25  # between two rounds of the applications
 TROUBLE_SECONDS_MAX = 30  # for troubles that no audit has found, such as a slow response
 AUDIT_AGE_SECONDS_MAX = 180
 # The standby comes first: its topics must exist before the link's broker could get one of them.
@@ -56,9 +59,14 @@ class LastingJob:
         self.job, workload = self.scene.job, self.scene.workload
         self._trouble_since = {}
         self._has_proven = False
+        self._alarms = {}  # the first of each name
+        self._unseen = {(side, way) for side in ("source", "copy") for way in ("time", "size", "compaction")}
+        if name == "backup":
+            self._unseen.remove(("copy", "compaction"))  # it stores each batch once, as it came
         self.use_admin()
         workload.add_topic(f"{name}-on-time", 2, {"retention.ms": SOURCE_KEEPS_MS, "segment.ms": 5000})
-        workload.add_topic(f"{name}-on-size", 1, {"retention.bytes": 4 << 20, "segment.bytes": 1 << 20})
+        workload.add_topic(f"{name}-on-size", 1, {"retention.bytes": KEPT_BYTES, "segment.ms": 5000})
+        workload.client.change_setting(workload.users, "delete.retention.ms", SOURCE_KEEPS_MS)
         for number in range(4):
             workload.work(number, has_transactions=False)
         if name == "standby":
@@ -82,7 +90,8 @@ class LastingJob:
 
     def start(self):
         self._page = f"127.0.0.1:{free_port_range(1)}"
-        self.job.until = {"standby": (), "link": ("--http", self._page), "backup": ("--http", self._page, "--interval", "5s")}[self.name]
+        backup_flags = ("--interval", "5s", "--keep", f"{STANDBY_KEEPS_MS}ms")
+        self.job.until = {"standby": (), "link": ("--http", self._page), "backup": ("--http", self._page, *backup_flags)}[self.name]
         self.job.start()
         if self.name == "standby":
             self._page = self.job.pages[0]
@@ -93,12 +102,31 @@ class LastingJob:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self._page}/status", timeout=PATIENCE_SECONDS) as page:
             status = json.load(page)
         for audit in status["audits"]:
-            assert not audit["troubles"], f"a false alarm: {audit['troubles']}"
+            self._note_alarms(audit["troubles"])
             assert audit["age_seconds"] < AUDIT_AGE_SECONDS_MAX, "its audits have stopped"
             self._has_proven |= audit.get("proven", 0) > 0
         now = time.monotonic()
         self._trouble_since = {trouble["name"]: self._trouble_since.get(trouble["name"], now) for trouble in status["troubles"]}
-        assert all(now - since < TROUBLE_SECONDS_MAX for since in self._trouble_since.values()), f"a false alarm: {status['troubles']}"
+        self._note_alarms([trouble for trouble in status["troubles"] if now - self._trouble_since[trouble["name"]] >= TROUBLE_SECONDS_MAX])
+
+    def _note_alarms(self, troubles):
+        """The run goes on after an alarm, so that it shows all of them."""
+        for trouble in troubles:
+            if self._alarms.setdefault(trouble["name"], trouble) is trouble:
+                print(f"{time.strftime('%X')} {self.name}: a false alarm: {trouble}", file=sys.stderr, flush=True)
+
+    def look_for_deletions(self):
+        """Notes which side has deleted records in which way. Without that the test would show nothing."""
+        for side, read in (("source", self.scene.workload.read), ("copy", self.job.copy.read)):
+            if all(side != unseen for unseen, _ in self._unseen):
+                continue
+            topics = read().topics
+            by_time, by_size, compacted = (topics[f"{self.name}-{topic}"].partitions[0] for topic in ("on-time", "on-size", "users"))
+            is_full = sum(len(record.value) for record in by_size) > KEPT_BYTES * 0.9
+            is_young = by_size[0].time_ms > time.time() * 1000 - STANDBY_KEEPS_MS * 0.9
+            has_deleted = {"time": by_time[0].offset > 0, "size": by_size[0].offset > 0 and is_full and is_young,
+                           "compaction": len(compacted) < (compacted[-1].offset - compacted[0].offset) / 2}
+            self._unseen -= {(side, way) for way, has in has_deleted.items() if has}
 
     def finish(self):
         """Ends as a cut-over does. The gate runs with all permissions, since it may leave nothing unchecked."""
@@ -112,6 +140,8 @@ class LastingJob:
         self.scene.judge_job(self.job.finish())
         self.use_admin()
         self.scene.judge_gate()
+        assert not self._alarms, f"false alarms: {list(self._alarms.values())}"
+        assert not self._unseen, f"these have deleted nothing: {sorted(self._unseen)}"
 
     def do(self, step):
         try:
@@ -142,11 +172,15 @@ class EnduranceTest(ProgramTestCase):
             job.do(LastingJob.start)
         with contextlib.ExitStack() as applications:
             for job in jobs:
-                applications.enter_context(job.scene.workload.working(has_transactions=True, pause_seconds=0.1))
+                applications.enter_context(job.scene.workload.working(has_transactions=True, pause_seconds=PAUSE_SECONDS))
             end = time.monotonic() + MINUTES * 60
             while time.monotonic() < end:
-                time.sleep(2)
+                for _ in range(15):
+                    time.sleep(2)
+                    for job in jobs:
+                        job.do(LastingJob.check_status)
                 for job in jobs:
-                    job.do(LastingJob.check_status)
+                    job.do(LastingJob.look_for_deletions)
         for job in jobs:
-            job.do(LastingJob.finish)
+            with self.subTest(job.name):
+                job.do(LastingJob.finish)

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import threading
+import time
 import traceback
 
 import reader
@@ -25,6 +26,7 @@ class Workload:
         self.topics = {}  # (partitions, settings)
         self._numbers = itertools.count()
         self._written = 0
+        self._worked_at = time.monotonic()
         self.add_topic(self.orders, 2, {"retention.ms": 30 * DAY_MS})
         self.add_topic(self.users, 1, {"cleanup.policy": "compact", "segment.ms": 1000, "min.cleanable.dirty.ratio": 0.01})
 
@@ -63,9 +65,12 @@ class Workload:
     def work(self, number, has_transactions):
         """One round of all applications: records, new values of old keys, a tombstone, a commit, and a transaction."""
         transaction = self.begin_transaction() if has_transactions and number % 3 == 0 else None
+        # A topic with retention.bytes grows by 24 KB/s, also where load makes the rounds slow.
+        before, self._worked_at = self._worked_at, time.monotonic()
+        size = round(12_000 * min(self._worked_at - before, 10))
         for topic, (partitions, settings) in self.topics.items():
             key = b"user%d" % (number % 5) if topic == self.users else None
-            self.write(topic, number % partitions, age_seconds=0, key=key, size=4000 if "retention.bytes" in settings else 0)
+            self.write(topic, number % partitions, age_seconds=0, key=key, size=size if "retention.bytes" in settings else 0)
         if number % 10 == 0:
             (key, value), = self.new_records(1)
             self.client.produce(self.users, 0, encode_batch([(key, value), (key, None)], 0))
