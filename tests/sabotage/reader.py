@@ -3,14 +3,17 @@
 The values of a partition's records are numbers that rise. So the order of two records is that of their values, on any side."""
 
 import contextlib
+import functools
 import gzip
 import io
+import itertools
 import json
 import struct
 import time
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from kafka_wire import crc32c
 from log_files import BATCH_HEADER, batches, last_offset
 from messages import read_unsigned
 from wire_client import EARLIEST, LATEST, Refused
@@ -52,6 +55,16 @@ class Contents:
 
 def whole_batches(log):
     return [log[at:at + size] for at, _, size in batches(log) if size >= BATCH_HEADER and at + size <= len(log)]
+
+
+@functools.lru_cache(maxsize=4096)
+def is_intact(batch):
+    return int.from_bytes(batch[17:21], "big") == crc32c(batch[21:])
+
+
+def read_segment(path):
+    """Ends before a torn batch, as a broker's recovery does. A writer may have grown the file ahead of the bytes that it writes."""
+    return b"".join(itertools.takewhile(is_intact, whole_batches(path.read_bytes())))
 
 
 def records_of(batch):
@@ -138,7 +151,7 @@ def read_log_dir(directory, topics, group, has_markers=True):
 
     def read(topic):
         found = [path for path in directory.glob(f"{topic}-*") if path.name.removeprefix(f"{topic}-").isdigit()]
-        logs = {path.name: b"".join(b"".join(whole_batches(segment.read_bytes())) for segment in sorted(path.glob("*.log"))) for path in found}
+        logs = {path.name: b"".join(map(read_segment, sorted(path.glob("*.log")))) for path in found}
         return {split_name(name)[1]: committed_records(log, starts.get(name, 0), has_markers) for name, log in logs.items()}
 
     contents = Contents({topic: Topic(partitions) for topic in topics if (partitions := read(topic))})

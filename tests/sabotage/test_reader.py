@@ -1,10 +1,13 @@
 """The reader finds each kind of damage. A reader that found nothing would let every cell pass."""
 
 import folders  # noqa: F401, I001
+import pathlib
+import tempfile
 import time
 import unittest
 
-from reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records
+from reader import GROUP_MOVED, LOSS, MORE_PARTITIONS, Contents, Record, Topic, compare, deleted_records, read_log_dir
+from wire_client import encode_batch
 
 KEEPS = {"cleanup.policy": "delete", "retention.ms": "100000"}
 COMPACTS = {"cleanup.policy": "compact"}
@@ -49,3 +52,13 @@ class ReaderTest(unittest.TestCase):
         for settings, values, is_intact in ((KEEPS, "abc", True), (KEEPS, "b", False), (COMPACTS, "abc", True), (COMPACTS, "ab-", False)):
             with self.subTest(values):
                 self.assertEqual(not list(deleted_records(side("ab", settings=settings), side(values, settings=settings))), is_intact)
+
+    def test_a_log_ends_before_a_torn_batch(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "t-0").mkdir()
+        first, second = encode_batch([(b"a", b"a")]), encode_batch([(b"b", b"b"), (b"c", b"c")], offset=1)
+        for written in range(len(second)):  # its last byte is 0
+            with self.subTest(written):
+                (directory / "t-0" / f"{0:020}.log").write_bytes(first + second[:written] + bytes(200))
+                records = read_log_dir(directory, ["t"], "group").topics["t"].partitions[0]
+                self.assertEqual([record.key for record in records], [b"a", b"b", b"c"] if written == len(second) - 1 else [b"a"])
