@@ -190,7 +190,7 @@ class Link(Job):
         self.config.write_text(f"""node.id={port}
 listeners=PLAINTEXT://127.0.0.1:{port}
 log.dirs={self.directory}
-controller.quorum.bootstrap.servers=127.0.0.1:{scene.kafkas.get("target").port}
+controller.quorum.bootstrap.servers=127.0.0.1:{scene.kafkas.get(scene.target_name).port}
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 initial.broker.registration.timeout.ms=240000

@@ -6,7 +6,7 @@ import resource
 import shutil
 import time
 import traceback
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from typing import NamedTuple
 
 from cells import Cell
@@ -15,6 +15,9 @@ from scene import Scene
 from sites import Kafkas
 
 AT_A_TIME = int(os.environ.get("SLIPSTREAM_CELLS_AT_A_TIME", 12))  # most of the time a cell waits
+# Each link needs a Kafka of its own, whose start takes 10 CPU seconds. So a few cells share one, in turns.
+LINKS_AT_A_TIME_MAX = int(os.environ.get("SLIPSTREAM_LINKS_AT_A_TIME", 6))
+LINK_CELLS_PER_KAFKA = 4
 
 
 class Result(NamedTuple):
@@ -40,14 +43,16 @@ def play_cell(cell, number, directory, kafkas):
 
 
 def play(cells, directory):
-    """Yields the result of each cell, in their order. The files of a cell that fails stay in the directory."""
+    """Yields the result of each cell, as it ends. The files of a cell that fails stay in the directory."""
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))  # each reserved port takes one
-    with Kafkas(directory) as kafkas, ThreadPoolExecutor(AT_A_TIME) as pool, ThreadPoolExecutor(1) as links:
+    link_count = min(LINKS_AT_A_TIME_MAX, 1 + sum(cell.job == "link" for cell in cells) // LINK_CELLS_PER_KAFKA)
+    link_targets = [f"link-target{number}" for number in range(link_count)]
+    with Kafkas(directory, link_targets) as kafkas, ThreadPoolExecutor(AT_A_TIME) as pool, ThreadPoolExecutor(link_count) as links:
         try:
             futures = [(links if cell.job == "link" else pool).submit(play_cell, cell, number, directory, kafkas)
                        for number, cell in enumerate(cells)]
-            yield from (future.result() for future in futures)
+            yield from (future.result() for future in as_completed(futures))
         except BaseException:
             Workspace.interrupted.set()
             for executor in (pool, links):

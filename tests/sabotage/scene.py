@@ -16,6 +16,7 @@ from workload import DAY_MS, FIRST_WAVE, HOUR_MS, LAST_WAVE, SECOND_WAVE, Worklo
 # After an act a job may wait for ever, and rightly. It is stopped after this time, which grows with the machine's load.
 # A job that is stopped too early reports no success. So a slow machine can make a cell miss a fault, but not fail.
 GIVE_UP_SECONDS = float(os.environ.get("SLIPSTREAM_GIVE_UP_SECONDS", 4))
+LOAD_FACTOR_MAX = 3
 
 
 class Scene:
@@ -26,16 +27,15 @@ class Scene:
         self.is_sabotaged = False
         self._lasting = []  # (act, generator) of the acts that have not ended
         job = JOBS[cell.job]
-        if job.needs_kafka_target:
-            workspace.enter_context(kafkas.link_turn)
+        self.target_name = workspace.enter_context(kafkas.link_target()) if job.needs_kafka_target else "target"
         self.source = self._site("source", cell.has_kafka_source)
-        self.target = self._site("target", cell.has_kafka_target, not job.needs_kafka_target) if Has.TARGET_CLUSTER in job.has else None
+        self.target = self._site(self.target_name, cell.has_kafka_target, not job.needs_kafka_target) if Has.TARGET_CLUSTER in job.has else None
         self.workload = Workload(self.source.client, prefix)
         workspace.callback(self._leave_kafka)
         self.job = job(self)
 
-    def _site(self, side, is_kafka, has_proxy=True):
-        return Site(self.workspace, self.kafkas.get(side).address(1), has_proxy) if is_kafka else LeadSite(self.workspace, side)
+    def _site(self, name, is_kafka, has_proxy=True):
+        return Site(self.workspace, self.kafkas.get(name).address(1), has_proxy) if is_kafka else LeadSite(self.workspace, name)
 
     def _leave_kafka(self):
         self._end_acts()
@@ -56,7 +56,7 @@ class Scene:
     # Waiting.
 
     def _give_up_seconds(self):
-        return GIVE_UP_SECONDS * self.job.slowness * max(1, os.getloadavg()[0] / os.cpu_count() / 2)
+        return GIVE_UP_SECONDS * self.job.slowness * min(max(1, os.getloadavg()[0] / os.cpu_count() / 2), LOAD_FACTOR_MAX)
 
     def wait(self, condition, what, runs, is_certain=False, seconds=None):
         """Waits for the condition while one of the runs is alive, if there are any. Before the first act it must come true."""

@@ -4,6 +4,7 @@ import contextlib
 import functools
 import http.server
 import io
+import queue
 import re
 import struct
 import threading
@@ -200,26 +201,37 @@ class LeadSite(Site):
 
 
 class Kafkas(contextlib.ExitStack):
-    """The real clusters that all cells share. Each starts when the first cell needs it."""
+    """The real clusters that all cells share, by their names. Each starts when the first cell needs it."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, link_targets=("target",)):
         super().__init__()
-        self.link_turn = threading.Lock()  # one link at a time, or it would place its replicas on another link
         self._directory = directory
         self._clusters = {}
-        self._starts = {"source": threading.Lock(), "target": threading.Lock()}
+        self._starts = {name: threading.Lock() for name in ("source", "target", *link_targets)}
+        self._free_link_targets = queue.SimpleQueue()
+        for name in link_targets:
+            self._free_link_targets.put(name)
 
-    def get(self, side, settings=(), version=None):
-        with self._starts[side]:
-            if side not in self._clusters:
-                cluster = KafkaCluster(self._directory / side, 1, (*KAFKA_SETTINGS, *settings), SHORT_LIVED_JVM, version=version)
+    @contextlib.contextmanager
+    def link_target(self):
+        """Lends the name of a cluster. Each has one link at a time, since a link would place its replicas on another link."""
+        name = self._free_link_targets.get()
+        try:
+            yield name
+        finally:
+            self._free_link_targets.put(name)
+
+    def get(self, name, settings=(), version=None):
+        with self._starts[name]:
+            if name not in self._clusters:
+                cluster = KafkaCluster(self._directory / name, 1, (*KAFKA_SETTINGS, *settings), SHORT_LIVED_JVM, version=version)
                 self.callback(cluster.close)
                 cluster.start()
                 with contextlib.closing(Client(cluster.address(1))) as client:
                     client.await_coordinator("first")
                     client.await_coordinator("first", is_transaction=True)
-                self._clusters[side] = cluster
-            return self._clusters[side]
+                self._clusters[name] = cluster
+            return self._clusters[name]
 
 
 class ObjectStore(http.server.ThreadingHTTPServer):
