@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from kafka_cluster import KafkaCluster
-from kafka_wire import CREATE_TOPICS, PRODUCE, WireClient, array, data, int8, int16, int32, int64, request, string
+from kafka_wire import CREATE_TOPICS, OFFSET_COMMIT, PRODUCE, WireClient, array, data, int8, int16, int32, int64, request, string
 from ports import free_port_range
 from program_runs import Slipstream, wait_until
 
@@ -101,6 +101,13 @@ class Broker:
         if errors := {error for _, error, *_ in struct.iter_unpack(PRODUCE_RESULT, response[10 + len(name):-4]) if error}:
             raise SystemExit(f"{self.address} refuses batches for {name} with error codes {sorted(errors)}")
 
+    def commit(self, group: str, name: str, partitions: int, offset: int) -> None:
+        """Commits the offset for all partitions of a topic. REQUIRES: the group's coordinator is ready."""
+        offsets = array([int32(partition) + int64(offset) + string("") for partition in range(partitions)])
+        response = self._call(request(OFFSET_COMMIT, 2, string(group) + int32(-1) + string("") + int64(-1) + array([string(name) + offsets])))
+        if errors := {error for _, error in struct.iter_unpack(">ih", response[10 + len(name):]) if error}:
+            raise SystemExit(f"{self.address} refuses offsets of {group} with error codes {sorted(errors)}")
+
     def fill(self, partitions: int, size: float, batches: Sequence[bytes]) -> Topic:
         """Creates a topic, and appends the batches again and again until it has `size` bytes."""
         name, written, supply = unique("data"), 0, itertools.cycle(batches)
@@ -141,11 +148,12 @@ def kafka_brokers(directory: pathlib.Path, *setups: KafkaSetup) -> Iterator[list
 
 
 @contextlib.contextmanager
-def lead_broker(directory: pathlib.Path, program: pathlib.Path, *flags: object, host: str = LOCAL, login: Login | None = None) -> Iterator[Broker]:
+def lead_broker(directory: pathlib.Path, program: pathlib.Path, *flags: object, host: str = LOCAL, login: Login | None = None,
+                advertised_port: int | None = None) -> Iterator[Broker]:
     """Runs `lead` on a new log dir, which is removed afterwards. With `login`, the flags must name a file with the listener's settings."""
     port, log_dir = free_port_range(1), pathlib.Path(tempfile.mkdtemp(prefix="lead-", dir=directory))
     lead = Slipstream(directory, "lead", "--log-dir", log_dir, "--listen", f"{'SASL_SSL' if login else 'PLAINTEXT'}://{LOCAL}:{port}",
-                      "--advertise", f"{host}:{port}", *flags, command=program)
+                      "--advertise", f"{host}:{advertised_port or port}", *flags, command=program)
     try:
         lead.wait_for_output("listening on", 300)
         with contextlib.closing(Broker(host, port, log_dir, lead.process.pid, login)) as broker:

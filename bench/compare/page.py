@@ -34,6 +34,7 @@ SECTIONS = {
     "mirror": Section("mirror --gb 0.8 --single-gb 0 --link-dir /dev/shm", "MB/s"),
     "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm", "MB/s"),
     "far": Section("far", "", takes_beside=True),
+    "audit": Section("audit", ""),
     "codecs": Section("codecs " + " ".join(f"--only {case}" for case in CODEC_CASES), "", takes_beside=True),
     "tls": Section("tls --only sasl-ssl", "", takes_beside=True),
     "long-backups": Section("restore --only ranges --only week", "", takes_beside=True),
