@@ -35,7 +35,7 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       source_(tasks_, SubscriptionOfLink(config_), notice_),
       target_(tasks_, config_, parts.member, source_.metadata(), parts.linked, notice_,
               [this] { source_.RefreshSoon(); }),
-      source_partitions_(parts.io, config_.source.client, source_.metadata(), "source"),
+      source_partitions_(tasks_, config_.source.client, source_.metadata(), "source"),
       partitions_(leadership_, target_, config_.failback, notice_,
                   [this] {
                     parts_.member.replicas()->OnLeadsAloneChanged();
@@ -56,9 +56,7 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       audits_(tasks_, notice_),
       source_failure_(notice_, "the source does not respond, nothing new is copied"),
       target_failure_(notice_, "the target does not respond, topics are neither created nor given away"),
-      wake_(tasks_) {
-  tasks_.CloseOnCancel(source_partitions_);
-}
+      wake_(tasks_) {}
 
 Link::~Link() = default;
 

@@ -78,7 +78,7 @@ class Link final : private Subscription::Events {
   GroupSync& groups() { return *WithSource().groups_; }              // likewise
   const TopicRoster& topics() { return WithSource().topics_; }       // likewise
   bool copies_groups() const { return has_source() && config_.groups.size() > 0; }
-  Admin ConnectToSource() { return {parts_.io, config_.source.client, source_.metadata(), "source"}; }
+  Admin ConnectToSource(TaskGroup& owner) { return {owner, config_.source.client, source_.metadata(), "source"}; }
   // Returns once the link has the source's present metadata. REQUIRES: has_source(), has_stopped_copying().
   asio::awaitable<absl::Status> RefreshSource();
   // Stops copying these topics, and lets other brokers into their ISR.

@@ -47,10 +47,9 @@ SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscri
       reporter_(sinks.reporter),
       describer_(owner.io(), config.client, source.metadata()),
       intake_(owner.io(), config, source.metadata(), sinks, [this] { source_.RefreshSoon(); }),
-      offsets_(owner.io(), config.client, source.metadata(), "source") {
+      offsets_(tasks_, config.client, source.metadata(), "source") {
   tasks_.CloseOnCancel(describer_);
   tasks_.CloseOnCancel(intake_);
-  tasks_.CloseOnCancel(offsets_);
   for (const auto& [name, tail] : head.tails) {
     const auto partition = partitions_[name] = std::make_shared<SourcePartition>(name);
     partition->tail = tail;

@@ -13,7 +13,6 @@
 #include "log/async_event.h"
 #include "log/record_batch.h"
 #include "log/status.h"
-#include "log/task_group.h"
 #include "session/admin/broker_connections.h"
 #include "session/backoff.h"
 

@@ -14,6 +14,7 @@
 #include "fetcher/client/read_connection.h"
 #include "fetcher/lane/held_back.h"
 #include "fetcher/lane/withheld_records.h"
+#include "log/task_group.h"
 #include "log/topic_partition.h"
 #include "session/cluster_metadata.h"
 
@@ -31,6 +32,11 @@ class PartitionReader {
   PartitionReader(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster,
                   ReadMode mode = ReadMode::kCommittedRecords)
       : io_(io), config_(std::move(config)), metadata_(metadata), cluster_(std::move(cluster)), mode_(mode) {}
+  // Cancelling `owner` closes it. The two may be destroyed in any order.
+  PartitionReader(TaskGroup& owner, ClientConfig config, const ClusterMetadata& metadata, std::string cluster)
+      : PartitionReader(owner.io(), std::move(config), metadata, std::move(cluster)) {
+    group_.emplace(owner).CloseOnCancel(*this);
+  }
 
   const std::string& cluster() const { return cluster_; }
   // Sets who gets a line for the user when a broker has held Read back for long.
@@ -103,6 +109,7 @@ class PartitionReader {
   HeldBack held_back_;
   std::function<void(const std::string&)> report_held_back_;
   bool closed_ = false;
+  std::optional<TaskGroup> group_;  // a child of the owner
 };
 
 }  // namespace slipstream

@@ -23,10 +23,8 @@ CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell te
       fresh_(parts, link,
              [this](const std::string& copy) { return chosen_.Has(copy) && !parts_.linked.IsPromoted(copy); }),
       copied_(parts, link, [this](const std::string& copy) { return !parts_.linked.IsPromoted(copy); }),
-      source_(link.ConnectToSource()),
-      producer_ids_(parts.io, parts.member.config(), [this] { return link_.stopping(); }) {
-  tasks_.CloseOnCancel(source_);
-}
+      source_(link.ConnectToSource(tasks_)),
+      producer_ids_(parts.io, parts.member.config(), [this] { return link_.stopping(); }) {}
 
 bool CutOver::has_begun() const {
   return parts_.linked.has_cut_over_begun() || (!chosen_.all && fresh_.Names().empty());

@@ -1,6 +1,5 @@
 #include "link/promote/lost_link.h"
 
-#include <absl/cleanup/cleanup.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/steady_timer.hpp>
@@ -48,7 +47,8 @@ LostLink::LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell t
       metadata_(io, metadata_connection_, config.broker, Uuid::Random(), tell_),
       image_(config.broker),
       controller_(io, config.controllers, config.controller_client),
-      target_(io, config.replicas.client, live_, "target", [this] { return controller_.Open(); }) {}
+      target_(io, config.replicas.client, live_, "target", [this] { return controller_.Open(); }),
+      brokers_(io, config.replicas.client, live_, "target") {}
 
 asio::awaitable<absl::Status> LostLink::Run(bool dry_run) {
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
@@ -302,20 +302,16 @@ asio::awaitable<void> LostLink::RestoreSettings() {
   std::set<std::string> topics;
   for (const Orphan& orphan : orphans_) topics.insert(orphan.partition.topic);
   std::vector<std::string> copies(topics.begin(), topics.end());
-  Admin brokers(io_, config_.replicas.client, live_, "target");  // a controller knows no groups
-  co_await GiveSourceSettings(brokers, std::move(copies), SettingsByTopic(), tell_);
-  brokers.Close();
+  co_await GiveSourceSettings(brokers_, std::move(copies), SettingsByTopic(), tell_);
 }
 
 // Their followers were in the ISR, so they have leaders, and FindOrphans does not see them.
 asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
-  Admin brokers(io_, config_.replicas.client, live_, "target");  // a controller knows no groups
-  const absl::Cleanup close = [&brokers] { brokers.Close(); };
-  absl::StatusOr<PromotedNotes> notes = co_await ReadPromotedNotes(brokers, image_);
+  absl::StatusOr<PromotedNotes> notes = co_await ReadPromotedNotes(brokers_, image_);
   InterruptibleSleep pause(io_.get_executor());
   for (int tries = 1; IsRetriable(notes.status()) && tries < kTriesToReadNotes; ++tries) {
     co_await pause.For(kTryAgain);
-    notes = co_await ReadPromotedNotes(brokers, image_);
+    notes = co_await ReadPromotedNotes(brokers_, image_);
   }
   if (!notes.ok()) {  // the failover must not wait for that
     tell_(absl::StrCat("a promote --topic that was interrupted is not completed: ", notes.status().message()));
@@ -341,8 +337,8 @@ asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
   if (dry_run) co_return true;
   SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await target_.Reassign(std::move(replicas)));
   SLIP_CO_RETURN_IF_ERROR(FirstRefusal("reassign", refused));
-  co_await GiveSourceSettings(brokers, std::move(names), SettingsByTopic(), tell_);
-  if (const absl::Status stored = co_await StorePromotedNotes(brokers, *std::move(notes)); !stored.ok())
+  co_await GiveSourceSettings(brokers_, std::move(names), SettingsByTopic(), tell_);
+  if (const absl::Status stored = co_await StorePromotedNotes(brokers_, *std::move(notes)); !stored.ok())
     tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
   co_return true;

@@ -86,6 +86,7 @@ class LostLink {
   ClusterMetadata live_;  // the other brokers
   ControllerConnection controller_;
   Admin target_;
+  Admin brokers_;  // for groups and settings: a controller knows no groups
   std::vector<Orphan> orphans_;
   std::vector<KnownProducer> producers_;
 };

@@ -75,12 +75,10 @@ NoteKeeper::NoteKeeper(TaskGroup& tasks, const MirrorConfig& config, BrokerId se
       source_(source),
       linked_(linked),
       on_news_(std::move(on_news)),
-      target_(tasks.io(), config.target.client, target, "target"),
+      target_(tasks_, config.target.client, target, "target"),
       pause_(tasks_),
       synced_(tasks.io().get_executor()),
-      failure_(notice, "the target's notes of promoted topics are not up to date, so no topic is taken over") {
-  tasks_.CloseOnCancel(target_);
-}
+      failure_(notice, "the target's notes of promoted topics are not up to date, so no topic is taken over") {}
 
 asio::awaitable<void> NoteKeeper::Run() {
   for (int failures = 0; !tasks_.cancelled();) {

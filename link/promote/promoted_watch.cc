@@ -30,12 +30,9 @@ PromotedWatch::PromotedWatch(TaskGroup& tasks, const MirrorConfig& config, const
       linked_(linked),
       notice_(notice),
       target_cluster_(std::move(target_cluster)),
-      partitions_(tasks.io(), config.source.client, source, "source"),
-      admin_(tasks.io(), config.source.client, source, "source"),
-      pause_(tasks_) {
-  tasks_.CloseOnCancel(partitions_);
-  tasks_.CloseOnCancel(admin_);
-}
+      partitions_(tasks_, config.source.client, source, "source"),
+      admin_(tasks_, config.source.client, source, "source"),
+      pause_(tasks_) {}
 
 asio::awaitable<void> PromotedWatch::Run() {
   while (!tasks_.cancelled()) {

@@ -16,8 +16,7 @@ constexpr std::chrono::milliseconds kListGroupsAgain{250};
 }  // namespace
 
 LinkedGroups::LinkedGroups(TaskGroup& owner, Link& link, AuditFacts& facts)
-    : tasks_(owner), link_(link), facts_(facts), source_(link.ConnectToSource()) {
-  tasks_.CloseOnCancel(source_);
+    : tasks_(owner), link_(link), facts_(facts), source_(link.ConnectToSource(tasks_)) {
   for (const TopicFacts& topic : facts.topics) {
     if (topic.notes.empty() || !topic.excuse.empty()) continue;
     by_source_name_[topic.name] = &topic;

@@ -32,13 +32,10 @@ FailbackVerdict JudgeFailback(const FailbackFacts& topic) {
 
 FailbackChoice::FailbackChoice(TaskGroup& tasks, const MirrorConfig& config, const ClusterMetadata& source,
                                const ClusterMetadata& target, PartitionReader& target_reader)
-    : tasks_(tasks),
-      config_(config),
+    : config_(config),
       target_(target),
-      source_(tasks.io(), config.source.client, source, "source"),
-      target_reader_(target_reader) {
-  tasks_.CloseOnCancel(source_);
-}
+      source_(tasks, config.source.client, source, "source"),
+      target_reader_(target_reader) {}
 
 asio::awaitable<CopyObstacles> FailbackChoice::FindObstacles(const MirroredTopics& topics) {
   CopyObstacles obstacles;

@@ -52,7 +52,6 @@ class FailbackChoice {
   // Adds the topics that are written to, or that have not been watched long enough.
   asio::awaitable<void> WatchForWrites(std::vector<std::string> topics, CopyObstacles& obstacles);
 
-  TaskGroup tasks_;
   const MirrorConfig& config_;
   const ClusterMetadata& target_;
   Admin source_;

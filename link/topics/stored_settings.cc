@@ -67,14 +67,11 @@ SettingsKeeper::SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, con
       config_(config),
       linked_(linked),
       may_change_(std::move(may_change)),
-      source_(tasks.io(), config.source.client, source, "source"),
-      target_(tasks.io(), config.target.client, target, "target"),
+      source_(tasks_, config.source.client, source, "source"),
+      target_(tasks_, config.target.client, target, "target"),
       pause_(tasks_),
       failure_(notice, "the source's topic settings are not stored for a failover"),
-      compaction_failure_(notice, "not all copies are compacted as their sources are") {
-  tasks_.CloseOnCancel(source_);
-  tasks_.CloseOnCancel(target_);
-}
+      compaction_failure_(notice, "not all copies are compacted as their sources are") {}
 
 asio::awaitable<void> SettingsKeeper::Run() {
   size_t copies = 0, changeable = 0;

@@ -37,12 +37,10 @@ TopicPlacement::TopicPlacement(TaskGroup& tasks, const LinkConfig& config, Broke
       target_(tasks.io(), config.target.client, target, "target"),
       linked_(linked),
       notice_(notice),
-      source_partitions_(tasks.io(), config.source.client, source, "source"),
-      target_partitions_(tasks.io(), config.target.client, target.metadata(), "target"),
+      source_partitions_(tasks, config.source.client, source, "source"),
+      target_partitions_(tasks, config.target.client, target.metadata(), "target"),
       failback_(tasks_, config, source, target.metadata(), target_partitions_) {
   tasks_.CloseOnCancel(target_);
-  tasks_.CloseOnCancel(source_partitions_);
-  tasks_.CloseOnCancel(target_partitions_);
 }
 
 void TopicPlacement::TellOnce(const std::string& topic, const std::string& trouble) {

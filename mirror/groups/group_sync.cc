@@ -42,16 +42,12 @@ GroupSync::GroupSync(TaskGroup& owner, const MirrorConfig& config, const Cluster
       partitions_(std::move(partitions)),
       checkpoints_(checkpoints),
       notice_(notice),
-      source_(owner.io(), config.source.client, source, "source"),
-      target_(owner.io(), config.target.client, target, "target"),
-      source_records_(owner.io(), config.source.client, source, "source"),
-      target_records_(owner.io(), config.target.client, target, "target"),
+      source_(tasks_, config.source.client, source, "source"),
+      target_(tasks_, config.target.client, target, "target"),
+      source_records_(tasks_, config.source.client, source, "source"),
+      target_records_(tasks_, config.target.client, target, "target"),
       pause_(tasks_),
       failure_(notice, "offsets of consumer groups are not up to date") {
-  tasks_.CloseOnCancel(source_);
-  tasks_.CloseOnCancel(target_);
-  tasks_.CloseOnCancel(source_records_);
-  tasks_.CloseOnCancel(target_records_);
   const auto warn = [this](const std::string& line) {
     notice_({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
   };

@@ -47,16 +47,11 @@ StaleKeys::StaleKeys(TaskGroup& owner, const MirrorConfig& config, const MirrorC
     : tasks_(owner),
       config_(config),
       clusters_(clusters),
-      source_admin_(owner.io(), config.source.client, clusters.source(), "source"),
-      target_admin_(owner.io(), config.target.client, clusters.target(), "target"),
-      source_(owner.io(), config.source.client, clusters.source(), "source"),
-      target_(owner.io(), config.target.client, clusters.target(), "target"),
-      pause_(tasks_) {
-  tasks_.CloseOnCancel(source_admin_);
-  tasks_.CloseOnCancel(target_admin_);
-  tasks_.CloseOnCancel(source_);
-  tasks_.CloseOnCancel(target_);
-}
+      source_admin_(tasks_, config.source.client, clusters.source(), "source"),
+      target_admin_(tasks_, config.target.client, clusters.target(), "target"),
+      source_(tasks_, config.source.client, clusters.source(), "source"),
+      target_(tasks_, config.target.client, clusters.target(), "target"),
+      pause_(tasks_) {}
 
 asio::awaitable<absl::Status> StaleKeys::CheckTopics(TopicPartition source, TopicPartition target) {
   SLIP_CO_RETURN_IF_ERROR(co_await CheckOnlyCompacted(source_admin_, "source", source.topic,

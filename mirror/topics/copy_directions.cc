@@ -56,16 +56,11 @@ CopyDirections::CopyDirections(TaskGroup& owner, const MirrorConfig& config, con
       clusters_(clusters),
       partitions_(partitions),
       positions_(positions),
-      source_(owner.io(), config.source.client, clusters.source(), "source"),
-      target_(owner.io(), config.target.client, clusters.target(), "target"),
-      source_records_(owner.io(), config.source.client, clusters.source(), "source"),
-      target_records_(owner.io(), config.target.client, clusters.target(), "target"),
-      pause_(tasks_) {
-  tasks_.CloseOnCancel(source_);
-  tasks_.CloseOnCancel(target_);
-  tasks_.CloseOnCancel(source_records_);
-  tasks_.CloseOnCancel(target_records_);
-}
+      source_(tasks_, config.source.client, clusters.source(), "source"),
+      target_(tasks_, config.target.client, clusters.target(), "target"),
+      source_records_(tasks_, config.source.client, clusters.source(), "source"),
+      target_records_(tasks_, config.target.client, clusters.target(), "target"),
+      pause_(tasks_) {}
 
 CopyDirections::Copy& CopyDirections::Of(const std::string& from, const std::string& to) {
   Copy& copy = copies_[to];

@@ -56,11 +56,9 @@ MirrorMakerTopics::MirrorMakerTopics(TaskGroup& owner, const MirrorConfig& confi
       config_(config),
       target_(target),
       refresh_(std::move(refresh)),
-      admin_(owner.io(), config.target.client, target, "target"),
+      admin_(tasks_, config.target.client, target, "target"),
       pause_(tasks_),
-      failure_(notice, "MirrorMaker's topics are not up to date") {
-  tasks_.CloseOnCancel(admin_);
-}
+      failure_(notice, "MirrorMaker's topics are not up to date") {}
 
 void MirrorMakerTopics::Add(Checkpoint checkpoint) {
   if (!config_.mirror_maker.checkpoints) return;

@@ -27,13 +27,10 @@ PurgeFollower::PurgeFollower(TaskGroup& owner, const MirrorConfig& config, const
       directions_(directions),
       groups_(groups),
       notice_(notice),
-      source_(owner.io(), config.source.client, clusters.source(), "source"),
-      target_(owner.io(), config.target.client, clusters.target(), "target"),
+      source_(tasks_, config.source.client, clusters.source(), "source"),
+      target_(tasks_, config.target.client, clusters.target(), "target"),
       pause_(tasks_),
-      failure_(notice, "the copies keep records that the source has deleted") {
-  tasks_.CloseOnCancel(source_);
-  tasks_.CloseOnCancel(target_);
-}
+      failure_(notice, "the copies keep records that the source has deleted") {}
 
 asio::awaitable<void> PurgeFollower::Run() {
   while (!tasks_.cancelled()) {

@@ -110,11 +110,8 @@ TopicOrigins::TopicOrigins(TaskGroup& owner, const MirrorConfig& config, const C
       target_(target),
       notice_(notice),
       pause_(tasks_),
-      source_groups_(owner.io(), config.source.client, source, "source"),
-      target_groups_(owner.io(), config.target.client, target, "target") {
-  tasks_.CloseOnCancel(source_groups_);
-  tasks_.CloseOnCancel(target_groups_);
-}
+      source_groups_(tasks_, config.source.client, source, "source"),
+      target_groups_(tasks_, config.target.client, target, "target") {}
 
 asio::awaitable<void> TopicOrigins::Look() {
   const Attempt read = [this]() -> asio::awaitable<absl::Status> {

@@ -24,9 +24,7 @@ TopicPreparer::TopicPreparer(TaskGroup& owner, const MirrorConfig& config, Mirro
       settings_(config, clusters.source_admin(), clusters.target_admin(), notice),
       acls_(clusters.source_admin(), clusters.target_admin(), notice),
       directions_(tasks_, config, clusters, partitions, control.notes()),
-      target_partitions_(owner.io(), config.target.client, clusters.target(), "target") {
-  tasks_.CloseOnCancel(target_partitions_);
-}
+      target_partitions_(tasks_, config.target.client, clusters.target(), "target") {}
 
 asio::awaitable<absl::Status> TopicPreparer::Create(MirroredTopics topics) {
   SLIP_CO_ASSIGN_OR_RETURN(const bool has_created, co_await topics_.Create(topics));

@@ -26,6 +26,11 @@ Admin::Admin(asio::io_context& io, ClientConfig config, const ClusterMetadata& m
       coordinator_calls_(io, [this](std::set<std::string> groups) { return FindCoordinators(std::move(groups)); }),
       offset_calls_(io, [this](std::set<std::string> groups) { return ReadOffsetsOf(std::move(groups)); }) {}
 
+Admin::Admin(TaskGroup& owner, ClientConfig config, const ClusterMetadata& metadata, std::string cluster)
+    : Admin(owner.io(), std::move(config), metadata, std::move(cluster)) {
+  group_.emplace(owner).CloseOnCancel(*this);
+}
+
 Admin::Admin(asio::io_context& io, ClientConfig config, ClusterClient& client, std::string cluster)
     : Admin(io, std::move(config), client.metadata(), std::move(cluster), [&client] { return client.AnyBroker(); }) {}
 

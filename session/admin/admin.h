@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "log/record_batch.h"
+#include "log/task_group.h"
 #include "session/admin/broker_connections.h"
 #include "session/admin/merged_calls.h"
 #include "session/cluster_client.h"
@@ -66,6 +67,8 @@ class Admin {
   // connects for requests that need no particular broker; nullptr: the first broker that responds gets them.
   Admin(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata, std::string cluster,
         Connect any_broker = nullptr);
+  // Cancelling `owner` closes it. The two may be destroyed in any order.
+  Admin(TaskGroup& owner, ClientConfig config, const ClusterMetadata& metadata, std::string cluster);
   // Prefers the broker that the client's metadata came from, because others may not know its newest topics yet. Such
   // calls must not overlap with those of `client`.
   Admin(asio::io_context& io, ClientConfig config, ClusterClient& client, std::string cluster);
@@ -166,6 +169,7 @@ class Admin {
   Coordinators coordinator_calls_;
   OffsetsOfGroups offset_calls_;
   std::chrono::steady_clock::time_point quota_returns_at_;
+  std::optional<TaskGroup> group_;  // a child of the owner
 };
 
 }  // namespace slipstream
