@@ -30,50 +30,41 @@ KraftMember::KraftMember(asio::io_context& io, KraftMemberConfig config, LogMana
                          std::function<void(const std::string&)> notice)
     : io_(io),
       tasks_(io),
+      duties_(tasks_),
       config_(std::move(config)),
       logs_(logs),
       catalog_(catalog),
       notice_(std::move(notice)),
       metadata_connection_(io, config_.controllers, config_.controller_client),
       isr_connection_(io, config_.controllers, config_.controller_client),
-      metadata_(io, metadata_connection_, config_.broker, logs.directory_ids().front(), notice_),
+      metadata_(duties_, metadata_connection_, config_.broker, logs.directory_ids().front(), notice_),
       isr_channel_(isr_connection_, config_.broker, epoch_),
       image_(config_.broker),
       topic_config_(notice_),
-      directories_(io, config_, logs, notice_),
-      disks_(io, config_, logs, image_, directories_, notice_),
-      transfers_(io, config_, image_, notice_),
+      directories_(duties_, config_, logs, notice_),
+      disks_(duties_, config_, logs, image_, directories_, notice_),
+      transfers_(duties_, config_, image_, notice_),
       authorizer_(MakeAuthorizer(config_, image_)),
       transactions_(io, config_.replicas.client, image_, config_.inter_broker_listener, config_.broker),
-      requests_(io, config_, catalog, image_, epoch_, authorizer_ ? &*authorizer_ : nullptr, notice_),
+      requests_(tasks_, config_, catalog, image_, epoch_, authorizer_ ? &*authorizer_ : nullptr, notice_),
       changed_(io.get_executor()) {
   catalog_.ReleaseAll();                                // the metadata log says what this broker leads
   logs_.SetBrokerEpoch(logs_.previous_broker_epoch());  // valid until the first change, which needs a registration
-  tasks_.OnCancel([this] { CloseParts(); });
+  tasks_.CloseOnCancel(isr_connection_);
+  tasks_.CloseOnCancel(transactions_);
+  tasks_.OnCancel([this] {
+    lease_.reset();
+    if (replicas_ != nullptr) replicas_->Close();
+    changed_.NotifyAll();
+  });
 }
 
 KraftMember::~KraftMember() = default;
 
-void KraftMember::CloseParts() {
-  lease_.reset();
-  metadata_.Close();
-  isr_connection_.Close();
-  transfers_.Close();
-  directories_.Close();
-  disks_.Close();
-  requests_.Close();
-  transactions_.Close();
-  if (replicas_ != nullptr) replicas_->Close();
-  changed_.NotifyAll();
-}
-
 void KraftMember::Fail(const absl::Status& why) {
-  if (!failure_.ok() || tasks_.cancelled()) return;
+  if (duties_.cancelled()) return;
   failure_ = why;
-  metadata_.Close();
-  transfers_.Close();
-  directories_.Close();
-  disks_.Close();
+  duties_.Cancel();
   stops_replicas_ = true;
   tasks_.Spawn(StopReplicas());
 }
@@ -123,7 +114,7 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   });
   StartLease();
   // Another broker may have this id. Its partitions are not ours, and the log dirs must not keep the id.
-  while (!tasks_.cancelled() && failure().ok() && epoch_ < 0) co_await changed_.Wait();
+  while (!duties_.cancelled() && epoch_ < 0) co_await changed_.Wait();
   if (tasks_.cancelled()) co_return absl::CancelledError("closed");
   SLIP_CO_RETURN_IF_ERROR(failure());
   SLIP_CO_RETURN_IF_ERROR(logs_.WriteIdentity());
@@ -132,7 +123,7 @@ asio::awaitable<absl::Status> KraftMember::Join() {
   tasks_.Spawn(directories_.Run([this] { UpdateWish(); }));
   tasks_.Spawn(WatchDisks());
   if (config_.mode != MemberMode::kPassive && config_.transfers_leaders) tasks_.Spawn(transfers_.Run());
-  while (!tasks_.cancelled() && failure().ok()) {
+  while (!duties_.cancelled()) {
     const bool is_active = config_.mode == MemberMode::kPassive || !lease_->state().is_fenced;
     if (SeesOwnRegistration() && is_active) co_return absl::OkStatus();
     co_await changed_.Wait();
@@ -208,13 +199,13 @@ void KraftMember::UpdateWish() {
 }
 
 asio::awaitable<void> KraftMember::FollowMetadata() {
-  while (!tasks_.cancelled() && failure_.ok()) {
+  while (!duties_.cancelled()) {
     absl::StatusOr<CommittedMetadata> next = co_await metadata_.Next();
     if (!next.ok()) Fail(next.status());
-    if (tasks_.cancelled() || !failure_.ok()) break;
+    if (duties_.cancelled()) break;
     const Offset last = next->last_offset;
     const bool has_changed = co_await Apply(*std::move(next));
-    if (tasks_.cancelled() || !failure_.ok()) break;
+    if (duties_.cancelled()) break;
     has_seen_registration_ = has_seen_registration_ || SeesOwnRegistration();
     if (has_seen_registration_)  // before that the metadata may be long out of date
       if (const std::optional<std::string> news = not_enforced_.News(config_, image_.rules())) notice_(*news);

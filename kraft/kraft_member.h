@@ -83,7 +83,6 @@ class KraftMember final : public Cluster {
  private:
   asio::awaitable<absl::Status> FindCluster();
   void StartLease();
-  void CloseParts();
   asio::awaitable<void> FollowMetadata();
   // Returns true if brokers or partitions have changed.
   asio::awaitable<bool> Apply(CommittedMetadata metadata);
@@ -100,6 +99,7 @@ class KraftMember final : public Cluster {
 
   asio::io_context& io_;
   TaskGroup tasks_;
+  TaskGroup duties_;  // of the parts that act on the metadata; a failure cancels them too
   const KraftMemberConfig config_;
   LogManager& logs_;
   TopicCatalog& catalog_;

@@ -43,18 +43,15 @@ bool IsFinal(const absl::Status& status) {
 
 }  // namespace
 
-MetadataLog::MetadataLog(asio::io_context& io, ControllerConnection& controller, BrokerId broker, Uuid log_dir,
+MetadataLog::MetadataLog(TaskGroup& owner, ControllerConnection& controller, BrokerId broker, Uuid log_dir,
                          std::function<void(const std::string&)> notice)
-    : controller_(controller),
+    : tasks_(owner),
+      controller_(controller),
       broker_(broker),
       log_dir_(log_dir),
       notice_(std::move(notice)),
-      pause_(io.get_executor()) {}
-
-void MetadataLog::Close() {
-  closed_ = true;
-  pause_.Interrupt();
-  controller_.Close();
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(controller_);
 }
 
 void MetadataLog::Report(const absl::Status& fetched) {
@@ -65,13 +62,13 @@ void MetadataLog::Report(const absl::Status& fetched) {
 }
 
 asio::awaitable<absl::StatusOr<CommittedMetadata>> MetadataLog::Next() {
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     CommittedMetadata taken;
     const absl::StatusOr<bool> found = TakeCommitted(taken);
     if (!found.ok()) co_return found.status();
     if (*found) co_return taken;
     const absl::Status fetched = co_await Fetch();
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     if (IsFinal(fetched)) co_return fetched;
     Report(fetched);
     if (fetched.ok()) continue;

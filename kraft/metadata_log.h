@@ -15,6 +15,7 @@
 #include "kraft/metadata_records.h"
 #include "log/async_event.h"
 #include "log/io/aligned_buffer.h"
+#include "log/task_group.h"
 #include "log/uuid.h"
 #include "session/wire/messages/fetch.h"
 
@@ -31,15 +32,14 @@ class MetadataLog {
  public:
   // `controller` outlives this. `log_dir`: the id of this broker's first log dir. `notice` gets a line when no
   // controller responds, and when one does again.
-  MetadataLog(asio::io_context& io, ControllerConnection& controller, BrokerId broker, Uuid log_dir,
+  MetadataLog(TaskGroup& owner, ControllerConnection& controller, BrokerId broker, Uuid log_dir,
               std::function<void(const std::string&)> notice);
 
   // Waits for the next committed records; the first ones describe the whole cluster as it is now. Tries again for as
   // long as no controller responds. Errors are final: kFailedPrecondition, kUnimplemented or kUnauthenticated say what
-  // the user must change, kDataLoss that the log is corrupt, kCancelled that Close was called. A controller that lacks
-  // records which this has returned is a kFailedPrecondition.
+  // the user must change, kDataLoss that the log is corrupt, kCancelled that the owner was cancelled, which also closes
+  // `controller`. A controller that lacks records which this has returned is a kFailedPrecondition.
   asio::awaitable<absl::StatusOr<CommittedMetadata>> Next();
-  void Close();
 
  private:
   struct Batch {
@@ -57,6 +57,7 @@ class MetadataLog {
   void BeginAgain();
   void Report(const absl::Status& fetched);
 
+  TaskGroup tasks_;
   ControllerConnection& controller_;
   const BrokerId broker_;
   const Uuid log_dir_;
@@ -74,7 +75,7 @@ class MetadataLog {
   bool has_returned_ = false;  // Next has returned records
   // Since when each response has said that the controller's epoch is below ours.
   std::optional<std::chrono::steady_clock::time_point> older_epoch_since_;
-  bool lost_ = false, closed_ = false;
+  bool lost_ = false;
 };
 
 }  // namespace slipstream

@@ -18,26 +18,23 @@ constexpr std::chrono::milliseconds kRoundPause{200}, kRoundPauseMax{10'000};
 
 }  // namespace
 
-TransferRequester::TransferRequester(asio::io_context& io, const KraftMemberConfig& config, const ClusterImage& image,
+TransferRequester::TransferRequester(TaskGroup& owner, const KraftMemberConfig& config, const ClusterImage& image,
                                      std::function<void(const std::string&)> notice)
-    : image_(image),
+    : tasks_(owner),
+      image_(image),
       notice_(std::move(notice)),
       planner_(config.broker, config.mode == MemberMode::kStandby),
-      controller_(io, config.controllers, config.controller_client),
-      changed_(io.get_executor()),
-      pause_(io.get_executor()) {}
-
-void TransferRequester::Close() {
-  closed_ = true;
-  controller_.Close();
-  pause_.Interrupt();
-  changed_.NotifyAll();
+      controller_(owner.io(), config.controllers, config.controller_client),
+      changed_(owner.io().get_executor()),
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(controller_);
+  tasks_.OnCancel([this] { changed_.NotifyAll(); });
 }
 
 asio::awaitable<void> TransferRequester::Run() {
   int rounds = 0;
   auto last_round = std::chrono::steady_clock::now();
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     const LeaderTransfers transfers = planner_.Plan(image_);
     if (transfers.empty()) {
       co_await changed_.Wait();
@@ -46,7 +43,7 @@ asio::awaitable<void> TransferRequester::Run() {
     if (std::chrono::steady_clock::now() - last_round > 2 * kRoundPauseMax) rounds = 0;
     last_round = std::chrono::steady_clock::now();
     const absl::Status result = co_await Request(transfers);
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     if (!result.ok()) controller_.Drop();  // another controller may be active now
     Report(transfers, result);
     ++rounds;

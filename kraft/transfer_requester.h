@@ -11,31 +11,32 @@
 #include "kraft/leader_transfers.h"
 #include "kraft/member_config.h"
 #include "log/async_event.h"
+#include "log/task_group.h"
 
 namespace slipstream {
 
 // Used on the thread of the catalog.
 class TransferRequester {
  public:
-  // `io` and `image` outlive this. `notice` gets lines for the user.
-  TransferRequester(asio::io_context& io, const KraftMemberConfig& config, const ClusterImage& image,
+  // `image` outlives this. `notice` gets lines for the user.
+  TransferRequester(TaskGroup& owner, const KraftMemberConfig& config, const ClusterImage& image,
                     std::function<void(const std::string&)> notice);
 
-  asio::awaitable<void> Run();  // until Close
+  asio::awaitable<void> Run();  // until the owner is cancelled
   void OnClusterChanged() { changed_.NotifyAll(); }
-  void Close();
 
  private:
   asio::awaitable<absl::Status> Request(const LeaderTransfers& transfers);
   void Report(const LeaderTransfers& transfers, const absl::Status& result);
 
+  TaskGroup tasks_;
   const ClusterImage& image_;
   const std::function<void(const std::string&)> notice_;
   TransferPlanner planner_;
   ControllerConnection controller_;
   AsyncEvent changed_;
   InterruptibleSleep pause_;
-  bool reported_coordinators_ = false, reported_reordering_ = false, reported_refusal_ = false, closed_ = false;
+  bool reported_coordinators_ = false, reported_reordering_ = false, reported_refusal_ = false;
 };
 
 }  // namespace slipstream

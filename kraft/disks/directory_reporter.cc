@@ -33,21 +33,18 @@ std::string DescribeAwaitedDisk(const AssignedPartition& replica) {
                       "broker; if the disk is gone for good, restart with lost.directory.ids=", id);
 }
 
-DirectoryReporter::DirectoryReporter(asio::io_context& io, const KraftMemberConfig& config, LogManager& logs,
+DirectoryReporter::DirectoryReporter(TaskGroup& owner, const KraftMemberConfig& config, LogManager& logs,
                                      std::function<void(const std::string&)> notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       logs_(logs),
       notice_(std::move(notice)),
       directories_(config.broker, logs.directory_ids(), config.lost_log_dirs),
-      controller_(io, config.controllers, config.controller_client),
-      changed_(io.get_executor()),
-      pause_(io.get_executor()) {}
-
-void DirectoryReporter::Close() {
-  closed_ = true;
-  controller_.Close();
-  pause_.Interrupt();
-  changed_.NotifyAll();
+      controller_(owner.io(), config.controllers, config.controller_client),
+      changed_(owner.io().get_executor()),
+      pause_(tasks_) {
+  tasks_.CloseOnCancel(controller_);
+  tasks_.OnCancel([this] { changed_.NotifyAll(); });
 }
 
 void DirectoryReporter::Look(const ClusterImage& image, const ClusterChanges& changes) {
@@ -89,13 +86,13 @@ void DirectoryReporter::ReportMissing(const ClusterImage& image) const {
 
 asio::awaitable<void> DirectoryReporter::Run(std::function<void()> on_reported) {
   bool reported = false;
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     if (directories_.empty()) {
       co_await changed_.Wait();
       continue;
     }
     const absl::Status taken = co_await SendAssignments();
-    if (closed_) break;
+    if (tasks_.cancelled()) break;
     if (taken.ok()) {
       on_reported();
       continue;

@@ -13,19 +13,19 @@
 #include "kraft/member_config.h"
 #include "log/async_event.h"
 #include "log/log_manager.h"
+#include "log/task_group.h"
 
 namespace slipstream {
 
 // Used on the thread of the catalog.
 class DirectoryReporter {
  public:
-  // `io`, `config` and `logs` outlive this. `notice` gets lines for the user.
-  DirectoryReporter(asio::io_context& io, const KraftMemberConfig& config, LogManager& logs,
+  // `config` and `logs` outlive this. `notice` gets lines for the user.
+  DirectoryReporter(TaskGroup& owner, const KraftMemberConfig& config, LogManager& logs,
                     std::function<void(const std::string&)> notice);
 
-  // Runs until Close. Calls `on_reported` each time the controller has taken a request.
+  // Runs until the owner is cancelled. Calls `on_reported` each time the controller has taken a request.
   asio::awaitable<void> Run(std::function<void()> on_reported);
-  void Close();
 
   // Looks at the replicas that have changed; the first time at all of them. REQUIRES: `image` has the registration of
   // this process; before that it tells of earlier runs.
@@ -39,6 +39,7 @@ class DirectoryReporter {
   void ReportMissing(const ClusterImage& image) const;
   asio::awaitable<absl::Status> SendAssignments();
 
+  TaskGroup tasks_;
   const KraftMemberConfig& config_;
   LogManager& logs_;
   const std::function<void(const std::string&)> notice_;
@@ -47,7 +48,6 @@ class DirectoryReporter {
   AsyncEvent changed_;
   InterruptibleSleep pause_;
   int64_t epoch_ = -1;  // of this broker's registration; -1: before the first Look
-  bool closed_ = false;
 };
 
 // Returns why a replica is not led for which ReplicaDirectories::AwaitsItsDisk is true, and what to do.

@@ -24,20 +24,17 @@ bool IsFull(const std::filesystem::path& log_dir) {
 
 }  // namespace
 
-DiskWatch::DiskWatch(asio::io_context& io, const KraftMemberConfig& config, LogManager& logs, const ClusterImage& image,
+DiskWatch::DiskWatch(TaskGroup& owner, const KraftMemberConfig& config, LogManager& logs, const ClusterImage& image,
                      DirectoryReporter& directories, std::function<void(const std::string&)> notice)
-    : config_(config),
+    : tasks_(owner),
+      config_(config),
       logs_(logs),
       image_(image),
       directories_(directories),
       notice_(std::move(notice)),
-      woken_(io.get_executor()) {
+      woken_(owner.io().get_executor()) {
+  tasks_.OnCancel([this] { Wake(); });
   for (const LogManager::OfflineDirectory& offline : logs.offline_directories()) offline_.insert(offline.path);
-}
-
-void DiskWatch::Close() {
-  closed_ = true;
-  Wake();
 }
 
 void DiskWatch::PlaceNewLogs(const ClusterChanges& changes, bool is_whole) {
@@ -64,11 +61,11 @@ void DiskWatch::PlaceNewLogs(const ClusterChanges& changes, bool is_whole) {
 }
 
 asio::awaitable<absl::Status> DiskWatch::Run(ReplicaManager& replicas, const TopicCatalog& led, Calls calls) {
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     co_await woken_.Wait();
-    if (!closed_) SLIP_CO_RETURN_IF_ERROR(co_await StopOfflineLogDirs(replicas));
-    if (!closed_) co_await ResumeWhereThereIsRoom(replicas);
-    if (closed_) break;
+    if (!tasks_.cancelled()) SLIP_CO_RETURN_IF_ERROR(co_await StopOfflineLogDirs(replicas));
+    if (!tasks_.cancelled()) co_await ResumeWhereThereIsRoom(replicas);
+    if (tasks_.cancelled()) break;
     for (const auto& [name, topic] : led.topics()) {
       for (const auto& [number, hosted] : topic->partitions) {
         const PartitionLog& log = hosted->log;

@@ -18,6 +18,7 @@
 #include "kraft/disks/directory_reporter.h"
 #include "log/async_event.h"
 #include "log/log_manager.h"
+#include "log/task_group.h"
 
 namespace slipstream {
 
@@ -25,17 +26,17 @@ namespace slipstream {
 class DiskWatch {
  public:
   // All outlive this. `notice` gets lines for the user.
-  DiskWatch(asio::io_context& io, const KraftMemberConfig& config, LogManager& logs, const ClusterImage& image,
+  DiskWatch(TaskGroup& owner, const KraftMemberConfig& config, LogManager& logs, const ClusterImage& image,
             DirectoryReporter& directories, std::function<void(const std::string&)> notice);
 
   struct Calls {
     std::function<int32_t(const std::string& topic)> min_isr_of;
     std::function<void()> fence_changed;
   };
-  // Looks at the disks after each Wake, until Close. Returns an error if the broker cannot go on without a failed one.
+  // Looks at the disks after each Wake, until the owner is cancelled. Returns an error if the broker cannot go on
+  // without a failed one.
   asio::awaitable<absl::Status> Run(ReplicaManager& replicas, const TopicCatalog& led, Calls calls);
   void Wake() { woken_.NotifyAll(); }
-  void Close();
 
   // Creates the logs that ReplicaManager would not create, or would put on the wrong disk. Call it before that gets the
   // changes. `is_whole`: they come from a whole image.
@@ -52,6 +53,7 @@ class DiskWatch {
   bool LeaveIsrIfOthersSuffice(const TopicPartition& name, const Calls& calls);
   void UpdateFence(bool follower_leaves, bool all_can_write);
 
+  TaskGroup tasks_;
   const KraftMemberConfig& config_;
   LogManager& logs_;
   const ClusterImage& image_;
@@ -61,7 +63,6 @@ class DiskWatch {
   std::set<std::filesystem::path> offline_;  // reported already
   std::set<TopicPartition> awaiting_room_;
   std::optional<std::chrono::steady_clock::time_point> fenced_since_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -13,16 +13,17 @@ constexpr std::chrono::seconds kIdleMax{30};
 
 }  // namespace
 
+BrokerRelay::BrokerRelay(TaskGroup& owner, ClientConfig client) : tasks_(owner), client_(std::move(client)) {
+  tasks_.OnCancel([this] {
+    for (const Idle& idle : idle_) idle.connection->Close();
+  });
+}
+
 void BrokerRelay::SetBrokers(std::vector<Endpoint> brokers) {
   brokers_ = std::move(brokers);
   std::erase_if(idle_, [this](const Idle& idle) {
     return std::ranges::find(brokers_, idle.connection->endpoint()) == brokers_.end();
   });
-}
-
-void BrokerRelay::Close() {
-  closed_ = true;
-  for (const Idle& idle : idle_) idle.connection->Close();
 }
 
 asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::BorrowConnection() {
@@ -35,7 +36,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::Borrow
   }
   absl::Status last = absl::UnavailableError("no other broker is alive");
   for (const Endpoint& broker : std::vector<Endpoint>(brokers_)) {
-    const std::shared_ptr<Connection> connection = Connection::Create(io_.get_executor(), broker, client_);
+    const std::shared_ptr<Connection> connection = Connection::Create(tasks_.io().get_executor(), broker, client_);
     last = co_await connection->Open();
     if (!last.ok()) continue;
     // Only Kafka's brokers have this API. Another one of ours would pass the request on too, maybe back to this broker.
@@ -48,7 +49,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BrokerRelay::Borrow
 
 asio::awaitable<absl::Status> BrokerRelay::Forward(RequestHeader header, ByteSpan body, EncodedFrame& frame) {
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await BorrowConnection());
-  if (closed_) co_return absl::CancelledError("closed");
+  if (tasks_.cancelled()) co_return absl::CancelledError("closed");
   const absl::Status forwarded = co_await broker->Forward(header, body, frame);
   if (forwarded.ok()) GiveBack(broker);
   co_return forwarded;

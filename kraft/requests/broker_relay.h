@@ -11,6 +11,7 @@
 
 #include "log/asio.h"
 #include "log/status.h"
+#include "log/task_group.h"
 #include "session/client_config.h"
 #include "session/connection.h"
 #include "session/endpoint.h"
@@ -21,7 +22,7 @@ namespace slipstream {
 // Used on one thread.
 class BrokerRelay {
  public:
-  BrokerRelay(asio::io_context& io, ClientConfig client) : io_(io), client_(std::move(client)) {}
+  BrokerRelay(TaskGroup& owner, ClientConfig client);
 
   // Sets where the other live brokers are reached.
   void SetBrokers(std::vector<Endpoint> brokers);
@@ -32,12 +33,11 @@ class BrokerRelay {
   template <class Request>
   asio::awaitable<absl::Status> Call(const Request& request, typename Request::Response& response) {
     SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await BorrowConnection());
-    if (closed_) co_return absl::CancelledError("closed");
+    if (tasks_.cancelled()) co_return absl::CancelledError("closed");
     const absl::Status called = co_await broker->Call(request, response);
     if (called.ok()) GiveBack(broker);
     co_return called;
   }
-  void Close();
 
  private:
   struct Idle {
@@ -49,11 +49,10 @@ class BrokerRelay {
   }
   asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> BorrowConnection();
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const ClientConfig client_;
   std::vector<Endpoint> brokers_;
   std::vector<Idle> idle_;  // each connection has one request at a time, which may wait for long
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

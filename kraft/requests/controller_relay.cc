@@ -62,11 +62,6 @@ absl::StatusOr<EnvelopeRequest> MakeEnvelope(ByteSpan request, const ClientIdent
 
 }  // namespace
 
-void ControllerRelay::Close() {
-  closed_ = true;
-  for (ControllerConnection* const connection : running_) connection->Close();
-}
-
 asio::awaitable<absl::Status> ControllerRelay::Forward(const RequestHeader& header, ByteSpan body,
                                                        const ClientIdentity& client, const std::string& cluster_id,
                                                        EncodedFrame& frame) {
@@ -79,12 +74,13 @@ asio::awaitable<absl::Status> ControllerRelay::Send(ByteSpan asked, const Client
                                                     const std::string& cluster_id, EncodedFrame& frame) {
   SLIP_CO_ASSIGN_OR_RETURN(const EnvelopeRequest request, MakeEnvelope(asked, client));
   EnvelopeResponse response;
-  ControllerConnection controller(io_, controllers_, client_, cluster_id);
-  running_.push_back(&controller);
+  ControllerConnection controller(tasks_.io(), controllers_, client_, cluster_id);
+  TaskGroup call(tasks_);
+  call.CloseOnCancel(controller);
   const auto end = std::chrono::steady_clock::now() + kTryMax;
-  InterruptibleSleep pause(io_.get_executor());
+  InterruptibleSleep pause(call);
   absl::Status sent = absl::CancelledError("closed");
-  while (!closed_) {
+  while (!tasks_.cancelled()) {
     sent = co_await controller.Call(request, response);
     if (sent.ok() && response.error_code == KafkaError::kNotController) {
       controller.Drop();
@@ -94,7 +90,6 @@ asio::awaitable<absl::Status> ControllerRelay::Send(ByteSpan asked, const Client
     if (!may_pass || std::chrono::steady_clock::now() > end) break;
     co_await pause.For(kTryAgain);
   }
-  std::erase(running_, &controller);
   if (!sent.ok()) co_return sent;
   if (response.error_code != KafkaError::kNone || !response.response_data)
     co_return absl::FailedPreconditionError(absl::StrCat("the controller refuses requests of clients of this broker: ",

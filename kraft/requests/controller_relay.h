@@ -10,6 +10,7 @@
 #include "kraft/controller_connection.h"
 #include "log/asio.h"
 #include "log/status.h"
+#include "log/task_group.h"
 #include "session/authorizer.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
@@ -20,9 +21,9 @@ namespace slipstream {
 // Used on one thread.
 class ControllerRelay {
  public:
-  // `controllers`: some of them.
-  ControllerRelay(asio::io_context& io, std::vector<Endpoint> controllers, ClientConfig client)
-      : io_(io), controllers_(std::move(controllers)), client_(std::move(client)) {}
+  // `controllers`: some of them. Cancelling `owner` ends running calls.
+  ControllerRelay(TaskGroup& owner, std::vector<Endpoint> controllers, ClientConfig client)
+      : tasks_(owner), controllers_(std::move(controllers)), client_(std::move(client)) {}
 
   // Fills `frame` with the controller's response. Tries again for some seconds while no controller is active.
   // kUnavailable: none was, and the controller may have handled the request or not.
@@ -37,7 +38,6 @@ class ControllerRelay {
     SLIP_CO_RETURN_IF_ERROR(co_await Send(ByteSpan(asked.bytes).subspan(kSizeBytes), client, cluster_id, answered));
     co_return DecodeResponse(ByteSpan(answered.bytes).subspan(kSizeBytes), Request::kVersionMax, 0, response);
   }
-  void Close();  // ends running calls
 
  private:
   static constexpr size_t kSizeBytes = 4;  // before a frame
@@ -46,11 +46,9 @@ class ControllerRelay {
   asio::awaitable<absl::Status> Send(ByteSpan asked, const ClientIdentity& client, const std::string& cluster_id,
                                      EncodedFrame& frame);
 
-  asio::io_context& io_;
+  TaskGroup tasks_;
   const std::vector<Endpoint> controllers_;
   const ClientConfig client_;
-  std::vector<ControllerConnection*> running_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream

@@ -36,18 +36,18 @@ class MemberRequests {
  public:
   // All outlive this. `epoch`: of this broker's registration. `authorizer`: nullptr if clients may do everything.
   // `notice` gets lines for the user.
-  MemberRequests(asio::io_context& io, const KraftMemberConfig& config, const TopicCatalog& catalog,
+  MemberRequests(TaskGroup& owner, const KraftMemberConfig& config, const TopicCatalog& catalog,
                  const ClusterImage& image, const std::atomic<int64_t>& epoch, const StandardAuthorizer* authorizer,
                  std::function<void(const std::string&)> notice)
-      : io_(io),
+      : io_(owner.io()),
         config_(config),
         catalog_(catalog),
         image_(image),
         epoch_(epoch),
         authorizer_(authorizer),
-        controller_(io, config.controllers, ForClients(config)),
-        relay_(io, config.replicas.client),
-        share_(io, image, config.broker, std::move(notice)) {}
+        controller_(owner, config.controllers, ForClients(config)),
+        relay_(owner, config.replicas.client),
+        share_(owner.io(), image, config.broker, std::move(notice)) {}
 
   // Leaves those rows that need the logs alone. Groups have no coordinator here, so their requests get NOT_COORDINATOR.
   void AddTo(RequestTable& requests);
@@ -55,10 +55,6 @@ class MemberRequests {
   void SetBrokers(std::vector<Endpoint> others) { relay_.SetBrokers(std::move(others)); }
   // Gives out no producer ids below `id` from now on.
   void BeginProducerIdsAt(int64_t id) { lowest_producer_id_ = id; }
-  void Close() {
-    controller_.Close();
-    relay_.Close();
-  }
 
  private:
   // The controller has as long for a client's request as another broker has.

@@ -43,8 +43,9 @@ LostLink::LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell t
     : io_(io),
       config_(config),
       tell_(std::move(tell)),
+      reading_(io),
       metadata_connection_(io, config.controllers, config.controller_client),
-      metadata_(io, metadata_connection_, config.broker, Uuid::Random(), tell_),
+      metadata_(reading_, metadata_connection_, config.broker, Uuid::Random(), tell_),
       image_(config.broker),
       controller_(io, config.controllers, config.controller_client),
       target_(io, config.replicas.client, live_, "target", [this] { return controller_.Open(); }),
@@ -102,7 +103,7 @@ asio::awaitable<absl::Status> LostLink::ReadMetadata(std::chrono::seconds patien
   asio::steady_timer timer(io_, patience);
   if (patience.count() > 0)
     timer.async_wait([this](const boost::system::error_code& error) {
-      if (!error) metadata_.Close();
+      if (!error) reading_.Cancel();
     });
   absl::StatusOr<CommittedMetadata> next = co_await metadata_.Next();
   if (absl::IsCancelled(next.status()))

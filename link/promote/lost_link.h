@@ -80,6 +80,7 @@ class LostLink {
   asio::io_context& io_;
   const KraftMemberConfig& config_;
   const Tell tell_;
+  TaskGroup reading_;  // of the metadata
   ControllerConnection metadata_connection_;
   MetadataLog metadata_;
   ClusterImage image_;
