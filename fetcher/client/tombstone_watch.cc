@@ -217,9 +217,7 @@ asio::awaitable<absl::Status> TombstoneWatch::ReadMarks() {
   if (std::ranges::none_of(partitions_, is_unread)) co_return absl::OkStatus();
   const absl::StatusOr<KeyMarks> marks = co_await options_.store->Read();
   // A later write must not erase marks that are there.
-  const bool has_no_store = absl::IsPermissionDenied(marks.status()) || absl::IsUnimplemented(marks.status()) ||
-                            absl::IsFailedPrecondition(marks.status());
-  if (!marks.ok() && !has_no_store) co_return marks.status();
+  if (!marks.ok() && !IsWithoutGroups(marks.status())) co_return marks.status();
   for (auto& [partition, watched] : partitions_) {
     if (std::exchange(watched.is_read, true) || !marks.ok() || !marks->contains(partition)) continue;
     watched.now = watched.stored = marks->at(partition);

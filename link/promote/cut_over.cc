@@ -7,8 +7,8 @@
 
 #include "audit/judge.h"
 #include "broker/requests/txn_markers_handler.h"
+#include "link/topics/noted_origins.h"
 #include "link/topics/source_settings.h"
-#include "link/topics/state_groups.h"
 #include "log/status.h"
 
 namespace slipstream {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "link/topics/state_groups.h"
+#include "link/topics/noted_origins.h"
 #include "log/status.h"
 #include "mirror/topics/topic_sync.h"
 #include "session/backoff.h"
@@ -62,7 +62,8 @@ asio::awaitable<absl::Status> StorePromotedNotes(Admin& target, PromotedNotes no
                                   .committed_offset = note.topic.ends[i],
                                   .committed_metadata = i == 0 ? text : ""});
   }
-  co_return co_await StoreInGroup(target, kPromotedGroup, std::move(topics));
+  co_return co_await target.StoreNotes(kPromotedGroup, std::move(topics),
+                                       absl::StrCat("writing group ", kPromotedGroup));
 }
 
 NoteKeeper::NoteKeeper(TaskGroup& tasks, const MirrorConfig& config, BrokerId self, const ClusterImage& image,

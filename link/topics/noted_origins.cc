@@ -10,7 +10,6 @@
 
 #include "link/promote/promoted_topic.h"
 #include "link/topics/source_settings.h"
-#include "link/topics/state_groups.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/topics/topic_origins.h"

@@ -15,6 +15,10 @@
 
 namespace slipstream {
 
+// The groups in which a link keeps what must outlast its disk: as committed offsets in the target, with their metadata.
+inline constexpr char kSettingsGroup[] = "slipstream-mirror-settings";  // stored_settings.h
+inline constexpr char kPromotedGroup[] = "slipstream-mirror-promoted";  // promoted_notes.h
+
 struct NotedOrigin {
   std::string topic;            // its name in the cluster that it came from; "": the note does not say
   std::chrono::sys_seconds at;  // when it was being copied, by the clock of the link or mirror

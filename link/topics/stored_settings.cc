@@ -13,7 +13,6 @@
 #include "fetcher/client/same_topic.h"
 #include "link/topics/noted_origins.h"
 #include "link/topics/source_settings.h"
-#include "link/topics/state_groups.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "session/backoff.h"
@@ -140,7 +139,8 @@ asio::awaitable<absl::Status> SettingsKeeper::Store() {
     if (text == stored[copy]) continue;
     changed.push_back({copy, {{.partition_index = 0, .committed_offset = Offset{0}, .committed_metadata = text}}});
   }
-  co_return co_await StoreInGroup(target_, kSettingsGroup, std::move(changed));
+  co_return co_await target_.StoreNotes(kSettingsGroup, std::move(changed),
+                                        absl::StrCat("writing group ", kSettingsGroup));
 }
 
 size_t SettingsKeeper::CountChangeable() const {

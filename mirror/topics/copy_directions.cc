@@ -16,12 +16,6 @@ namespace {
 constexpr char kDirectionsGroup[] = "slipstream-mirror-directions";
 constexpr std::chrono::seconds kStoreDirections{60}, kStoreDirectionsAgain{1};
 constexpr std::chrono::seconds kDirectionHolds{5};  // so that a repair of many partitions reads the notes only so often
-constexpr size_t kDirectionsPerRequest = 1'000;     // the coordinator writes a request as one batch
-
-// Such a cluster counts as one without notes.
-bool IsWithoutGroups(const absl::Status& why) {
-  return absl::IsPermissionDenied(why) || absl::IsFailedPrecondition(why) || absl::IsUnimplemented(why);
-}
 
 Uuid IdOfTopicIn(const ClusterMetadata& cluster, const std::string& topic) {
   const auto found = cluster.topics.find(topic);
@@ -159,23 +153,11 @@ asio::awaitable<absl::Status> CopyDirections::Update(bool compares) {
 
 // Where the target refuses a note, this run still knows the direction.
 asio::awaitable<absl::Status> CopyDirections::Write(Notes notes) {
-  for (auto note = notes.begin(); note != notes.end();) {
-    std::vector<OffsetCommitTopic> offsets;
-    for (; note != notes.end() && offsets.size() < kDirectionsPerRequest; ++note) {
-      OffsetCommitTopic& topic = offsets.emplace_back();
-      topic.name = note->first;
-      topic.partitions.push_back({0, Offset{0}, LeaderEpoch{-1}, PrintDirectionNote(note->second)});
-    }
-    const absl::StatusOr<std::vector<RefusedPartition>> refusals =
-        co_await target_.CommitOffsets(kDirectionsGroup, std::move(offsets), /*keep=*/true);
-    if (IsWithoutGroups(refusals.status())) break;
-    if (!refusals.ok()) co_return refusals.status();
-    for (const RefusedPartition& refused : *refusals)
-      if (absl::Status why = target_.GroupRefusal(kDirectionsGroup, "noting the direction", refused.error);
-          IsRetriable(why))
-        co_return why;
-  }
-  co_return absl::OkStatus();
+  std::vector<OffsetCommitTopic> topics;
+  for (const auto& [name, note] : notes)
+    topics.push_back({name, {{0, Offset{0}, LeaderEpoch{-1}, PrintDirectionNote(note)}}});
+  const absl::Status stored = co_await target_.StoreNotes(kDirectionsGroup, std::move(topics), "noting the direction");
+  co_return IsWithoutGroups(stored) ? absl::OkStatus() : stored;
 }
 
 asio::awaitable<absl::Status> CopyDirections::Prove(std::string from, std::string to) {

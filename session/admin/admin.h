@@ -51,6 +51,11 @@ struct GroupsWithOffsets {
   absl::Status incomplete;  // why groups may be missing; OK: none is
 };
 
+// Returns true if a cluster has no groups, or refuses them to this client. It then counts as one without notes.
+inline bool IsWithoutGroups(const absl::Status& why) {
+  return absl::IsPermissionDenied(why) || absl::IsFailedPrecondition(why) || absl::IsUnimplemented(why);
+}
+
 // Used on one thread; calls may overlap. An error that IsRetriable is worth another try, and kUnimplemented means that
 // the cluster lacks the request. The error code of a single topic or partition is part of the result.
 //
@@ -123,6 +128,9 @@ class Admin {
   // `keep`: asks for ten years instead of offsets.retention.minutes.
   Result<std::vector<RefusedPartition>> CommitOffsets(std::string group, std::vector<OffsetCommitTopic> offsets,
                                                       bool keep = false);
+  // Commits offsets whose metadata must last for ten years. Each topic is stored whole or not at all, and one that is
+  // refused keeps no other out. `what` is for GroupRefusal.
+  asio::awaitable<absl::Status> StoreNotes(std::string group, std::vector<OffsetCommitTopic> topics, std::string what);
 
   // --- producers and brokers (admin.cc)
   // `broker`: -1 is any. kAborted: the broker has no ids yet.

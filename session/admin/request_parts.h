@@ -10,6 +10,7 @@
 #include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/incremental_alter_configs.h"
+#include "session/wire/messages/offset_commit.h"
 
 namespace slipstream {
 
@@ -30,6 +31,13 @@ inline size_t WeightInRequest(const AlterConfigsResource& topic) { return 1 + to
 inline size_t WeightInRequest(const CreatePartitionsTopic& topic) { return 1 + static_cast<size_t>(topic.count); }
 inline size_t WeightInRequest(const CreatableTopic& topic) {
   return 1 + static_cast<size_t>(std::max(topic.num_partitions, 0)) + topic.assignments.size() + topic.configs.size();
+}
+// The coordinator writes a request as one batch, and the metadata of an offset has up to 4 kB.
+inline size_t WeightInRequest(const OffsetCommitTopic& topic) {
+  size_t weight = 1;
+  for (const OffsetCommitPartition& offset : topic.partitions)
+    weight += 1 + offset.committed_metadata.value_or("").size() / 200;
+  return weight;
 }
 
 // Keeps the order. An item that is heavier than `weight_max` gets a request of its own.

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "link/promote/promoted_topic.h"
-#include "link/topics/state_groups.h"
+#include "link/topics/noted_origins.h"
 #include "link/topics/stored_settings.h"
 #include "mirror/topics/topic_origins.h"
 

@@ -8,7 +8,6 @@
 #include "audit/batch_difference.h"
 #include "fetcher/client/same_topic.h"
 #include "link/topics/noted_origins.h"
-#include "link/topics/state_groups.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {
