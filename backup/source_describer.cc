@@ -84,18 +84,14 @@ asio::awaitable<absl::StatusOr<OffsetsByGroup>> SourceDescriber::Groups(TopicPat
 }
 
 asio::awaitable<std::vector<std::string>> SourceDescriber::ShareGroups(TopicPatterns wanted) {
-  std::vector<std::string> groups;
-  if (!admin_.metadata().topics.contains("__share_group_state")) co_return groups;  // the first share group creates it
   const Admin::GroupFilter is_wanted = [&wanted](const ListedGroup& group) -> absl::StatusOr<bool> {
     if (!IsShareGroup(group)) return false;
     return wanted.Matches(group.group_id);
   };
-  const std::vector<BrokerId> brokers = admin_.LiveBrokers();
-  for (const BrokerId broker : brokers) {
-    const absl::StatusOr<std::vector<std::string>> listed = co_await admin_.ListGroups(broker, is_wanted);
-    if (listed.ok()) groups.insert(groups.end(), listed->begin(), listed->end());
-  }
-  co_return groups;
+  GroupsOfCluster listed;
+  // The first share group creates this topic.
+  if (admin_.metadata().topics.contains("__share_group_state")) listed = co_await admin_.ListGroups(is_wanted);
+  co_return listed.ids;
 }
 
 }  // namespace slipstream

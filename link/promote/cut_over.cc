@@ -102,7 +102,7 @@ asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransaction
   if (order_.without_source) co_return TransactionsByProducer();
   std::vector<int64_t> producers;
   for (const UnendedTransaction& open : fresh_.OpenTransactions()) producers.push_back(open.producer_id);
-  co_return co_await ListTransactionsOf(std::move(producers), source_);
+  co_return co_await source_.ListTransactions(std::move(producers));
 }
 
 asio::awaitable<absl::Status> CutOver::Prepare() {

@@ -15,8 +15,8 @@
 #include "link/link.h"
 #include "link/promote/link_copies.h"
 #include "link/promote/producer_ids.h"
-#include "link/promote/source_transactions.h"
 #include "link/proof/link_audit.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -49,7 +49,8 @@ class CutOver {
   // --- the steps (cut_over.cc)
   bool has_begun() const;  // an earlier call has done all that can be taken back
   absl::Status CheckPartitions() const;
-  // Lists the open transactions as the source's coordinators know them.
+  // Lists the open transactions as the source's coordinators know them. Only they know whether one is committed
+  // already: its end reaches the partitions later.
   asio::awaitable<absl::StatusOr<TransactionsByProducer>> ListTransactions();
   // Does all that can be taken back, and then notes in the link's files that the cut-over has begun.
   asio::awaitable<absl::Status> Begin();

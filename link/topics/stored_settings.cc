@@ -109,18 +109,13 @@ asio::awaitable<absl::Status> SettingsKeeper::ReadSource() {
     if (copies.try_emplace(link.source_topic, copy).second) names.push_back(link.source_topic);
     if (config_.names.Of(link.source_topic) == copy) copies[link.source_topic] = copy;  // not one of an earlier rule
   }
-  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await source_.DescribeSettings(std::move(names)));
-  absl::Status refused;
-  for (const DescribeConfigsResult& result : results) {
-    if (result.error_code == KafkaError::kNone) {
-      known_[copies[result.resource_name]] = ReadSettings(result);
-      continue;
-    }
-    const std::string why = absl::StrCat("the source does not describe topic ", result.resource_name, ": ",
-                                         KafkaErrorName(result.error_code));
-    refused.Update(IsRetriable(result.error_code) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why));
-  }
-  co_return refused;
+  UndescribedTopics undescribed;
+  SLIP_CO_ASSIGN_OR_RETURN(SettingsByTopic described, co_await ReadSettingsOf(source_, std::move(names), &undescribed));
+  for (auto& [topic, settings] : described) known_[copies[topic]] = std::move(settings);
+  if (undescribed.empty()) co_return absl::OkStatus();
+  const auto& [topic, error] = *undescribed.begin();
+  const std::string why = absl::StrCat("the source does not describe topic ", topic, ": ", KafkaErrorName(error));
+  co_return IsRetriable(error) ? absl::UnavailableError(why) : absl::FailedPreconditionError(why);
 }
 
 asio::awaitable<absl::Status> SettingsKeeper::Store() {

@@ -11,6 +11,7 @@
 #include "mirror/groups/group_choice.h"
 #include "mirror/groups/group_refusal.h"
 #include "mirror/groups/target_place.h"
+#include "session/admin/request_parts.h"
 #include "session/wire/entry_of.h"
 
 namespace slipstream {
@@ -330,10 +331,7 @@ asio::awaitable<absl::Status> GroupSync::LeaveOutOlder(std::string group, std::v
 
 asio::awaitable<absl::Status> GroupSync::Store(std::string group, std::vector<Commit> commits) {
   // The coordinator writes a request as one batch, which has a maximum size.
-  for (size_t begin = 0; begin < commits.size(); begin += kCommitsMax) {
-    const auto first = commits.begin() + static_cast<ptrdiff_t>(begin);
-    const auto last = commits.begin() + static_cast<ptrdiff_t>(std::min(commits.size(), begin + kCommitsMax));
-    std::vector<Commit> some(first, last);
+  for (std::vector<Commit>& some : DivideAmongRequests(std::move(commits), kCommitsMax)) {
     absl::StatusOr<KafkaError> error = co_await StoreSome(group, some);
     if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge) {
       for (Commit& commit : some) commit.offsets.metadata.clear();

@@ -79,16 +79,24 @@ Admin::Result<ProducerStamp> Admin::NewProducerId(BrokerId broker) {
   co_return WithKafkaError(absl::FailedPreconditionError(why), response.error_code);
 }
 
-Admin::Result<std::vector<ListedTransaction>> Admin::ListTransactions(BrokerId coordinator,
-                                                                      std::vector<int64_t> producers) {
+Admin::Result<TransactionsByProducer> Admin::ListTransactions(std::vector<int64_t> producers) {
+  TransactionsByProducer transactions;
+  for (const int64_t producer : producers) transactions[producer].producer_id = producer;
+  if (producers.empty()) co_return transactions;
   const ListTransactionsRequest request{.state_filters = {}, .producer_id_filters = std::move(producers)};
-  ListTransactionsResponse response;
-  const absl::Status called = co_await CallVia(brokers_.To(coordinator), request, response);
-  if (!called.ok()) co_return Annotate(called, cluster_);
-  if (response.error_code != KafkaError::kNone)
-    co_return absl::UnavailableError(absl::StrCat("broker ", coordinator.value, " of the ", cluster_,
-                                                  " lists no transactions: ", KafkaErrorName(response.error_code)));
-  co_return std::move(response.transactions);
+  const std::vector<BrokerId> coordinators = LiveBrokers();  // each broker lists its own only
+  for (const BrokerId coordinator : coordinators) {
+    ListTransactionsResponse response;
+    const absl::Status called = co_await CallVia(brokers_.To(coordinator), request, response);
+    if (absl::IsUnimplemented(called)) continue;
+    if (!called.ok()) co_return Annotate(called, cluster_);
+    if (response.error_code != KafkaError::kNone)
+      co_return absl::UnavailableError(absl::StrCat("broker ", coordinator.value, " of the ", cluster_,
+                                                    " lists no transactions: ", KafkaErrorName(response.error_code)));
+    for (const ListedTransaction& transaction : response.transactions)
+      transactions[transaction.producer_id] = transaction;
+  }
+  co_return transactions;
 }
 
 Admin::Result<std::vector<DescribeProducersTopicResponse>> Admin::DescribeProducers(

@@ -51,6 +51,11 @@ struct GroupsWithOffsets {
   absl::Status incomplete;  // why groups may be missing; OK: none is
 };
 
+using TransactionsByProducer = std::map<int64_t, ListedTransaction>;
+
+// Returns true if the coordinator has decided the end, which may be missing in some partitions yet.
+inline bool IsEnding(const ListedTransaction& transaction) { return transaction.state.starts_with("Prepare"); }
+
 // Returns true if a cluster has no groups, or refuses them to this client. It then counts as one without notes.
 inline bool IsWithoutGroups(const absl::Status& why) {
   return absl::IsPermissionDenied(why) || absl::IsFailedPrecondition(why) || absl::IsUnimplemented(why);
@@ -135,7 +140,9 @@ class Admin {
   // --- producers and brokers (admin.cc)
   // `broker`: -1 is any. kAborted: the broker has no ids yet.
   Result<ProducerStamp> NewProducerId(BrokerId broker);
-  Result<std::vector<ListedTransaction>> ListTransactions(BrokerId coordinator, std::vector<int64_t> producers);
+  // Returns one transaction for each of `producers`. Its state is empty if no broker tells it: this client may not
+  // DESCRIBE it, the cluster has forgotten it, or its coordinator is older than Kafka 3.0.
+  Result<TransactionsByProducer> ListTransactions(std::vector<int64_t> producers);
   Result<std::vector<DescribeProducersTopicResponse>> DescribeProducers(BrokerId replica,
                                                                         std::vector<TopicPartition> partitions);
   Result<KafkaError> AbortTransaction(BrokerId leader, TopicPartition partition, ProducerStamp producer,

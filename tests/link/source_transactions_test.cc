@@ -1,4 +1,4 @@
-#include "link/promote/source_transactions.h"
+#include "session/admin/admin.h"
 
 #include "tests/session/connection_testing.h"
 
@@ -28,7 +28,7 @@ class SourceTransactionsTest : public ConnectionTest {
     Admin admin(io_, config_, source, "source");
     std::optional<absl::StatusOr<TransactionsByProducer>> listed;
     asio::co_spawn(
-        io_, ListTransactionsOf(std::move(producers), admin),
+        io_, admin.ListTransactions(std::move(producers)),
         [&](std::exception_ptr, absl::StatusOr<TransactionsByProducer> result) { listed = std::move(result); });
     RunUntil([&] { return listed.has_value(); });
     return listed.value_or(absl::InternalError("it hangs"));
