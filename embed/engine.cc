@@ -1,7 +1,6 @@
 #include "embed/engine.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <boost/asio/co_spawn.hpp>
 
@@ -199,9 +198,7 @@ std::string Follower::Engine::DescribeWhatIsBehind() const {
     behind.push_back(absl::StrCat(snapshot.partition.ToString(), " (", NameOf(snapshot.state), lag, ")"));
   }
   if (behind.empty()) return "no such topic or partition at the source";
-  const size_t named = std::min(behind.size(), kPartitionsNamedMax);
-  std::string text = absl::StrJoin(behind.begin(), behind.begin() + static_cast<ptrdiff_t>(named), ", ");
-  if (named < behind.size()) absl::StrAppend(&text, " and ", behind.size() - named, " more");
+  std::string text = ListSomeNames(behind, kPartitionsNamedMax);
   if (const std::string open = import_ != nullptr ? import_->DescribeOpenTransaction() : ""; !open.empty())
     absl::StrAppend(&text, "; ", open);
   return text;

@@ -15,8 +15,6 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kTopicsNamedMax = 10;
-
 absl::StatusOr<bool> MatchesAny(const NamePattern& pattern, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     SLIP_ASSIGN_OR_RETURN(const bool matches, pattern.Matches(name));
@@ -83,8 +81,8 @@ absl::StatusOr<std::set<std::string>> FindExclusions(const NamePattern& pattern,
 
 }  // namespace
 
-std::string ListSomeNames(const std::vector<std::string>& names) {
-  const size_t named = std::min(names.size(), kTopicsNamedMax);
+std::string ListSomeNames(const std::vector<std::string>& names, size_t named_max) {
+  const size_t named = std::min(names.size(), named_max);
   std::string text = absl::StrJoin(names.begin(), names.begin() + static_cast<ptrdiff_t>(named), ", ");
   if (named < names.size()) absl::StrAppend(&text, " and ", names.size() - named, " more");
   return text;

@@ -17,8 +17,8 @@ struct TopicNames {
   std::vector<std::string> internal;  // such as __consumer_offsets, if those are left out
 };
 
-// Returns the first ten names, as in "a, b and 7 more".
-std::string ListSomeNames(const std::vector<std::string>& names);
+// Returns the first names, as in "a, b and 7 more".
+std::string ListSomeNames(const std::vector<std::string>& names, size_t named_max = 10);
 
 // Plain data, for any thread.
 class TopicPatterns {

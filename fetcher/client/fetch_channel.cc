@@ -126,14 +126,6 @@ Cursor* FetchChannel::FindUnmoved(const TopicPartition& partition) const {
   return cursor != nullptr && cursor->is_checked_ ? cursor : nullptr;
 }
 
-// Sorted, so that every run has the same order.
-std::vector<TopicPartition> FetchChannel::SortedPartitions() const {
-  std::vector<TopicPartition> partitions;
-  for (const auto& [partition, cursor] : cursors_) partitions.push_back(partition);
-  std::ranges::sort(partitions);
-  return partitions;
-}
-
 std::vector<Cursor*> FetchChannel::Cursors(bool only_behind) const {
   std::vector<Cursor*> cursors;
   for (const auto& [partition, cursor] : cursors_)
@@ -380,9 +372,8 @@ void FetchChannel::ReportFailure(const absl::Status& why) {
   if (far_size_) far_size_->OnFailure();
   wants_pause_ = true;
   const ReadEvent event{ReadEvent::Kind::kInterrupted, Annotate(AsOutage(why), consumer_.config_.cluster)};
-  for (const TopicPartition& partition : SortedPartitions()) {
-    Cursor* const cursor = Find(partition);
-    if (cursor == nullptr) continue;
+  for (Cursor* const cursor : Cursors(/*only_behind=*/false)) {
+    if (cursor->channel_ != this) continue;  // a callback has withdrawn it
     if (cursor->replica_ >= BrokerId{0}) consumer_.names_rack_ = false;
     events_.OnEvent(*cursor, event);
   }

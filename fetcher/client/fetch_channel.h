@@ -34,7 +34,7 @@ class FetchChannel {
 
   // Gives the cursor to another channel to the same broker. Its part of a response that is under way is dropped.
   void HandOver(Cursor& cursor, FetchChannel& other);
-  std::vector<Cursor*> Cursors(bool only_behind) const;  // sorted
+  std::vector<Cursor*> Cursors(bool only_behind) const;  // sorted, so that every run has the same order
   size_t size() const { return cursors_.size(); }
   size_t behind() const { return behind_; }  // cursors
   bool is_open() const { return is_open_; }
@@ -50,7 +50,6 @@ class FetchChannel {
   Cursor* Find(const TopicPartition& partition) const;  // nullptr: it was withdrawn
   // Returns the cursor if it is still where the last request had it.
   Cursor* FindUnmoved(const TopicPartition& partition) const;
-  std::vector<TopicPartition> SortedPartitions() const;
   void Request(const Cursor& cursor);
   int32_t PartitionBytesOf(const Cursor& cursor) const;
   int32_t ResponseBytes() const;

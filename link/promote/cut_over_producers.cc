@@ -1,6 +1,5 @@
 // What a CutOver does about producers: those that still write at the source, and the ids of new ones at the target.
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <map>
@@ -18,10 +17,7 @@ constexpr std::chrono::seconds kLastRecordsWait{4};
 constexpr size_t kProducersNamed = 20;
 
 std::string NameSomeProducers(const std::set<std::string>& producers) {
-  const size_t named = std::min(producers.size(), kProducersNamed);
-  const std::string text =
-      absl::StrJoin(producers.begin(), std::next(producers.begin(), static_cast<int>(named)), ", ");
-  return named == producers.size() ? text : absl::StrCat(text, " and ", producers.size() - named, " more");
+  return ListSomeNames(std::vector<std::string>(producers.begin(), producers.end()), kProducersNamed);
 }
 
 std::string DescribeOpen(const std::vector<UnendedTransaction>& open, const TransactionsByProducer& transactions) {

@@ -1,10 +1,10 @@
 #include "mirror/plan/advice.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 
+#include "fetcher/topic_patterns.h"
 #include "session/login/login.h"
 
 namespace slipstream {
@@ -43,11 +43,6 @@ std::string HowToAllow(const Endpoint& broker, const SecurityConfig& security,
   return command;
 }
 
-std::string ListTopics(const std::vector<std::string>& topics) {
-  const size_t listed = std::min(topics.size(), kTopicsListedMax);
-  std::string text = absl::StrJoin(topics.begin(), topics.begin() + static_cast<ptrdiff_t>(listed), ", ");
-  if (listed < topics.size()) absl::StrAppend(&text, " and ", topics.size() - listed, " more");
-  return text;
-}
+std::string ListTopics(const std::vector<std::string>& topics) { return ListSomeNames(topics, kTopicsListedMax); }
 
 }  // namespace slipstream

@@ -115,7 +115,7 @@ TopicOrigins::TopicOrigins(TaskGroup& owner, const MirrorConfig& config, const C
 
 asio::awaitable<void> TopicOrigins::Look() {
   const Attempt read = [this]() -> asio::awaitable<absl::Status> {
-    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await Read(source_groups_));
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await ReadTopicNotes(source_groups_, changes_nothing_));
     at_source_ = std::move(found);
     co_return absl::OkStatus();
   };
@@ -167,7 +167,7 @@ Circle TopicOrigins::Watch(const std::string& topic, const TopicNote& note, std:
 asio::awaitable<void> TopicOrigins::LookAtTarget() {
   if (knows_target_) co_return;
   const Attempt read = [this]() -> asio::awaitable<absl::Status> {
-    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await Read(target_groups_));
+    SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await ReadTopicNotes(target_groups_, changes_nothing_));
     at_target_ = std::move(found);
     knows_target_ = true;
     co_return absl::OkStatus();
@@ -180,11 +180,6 @@ void TopicOrigins::ForgetTarget(const std::string& topic_at_target) {
   stored_.erase(topic_at_target);
 }
 
-bool TopicOrigins::IsNotedCopy(const std::string& topic_at_target) const {
-  const auto note = at_target_.find(topic_at_target);
-  return note != at_target_.end() && note->second.origins.contains(source_.cluster_id);
-}
-
 TopicOwners OwnersIn(const NotesByTopic& notes, const ClusterMetadata& source, const ClusterMetadata& target) {
   TopicOwners owners;
   for (const auto& [copy, note] : notes)
@@ -194,10 +189,10 @@ TopicOwners OwnersIn(const NotesByTopic& notes, const ClusterMetadata& source, c
   return owners;
 }
 
-const CopiedSettings& TopicOrigins::GivenSettings(const std::string& topic_at_target) const {
-  static const CopiedSettings kNone;
+const TopicNote& TopicOrigins::NoteOf(const std::string& topic_at_target) const {
+  static const TopicNote kNone{};
   const auto note = at_target_.find(topic_at_target);
-  return note == at_target_.end() ? kNone : note->second.given;
+  return note == at_target_.end() ? kNone : note->second;
 }
 
 void TopicOrigins::NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given) {
@@ -205,11 +200,6 @@ void TopicOrigins::NoteGivenSettings(const std::string& topic_at_target, CopiedS
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
   note.former = Combine(note.former, RaisedLimits(LimitsIn(note.given), LimitsIn(given), now.count()));
   note.given = std::move(given);
-}
-
-FormerRetention TopicOrigins::FormerRetentionOf(const std::string& topic_at_target) const {
-  const auto note = at_target_.find(topic_at_target);
-  return note == at_target_.end() ? FormerRetention() : note->second.former;
 }
 
 asio::awaitable<void> TopicOrigins::Store(const MirroredTopics& topics) {
@@ -280,7 +270,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     note.copy_of[source_.cluster_id] = from;
     note.given = GivenSettings(to);
     note.former = FormerRetentionOf(to);
-    if (const auto known = at_target_.find(to); known != at_target_.end()) note.stopped = known->second.stopped;
+    note.stopped = NoteOf(to).stopped;
     const auto stored = stored_.find(to);
     const bool is_stored = stored != stored_.end() && stored->second.given == note.given &&
                            stored->second.former == note.former && stored->second.stopped == note.stopped &&
@@ -289,7 +279,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   }
   if (changed.empty()) co_return absl::OkStatus();
   // Other mirrors may write to the same topics.
-  SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic at_target, co_await Read(target_groups_));
+  SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic at_target, co_await ReadTopicNotes(target_groups_, changes_nothing_));
   std::vector<OffsetCommitTopic> offsets;
   for (const std::string& topic : changed) {
     TopicNote& merged = at_target[topic];

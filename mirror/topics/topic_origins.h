@@ -76,16 +76,20 @@ class TopicOrigins {
   void LookAtTargetAgain() { knows_target_ = false; }     // at the next call of LookAtTarget
   void ForgetTarget(const std::string& topic_at_target);  // which was deleted
   // Returns true if a mirror has noted in the target that this topic comes from the source.
-  bool IsNotedCopy(const std::string& topic_at_target) const;
+  bool IsNotedCopy(const std::string& topic_at_target) const {
+    return NoteOf(topic_at_target).origins.contains(source_.cluster_id);
+  }
   TopicOwners NotedOwners() const { return OwnersIn(at_target_, source_, target_); }
   const NotesByTopic& at_target() const { return at_target_; }
   // From now on it reads only notes that are listed. Asking for others would make a new cluster create a topic.
   void ChangeNothing() { changes_nothing_ = true; }
   // The settings that the mirrors have given to the topic, as far as they decide about deletion.
-  const CopiedSettings& GivenSettings(const std::string& topic_at_target) const;
+  const CopiedSettings& GivenSettings(const std::string& topic_at_target) const {
+    return NoteOf(topic_at_target).given;
+  }
   // For the next Store. Also notes what the topic may have deleted by the limits that this raises.
   void NoteGivenSettings(const std::string& topic_at_target, CopiedSettings given);
-  FormerRetention FormerRetentionOf(const std::string& topic_at_target) const;
+  FormerRetention FormerRetentionOf(const std::string& topic_at_target) const { return NoteOf(topic_at_target).former; }
 
   // Stores the origins of the target's topics, for mirrors that copy from there; the first time it waits up to 10
   // seconds for that. Call it before the first record is copied, but only for topics that are copied.
@@ -102,9 +106,7 @@ class TopicOrigins {
   bool IsLeftOut(const std::string& topic) const { return left_out_.contains(topic); }
 
  private:
-  asio::awaitable<absl::StatusOr<NotesByTopic>> Read(Admin& cluster) const {
-    return ReadTopicNotes(cluster, changes_nothing_);
-  }
+  const TopicNote& NoteOf(const std::string& topic_at_target) const;  // an empty one if it has none
   // Returns true if a topic that came from the target would be copied into the one that it came from.
   bool GoesBack(const std::string& topic, const TopicNote& note) const;
   // `has_ended`: this mirror has.

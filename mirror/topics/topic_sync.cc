@@ -1,7 +1,6 @@
 #include "mirror/topics/topic_sync.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <utility>
@@ -24,10 +23,7 @@ TopicFilter FilterOf(const MirrorConfig& config) { return {config.topics, config
 }  // namespace
 
 std::string NameSomeTopics(const std::vector<std::string>& topics) {
-  const size_t named = std::min(topics.size(), kTopicsNamed);
-  std::string text = absl::StrJoin(topics.begin(), topics.begin() + static_cast<ptrdiff_t>(named), ", ");
-  if (named < topics.size()) absl::StrAppend(&text, " and ", topics.size() - named, " more topics");
-  return text;
+  return ListSomeNames(topics, kTopicsNamed) + (topics.size() > kTopicsNamed ? " topics" : "");
 }
 
 absl::StatusOr<bool> IsWanted(const std::string& topic, const MirrorConfig& config) {
