@@ -8,8 +8,8 @@
 #include <set>
 #include <utility>
 
-#include "kraft/acls/authorizer_check.h"
 #include "log/status.h"
+#include "session/wire/messages/describe_acls.h"
 #include "session/wire/messages/unregister_broker.h"
 
 namespace slipstream {
@@ -22,6 +22,19 @@ constexpr int16_t kReplicaEpochsFrom = 10;  // the metadata.version from which f
 std::optional<StandardAuthorizer> MakeAuthorizer(const KraftMemberConfig& config, const ClusterImage& image) {
   if (!config.authorizer) return std::nullopt;
   return StandardAuthorizer(*config.authorizer, image);
+}
+
+// Returns kFailedPrecondition if the cluster has an authorizer: a broker without one would show everything to
+// everybody, and pass requests on as its own. Other errors: no controller responds. An authorizer without ACLs leaves
+// no trace in the metadata log. But only without an authorizer is the response SECURITY_DISABLED.
+asio::awaitable<absl::Status> CheckNoAuthorizer(ControllerConnection& controller) {
+  DescribeAclsResponse response;
+  const DescribeAclsRequest request{.resource_type_filter = AclResourceType::kCluster};
+  SLIP_CO_RETURN_IF_ERROR(co_await controller.Call(request, response));
+  if (response.error_code == KafkaError::kSecurityDisabled) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(
+      "the cluster has an authorizer, and this broker would let every client do everything: set authorizer.class.name "
+      "and super.users as for the other brokers, or use --mode passive");
 }
 
 }  // namespace

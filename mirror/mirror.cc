@@ -9,7 +9,7 @@
 #include "log/trouble.h"
 #include "mirror/records/source_consumer.h"
 #include "mirror/topics/copy_login.h"
-#include "mirror/topics/kept_names.h"
+#include "mirror/topics/copy_naming.h"
 
 namespace slipstream {
 namespace {

@@ -7,7 +7,7 @@
 #include "audit/group_members.h"
 #include "link/promote/cut_over.h"
 #include "log/status.h"
-#include "mirror/groups/group_choice.h"
+#include "mirror/groups/group_rules.h"
 
 namespace slipstream {
 namespace {

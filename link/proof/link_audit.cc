@@ -11,7 +11,7 @@
 #include "link/proof/linked_groups.h"
 #include "link/topics/source_settings.h"
 #include "log/deletion_settings.h"
-#include "session/admin/setting_values.h"
+#include "session/admin/topic_facts.h"
 
 namespace slipstream {
 namespace {

@@ -1,6 +1,8 @@
 // Decides which of the target's topics a link with --failback may take over. Nobody else can write to them afterwards,
-// so the direction has to be proven first.
+// so it has to be proven first that the direction is right, and that they are exact copies.
 #pragma once
+
+#include <absl/status/status.h>
 
 #include <chrono>
 #include <map>
@@ -58,5 +60,10 @@ class FailbackChoice {
   PartitionReader& target_reader_;
   std::map<Uuid, Look> first_looks_;  // by the ids of the target's topics
 };
+
+// Returns OK if the target's partition is empty, or if the source has its last records at the same offsets.
+// kFailedPrecondition says what differs. Other errors are those of PartitionReader.
+asio::awaitable<absl::Status> CheckCopy(PartitionReader& source, TopicPartition from, PartitionReader& target,
+                                        TopicPartition to);
 
 }  // namespace slipstream

@@ -9,7 +9,6 @@
 #include <iterator>
 #include <utility>
 
-#include "link/topics/copy_check.h"
 #include "link/topics/source_settings.h"
 #include "log/status.h"
 #include "mirror/advice.h"

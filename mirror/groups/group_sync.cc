@@ -7,9 +7,7 @@
 
 #include "audit/group_members.h"
 #include "log/status.h"
-#include "mirror/groups/commit_metadata.h"
-#include "mirror/groups/group_choice.h"
-#include "mirror/groups/group_refusal.h"
+#include "mirror/groups/group_rules.h"
 #include "mirror/groups/target_place.h"
 #include "session/admin/request_parts.h"
 #include "session/wire/entry_of.h"

@@ -27,4 +27,12 @@ struct TargetPlace {
 asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
                                                              std::optional<NotedPlace> noted);
 
+// Finds the place of an offset of a compacted source by the first record after it. The records before a group's offset
+// are the older ones, so the two clusters have often removed different ones of them.
+// Returns the offset of that record's copy, or of an equal record before it. nullopt: it is gone, it is too far from
+// the end, or the source has it again later, so that a later copy could be taken for it.
+asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindNextRecord(PartitionReader& source, TopicPartition from,
+                                                                      Offset offset, PartitionReader& target,
+                                                                      TopicPartition to, NotedPlace around);
+
 }  // namespace slipstream

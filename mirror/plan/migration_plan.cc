@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "log/deletion_settings.h"
-#include "mirror/groups/group_choice.h"
+#include "mirror/groups/group_rules.h"
 #include "mirror/plan/advice.h"
 
 namespace slipstream {

@@ -10,7 +10,7 @@
 #include "audit/deletion_rules.h"
 #include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
-#include "session/admin/setting_values.h"
+#include "session/admin/topic_facts.h"
 
 namespace slipstream {
 namespace {

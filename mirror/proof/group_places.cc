@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "mirror/groups/group_choice.h"
+#include "mirror/groups/group_rules.h"
 #include "session/admin/ask_at_once.h"
 
 namespace slipstream {

@@ -16,7 +16,7 @@
 #include "mirror/proof/record_searches.h"
 #include "mirror/topics/acl_sync.h"
 #include "mirror/topics/copy_login.h"
-#include "mirror/topics/kept_names.h"
+#include "mirror/topics/copy_naming.h"
 #include "mirror/topics/topic_origins.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"

@@ -11,7 +11,6 @@
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
-#include "mirror/groups/next_record.h"
 #include "mirror/groups/target_place.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"

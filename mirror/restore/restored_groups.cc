@@ -7,8 +7,7 @@
 
 #include "audit/group_members.h"
 #include "log/status.h"
-#include "mirror/groups/commit_metadata.h"
-#include "mirror/groups/group_refusal.h"
+#include "mirror/groups/group_rules.h"
 #include "mirror/restore/record_restore.h"
 
 namespace slipstream {

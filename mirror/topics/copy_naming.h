@@ -5,10 +5,12 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "fetcher/follow_notice.h"
 #include "mirror/mirror_config.h"
+#include "session/cluster_metadata.h"
 
 namespace slipstream {
 
@@ -41,5 +43,11 @@ class CopyNaming {
   std::map<std::string, absl::Status> decided_, refused_;  // by the source's names
   TopicOwners owners_;                                     // in this run
 };
+
+// Lets copies keep the names that they got from a release that ignored source.cluster.alias.
+// Changes `config` to the names without the alias if the target has a copy with such a name, and then returns a warning
+// for the user. Only the first call decides.
+std::optional<std::string> KeepNamesOfCopies(const ClusterMetadata& source, const ClusterMetadata& target,
+                                             MirrorConfig& config);
 
 }  // namespace slipstream

@@ -10,14 +10,12 @@
 #include <vector>
 
 #include "log/status.h"
-#include "mirror/groups/group_choice.h"
+#include "mirror/groups/group_rules.h"
 #include "mirror/plan/advice.h"
 #include "mirror/plan/migration_plan.h"
-#include "mirror/plan/mirror_rights.h"
 #include "mirror/plan/target_trial.h"
 #include "mirror/position/position_store.h"
 #include "mirror/topics/copy_naming.h"
-#include "mirror/topics/kept_names.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
 #include "mirror/topics/topic_sync.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "log/status.h"
-#include "mirror/groups/group_choice.h"
+#include "mirror/groups/group_rules.h"
 #include "session/admin/ask_at_once.h"
 #include "session/cluster_client.h"
 #include "tool/verify/gate/audited_side.h"
