@@ -15,6 +15,21 @@
 
 namespace slipstream {
 
+// Adds a flag that refuses an empty value.
+inline CLI::Option* AddTextFlag(CLI::App& command, const std::string& names, std::string& value,
+                                const std::string& help) {
+  return command.add_option(names, value, help)->check(NotEmpty());
+}
+
+template <typename T>
+CLI::Option* AddPathFlag(CLI::App& command, const std::string& names, T& path, const std::string& help) {
+  return command.add_option(names, path, help)->transform(Path());
+}
+
+inline void AddFormatFlag(CLI::App& command, std::string& format) {
+  command.add_option("--format", format, "human or json")->transform(OneOf({"human", "json"}));
+}
+
 // Adds a flag that may be repeated. A further word after it is a mistake, not another value.
 template <typename T>
 CLI::Option* AddListFlag(CLI::App& command, const std::string& names, std::vector<T>& values, const std::string& help) {

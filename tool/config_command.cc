@@ -15,6 +15,7 @@
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
 #include "settings/properties.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/mirror/mirror_settings.h"
@@ -96,8 +97,7 @@ void AddConfigCommand(CLI::App& app, ConfigFlags& flags,
     command->footer(absl::StrCat("Example:\n  slipstream config ", name, " --config ", name, ".properties\n"));
     if (command->get_option_no_throw("--log-format") == nullptr) AddLogFlags(*command, flags.ignored);
     for (CLI::Option* const option : command->get_options()) option->required(false);
-    if (command->get_option_no_throw("--format") == nullptr)
-      command->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+    if (command->get_option_no_throw("--format") == nullptr) AddFormatFlag(*command, flags.format);
     std::vector<const CLI::Option*> own;
     for (const std::string& flag : own_flags) own.push_back(command->get_option(flag));
     command->callback([&its_flags, choose, own, command] {

@@ -31,6 +31,12 @@ inline CLI::Validator NotNegative() {
       [](const std::string& value) { return std::string(value.front() == '-' ? "must not be negative" : ""); }, "");
 }
 
+// Refuses a value for which `parse` returns an error, with its message.
+template <typename Parser>
+CLI::Validator Parses(Parser parse) {
+  return CLI::Validator([parse](const std::string& value) { return std::string(parse(value).status().message()); }, "");
+}
+
 // The following ones change the value: pass them to Option::transform.
 
 // Accepts one of several words.

@@ -62,7 +62,7 @@ void AddSettingFlags(CLI::App& command, const PropertyTable& table, GivenFlags& 
 void AddPropertyAndConfigFlags(CLI::App& command, std::vector<std::string>& properties, std::string& config,
                                const std::string& config_help) {
   AddListFlag(command, "--property", properties, "KEY=VALUE; --help-all lists the keys");
-  command.add_option("--config", config, config_help)->check(NotEmpty());
+  AddTextFlag(command, "--config", config, config_help);
 }
 
 }  // namespace slipstream

@@ -15,6 +15,7 @@
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
+#include "tool/flag_checks.h"
 #include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
@@ -200,13 +201,12 @@ void AddPruneFlags(CLI::App& command, PruneFlags& flags) {
   AddBackupReaderFlags(command, flags.backup);
   AddGivenFlag(command, "--keep", "keep the moments of this time, such as 30d (default: the backup's --keep)",
                flags.backup.given);
-  const auto check = [](const std::string& text) { return std::string(ParseGrace(text).status().message()); };
   command
       .add_option(
           "--grace", flags.grace,
           "delete moments only this long after a prune has marked them; 0: at once (default: 1d, or 7d for more "
           "than half of the moments)")
-      ->check(CLI::Validator(check, ""));
+      ->check(Parses(ParseGrace));
   command.add_flag("--dry-run", flags.dry_run, "say what would be deleted, and change nothing");
 }
 

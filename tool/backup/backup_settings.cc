@@ -11,6 +11,7 @@
 #include "settings/paths.h"
 #include "settings/security_properties.h"
 #include "settings/units.h"
+#include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
 #include "tool/flag_checks.h"
 #include "tool/setting_flags.h"
@@ -189,15 +190,14 @@ void AddStoreFlags(CLI::App& command, BackupFlags& flags) {
 
 void AddLocationAndFormat(CLI::App& command, BackupFlags& flags) {
   AddGivenFlag(command, kLocationArgument, "s3://BUCKET/PREFIX or a directory, as for `backup --to`", flags.given);
-  command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+  AddFormatFlag(command, flags.format);
 }
 
 bool NamesLocation(const BackupFlags& flags) { return flags.given.contains(kLocationArgument); }
 
 void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
   AddLocationAndFormat(command, flags);
-  command.add_option("--config", flags.config, "the file of `backup`, for its `to` and s3.* settings")
-      ->check(NotEmpty());
+  AddTextFlag(command, "--config", flags.config, "the file of `backup`, for its `to` and s3.* settings");
   AddStoreFlags(command, flags);
 }
 

@@ -9,6 +9,7 @@
 #include "settings/units.h"
 #include "tool/backup/location_checks.h"
 #include "tool/backup/moment_time.h"
+#include "tool/common_flags.h"
 #include "tool/flag_checks.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
@@ -162,21 +163,16 @@ absl::StatusOr<std::chrono::milliseconds> ParseTimeWithUnit(const std::string& t
 }
 
 CLI::Option* AddMaxAgeFlag(CLI::App& command, std::string& age_max) {
-  const auto check = [](const std::string& text) { return std::string(ParseTimeWithUnit(text).status().message()); };
-  return command
-      .add_option("--max-age", age_max, "exit with code 4 if the backup's newest moment is older than this, such as 2h")
-      ->check(NotEmpty())
-      ->check(CLI::Validator(check, ""));
+  return AddTextFlag(command, "--max-age", age_max,
+                     "exit with code 4 if the backup's newest moment is older than this, such as 2h")
+      ->check(Parses(ParseTimeWithUnit));
 }
 
 void AddAtFlag(CLI::App& command, std::string& at) {
-  const auto check = [](const std::string& text) { return std::string(ParseMomentTime(text).status().message()); };
-  command
-      .add_option("--at", at,
-                  "the backup's last moment at or before this time, such as '2026-12-22 14:29', 'yesterday 14:00' or "
-                  "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
-      ->check(NotEmpty())
-      ->check(CLI::Validator(check, ""));
+  AddTextFlag(command, "--at", at,
+              "the backup's last moment at or before this time, such as '2026-12-22 14:29', 'yesterday 14:00' or "
+              "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
+      ->check(Parses([](const std::string& text) { return ParseMomentTime(text); }));
 }
 
 }  // namespace slipstream

@@ -15,13 +15,10 @@ namespace slipstream {
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   AddAtFlag(command, flags.at);
   CLI::Option* const log_dir =
-      command
-          .add_option("--log-dir", flags.log_dir,
-                      "directory to write; it must be missing, empty, or hold an unfinished restore")
-          ->transform(Path());
+      AddPathFlag(command, "--log-dir", flags.log_dir,
+                  "directory to write; it must be missing, empty, or hold an unfinished restore");
   CLI::Option* const target =
-      command.add_option("--target", flags.target, "HOST:PORT of brokers of a running cluster, to write there")
-          ->check(NotEmpty())
+      AddTextFlag(command, "--target", flags.target, "HOST:PORT of brokers of a running cluster, to write there")
           ->excludes(log_dir);
   AddListFlag(
       command, "--topic", flags.topics,
@@ -50,12 +47,10 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
           ->excludes(log_dir)
           ->excludes(target);
   AddMaxAgeFlag(command, flags.age_max)->needs(check);
-  command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
-      ->transform(Path())
+  AddPathFlag(command, "--target-config", flags.target_config, "file that says how to connect to the target")
       ->needs(target);
   AddListFlag(command, "--property", flags.properties, "KEY=VALUE: how to connect to the target")->needs(target);
-  command.add_option("--topic-prefix", flags.topic_prefix, "prefix for topic names at the target, such as restored.")
-      ->check(NotEmpty())
+  AddTextFlag(command, "--topic-prefix", flags.topic_prefix, "prefix for topic names at the target, such as restored.")
       ->needs(target);
   AddRenameFlag(command, flags.renames)->needs(target);
   command.add_flag("--no-groups", flags.no_groups, "leave the offsets of the target's groups as they are")

@@ -21,9 +21,7 @@ const char* ModeName(MemberMode mode) {
 }  // namespace
 
 void AddJoinFlags(CLI::App& command, JoinFlags& flags) {
-  command.add_option("--config", flags.config, "the server.properties of a Kafka broker")
-      ->required()
-      ->transform(Path());
+  AddPathFlag(command, "--config", flags.config, "the server.properties of a Kafka broker")->required();
   AddListFlag(command, "--property", flags.properties, "KEY=VALUE; wins over the file");
   command
       .add_option(

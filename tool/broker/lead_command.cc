@@ -214,20 +214,14 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
 
 void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   LeadOptions& options = flags.options;
-  command.add_option("--log-dir", options.log_dir, "directory to serve, created if missing")
-      ->required()
-      ->transform(Path());
-  command
-      .add_option("--listen", flags.listen,
-                  "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port; "
-                  "several listeners are separated by commas")
-      ->capture_default_str()
-      ->check(NotEmpty());
-  command
-      .add_option("--advertise", flags.advertise,
-                  "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if "
-                  "--listen is 0.0.0.0)")
-      ->check(NotEmpty());
+  AddPathFlag(command, "--log-dir", options.log_dir, "directory to serve, created if missing")->required();
+  AddTextFlag(command, "--listen", flags.listen,
+              "IP:PORT, also SSL://IP:PORT, SASL_PLAINTEXT://... or SASL_SSL://...; port 0: any free port; "
+              "several listeners are separated by commas")
+      ->capture_default_str();
+  AddTextFlag(command, "--advertise", flags.advertise,
+              "HOST:PORT that clients connect to, one for each listener (default: that of --listen; required if "
+              "--listen is 0.0.0.0)");
   AddListFlag(command, "--generate", flags.generate,
               "TOPIC:PARTITIONS:BYTES: write generated records to a topic before serving it, such as demo:4:1GB; "
               "may be repeated");
@@ -245,13 +239,11 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
       ->transform(Size())
       ->default_str(absl::StrCat(options.log.segment_bytes));
   AddListFlag(command, "--property", flags.properties, "KEY=VALUE; --help-all lists the keys");
-  command.add_option("--config", flags.config, "file of KEY=VALUE lines; --property wins")->transform(Path());
+  AddPathFlag(command, "--config", flags.config, "file of KEY=VALUE lines; --property wins");
   command.add_flag("--controller", options.cluster.is_controller,
                    "begin a cluster of several lead processes; this one chooses the leader of each partition");
-  command
-      .add_option("--join", flags.join,
-                  "join the cluster of the process with --controller, which listens at this HOST:PORT")
-      ->check(NotEmpty());
+  AddTextFlag(command, "--join", flags.join,
+              "join the cluster of the process with --controller, which listens at this HOST:PORT");
   command
       .add_option("--broker-id", options.cluster.broker_id, "with --join: the id of this broker, unique in the cluster")
       ->check(CLI::Range(0, 1'000'000));

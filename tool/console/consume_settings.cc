@@ -157,18 +157,15 @@ absl::Status ReadConsumer(const ConsumeFlags& flags, ConsumeSettings& settings) 
 }  // namespace
 
 void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
-  command
-      .add_option("--bootstrap-server", flags.bootstrap_server, "HOST:PORT of one or more brokers, separated by commas")
-      ->check(NotEmpty());
-  command.add_option("--topic", flags.topic, "topic to read")->required()->check(NotEmpty());
+  AddTextFlag(command, "--bootstrap-server", flags.bootstrap_server,
+              "HOST:PORT of one or more brokers, separated by commas");
+  AddTextFlag(command, "--topic", flags.topic, "topic to read")->required();
   command.add_flag("--from-beginning", flags.from_beginning,
                    "begin with the oldest record; by default only records are read that are written from now on");
   command.add_option("--partition", flags.partition, "read only this partition")->check(NotNegative());
-  command
-      .add_option("--offset", flags.offset,
-                  "begin here in --partition: a number, earliest or latest; or in all partitions at a time, such as "
-                  "'yesterday 14:00'")
-      ->check(NotEmpty());
+  AddTextFlag(command, "--offset", flags.offset,
+              "begin here in --partition: a number, earliest or latest; or in all partitions at a time, such as "
+              "'yesterday 14:00'");
   command.add_option("--max-messages", flags.max_messages, "end after this number of records; -1: no limit")
       ->default_str("-1");
   command.add_option("--timeout-ms", flags.timeout_ms, "end when no record has come for this time; -1: no limit")
@@ -180,7 +177,7 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
           "records after them (default)")
       ->transform(OneOf({"stop", "continue"}));
   AddAcceptGapsFlag(command, [&flags] { flags.on_gap = "continue"; });
-  command.add_option("--isolation-level", flags.isolation_level, "same as isolation.level")->check(NotEmpty());
+  AddTextFlag(command, "--isolation-level", flags.isolation_level, "same as isolation.level");
   AddListFlag(command, "--property,--formatter-property", flags.formatter_properties,
               "KEY=VALUE: how records are printed; --help-all lists the keys");
   AddListFlag(command, "--consumer-property,--command-property", flags.consumer_properties,

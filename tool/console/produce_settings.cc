@@ -191,16 +191,12 @@ absl::Status ReadProducer(const ProduceFlags& flags, ProduceSettings& settings) 
 }  // namespace
 
 void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
-  command
-      .add_option("--bootstrap-server", flags.bootstrap_server, "HOST:PORT of one or more brokers, separated by commas")
-      ->check(NotEmpty());
-  command.add_option("--topic", flags.topic, "topic to write to; required for lines")->check(NotEmpty());
-  command
-      .add_option(
-          "--from-log-dir", flags.from_log_dir,
-          "write the records of this log dir instead of lines, to the topics of the same names, or with --topic "
-          "to one of them; a further run writes only what is new")
-      ->transform(Path());
+  AddTextFlag(command, "--bootstrap-server", flags.bootstrap_server,
+              "HOST:PORT of one or more brokers, separated by commas");
+  AddTextFlag(command, "--topic", flags.topic, "topic to write to; required for lines");
+  AddPathFlag(command, "--from-log-dir", flags.from_log_dir,
+              "write the records of this log dir instead of lines, to the topics of the same names, or with --topic "
+              "to one of them; a further run writes only what is new");
   AddExcludeFlag(command, flags.exclude)
       ->description("regular expression for topics of the log dir to leave out; may be repeated")
       ->needs(command.get_option("--from-log-dir"));
@@ -216,7 +212,7 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
       "--config,--producer.config,--command-config", flags.config,
       "file of KEY=VALUE lines, as for --producer-property, which wins; TLS and SASL settings as for follow");
   command.add_flag("--dry-run", flags.dry_run, "check the lines, or list the log dir's partitions, and write nothing");
-  command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+  AddFormatFlag(command, flags.format);
   command.add_flag("--sync", flags.sync, "wait until a record is written before the next one is sent");
   for (const auto& [flag, property] : ProducerShortcuts()) {
     std::string& value = flags.shortcuts[flag];

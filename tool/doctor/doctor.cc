@@ -171,14 +171,11 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
   AddListFlag(command, "--property", options.properties, "KEY=VALUE, as for follow; with --target as for mirror");
   AddSettingFlags(command, table, options.given, {"--topic"});
   command.get_option("--topic")->description("topics to check, as for follow and mirror (default: all)");
-  CLI::Option* const config =
-      command
-          .add_option(
-              "--config", options.config,
-              "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
-              "plans each flow")
-          ->check(NotEmpty());
-  command.add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+  CLI::Option* const config = AddTextFlag(
+      command, "--config", options.config,
+      "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
+      "plans each flow");
+  AddFormatFlag(command, flags.format);
   command.get_option("--source")->excludes(brokers);
   command.get_option("--target")->excludes(log_dir);
   for (CLI::Option* const option : of_mirror)

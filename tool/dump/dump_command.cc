@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "tool/common_flags.h"
 #include "tool/dump/dump.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
@@ -9,9 +10,8 @@
 namespace slipstream {
 
 void AddDumpFlags(CLI::App& command, DumpFlags& flags) {
-  command.add_option("PATH", flags.path, "a log, index or checkpoint file, a partition directory or a log dir")
-      ->required()
-      ->transform(Path());
+  AddPathFlag(command, "PATH", flags.path, "a log, index or checkpoint file, a partition directory or a log dir")
+      ->required();
   command.add_flag("--deep", flags.deep, "show each record too, with its key and value");
 }
 

@@ -18,6 +18,7 @@
 #include "log/partition_metadata.h"
 #include "log/status.h"
 #include "log/topic_partition.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/follow/kraft_records.h"
@@ -158,11 +159,9 @@ absl::Status HandOver(FileIo& io, const HandOverOptions& options) {
 }  // namespace
 
 void AddHandOverFlags(CLI::App& command, HandOverOptions& options) {
-  command
-      .add_option("LOG_DIR", options.log_dir,
-                  "log dir of the copy; run `kafka-storage format` on it first, for the new cluster")
-      ->required()
-      ->transform(Path());
+  AddPathFlag(command, "LOG_DIR", options.log_dir,
+              "log dir of the copy; run `kafka-storage format` on it first, for the new cluster")
+      ->required();
   command.add_flag("--dry-run", options.dry_run, "check everything and list the topics, but write nothing");
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/page.h"
@@ -135,11 +136,8 @@ HttpResponse StatusServer::ChangePause(const HttpRequest& request, bool paused) 
 }
 
 void AddHttpFlag(CLI::App& command, std::string& http) {
-  command
-      .add_option(
-          "--http", http,
-          "HOST:PORT: serve a page with the state of every partition, /status as JSON and /metrics for Prometheus")
-      ->check(NotEmpty());
+  AddTextFlag(command, "--http", http,
+              "HOST:PORT: serve a page with the state of every partition, /status as JSON and /metrics for Prometheus");
 }
 
 }  // namespace slipstream

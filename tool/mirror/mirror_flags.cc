@@ -37,9 +37,7 @@ absl::Status ReadCluster(const std::string& brokers, const ClientOptions& option
 }
 
 void AddPromoteFlags(CLI::App& command, PromoteFlags& flags) {
-  command.add_option("--target-config", flags.target_config, "the file that the link was started with")
-      ->required()
-      ->transform(Path());
+  AddPathFlag(command, "--target-config", flags.target_config, "the file that the link was started with")->required();
   CLI::Option* const without_source =
       command.add_flag("--without-source", flags.without_source,
                        "the source is lost: hand over what was copied, without waiting for more");
@@ -61,34 +59,25 @@ void AddMirrorFlags(CLI::App& command, MirrorFlags& flags) {
                   "source's offsets and transactions")
       ->transform(OneOf({"produce", "link"}))
       ->capture_default_str();
-  CLI::Option* config =
-      command
-          .add_option(
-              "--config", flags.config,
-              "file with the settings of MirrorMaker 2 (clusters, A->B.enabled, A->B.topics, ...); several flows run "
-              "at once; read again at SIGHUP")
-          ->transform(Path());
+  CLI::Option* config = AddPathFlag(
+      command, "--config", flags.config,
+      "file with the settings of MirrorMaker 2 (clusters, A->B.enabled, A->B.topics, ...); several flows run "
+      "at once; read again at SIGHUP");
   command.add_flag(
       "--failback", flags.failback,
       "with --mode link: copy in the other direction after `promote`; the link continues topics that the target still "
       "has");
-  command.add_option("--source", flags.source, "HOST:PORT of one or more brokers to copy from, separated by commas")
-      ->excludes(config)
-      ->check(NotEmpty());
-  command.add_option("--target", flags.target, "HOST:PORT of one or more brokers to copy to, separated by commas")
-      ->excludes(config)
-      ->check(NotEmpty());
-  command
-      .add_option("--source-config", flags.source_config,
-                  "file that says how to connect to the source: security.protocol, ssl.*, sasl.*")
-      ->excludes(config)
-      ->transform(Path());
-  command
-      .add_option("--target-config", flags.target_config,
-                  "file that says how to connect to the target; with --mode link the server.properties of the broker "
-                  "that this process becomes there")
-      ->excludes(config)
-      ->transform(Path());
+  AddTextFlag(command, "--source", flags.source, "HOST:PORT of one or more brokers to copy from, separated by commas")
+      ->excludes(config);
+  AddTextFlag(command, "--target", flags.target, "HOST:PORT of one or more brokers to copy to, separated by commas")
+      ->excludes(config);
+  AddPathFlag(command, "--source-config", flags.source_config,
+              "file that says how to connect to the source: security.protocol, ssl.*, sasl.*")
+      ->excludes(config);
+  AddPathFlag(command, "--target-config", flags.target_config,
+              "file that says how to connect to the target; with --mode link the server.properties of the broker "
+              "that this process becomes there")
+      ->excludes(config);
   AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters)->excludes(config);
   flags.reader = VariableReader::kRun;
   WrittenFlow flow;

@@ -106,17 +106,13 @@ asio::awaitable<absl::Status> OpenAndTranslate(OffsetTranslator& translator, con
 
 void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
   CLI::Option* const source =
-      command.add_option("--source", flags.source, "HOST:PORT of the mirror's source; leave it out if that is lost")
-          ->check(NotEmpty());
-  command.add_option("--target", flags.target, "HOST:PORT of the mirror's target")->required()->check(NotEmpty());
-  command.add_option("--source-config", flags.source_config, "file that says how to connect to the source")
-      ->transform(Path())
+      AddTextFlag(command, "--source", flags.source, "HOST:PORT of the mirror's source; leave it out if that is lost");
+  AddTextFlag(command, "--target", flags.target, "HOST:PORT of the mirror's target")->required();
+  AddPathFlag(command, "--source-config", flags.source_config, "file that says how to connect to the source")
       ->needs(source);
-  command.add_option("--target-config", flags.target_config, "file that says how to connect to the target")
-      ->transform(Path());
+  AddPathFlag(command, "--target-config", flags.target_config, "file that says how to connect to the target");
   AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters);
-  command.add_option("--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names")
-      ->check(NotEmpty());
+  AddTextFlag(command, "--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names");
   AddRenameFlag(command, flags.renames);
   command.add_flag("--allow-repeats", flags.allows_repeats,
                    "where the exact offset is not known, print an earlier one instead of failing");

@@ -234,15 +234,13 @@ bool ShowsFailure(const nlohmann::json& status) {
 void AddControlCommands(CLI::App& app, ControlFlags& flags,
                         const std::function<void(std::function<absl::Status()>)>& choose) {
   const auto add_http = [&flags](CLI::App& command) {
-    command.add_option("--http", flags.http, "the --http address of the running program")
-        ->required()
-        ->check(NotEmpty());
+    AddTextFlag(command, "--http", flags.http, "the --http address of the running program")->required();
   };
   CLI::App* const status =
       app.add_subcommand("status", "show the state of a running mirror, follow, backup, lead or join");
   add_http(*status);
   status->add_flag("--all", flags.all, "list every partition");
-  status->add_option("--format", flags.format, "human or json")->transform(OneOf({"human", "json"}));
+  AddFormatFlag(*status, flags.format);
   status->footer(
       "Example:\n  slipstream status --http 127.0.0.1:8080\n\nThe exit code is 1 if a partition has failed, "
       "or the audit has found the copy incomplete.");

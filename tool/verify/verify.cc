@@ -140,20 +140,15 @@ void TakeSecondConfig(const CLI::App& command, const CLI::Option& config, Verify
 }  // namespace
 
 void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
-  command
-      .add_option("A", options.a,
-                  "a log dir, kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX, or a backup: s3://BUCKET/PREFIX or its "
-                  "directory; several log dirs of one broker are "
-                  "separated by commas; a log dir may be in use, and is not changed")
-      ->transform(Path());
-  command
-      .add_option("B", options.b,
-                  "as A; a cluster's TOPIC-REGEX also applies to files; it matches Kafka's internal topics only if it "
-                  "begins with __")
-      ->transform(Path());
-  command.add_option("--bootstrap-server", options.source, "HOST:PORT of one or more brokers, in place of A")
-      ->check(NotEmpty());
-  command.add_option("--target", options.target, "HOST:PORT of one or more brokers, in place of B")->check(NotEmpty());
+  AddPathFlag(command, "A", options.a,
+              "a log dir, kafka://HOST:PORT[,HOST:PORT]/TOPIC-REGEX, or a backup: s3://BUCKET/PREFIX or its "
+              "directory; several log dirs of one broker are "
+              "separated by commas; a log dir may be in use, and is not changed");
+  AddPathFlag(command, "B", options.b,
+              "as A; a cluster's TOPIC-REGEX also applies to files; it matches Kafka's internal topics only if it "
+              "begins with __");
+  AddTextFlag(command, "--bootstrap-server", options.source, "HOST:PORT of one or more brokers, in place of A");
+  AddTextFlag(command, "--target", options.target, "HOST:PORT of one or more brokers, in place of B");
   AddListFlag(command, "--topic", options.topics,
               "regular expression for whole topic names in A, or several separated by commas; may be repeated")
       ->check(NotEmpty());
@@ -183,23 +178,22 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
               "accept what is wrong with this item: topic:NAME, settings:TOPIC, partition:TOPIC-NUMBER, group:NAME or "
               "acls; NAME may be *; may be repeated")
       ->check([](const std::string& item) { return std::string(CheckExcuse(item).message()); });
-  command.add_option("--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A")
-      ->check(NotEmpty());
+  AddTextFlag(command, "--topic-prefix", options.topic_prefix, "prefix that topic names have in B but not in A");
   AddRenameFlag(command, options.renames);
   CLI::Option* const config =
       AddListFlag(command, "--config", options.configs,
                   "file that says how to connect to the clusters, as for follow; if given twice, the second is for B")
           ->check(NotEmpty());
-  command.add_option("THIRD", options.third)->transform(Path())->group("");
+  AddPathFlag(command, "THIRD", options.third, "")->group("");
   command.parse_complete_callback([&command, config, &options] { TakeSecondConfig(command, *config, options); });
-  command.add_option("--source-config", options.source_config, "as --config, only for A")->check(NotEmpty());
-  command.add_option("--target-config", options.target_config, "as --config, only for B")->check(NotEmpty());
+  AddTextFlag(command, "--source-config", options.source_config, "as --config, only for A");
+  AddTextFlag(command, "--target-config", options.target_config, "as --config, only for B");
   AddListFlag(command, "--property", options.properties,
               "KEY=VALUE: how to connect to the first cluster; target.KEY for B");
   AddAtFlag(command, options.at);
   AddMaxAgeFlag(command, options.age_max);
   AddStoreFlags(command, options.store);
-  command.add_option("--format", options.format, "human or json")->transform(OneOf({"human", "json"}));
+  AddFormatFlag(command, options.format);
 }
 
 absl::Status RunVerify(const VerifyOptions& options) {
