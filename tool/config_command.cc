@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "log/status.h"
 #include "settings/broker/join_settings.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
@@ -61,8 +62,7 @@ SettingInUse FlagInUse(const CLI::Option& flag) {
 absl::Status PrintSettings(const std::vector<const CLI::Option*>& own_flags,
                            const std::function<absl::StatusOr<std::vector<SettingInUse>>()>& list, bool json) {
   const WipeFreedMemory wipe;
-  absl::StatusOr<std::vector<SettingInUse>> settings = list();
-  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
+  SLIP_ASSIGN_OR_RETURN(std::vector<SettingInUse> settings, WithExitCode(list(), ExitCode::kUsage));
   for (const CLI::Option* const flag : own_flags) {
     if (std::ranges::any_of(flag->get_excludes(), [](const CLI::Option* other) { return other->count() > 0; }))
       continue;
@@ -70,11 +70,11 @@ absl::Status PrintSettings(const std::vector<const CLI::Option*>& own_flags,
     const auto has_its_name = [&](const SettingInUse& setting) {
       return setting.name == shown.name && !setting.ignored;
     };
-    if (flag->count() > 0) std::erase_if(*settings, has_its_name);  // it wins over the file
-    if (std::ranges::none_of(*settings, has_its_name)) PrintSetting(shown, json);
+    if (flag->count() > 0) std::erase_if(settings, has_its_name);  // it wins over the file
+    if (std::ranges::none_of(settings, has_its_name)) PrintSetting(shown, json);
   }
   std::set<std::string> warnings = {""};  // each flow of a mirror has the warning about a flag or a variable
-  for (const SettingInUse& setting : *settings) {
+  for (const SettingInUse& setting : settings) {
     if (warnings.insert(setting.warning).second) PrintTrouble(setting.warning);
     PrintSetting(setting, json);
   }

@@ -21,6 +21,10 @@ absl::Status WithExitCode(absl::Status status, ExitCode code) {
   return status;
 }
 
+absl::Status UsageError(absl::string_view message) {
+  return WithExitCode(absl::InvalidArgumentError(message), ExitCode::kUsage);
+}
+
 absl::Status CannotStart(const absl::Status& why) {
   return WithExitCode(why, absl::IsUnauthenticated(why) ? ExitCode::kAuthentication : ExitCode::kCannotStart);
 }

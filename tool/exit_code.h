@@ -2,6 +2,9 @@
 #pragma once
 
 #include <absl/status/status.h>
+#include <absl/status/statusor.h>
+#include <absl/strings/string_view.h>
+#include "log/status.h"
 
 namespace slipstream {
 
@@ -19,6 +22,22 @@ enum class ExitCode : int {
 // kUnauthenticated.
 ExitCode ExitCodeOf(const absl::Status& status);
 absl::Status WithExitCode(absl::Status status, ExitCode code);  // OK stays OK
+template <typename T>
+absl::StatusOr<T> WithExitCode(absl::StatusOr<T> result, ExitCode code) {
+  if (result.ok()) return result;
+  return WithExitCode(result.status(), code);
+}
+
+// Returns kInvalidArgument with ExitCode::kUsage.
+absl::Status UsageError(absl::string_view message);
+
+// Puts the name of a flag in front of an error about its value, and attaches ExitCode::kUsage.
+template <typename T>
+absl::StatusOr<T> BlameFlag(absl::string_view flag, absl::StatusOr<T> parsed) {
+  if (parsed.ok()) return parsed;
+  return WithExitCode(Annotate(parsed.status(), flag), ExitCode::kUsage);
+}
+
 // For an error of a cluster at the start: kCannotStart, or kAuthentication.
 absl::Status CannotStart(const absl::Status& why);
 

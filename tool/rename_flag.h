@@ -26,9 +26,7 @@ inline CLI::Option* AddRenameFlag(CLI::App& command, std::vector<std::string>& r
 
 // An error names the flag, and has ExitCode::kUsage.
 inline absl::StatusOr<TopicRenaming> ReadRenameFlags(const std::vector<std::string>& rules, const std::string& prefix) {
-  absl::StatusOr<TopicRenaming> names = TopicRenaming::Parse(rules, prefix);
-  if (!names.ok()) return WithExitCode(Annotate(names.status(), "--rename"), ExitCode::kUsage);
-  return names;
+  return BlameFlag("--rename", TopicRenaming::Parse(rules, prefix));
 }
 
 // Returns the new names for a command that needs all of them, and warns of idle rules. An error has ExitCode::kUsage.

@@ -14,9 +14,11 @@
 
 #include "backup/backup.h"
 #include "backup/store/open_store.h"
+#include "log/status.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
 #include "tool/doctor/copy_plan.h"
+#include "tool/exit_code.h"
 #include "tool/http/status_server.h"
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
@@ -131,9 +133,7 @@ std::set<std::string> TopicsInBackup(const BackupSettings& settings) {
 absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags, begin));
   if (settings.backup.bootstrap.empty())
-    return WithExitCode(
-        absl::InvalidArgumentError("--bootstrap-server is required, or bootstrap.servers in a --config file"),
-        ExitCode::kUsage);
+    return UsageError("--bootstrap-server is required, or bootstrap.servers in a --config file");
   if (settings.run.dry_run) {
     FollowConfig source;
     source.bootstrap = settings.backup.bootstrap;

@@ -10,11 +10,13 @@
 
 #include "backup/prune.h"
 #include "backup/topic_history.h"
+#include "log/status.h"
 #include "settings/printable.h"
 #include "settings/units.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
+#include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
@@ -162,11 +164,11 @@ void AddListBackupFlags(CLI::App& command, ListBackupFlags& flags) {
 absl::Status RunListBackup(const ListBackupFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
-  const absl::StatusOr<std::vector<StoredObject>> objects = backup.store->List(kDataFolder, "");
-  if (!objects.ok()) return WithBackupExitCode(objects.status(), ExitCode::kRuntime);
+  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> objects,
+                        WithBackupExitCode(backup.store->List(kDataFolder, ""), ExitCode::kRuntime));
   uint64_t bytes = 0;
   size_t count = 0;
-  for (const StoredObject& object : *objects) {
+  for (const StoredObject& object : objects) {
     if (!FirstEntryOfWriter(object.name)) continue;
     bytes += object.size;
     ++count;

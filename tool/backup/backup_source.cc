@@ -10,6 +10,7 @@
 #include "backup/read/moment_reader.h"
 #include "log/status.h"
 #include "tool/backup/moment_time.h"
+#include "tool/exit_code.h"
 #include "tool/output/human_bytes.h"
 
 namespace slipstream {
@@ -31,10 +32,10 @@ class BackupStream final : public BatchStream {
         SetBatch(walker_.batch());
         return true;
       }
-      const absl::StatusOr<std::optional<MomentReader::Batches>> next = reader_->Next();
-      if (!next.ok()) return WithBackupExitCode(next.status(), ExitCode::kRuntime);
-      if (!*next) break;
-      walker_ = BatchWalker((*next)->bytes);
+      SLIP_ASSIGN_OR_RETURN(const std::optional<MomentReader::Batches> next,
+                            WithBackupExitCode(reader_->Next(), ExitCode::kRuntime));
+      if (!next) break;
+      walker_ = BatchWalker(next->bytes);
     }
     return false;
   }
@@ -102,9 +103,7 @@ absl::StatusOr<std::unique_ptr<BatchStream>> BackupSource::Open(const TopicParti
   std::unique_ptr<MomentReader> reader;
   if (reads_records_) {
     if (!ledger_) {
-      absl::StatusOr<TransactionLedger> ledger = ReadLedger(*backup_.store, plan_);
-      if (!ledger.ok()) return WithBackupExitCode(ledger.status(), ExitCode::kRuntime);
-      ledger_ = *std::move(ledger);
+      SLIP_ASSIGN_OR_RETURN(ledger_, WithBackupExitCode(ReadLedger(*backup_.store, plan_), ExitCode::kRuntime));
     }
     reader =
         std::make_unique<MomentReader>(*backup_.store, plan_, *ledger_, MomentReader::Starts{{partition, Offset{0}}});

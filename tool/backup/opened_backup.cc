@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/status.h"
 #include "settings/units.h"
 #include "tool/backup/location_checks.h"
 #include "tool/backup/moment_time.h"
 #include "tool/common_flags.h"
+#include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
@@ -44,22 +46,17 @@ absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, cons
   SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
   if (begin != nullptr) begin(settings.run);
   if (settings.location.empty())
-    return WithExitCode(absl::InvalidArgumentError(absl::StrCat(
-                            flags.use == BackupUse::kWrite ? "--to" : "BACKUP",
-                            " is required, or `to` in a --config file: s3://BUCKET/PREFIX, or a directory")),
-                        ExitCode::kUsage);
-  const absl::StatusOr<std::string> warning = CheckLocation(settings, flags.use);
-  if (!warning.ok()) return WithExitCode(warning.status(), ExitCode::kUsage);
-  if (!warning->empty()) PrintTrouble(*warning);
+    return UsageError(absl::StrCat(flags.use == BackupUse::kWrite ? "--to" : "BACKUP",
+                                   " is required, or `to` in a --config file: s3://BUCKET/PREFIX, or a directory"));
+  SLIP_ASSIGN_OR_RETURN(const std::string warning, WithExitCode(CheckLocation(settings, flags.use), ExitCode::kUsage));
+  if (!warning.empty()) PrintTrouble(warning);
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
   return settings;
 }
 
 absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes) {
   if (!settings.run.dry_run || !changes) return absl::OkStatus();
-  return WithExitCode(
-      absl::InvalidArgumentError("dry.run=true is only for `backup`; add --dry-run, or remove that setting"),
-      ExitCode::kUsage);
+  return UsageError("dry.run=true is only for `backup`; add --dry-run, or remove that setting");
 }
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
@@ -71,13 +68,11 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& s
     else
       PrintTrouble(absl::StrCat(why.message(), "; trying again"));
   };
-  absl::StatusOr<std::unique_ptr<ObjectStore>> store =
-      OpenObjectStore(settings.location, {.s3 = settings.s3,
-                                          .stop = stop != nullptr ? stop : &never,
-                                          .patience = kPatienceWithStore,
-                                          .on_trouble = on_trouble});
-  if (!store.ok()) return WithExitCode(store.status(), ExitCode::kUsage);
-  return store;
+  if (stop == nullptr) stop = &never;
+  return WithExitCode(
+      OpenObjectStore(settings.location,
+                      {.s3 = settings.s3, .stop = stop, .patience = kPatienceWithStore, .on_trouble = on_trouble}),
+      ExitCode::kUsage);
 }
 
 bool NamesBackup(const std::string& location) {
@@ -94,13 +89,11 @@ absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise) 
 
 absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) {
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
-  absl::StatusOr<Catalog> catalog = Catalog::Open(*store);
-  if (!catalog.ok()) return WithBackupExitCode(catalog.status(), ExitCode::kCannotStart);
-  if (!catalog->damage().ok())
-    PrintTrouble(absl::StrCat(catalog->damage().message(), "; the moments after it may lack records"));
-  absl::StatusOr<BackupHistory> history = ReadHistory(*catalog);
-  if (!history.ok()) return WithBackupExitCode(history.status(), ExitCode::kCannotStart);
-  return OpenedBackup{std::move(store), *std::move(catalog), *std::move(history)};
+  SLIP_ASSIGN_OR_RETURN(Catalog catalog, WithBackupExitCode(Catalog::Open(*store), ExitCode::kCannotStart));
+  if (!catalog.damage().ok())
+    PrintTrouble(absl::StrCat(catalog.damage().message(), "; the moments after it may lack records"));
+  SLIP_ASSIGN_OR_RETURN(BackupHistory history, WithBackupExitCode(ReadHistory(catalog), ExitCode::kCannotStart));
+  return OpenedBackup{std::move(store), std::move(catalog), std::move(history)};
 }
 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen) const {
@@ -120,11 +113,8 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const Part
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const {
   if (&summary < history.moments.data() + history.marked)
     PrintTrouble("this moment is marked for deletion; to keep it while it is read, prune with a longer --keep first");
-  absl::StatusOr<Moment> moment = ReadMoment(catalog, summary);
-  absl::StatusOr<RestorePlan> plan =
-      moment.ok() ? PlanRestore(catalog, *std::move(moment), is_chosen) : absl::StatusOr<RestorePlan>(moment.status());
-  if (!plan.ok()) return WithBackupExitCode(plan.status(), ExitCode::kCannotStart);
-  return plan;
+  SLIP_ASSIGN_OR_RETURN(Moment moment, WithBackupExitCode(ReadMoment(catalog, summary), ExitCode::kCannotStart));
+  return WithBackupExitCode(PlanRestore(catalog, std::move(moment), is_chosen), ExitCode::kCannotStart);
 }
 
 const MomentSummary* OpenedBackup::Choose(const std::string& at) const {

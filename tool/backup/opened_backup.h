@@ -28,6 +28,11 @@ bool NamesBackup(const std::string& location);
 
 // Gives an error of reading a backup its exit code: kDivergence if the backup is damaged, else `otherwise`.
 absl::Status WithBackupExitCode(const absl::Status& status, ExitCode otherwise);
+template <typename T>
+absl::StatusOr<T> WithBackupExitCode(absl::StatusOr<T> result, ExitCode otherwise) {
+  if (result.ok()) return result;
+  return WithBackupExitCode(result.status(), otherwise);
+}
 
 struct OpenedBackup {
   std::unique_ptr<ObjectStore> store;

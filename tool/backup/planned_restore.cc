@@ -11,6 +11,7 @@
 #include "fetcher/follow/notice_joiner.h"
 #include "log/status.h"
 #include "tool/backup/moment_time.h"
+#include "tool/exit_code.h"
 #include "tool/output/counted.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
@@ -167,9 +168,7 @@ absl::Status CheckListing(const OpenedBackup& backup, const RestorePlan& plan, c
 }  // namespace
 
 absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vector<std::string>& texts) {
-  absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(texts.empty() ? std::vector<std::string>{".*"} : texts);
-  if (!patterns.ok()) return WithExitCode(Annotate(patterns.status(), flag), ExitCode::kUsage);
-  return patterns;
+  return BlameFlag(flag, TopicPatterns::Parse(texts.empty() ? std::vector<std::string>{".*"} : texts));
 }
 
 absl::StatusOr<TopicPatterns> ParseExcludeFlag(const RestoreFlags& flags) {

@@ -7,6 +7,7 @@
 #include "tool/backup/restore_to_cluster.h"
 #include "tool/backup/restore_to_log_dir.h"
 #include "tool/common_flags.h"
+#include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/rename_flag.h"
 
@@ -66,8 +67,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
 
 absl::Status RunRestore(const RestoreFlags& flags) {
   if (flags.log_dir.empty() && flags.target.empty() && !flags.check && !flags.dry_run)
-    return WithExitCode(absl::InvalidArgumentError("--target or --log-dir is required, or --check or --dry-run"),
-                        ExitCode::kUsage);
+    return UsageError("--target or --log-dir is required, or --check or --dry-run");
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
   return flags.target.empty() ? RestoreToLogDir(flags) : RestoreToCluster(flags);
 }

@@ -17,10 +17,6 @@
 namespace slipstream {
 namespace {
 
-absl::Status WrongRestoreFlag(const std::string& text) {
-  return WithExitCode(absl::InvalidArgumentError(text), ExitCode::kUsage);
-}
-
 std::vector<AclCreation> AclsOfRestored(const DescribedTopic& topic, const std::string& name) {
   std::vector<AclCreation> acls;
   for (const TopicAcl& acl : topic.acls.value_or(std::vector<TopicAcl>()))
@@ -39,7 +35,7 @@ absl::Status AddRestoredTopics(const RestorePlan& plan, const RestoreFlags& flag
                                RestoreOrder& order) {
   for (const std::string& from : names.PlainNames())
     if (!plan.source.topics.contains(from))
-      return WrongRestoreFlag(absl::StrCat("--rename: topic ", Printable(from), " is not among the restored ones"));
+      return UsageError(absl::StrCat("--rename: topic ", Printable(from), " is not among the restored ones"));
   std::vector<std::string> topics;
   for (const auto& [name, described] : plan.source.topics) topics.push_back(name);
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameAll(names, topics));

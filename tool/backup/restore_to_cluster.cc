@@ -16,6 +16,7 @@
 #include "tool/backup/restore_order_of.h"
 #include "tool/backup/restore_retention.h"
 #include "tool/end_on_signal.h"
+#include "tool/exit_code.h"
 #include "tool/output/counted.h"
 #include "tool/output/cpu_seconds.h"
 #include "tool/output/json_line.h"
@@ -31,9 +32,7 @@ namespace {
 absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   const WipeFreedMemory wipe;
   MirrorConfig config;
-  absl::StatusOr<std::vector<Endpoint>> brokers = ParseEndpoints(flags.target);
-  if (!brokers.ok()) return Annotate(brokers.status(), "--target");
-  config.target.bootstrap = *std::move(brokers);
+  SLIP_ASSIGN_OR_RETURN(config.target.bootstrap, BlameFlag("--target", ParseEndpoints(flags.target)));
   SLIP_RETURN_IF_ERROR(RefuseOtherProperties(flags.properties, {ClusterRole::kOnlyTarget}));
   const ClientOptions options{ClusterRole::kOnlyTarget, flags.target_config, flags.properties};
   SLIP_ASSIGN_OR_RETURN(const ClientSettings target, ReadClientSettings(options, &config.limits.produce_bytes));
@@ -239,15 +238,14 @@ class ClusterRestoreRun {
 }  // namespace
 
 absl::Status RestoreToCluster(const RestoreFlags& flags) {
-  absl::StatusOr<MirrorConfig> config = ReadRestoreTarget(flags);
-  if (!config.ok()) return WithExitCode(config.status(), ExitCode::kUsage);
+  SLIP_ASSIGN_OR_RETURN(MirrorConfig config, WithExitCode(ReadRestoreTarget(flags), ExitCode::kUsage));
   SLIP_ASSIGN_OR_RETURN(TopicRenaming names, ReadRenameFlags(flags.renames, flags.topic_prefix));
   SLIP_RETURN_IF_ERROR(ParsePatternFlag("--group", flags.groups).status());
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
   const EndOnSignal signals([] {});  // the next run resumes, as after a kill
-  return ClusterRestoreRun(flags, *std::move(config), std::move(names), backup).Run();
+  return ClusterRestoreRun(flags, std::move(config), std::move(names), backup).Run();
 }
 
 }  // namespace slipstream

@@ -45,8 +45,7 @@ absl::Status BrokerRun::Run() {
 }
 
 absl::Status BrokerRun::OpenBroker() {
-  const auto notice = [](const std::string& line) { PrintTrouble(line); };
-  LoadingWatch loading([this] { return signals_.stopped(); }, notice, std::chrono::steady_clock::now());
+  LoadingWatch loading([this] { return signals_.stopped(); }, PrintTrouble, std::chrono::steady_clock::now());
   settings_.logs.on_loaded = loading.watch();
   if (HasReplacedDisk(SystemFileIo(), settings_.logs.log_dirs)) settings_.member.lost_log_dirs.all = true;
   const BrokerConfig config{.id = settings_.member.broker,
@@ -54,8 +53,8 @@ absl::Status BrokerRun::OpenBroker() {
                             .logs = settings_.logs,
                             .compaction = settings_.compaction,
                             .outlives_a_log_dir = task_ == nullptr};  // a task keeps its own files in a log dir
-  SLIP_ASSIGN_OR_RETURN(broker_, Broker::Open(io_, SystemFileIo(), *queue_, config, notice));
-  member_ = std::make_unique<KraftMember>(io_, settings_.member, broker_->logs(), broker_->catalog(), notice);
+  SLIP_ASSIGN_OR_RETURN(broker_, Broker::Open(io_, SystemFileIo(), *queue_, config, PrintTrouble));
+  member_ = std::make_unique<KraftMember>(io_, settings_.member, broker_->logs(), broker_->catalog(), PrintTrouble);
   member_->OnFailed([this] { broker_->EndRun(); });
   Cluster* cluster = member_.get();
   if (task_ != nullptr) {

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "log/status.h"
 #include "settings/broker/join_settings.h"
 #include "tool/broker/broker_run.h"
 #include "tool/common_flags.h"
@@ -32,16 +33,16 @@ void AddJoinFlags(CLI::App& command, JoinFlags& flags) {
   AddHttpFlag(command, flags.http);
 }
 
+absl::StatusOr<JoinSettings> ReadBrokerFile(const JoinFlags& flags) {
+  const WipeFreedMemory wipe;
+  return WithExitCode(ReadJoinSettings(flags), ExitCode::kUsage);
+}
+
 absl::Status RunJoin(const JoinFlags& flags) {
-  absl::StatusOr<JoinSettings> settings = absl::InternalError("");
-  {
-    const WipeFreedMemory wipe;
-    settings = ReadJoinSettings(flags);
-    if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
-  }
-  for (const std::string& notice : settings->notices) PrintTrouble(notice);
-  const std::string role = ModeName(settings->member.mode);
-  return BrokerRun(*std::move(settings), flags.http, role).Run();
+  SLIP_ASSIGN_OR_RETURN(JoinSettings settings, ReadBrokerFile(flags));
+  for (const std::string& notice : settings.notices) PrintTrouble(notice);
+  const std::string role = ModeName(settings.member.mode);
+  return BrokerRun(std::move(settings), flags.http, role).Run();
 }
 
 }  // namespace slipstream

@@ -10,6 +10,9 @@
 namespace slipstream {
 
 void AddJoinFlags(CLI::App& command, JoinFlags& flags);
+// An error has ExitCode::kUsage.
+absl::StatusOr<JoinSettings> ReadBrokerFile(const JoinFlags& flags);
+
 // Runs until SIGINT or SIGTERM, then hands over and closes the logs cleanly. Prints "joined cluster ..." on stdout once
 // this broker takes part.
 absl::Status RunJoin(const JoinFlags& flags);

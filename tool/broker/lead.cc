@@ -94,8 +94,7 @@ absl::Status Lead::OpenBroker() {
                        [](const std::string& line) { PrintLogLine({.text = line, .level = LogLevel::kInfo}); },
                        std::chrono::steady_clock::now());
   config.logs.on_loaded = loading.watch();
-  SLIP_ASSIGN_OR_RETURN(
-      broker_, Broker::Open(io_, SystemFileIo(), *queue_, config, [](const std::string& line) { PrintTrouble(line); }));
+  SLIP_ASSIGN_OR_RETURN(broker_, Broker::Open(io_, SystemFileIo(), *queue_, config, PrintTrouble));
   broker_->catalog().SetDeleteTopicEnable(options_.delete_topic_enable);
   broker_->catalog().SetNumPartitions(options_.num_partitions);
   broker_->service().SetOffsetsRetention(std::chrono::minutes(options_.cluster.offsets_retention_minutes));
@@ -149,9 +148,8 @@ absl::Status Lead::OpenMember() {
                              .replica_lag_max = options_.cluster.replica_lag_time_max,
                              .session_timeout = options_.cluster.broker_session_timeout,
                              .has_clean_mark = has_clean_mark_};
-  SLIP_ASSIGN_OR_RETURN(member_,
-                        ClusterMember::Open(io_, SystemFileIo(), std::move(config), broker_->logs(), broker_->catalog(),
-                                            [](const std::string& line) { PrintTrouble(line); }));
+  SLIP_ASSIGN_OR_RETURN(member_, ClusterMember::Open(io_, SystemFileIo(), std::move(config), broker_->logs(),
+                                                     broker_->catalog(), PrintTrouble));
   broker_->Join(*member_);
   return absl::OkStatus();
 }
@@ -160,8 +158,7 @@ asio::awaitable<absl::Status> Lead::Main() {
   const absl::Status prepared = co_await Prepare();
   if (absl::IsCancelled(prepared)) co_return absl::OkStatus();
   if (!prepared.ok()) co_return prepared;
-  const absl::Status served = co_await ServeUntilStopped();
-  co_return served;
+  co_return co_await ServeUntilStopped();
 }
 
 // Compares the flags with the content of the log dir. Changes nothing, so a wrong flag leaves everything as it is.
@@ -189,10 +186,8 @@ asio::awaitable<absl::Status> Lead::Prepare() {
       std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
           .count();
   const std::function<bool()> stopped = [this] { return signals_.stopped(); };
-  for (const GenerateSpec& spec : options_.generate) {
-    const absl::Status generated = co_await GenerateRecords(broker_->catalog(), *queue_, spec, generate, stopped);
-    if (!generated.ok()) co_return generated;
-  }
+  for (const GenerateSpec& spec : options_.generate)
+    SLIP_CO_RETURN_IF_ERROR(co_await GenerateRecords(broker_->catalog(), *queue_, spec, generate, stopped));
   co_return absl::OkStatus();
 }
 

@@ -78,9 +78,7 @@ bool IsWildcard(const Endpoint& endpoint) {
 // `advertised`: "" if --advertise is not given.
 absl::StatusOr<LeadListener> ReadListener(const std::string& address, const std::string& advertised) {
   LeadListener listener;
-  absl::StatusOr<Endpoint> listen = ParseEndpoint(address, true);
-  if (!listen.ok()) return Annotate(listen.status(), "--listen");
-  listener.listen = *std::move(listen);
+  SLIP_ASSIGN_OR_RETURN(listener.listen, BlameFlag("--listen", ParseEndpoint(address, true)));
   if (const size_t name_end = address.find("://"); name_end != std::string::npos)
     listener.name = address.substr(0, name_end);
   const SecurityConfig security = ProtocolOfAddress(address);
@@ -97,12 +95,11 @@ absl::StatusOr<LeadListener> ReadListener(const std::string& address, const std:
     return absl::InvalidArgumentError(absl::StrCat(
         "--listen: '", address, "' is every address: --advertise HOST:PORT must say where clients connect"));
   }
-  absl::StatusOr<Endpoint> advertise = ParseEndpoint(advertised);
-  if (!advertise.ok()) return Annotate(advertise.status(), "--advertise");
-  if (IsWildcard(*advertise))
+  SLIP_ASSIGN_OR_RETURN(Endpoint advertise, BlameFlag("--advertise", ParseEndpoint(advertised)));
+  if (IsWildcard(advertise))
     return absl::InvalidArgumentError(
         absl::StrCat("--advertise: '", advertised, "' is every address, clients cannot connect to it"));
-  listener.advertise = *std::move(advertise);
+  listener.advertise = std::move(advertise);
   return listener;
 }
 
@@ -131,9 +128,7 @@ absl::Status ReadAddresses(const LeadFlags& flags, LeadOptions& options) {
 absl::Status ReadClusterFlags(const LeadFlags& flags, LeadOptions& options) {
   LeadClusterOptions& cluster = options.cluster;
   if (!flags.join.empty()) {
-    absl::StatusOr<Endpoint> controller = ParseEndpoint(flags.join);
-    if (!controller.ok()) return Annotate(controller.status(), "--join");
-    cluster.join = *std::move(controller);
+    SLIP_ASSIGN_OR_RETURN(cluster.join, BlameFlag("--join", ParseEndpoint(flags.join)));
   }
   const auto refuse = [](const char* text) { return absl::InvalidArgumentError(text); };
   if (cluster.is_controller && cluster.join)
@@ -178,14 +173,12 @@ absl::Status ReadFlags(const LeadFlags& flags, LeadOptions& options) {
   SLIP_RETURN_IF_ERROR(ReadAddresses(flags, options));
   SLIP_RETURN_IF_ERROR(ReadClusterFlags(flags, options));
   for (const std::string& text : flags.generate) {
-    absl::StatusOr<GenerateSpec> spec = ParseGenerateSpec(text);
-    if (!spec.ok()) return Annotate(spec.status(), "--generate");
-    options.generate.push_back(*std::move(spec));
+    SLIP_ASSIGN_OR_RETURN(GenerateSpec spec, BlameFlag("--generate", ParseGenerateSpec(text)));
+    options.generate.push_back(std::move(spec));
   }
   for (const std::string& text : flags.cut) {
-    absl::StatusOr<CutSpec> spec = ParseCutSpec(text);
-    if (!spec.ok()) return Annotate(spec.status(), "--cut");
-    options.cut.push_back(*std::move(spec));
+    SLIP_ASSIGN_OR_RETURN(CutSpec spec, BlameFlag("--cut", ParseCutSpec(text)));
+    options.cut.push_back(std::move(spec));
   }
   WrittenSecurity written;
   PropertyTable table = LeadProperties(options, written);
@@ -280,8 +273,7 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags) {
 absl::Status RunLead(LeadFlags flags) {
   {
     const WipeFreedMemory wipe;
-    const absl::Status read = ReadFlags(flags, flags.options);
-    if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+    SLIP_RETURN_IF_ERROR(WithExitCode(ReadFlags(flags, flags.options), ExitCode::kUsage));
   }
   return RunLead(flags.options);
 }

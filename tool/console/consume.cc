@@ -37,7 +37,7 @@ class ConsumeRun {
     ConsumedRecords::Sink sink{.visit = [this](int32_t partition, const RecordBatchView& batch,
                                                const Record& record) { return Add(partition, batch, record); },
                                .on_response_end = [this] { Write(); },
-                               .trouble = [](const std::string& line) { PrintTrouble(line); }};
+                               .trouble = PrintTrouble};
     if (backup != nullptr)
       reader_ = ConsumeBackup(io_, *backup, std::move(settings.reader), std::move(sink));
     else
@@ -121,8 +121,7 @@ absl::Status RunConsume(const ConsumeFlags& flags) {
   ConsumeSettings settings;
   {
     const WipeFreedMemory wipe;
-    const absl::Status read = ReadSettings(flags, settings);
-    if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+    SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
   }
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
   std::signal(SIGPIPE, SIG_IGN);  // a write says when nobody reads our output any more

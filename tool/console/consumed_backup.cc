@@ -10,6 +10,7 @@
 #include "backup/restore_point_source.h"
 #include "log/status.h"
 #include "tool/backup/moment_time.h"
+#include "tool/exit_code.h"
 #include "tool/output/print.h"
 
 namespace slipstream {
@@ -103,9 +104,9 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
         absl::StrCat("at ", FormatMomentTime(plan.summary.time), " the backup has no ",
                      config.partition ? absl::StrCat("partition ", *config.partition, " of ") : "", "topic ",
                      config.topic, "; `slipstream backup list` shows its topics, and --at chooses an earlier moment")));
-  absl::StatusOr<TransactionLedger> ledger = ReadLedger(*backup.store, plan);
-  if (!ledger.ok()) return WithBackupExitCode(ledger.status(), ExitCode::kCannotStart);
-  BackedUpTopic topic{std::move(backup), std::move(plan), *std::move(ledger), {}};
+  SLIP_ASSIGN_OR_RETURN(TransactionLedger ledger,
+                        WithBackupExitCode(ReadLedger(*backup.store, plan), ExitCode::kCannotStart));
+  BackedUpTopic topic{std::move(backup), std::move(plan), std::move(ledger), {}};
   for (const auto& [name, partition] : topic.plan.partitions) {
     if (!is_wanted(name)) continue;
     const PartitionMark& mark = partition.mark;

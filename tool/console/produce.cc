@@ -173,11 +173,10 @@ absl::StatusOr<int64_t> CheckProducedLines(const ProduceFlags& flags, const Prod
 }
 
 absl::StatusOr<int64_t> ProduceLines(const ProduceFlags& flags, const ProduceSettings& settings) {
-  absl::StatusOr<std::unique_ptr<Producer>> producer = Producer::Create(settings.producer);
-  if (!producer.ok()) return WithExitCode(producer.status(), ExitCode::kUsage);
-  if (const absl::StatusOr<int32_t> partitions = (*producer)->PartitionCount(flags.topic); !partitions.ok())
+  SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(settings.producer), ExitCode::kUsage));
+  if (const absl::StatusOr<int32_t> partitions = producer->PartitionCount(flags.topic); !partitions.ok())
     return CannotStart(partitions.status());
-  ProduceRun run(flags, settings, **producer);
+  ProduceRun run(flags, settings, *producer);
   SLIP_RETURN_IF_ERROR(run.Run());
   return run.lines();
 }
@@ -188,8 +187,7 @@ absl::Status RunProduce(const ProduceFlags& flags) {
   ProduceSettings settings;
   {
     const WipeFreedMemory wipe;
-    const absl::Status read = ReadSettings(flags, settings);
-    if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
+    SLIP_RETURN_IF_ERROR(WithExitCode(ReadSettings(flags, settings), ExitCode::kUsage));
   }
   if (!settings.notice.empty()) PrintTrouble(settings.notice);
   settings.producer.on_trouble = [](const absl::Status& why) {

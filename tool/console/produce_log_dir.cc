@@ -254,11 +254,8 @@ void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const
 
 absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   if (config.transactional_id || !flags.reader_properties.empty())
-    return WithExitCode(
-        absl::InvalidArgumentError("--property and transactional.id are for lines, and not for --from-log-dir"),
-        ExitCode::kUsage);
-  const absl::StatusOr<TopicPatterns> exclude = TopicPatterns::Parse(flags.exclude);
-  if (!exclude.ok()) return WithExitCode(Annotate(exclude.status(), "--exclude"), ExitCode::kUsage);
+    return UsageError("--property and transactional.id are for lines, and not for --from-log-dir");
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, BlameFlag("--exclude", TopicPatterns::Parse(flags.exclude)));
   config.max_request_size = std::max(config.max_request_size, kRequestBytesMin);
   config.buffer_memory = std::max(config.buffer_memory, kBufferBytesMin);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<BatchSource> source,
@@ -267,23 +264,22 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   ClusterClient cluster(io, config.bootstrap, config.client);
   const absl::StatusOr<std::string> cluster_id = FindClusterId(io, cluster, config.on_trouble);
   if (!cluster_id.ok()) return CannotStart(cluster_id.status());
-  absl::StatusOr<std::vector<TopicPartition>> partitions =
-      PartitionsToWrite(*source, flags.topic, *exclude, cluster.metadata());
-  if (!partitions.ok()) return WithExitCode(partitions.status(), ExitCode::kCannotStart);
+  SLIP_ASSIGN_OR_RETURN(
+      auto partitions,
+      WithExitCode(PartitionsToWrite(*source, flags.topic, exclude, cluster.metadata()), ExitCode::kCannotStart));
   const std::filesystem::path path = std::filesystem::path(SplitPaths(SystemFileIo(), flags.from_log_dir).front()) /
                                      absl::StrCat("produced-to-", *cluster_id, "-offset-checkpoint");
-  absl::StatusOr<OffsetCheckpoint> before = ReadOffsetCheckpoint(SystemFileIo(), path);
-  if (!before.ok()) return WithExitCode(before.status(), ExitCode::kCannotStart);
-  Progress progress(path, *std::move(before));
+  SLIP_ASSIGN_OR_RETURN(OffsetCheckpoint before,
+                        WithExitCode(ReadOffsetCheckpoint(SystemFileIo(), path), ExitCode::kCannotStart));
+  Progress progress(path, std::move(before));
   if (flags.dry_run) {
-    PrintPartitionsToWrite(*partitions, progress, flags.format == "json");
+    PrintPartitionsToWrite(partitions, progress, flags.format == "json");
     return absl::OkStatus();
   }
   if (const absl::Status saved = progress.Save(); !saved.ok())
     return WithExitCode(Annotate(saved, "cannot note what is written"), ExitCode::kCannotStart);
-  absl::StatusOr<std::unique_ptr<Producer>> producer = Producer::Create(std::move(config));
-  if (!producer.ok()) return WithExitCode(producer.status(), ExitCode::kUsage);
-  LogDirRun run(*source, *std::move(partitions), flags.skips_open_transactions, **producer, progress);
+  SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(std::move(config)), ExitCode::kUsage));
+  LogDirRun run(*source, std::move(partitions), flags.skips_open_transactions, *producer, progress);
   SLIP_RETURN_IF_ERROR(run.Run());
   const int64_t records = progress.records();
   if (flags.format == "json")

@@ -91,8 +91,7 @@ void ClusterCheckup::CheckAddresses() {
 }
 
 asio::awaitable<absl::Status> ClusterCheckup::FetchMetadata(ClusterClient& cluster) {
-  const absl::Status found = co_await cluster.Refresh();
-  if (!found.ok()) co_return found;
+  SLIP_CO_RETURN_IF_ERROR(co_await cluster.Refresh());
   metadata_ = cluster.metadata();
   report_({.check = "cluster",
            .text = absl::StrCat(metadata_.cluster_id, ", brokers: ", metadata_.brokers.size(),

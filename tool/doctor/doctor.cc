@@ -96,22 +96,18 @@ class DoctorReport {
   ExitCode exit_code_ = ExitCode::kRuntime;
 };
 
-absl::Status WrongDoctorFlag(const std::string& text) {
-  return WithExitCode(absl::InvalidArgumentError(text), ExitCode::kUsage);
-}
-
 absl::Status RefuseFlagsOfFollow(const FollowOptions& options, const std::string& path) {
   if (options.given.empty() && options.properties.empty()) return absl::OkStatus();
-  return WrongDoctorFlag(
-      absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first, " is for follow, and ", path,
-                   " is the file of a mirror, which says itself what to check: remove one of the two"));
+  return UsageError(absl::StrCat(options.given.empty() ? "--property" : options.given.begin()->first,
+                                 " is for follow, and ", path,
+                                 " is the file of a mirror, which says itself what to check: remove one of the two"));
 }
 
 absl::Status RefuseFlagsOfMirror(MirrorFlags flags) {
   flags.given.erase("--exclude");
   if (flags.given.empty() && flags.target_config.empty()) return absl::OkStatus();
-  return WrongDoctorFlag(absl::StrCat(flags.given.empty() ? "--target-config" : flags.given.begin()->first,
-                                      " needs --source and --target, or the file of a mirror"));
+  return UsageError(absl::StrCat(flags.given.empty() ? "--target-config" : flags.given.begin()->first,
+                                 " needs --source and --target, or the file of a mirror"));
 }
 
 // Adds the flags of `mirror` that change its plan. Returns those that its file replaces.
@@ -141,16 +137,15 @@ std::vector<CLI::Option*> AddPlanFlags(CLI::App& command, MirrorFlags& flags) {
 }
 
 absl::Status CheckMirrors(const MirrorFlags& flags, const std::string& format) {
-  absl::StatusOr<MirrorFlows> flows = ReadFlows(flags);
-  if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
-  for (const std::string& notice : flows->notices) PrintTrouble(notice);
+  SLIP_ASSIGN_OR_RETURN(MirrorFlows flows, WithExitCode(ReadFlows(flags), ExitCode::kUsage));
+  for (const std::string& notice : flows.notices) PrintTrouble(notice);
   DoctorReport report(format);
-  if (const absl::Status apart = CheckThatFlowsStayApart(*flows); !apart.ok())
+  if (const absl::Status apart = CheckThatFlowsStayApart(flows); !apart.ok())
     report.Add({.check = "flows",
                 .health = Health::kFailed,
                 .text = std::string(apart.message()),
                 .cause = FailureCause::kUsage});
-  for (MirrorFlow& flow : flows->flows) CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
+  for (MirrorFlow& flow : flows.flows) CheckMirror(flow, [&report](const Finding& finding) { report.Add(finding); });
   return report.Finish();
 }
 

@@ -65,11 +65,10 @@ absl::StatusOr<TopicPatterns> ReadTopics(const std::string& body) {
 
 absl::StatusOr<std::unique_ptr<StatusServer>> StatusServer::Bind(asio::io_context& io, const std::string& http) {
   if (http.empty()) return nullptr;
-  const absl::StatusOr<Endpoint> listen = ParseEndpoint(http, true);
-  if (!listen.ok()) return WithExitCode(Annotate(listen.status(), "--http"), ExitCode::kUsage);
-  absl::StatusOr<std::unique_ptr<HttpServer>> server = HttpServer::Bind(io, *listen);
+  SLIP_ASSIGN_OR_RETURN(const Endpoint listen, BlameFlag("--http", ParseEndpoint(http, true)));
+  absl::StatusOr<std::unique_ptr<HttpServer>> server = HttpServer::Bind(io, listen);
   if (!server.ok()) return WithExitCode(Annotate(server.status(), "--http"), ExitCode::kCannotStart);
-  return std::unique_ptr<StatusServer>(new StatusServer(io, *std::move(server), listen->host));
+  return std::unique_ptr<StatusServer>(new StatusServer(io, *std::move(server), listen.host));
 }
 
 absl::Status StatusServer::Listen() {

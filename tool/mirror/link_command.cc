@@ -16,6 +16,7 @@
 #include "link/promote/lost_link.h"
 #include "log/status.h"
 #include "tool/broker/broker_run.h"
+#include "tool/broker/join.h"
 #include "tool/doctor/copy_plan.h"
 #include "tool/exit_code.h"
 #include "tool/mirror/link_control.h"
@@ -125,8 +126,7 @@ class LinkTask final : public BrokerTask {
 
 // Reads the file of the link's broker.
 absl::StatusOr<JoinSettings> ReadTargetConfig(const std::string& path) {
-  const WipeFreedMemory wipe;
-  return ReadJoinSettings({.config = path, .properties = {}, .mode = "member", .http = {}});
+  return ReadBrokerFile({.config = path, .properties = {}, .mode = "member", .http = {}});
 }
 
 asio::awaitable<absl::Status> WarnOfTakenNames(LostLink& target, const LinkConfig& config,
@@ -159,48 +159,45 @@ absl::Status PrintLinkPlan(const LinkConfig& config, const KraftMemberConfig& me
 absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConfig options) {
   LinkConfig config;
   static_cast<MirrorConfig&>(config) = std::move(options);
-  absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
-  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
-  for (const std::string& notice : settings->notices) PrintTrouble(notice);
+  SLIP_ASSIGN_OR_RETURN(JoinSettings settings, ReadTargetConfig(flags.target_config));
+  for (const std::string& notice : settings.notices) PrintTrouble(notice);
   config.failback = flags.failback;
-  if (run.dry_run) return PrintLinkPlan(config, settings->member, run.format == "json");
-  config.target.client = settings->member.replicas.client;
-  config.target.bootstrap = settings->member.controllers;
-  settings->member.auto_create_topics = false;  // a client may ask for a copy before the link has created it
-  const absl::StatusOr<bool> has_copies = LinkedTopics::AnyIn(SystemFileIo(), settings->logs.log_dirs);
+  if (run.dry_run) return PrintLinkPlan(config, settings.member, run.format == "json");
+  config.target.client = settings.member.replicas.client;
+  config.target.bootstrap = settings.member.controllers;
+  settings.member.auto_create_topics = false;  // a client may ask for a copy before the link has created it
+  const absl::StatusOr<bool> has_copies = LinkedTopics::AnyIn(SystemFileIo(), settings.logs.log_dirs);
   if (has_copies.ok() && !*has_copies) {  // else the start says what is wrong
     asio::io_context io;
-    LostLink lost(io, settings->member, [](const std::string& line) { PrintTrouble(line); });
+    LostLink lost(io, settings.member, PrintTrouble);
     const absl::Status checked = RunMain(io, lost.CheckNothingIsLost());
     if (!checked.ok()) return CannotStart(checked);
   }
-  auto task = std::make_unique<LinkTask>(std::move(config), settings->member.broker, run.format == "json");
-  settings->member.transfers_leaders = false;  // the link gives away whatever it does not copy
-  settings->member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
-  settings->member.replicas.leads_alone = [&task](const std::string& topic) { return task->LeadsAlone(topic); };
-  BrokerRun broker(*std::move(settings), run.http, "link", task.get());
+  auto task = std::make_unique<LinkTask>(std::move(config), settings.member.broker, run.format == "json");
+  settings.member.transfers_leaders = false;  // the link gives away whatever it does not copy
+  settings.member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
+  settings.member.replicas.leads_alone = [&task](const std::string& topic) { return task->LeadsAlone(topic); };
+  BrokerRun broker(std::move(settings), run.http, "link", task.get());
   const absl::Status result = broker.Run();
   task.reset();  // its timers and sockets belong to the io_context of `broker`
   return result;
 }
 
 absl::Status RunPromote(const PromoteFlags& flags) {
-  const absl::StatusOr<std::string> command = PrintPromoteCommand(flags);
-  if (!command.ok()) return WithExitCode(command.status(), ExitCode::kUsage);
-  const absl::StatusOr<JoinSettings> settings = ReadTargetConfig(flags.target_config);
-  if (!settings.ok()) return WithExitCode(settings.status(), ExitCode::kUsage);
+  SLIP_ASSIGN_OR_RETURN(const std::string command, WithExitCode(PrintPromoteCommand(flags), ExitCode::kUsage));
+  SLIP_ASSIGN_OR_RETURN(const JoinSettings settings, ReadTargetConfig(flags.target_config));
   absl::Status called;
-  for (const std::filesystem::path& log_dir : settings->logs.log_dirs) {  // the first one may be offline
-    called = CallLink(log_dir, *command);
+  for (const std::filesystem::path& log_dir : settings.logs.log_dirs) {  // the first one may be offline
+    called = CallLink(log_dir, command);
     if (!absl::IsNotFound(called)) break;
   }
   if (!absl::IsNotFound(called)) return called;
   // A link with records only has to be started again: it may have more of them than the others.
-  const absl::StatusOr<bool> has_link = LinkedTopics::AnyIn(SystemFileIo(), settings->logs.log_dirs);
-  if (!has_link.ok()) return WithExitCode(has_link.status(), ExitCode::kCannotStart);
-  if (!*has_link && flags.without_source) {
+  SLIP_ASSIGN_OR_RETURN(const bool has_link, WithExitCode(LinkedTopics::AnyIn(SystemFileIo(), settings.logs.log_dirs),
+                                                          ExitCode::kCannotStart));
+  if (!has_link && flags.without_source) {
     asio::io_context io;
-    LostLink lost(io, settings->member, [](const std::string& line) {
+    LostLink lost(io, settings.member, [](const std::string& line) {
       PrintTo(stdout, "{}\n", line);
       std::fflush(stdout);
     });

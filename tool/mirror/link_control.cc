@@ -20,6 +20,7 @@
 
 #include "audit/judge.h"
 #include "log/status.h"
+#include "tool/exit_code.h"
 #include "tool/output/print.h"
 
 namespace slipstream {
@@ -97,10 +98,9 @@ asio::awaitable<void> LinkControl::Serve(std::shared_ptr<LinkControl> self) {
 }
 
 absl::StatusOr<std::string> PrintPromoteCommand(const PromoteFlags& flags) {
-  const absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(flags.topics);
-  if (!patterns.ok()) return Annotate(patterns.status(), "--topic");
+  SLIP_ASSIGN_OR_RETURN(const TopicPatterns patterns, BlameFlag("--topic", TopicPatterns::Parse(flags.topics)));
   // Without a pattern all topics would be handed over.
-  if (!flags.topics.empty() && patterns->size() == 0) return absl::InvalidArgumentError("--topic names no topic");
+  if (!flags.topics.empty() && patterns.size() == 0) return absl::InvalidArgumentError("--topic names no topic");
   std::string command =
       absl::StrCat(kPromote, flags.without_source ? kWithoutSource : "", flags.dry_run ? kDryRun : "");
   for (const std::string& excuse : flags.excused) {

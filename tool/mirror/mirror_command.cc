@@ -295,18 +295,16 @@ class MirrorRun {
 }  // namespace
 
 absl::Status RunMirror(const MirrorFlags& flags, const BeginRun& begin) {
-  if (flags.failback && flags.mode != "link")
-    return WithExitCode(absl::InvalidArgumentError("--failback needs --mode link"), ExitCode::kUsage);
-  absl::StatusOr<MirrorFlows> flows = ReadFlows(flags, begin);
-  if (!flows.ok()) return WithExitCode(flows.status(), ExitCode::kUsage);
-  if (flags.mode == "link") return RunLink(flags, flows->run, std::move(flows->flows.front().config));
-  for (const std::string& notice : flows->notices) PrintTrouble(notice);
+  if (flags.failback && flags.mode != "link") return UsageError("--failback needs --mode link");
+  SLIP_ASSIGN_OR_RETURN(MirrorFlows flows, WithExitCode(ReadFlows(flags, begin), ExitCode::kUsage));
+  if (flags.mode == "link") return RunLink(flags, flows.run, std::move(flows.flows.front().config));
+  for (const std::string& notice : flows.notices) PrintTrouble(notice);
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
-  if (!flows->other_defaults.empty()) PrintLogLine({.text = flows->other_defaults, .level = LogLevel::kInfo});
-  SLIP_RETURN_IF_ERROR(WithExitCode(CheckThatFlowsStayApart(*flows), ExitCode::kUsage));
-  if (!flows->run.dry_run) return MirrorRun(flags, *std::move(flows)).Run();
-  SLIP_RETURN_IF_ERROR(MirrorRun(flags, *flows).PrintPlan());
-  return CheckThatMirrorsCanWork(*std::move(flows));
+  if (!flows.other_defaults.empty()) PrintLogLine({.text = flows.other_defaults, .level = LogLevel::kInfo});
+  SLIP_RETURN_IF_ERROR(WithExitCode(CheckThatFlowsStayApart(flows), ExitCode::kUsage));
+  if (!flows.run.dry_run) return MirrorRun(flags, std::move(flows)).Run();
+  SLIP_RETURN_IF_ERROR(MirrorRun(flags, flows).PrintPlan());
+  return CheckThatMirrorsCanWork(std::move(flows));
 }
 
 }  // namespace slipstream

@@ -122,18 +122,16 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
 }
 
 absl::Status RunTranslate(const TranslateFlags& flags) {
-  const absl::StatusOr<MirrorConfig> config = ReadTranslatedClusters(flags);
-  if (!config.ok()) return WithExitCode(config.status(), ExitCode::kUsage);
-  const absl::StatusOr<SparkOffsets> offsets = ReadSparkOffsets();
-  if (!offsets.ok()) return WithExitCode(offsets.status(), ExitCode::kUsage);
+  SLIP_ASSIGN_OR_RETURN(const MirrorConfig config, WithExitCode(ReadTranslatedClusters(flags), ExitCode::kUsage));
+  SLIP_ASSIGN_OR_RETURN(const SparkOffsets offsets, WithExitCode(ReadSparkOffsets(), ExitCode::kUsage));
   std::vector<std::string> topics;
-  for (const auto& [name, offset] : *offsets)
+  for (const auto& [name, offset] : offsets)
     if (topics.empty() || topics.back() != name.topic) topics.push_back(name.topic);
-  if (config->names.has_rules()) SLIP_RETURN_IF_ERROR(RenameAll(config->names, topics).status());
+  if (config.names.has_rules()) SLIP_RETURN_IF_ERROR(RenameAll(config.names, topics).status());
   asio::io_context io(1);
   const MirrorNotices notice = PrintNoticeLine;
-  OffsetTranslator translator(io, *config, notice);
-  return RunMain(io, OpenAndTranslate(translator, *offsets, config->names, flags));
+  OffsetTranslator translator(io, config, notice);
+  return RunMain(io, OpenAndTranslate(translator, offsets, config.names, flags));
 }
 
 }  // namespace slipstream

@@ -32,9 +32,8 @@ absl::StatusOr<HttpResponse> Call(const ControlFlags& flags, const std::string& 
   absl::string_view address = flags.http;  // as `--http` prints it, or without the scheme
   absl::ConsumePrefix(&address, "http://");
   absl::ConsumeSuffix(&address, "/");
-  const absl::StatusOr<Endpoint> server = ParseEndpoint(address);
-  if (!server.ok()) return WithExitCode(Annotate(server.status(), "--http"), ExitCode::kUsage);
-  absl::StatusOr<HttpResponse> response = CallHttp(*server, path, json, kCallMax);
+  SLIP_ASSIGN_OR_RETURN(const Endpoint server, BlameFlag("--http", ParseEndpoint(address)));
+  absl::StatusOr<HttpResponse> response = CallHttp(server, path, json, kCallMax);
   if (!response.ok())
     return WithExitCode(absl::UnavailableError(
                             absl::StrCat(response.status().message(), "; is a slipstream running there with --http?")),

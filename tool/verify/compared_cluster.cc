@@ -40,7 +40,7 @@ ComparedCluster::ComparedCluster(asio::io_context& io, std::vector<Endpoint> boo
       offsets_(io, cluster_.metadata(), reader_, expected_),
       ahead_(io, config, cluster_.metadata(), reader_, mode, expected_),
       pause_(io.get_executor()) {
-  reader_.OnHeldBack([](const std::string& line) { PrintTrouble(line); });
+  reader_.OnHeldBack(PrintTrouble);
 }
 
 asio::awaitable<absl::Status> ComparedCluster::Open() {

@@ -95,9 +95,8 @@ absl::StatusOr<bool> SidePatterns::Selects(const std::string& topic) const {
 absl::StatusOr<bool> SidePatterns::Wants(const std::string& topic) const {
   SLIP_ASSIGN_OR_RETURN(const bool is_selected, Selects(topic));
   if (!is_selected) return false;
-  const absl::StatusOr<bool> is_excluded = exclude_.Matches(topic);
-  if (!is_excluded.ok()) return WithExitCode(is_excluded.status(), ExitCode::kUsage);
-  return !*is_excluded;
+  SLIP_ASSIGN_OR_RETURN(const bool is_excluded, WithExitCode(exclude_.Matches(topic), ExitCode::kUsage));
+  return !is_excluded;
 }
 
 bool SidePatterns::IsExcluded(const std::string& topic) const {

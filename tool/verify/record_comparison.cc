@@ -86,8 +86,7 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> SkipToStartOf(RecordStre
   if (row.empty()) co_return 0;
   RecordRowFinder finder(row);
   for (size_t i = 0;; ++i) {
-    const absl::Status filled = co_await stream.Fill(i + 1);
-    if (!filled.ok()) co_return filled;
+    SLIP_CO_RETURN_IF_ERROR(co_await stream.Fill(i + 1));
     if (i >= stream.records().size()) co_return std::nullopt;
     if (!finder.Add(stream.records()[i].print)) continue;
     const auto skipped = static_cast<std::ptrdiff_t>(i + 1 - row.size());
@@ -142,15 +141,11 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
   const bool a_has_expired = a.records().empty() && a.start() > Offset{0};
   bool a_was_behind = false;
   for (;;) {
-    for (RecordStream* stream : {&a, &b}) {
-      const absl::Status filled = co_await stream->Fill(1);
-      if (!filled.ok()) co_return filled;
-    }
+    for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(1));
     // B's end was read later than A's, so B may have copies of newer records. A has these records now.
     if (a.records().empty() && !b.records().empty() && !a_has_expired) {
       a_was_behind = true;
-      const absl::Status read = co_await a.ReadNewer(b.end_known_at());
-      if (!read.ok()) co_return read;
+      SLIP_CO_RETURN_IF_ERROR(co_await a.ReadNewer(b.end_known_at()));
     }
     const size_t both = std::min(a.records().size(), b.records().size());
     if (both == 0) break;
@@ -167,8 +162,7 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
   const bool a_is_behind = a.records().empty();
   RecordStream& ahead = a_is_behind ? b : a;
   if (!ahead.records().empty() && (a_is_behind || !a_was_behind)) {
-    const absl::Status filled = co_await ahead.Fill(std::numeric_limits<size_t>::max());
-    if (!filled.ok()) co_return filled;
+    SLIP_CO_RETURN_IF_ERROR(co_await ahead.Fill(std::numeric_limits<size_t>::max()));
     const auto lag = static_cast<int64_t>(ahead.records().size());
     const Offset end = (a_is_behind ? a : b).end();
     if ((a_is_behind && !a_has_expired) || lag > lag_max_.value_or(lag)) {

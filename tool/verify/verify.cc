@@ -199,9 +199,8 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
 absl::Status RunVerify(const VerifyOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const TopicRenaming names, ReadRenameFlags(options.renames, options.topic_prefix));
   SidePatterns filter;
-  const absl::StatusOr<std::array<VerifiedSide, 2>> sides = ReadVerifiedSides(options, names, filter);
-  if (!sides.ok()) return WithExitCode(sides.status(), ExitCode::kUsage);
-  const GateOrder order{options, sides->front(), sides->back(), filter, names};
+  SLIP_ASSIGN_OR_RETURN(const auto sides, WithExitCode(ReadVerifiedSides(options, names, filter), ExitCode::kUsage));
+  const GateOrder order{options, sides.front(), sides.back(), filter, names};
   SLIP_RETURN_IF_ERROR(WithExitCode(CheckVerifyFlags(options, order.a, order.b), ExitCode::kUsage));
   if (options.complete) return RunGate(order, [&](VerifyReport& report) { return CompareSides(order, report); });
   const absl::Status groups = options.groups.empty() ? absl::OkStatus() : VerifyGroups(order);

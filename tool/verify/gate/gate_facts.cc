@@ -123,9 +123,7 @@ class GateGatherer {
       return absl::InvalidArgumentError("--acls needs a cluster or a backup as A, and a cluster as B");
     std::vector<std::string> groups = options_.groups;
     if (groups.empty() && are_clusters) groups.emplace_back(".*");
-    absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(groups);
-    if (!patterns.ok()) return Annotate(patterns.status(), "--group");
-    config_.groups = *std::move(patterns);
+    SLIP_ASSIGN_OR_RETURN(config_.groups, BlameFlag("--group", TopicPatterns::Parse(groups)));
     SLIP_ASSIGN_OR_RETURN(config_.topics, TopicPatterns::Parse({order_.filter.NarrowestPattern()}));
     SLIP_ASSIGN_OR_RETURN(config_.exclude, TopicPatterns::Parse(options_.exclude));
     config_.source = {order_.a.brokers, order_.a.client};
@@ -145,8 +143,7 @@ class GateGatherer {
     if (!options_.records && options_.complete) order_.filter.WarnOfMisses(listed);
     const auto keeps_name = [](const auto& topic) { return topic.first == topic.second; };
     if (AreOneSide() && std::ranges::any_of(listed_, keeps_name))
-      return WithExitCode(absl::InvalidArgumentError("A and B are the same, and no topic is a copy of itself"),
-                          ExitCode::kUsage);
+      return UsageError("A and B are the same, and no topic is a copy of itself");
     return absl::OkStatus();
   }
 
