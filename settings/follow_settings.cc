@@ -525,9 +525,4 @@ std::vector<SettingDescription> DescribeFollowSettings() {
   return FollowProperties(settings).Describe();
 }
 
-std::string FollowPropertiesHelp() {
-  FollowSettings settings;
-  return absl::StrCat(FollowProperties(settings).Help(), "\n", kUnitsHelp);
-}
-
 }  // namespace slipstream

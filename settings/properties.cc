@@ -338,9 +338,9 @@ std::vector<SettingDescription> PropertyTable::Describe() const {
   return settings;
 }
 
-std::string PropertyTable::Help(absl::string_view written) const {
+std::string PropertiesHelp(const std::vector<SettingDescription>& properties, absl::string_view written) {
   std::string text = absl::StrCat("Properties (", written, "):\n");
-  for (const SettingDescription& property : Describe()) {
+  for (const SettingDescription& property : properties) {
     std::vector<std::string> notes;
     if (!property.by_default.empty()) notes.push_back("default " + property.by_default);
     if (!property.aliases.empty()) notes.push_back("also called " + absl::StrJoin(property.aliases, ", "));

@@ -26,11 +26,15 @@ struct WrittenSetting {
   std::string place;  // "--property", "follow.properties line 3"
 };
 
-// A setting as docs/reference/settings.md lists it.
+// A setting as --help-all and docs/reference/settings.md list it.
 struct SettingDescription {
   std::string name, by_default, accepted, help;  // accepted: "1ms to 1h"; empty: `help` says it
   std::vector<std::string> aliases;              // its flags too
 };
+
+// Returns the part of --help-all that lists the properties. `written`: where a user writes them.
+std::string PropertiesHelp(const std::vector<SettingDescription>& properties,
+                           absl::string_view written = "--property KEY=VALUE, or lines of a --config file");
 
 // A setting as a run has it, for `slipstream config`.
 struct SettingInUse {
@@ -150,8 +154,6 @@ class PropertyTable {
   std::map<std::string, std::string> Values() const;  // of all settings, as text that can be compared
   // Returns all settings in their order, then the ignored ones.
   std::vector<SettingInUse> SettingsInUse() const;
-  // Returns the part of --help-all that lists the properties. `written`: where a user writes them.
-  std::string Help(absl::string_view written = "--property KEY=VALUE, or lines of a --config file") const;
   std::vector<SettingDescription> Describe() const;
 
  private:

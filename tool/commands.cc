@@ -16,8 +16,11 @@
 #include <utility>
 #include <vector>
 
+#include <absl/strings/str_cat.h>
 #include "session/login/login.h"
+#include "settings/follow_settings.h"
 #include "settings/printable.h"
+#include "settings/units.h"
 #include "tool/backup/backup_command.h"
 #include "tool/backup/backup_list.h"
 #include "tool/backup/restore_command.h"
@@ -128,7 +131,9 @@ constexpr char kLeadExamples[] =
     "  slipstream lead --log-dir /data/copy --listen SASL_SSL://0.0.0.0:9093 --advertise host1:9093 --config "
     "lead.properties\n"
     "      for others, who log in: lead.properties names certificate and users\n"
-    "  slipstream lead --log-dir /tmp/demo --generate demo:4:1GB\n\n";
+    "  slipstream lead --log-dir /tmp/demo --generate demo:4:1GB\n\n"
+    "There are no transactions.\n"
+    "A topic's own settings, made with kafka-topics or kafka-configs, win over the properties.\n\n";
 constexpr char kJoinExamples[] =
     "Example:\n"
     "  slipstream join --config /etc/kafka/server.properties\n\n";
@@ -156,6 +161,18 @@ constexpr char kDoctorExamples[] =
 constexpr char kDumpExamples[] =
     "Example:\n"
     "  slipstream dump --deep /data/copy/orders-0\n";
+
+std::string SettingsHelp(const std::vector<SettingDescription>& settings) {
+  return absl::StrCat(PropertiesHelp(settings), "\n", kUnitsHelp);
+}
+
+// For `produce` and `consume`, whose --property says how lines look.
+std::string ConsoleHelp(const std::vector<SettingDescription>& of_lines,
+                        const std::vector<SettingDescription>& of_client, const std::string& client_flag) {
+  return absl::StrCat(PropertiesHelp(of_lines, "--property KEY=VALUE"), "\n",
+                      PropertiesHelp(of_client, client_flag + " KEY=VALUE, or lines of a --config file"), "\n",
+                      kUnitsHelp);
+}
 
 // The flags of every subcommand, and what the command line has chosen.
 struct CommandLine {
@@ -221,7 +238,7 @@ void CheckFlagsBefore(const CLI::App& subcommand, const CLI::App& parent, const 
 void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const follow = app.add_subcommand("follow", "copy topics of a cluster into a log dir");
   AddFollowFlags(*follow, chosen.follow);
-  follow->footer(kFollowExamples + FollowPropertiesHelp());
+  follow->footer(kFollowExamples + SettingsHelp(DescribeFollowSettings()));
   follow->callback([&chosen] {
     ChooseCopy(chosen, chosen.follow.given,
                [&chosen](const BeginRun& begin) { return RunFollow(chosen.follow, begin); });
@@ -265,7 +282,7 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
 void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const backup = app.add_subcommand("backup", "copy a cluster into object storage, to restore any minute");
   AddBackupFlags(*backup, chosen.backup);
-  backup->footer(kBackupExamples + BackupPropertiesHelp());
+  backup->footer(kBackupExamples + SettingsHelp(DescribeBackupSettings()));
   CLI::App* const list = backup->add_subcommand("list", "show the moments that a backup can restore");
   AddListBackupFlags(*list, chosen.list_backup);
   list->footer(kListBackupExamples);
@@ -299,19 +316,21 @@ void AddServingCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const lead = app.add_subcommand("lead", "serve a log dir to Kafka clients");
   AddLeadFlags(*lead, chosen.lead);
   AddLogFlags(*lead, chosen.log);
-  lead->footer(kLeadExamples + LeadPropertiesHelp());
+  lead->footer(kLeadExamples + SettingsHelp(DescribeLeadSettings()));
   lead->callback([&chosen] { chosen.run = [&chosen] { return RunLead(chosen.lead); }; });
 
   CLI::App* const join = app.add_subcommand("join", "be a broker in a cluster of Apache Kafka");
   AddJoinFlags(*join, chosen.join);
   AddLogFlags(*join, chosen.log);
-  join->footer(kJoinExamples + JoinPropertiesHelp());
+  join->footer(kJoinExamples +
+               PropertiesHelp(DescribeJoinSettings(), "lines of the --config file, or --property KEY=VALUE"));
   join->callback([&chosen] { chosen.run = [&chosen] { return RunJoin(chosen.join); }; });
 
   CLI::App* const produce =
       app.add_subcommand("produce", "write lines from standard input to a topic, or the records of a log dir");
   AddProduceFlags(*produce, chosen.produce);
-  produce->footer(kProduceExamples + ProducePropertiesHelp());
+  produce->footer(kProduceExamples +
+                  ConsoleHelp(DescribeLineSettings(), DescribeProducerSettings(), "--producer-property"));
   produce->callback([&chosen] {
     chosen.run = [&chosen] { return RunProduce(chosen.produce); };
     chosen.result_is_printed = chosen.produce.dry_run;
@@ -319,7 +338,8 @@ void AddServingCommands(CLI::App& app, CommandLine& chosen) {
 
   CLI::App* const consume = app.add_subcommand("consume", "print the records of a topic, from a cluster or a backup");
   AddConsumeFlags(*consume, chosen.consume);
-  consume->footer(kConsumeExamples + ConsumePropertiesHelp());
+  consume->footer(kConsumeExamples +
+                  ConsoleHelp(DescribeRecordSettings(), DescribeConsumerSettings(), "--consumer-property"));
   consume->callback([&chosen] {
     chosen.run = [&chosen] { return RunConsume(chosen.consume); };
     chosen.result_is_printed = true;

@@ -438,12 +438,6 @@ absl::StatusOr<JoinSettings> ReadJoinSettings(const JoinFlags& flags) {
   return settings;
 }
 
-std::string JoinPropertiesHelp() {
-  JoinSettings settings;
-  Written written;
-  return Table(settings, written).Help("lines of the --config file, or --property KEY=VALUE");
-}
-
 std::vector<SettingDescription> DescribeJoinSettings() {
   JoinSettings settings;
   Written written;

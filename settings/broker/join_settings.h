@@ -36,7 +36,6 @@ struct JoinSettings {
   std::vector<std::string> notices;       // about settings that have no effect here, to print once
 };
 
-std::string JoinPropertiesHelp();
 std::vector<SettingDescription> DescribeJoinSettings();                          // for docs/reference/settings.md
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const JoinFlags& flags);  // for `slipstream config`
 // kInvalidArgument names what is wrong, and where.

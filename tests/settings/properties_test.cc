@@ -257,11 +257,12 @@ TEST_F(PropertiesTest, SettingsThatAreNewInKafkaAreKnown) {
 }
 
 TEST_F(PropertiesTest, HelpListsEachWithItsPurposeAndDefault) {
-  EXPECT_THAT(table_.Help(),
+  EXPECT_THAT(PropertiesHelp(table_.Describe()),
               AllOf(HasSubstr("fetch.bytes\n      how many (default 5MB)"),
                     HasSubstr("fetch.fast\n      whether (default false)"),
                     HasSubstr("how long (default -1; also called log.retention.hours, log.retention.ms)")));
-  EXPECT_THAT(table_.Help("--property KEY=VALUE"), StartsWith("Properties (--property KEY=VALUE):\n"));
+  EXPECT_THAT(PropertiesHelp(table_.Describe(), "--property KEY=VALUE"),
+              StartsWith("Properties (--property KEY=VALUE):\n"));
 }
 
 }  // namespace

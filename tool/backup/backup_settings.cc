@@ -222,12 +222,6 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   return ParseWritten(table, written, settings.backup);
 }
 
-std::string BackupPropertiesHelp() {
-  BackupSettings settings;
-  WrittenBackup written;
-  return absl::StrCat(BackupProperties(settings, written).Help(), "\n", kUnitsHelp);
-}
-
 std::vector<SettingDescription> DescribeBackupSettings() {
   BackupSettings settings;
   WrittenBackup written;

@@ -55,7 +55,6 @@ void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags);
 // and where. Brokers and location may be missing.
 absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings);
 
-std::string BackupPropertiesHelp();
 std::vector<SettingDescription> DescribeBackupSettings();                          // for `slipstream settings`
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const BackupFlags& flags);  // for `slipstream config`
 

@@ -244,15 +244,6 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags) {
   command.add_flag("--auto-create", options.auto_create, "create topics that clients ask for");
 }
 
-std::string LeadPropertiesHelp() {
-  LeadOptions options;
-  WrittenSecurity written;
-  return absl::StrCat(
-      "There are no transactions.\n"
-      "A topic's own settings, made with kafka-topics or kafka-configs, win over the properties.\n\n",
-      LeadProperties(options, written).Help(), "\n", kUnitsHelp);
-}
-
 std::vector<SettingDescription> DescribeLeadSettings() {
   LeadOptions options;
   WrittenSecurity written;

@@ -24,7 +24,6 @@ struct LeadFlags {
 };
 
 void AddLeadFlags(CLI::App& command, LeadFlags& flags);
-std::string LeadPropertiesHelp();
 std::vector<SettingDescription> DescribeLeadSettings();  // for docs/reference/settings.md
 // Returns the properties, and where they are from.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags);

@@ -190,15 +190,6 @@ void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags) {
   AddStoreFlags(command, flags.backup);
 }
 
-std::string ConsumePropertiesHelp() {
-  ConsumeSettings settings;
-  std::string servers;
-  return absl::StrCat(
-      FormatterProperties(settings.lines).Help("--property KEY=VALUE"), "\n",
-      ConsumerProperties(settings.reader, servers).Help("--consumer-property KEY=VALUE, or lines of a --config file"),
-      "\n", kUnitsHelp);
-}
-
 std::vector<SettingDescription> DescribeConsumerSettings() {
   ConsumeReaderConfig config;
   std::string servers;

@@ -36,7 +36,6 @@ struct ConsumeSettings {
 };
 
 void AddConsumeFlags(CLI::App& command, ConsumeFlags& flags);
-std::string ConsumePropertiesHelp();
 // For docs/reference/settings.md.
 std::vector<SettingDescription> DescribeConsumerSettings();
 std::vector<SettingDescription> DescribeRecordSettings();

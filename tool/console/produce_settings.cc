@@ -223,15 +223,6 @@ void AddProduceFlags(CLI::App& command, ProduceFlags& flags) {
   }
 }
 
-std::string ProducePropertiesHelp() {
-  ProduceSettings settings;
-  std::string servers, null_marker;
-  return absl::StrCat(
-      ReaderProperties(settings.lines, null_marker).Help("--property KEY=VALUE"), "\n",
-      ProducerProperties(settings.producer, servers).Help("--producer-property KEY=VALUE, or lines of a --config file"),
-      "\n", kUnitsHelp);
-}
-
 std::vector<SettingDescription> DescribeProducerSettings() {
   ProducerConfig config;
   std::string servers;

@@ -33,7 +33,6 @@ struct ProduceSettings {
 };
 
 void AddProduceFlags(CLI::App& command, ProduceFlags& flags);
-std::string ProducePropertiesHelp();
 // For docs/reference/settings.md.
 std::vector<SettingDescription> DescribeProducerSettings();
 std::vector<SettingDescription> DescribeLineSettings();

@@ -12,8 +12,6 @@
 namespace slipstream {
 
 void AddFollowFlags(CLI::App& command, FollowOptions& options);
-// Returns the help text of the properties.
-std::string FollowPropertiesHelp();
 absl::Status RunFollow(const FollowOptions& options, const BeginRun& begin);
 
 }  // namespace slipstream
