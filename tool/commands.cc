@@ -17,6 +17,7 @@
 #include <vector>
 
 #include <absl/strings/str_cat.h>
+#include <memory>
 #include "session/login/login.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
@@ -174,24 +175,11 @@ std::string ConsoleHelp(const std::vector<SettingDescription>& of_lines,
                       kUnitsHelp);
 }
 
-// The flags of every subcommand, and what the command line has chosen.
+// What the command line has chosen, and the flags that no Command keeps.
 struct CommandLine {
   FollowOptions follow;
-  DoctorFlags doctor;
   MirrorFlags mirror;
-  PromoteFlags promote;
-  TranslateFlags translate;
-  VerifyOptions verify;
   BackupFlags backup;
-  ListBackupFlags list_backup;
-  PruneFlags prune;
-  RestoreFlags restore;
-  LeadFlags lead;
-  JoinFlags join;
-  ProduceFlags produce;
-  ConsumeFlags consume;
-  DumpFlags dump;
-  HandOverOptions hand_over;
   ControlFlags control;
   ConfigFlags config;
   LogFlags log;
@@ -209,12 +197,38 @@ void BeginPrinting(CommandLine& chosen) {
   for (const std::string& warning : std::exchange(chosen.warnings, {})) PrintTrouble(warning);
 }
 
+// A subcommand that needs nothing but its own flags.
+template <typename Flags>
+struct Command {
+  const char *name, *description;
+  std::string footer;
+  void (*add_flags)(CLI::App&, Flags&);
+  absl::Status (*run)(const Flags&);
+  bool (*result_is_printed)(const Flags&);
+};
+
+constexpr auto kAlways = [](const auto& /*flags*/) { return true; };
+constexpr auto kNever = [](const auto& /*flags*/) { return false; };
+constexpr auto kInDryRun = [](const auto& flags) { return flags.dry_run; };
+
+template <typename Flags>
+CLI::App& AddCommand(CLI::App& parent, CommandLine& chosen, const Command<Flags>& command) {
+  CLI::App& added = *parent.add_subcommand(command.name, command.description)->footer(command.footer);
+  const auto flags = std::make_shared<Flags>();
+  command.add_flags(added, *flags);
+  return *added.callback([&chosen, command, flags] {
+    chosen.run = [run = command.run, flags] { return run(*flags); };
+    chosen.result_is_printed = command.result_is_printed(*flags);
+  });
+}
+
 // Chooses `follow`, `mirror` or `backup`. Until it has read its settings, only its flags say how to print.
-void ChooseCopy(CommandLine& chosen, const GivenFlags& given, std::function<absl::Status(const BeginRun&)> copy) {
+template <typename Flags>
+void ChooseCopy(CommandLine& chosen, const Flags& flags, absl::Status (*copy)(const Flags&, const BeginRun&)) {
   chosen.reads_run_options = true;
-  chosen.log.format = TextOfFlag(given, "--log-format");
-  chosen.run = [&chosen, copy = std::move(copy)] {
-    return copy([&chosen](const RunOptions& run) {
+  chosen.log.format = TextOfFlag(flags.given, "--log-format");
+  chosen.run = [&chosen, &flags, copy] {
+    return copy(flags, [&chosen](const RunOptions& run) {
       chosen.log = {.format = run.log_format, .quiet = run.quiet};
       chosen.result_is_printed = run.dry_run;
       chosen.runs_until_caught_up = !run.until.empty();
@@ -239,140 +253,100 @@ void AddCopyCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const follow = app.add_subcommand("follow", "copy topics of a cluster into a log dir");
   AddFollowFlags(*follow, chosen.follow);
   follow->footer(kFollowExamples + SettingsHelp(DescribeFollowSettings()));
-  follow->callback([&chosen] {
-    ChooseCopy(chosen, chosen.follow.given,
-               [&chosen](const BeginRun& begin) { return RunFollow(chosen.follow, begin); });
-  });
+  follow->callback([&chosen] { ChooseCopy(chosen, chosen.follow, RunFollow); });
 
   CLI::App* const mirror = app.add_subcommand("mirror", "copy topics of a cluster to another cluster");
   AddMirrorFlags(*mirror, chosen.mirror);
   mirror->footer(kMirrorExamples);
-  CLI::App* const promote =
-      mirror->add_subcommand("promote", "end a link: the target's own brokers lead its topics from then on");
-  AddPromoteFlags(*promote, chosen.promote);
-  promote->footer(kPromoteExamples);
-  CLI::App* const translate =
-      mirror->add_subcommand("translate", "convert offsets that a program keeps outside Kafka to those of the target");
-  AddTranslateFlags(*translate, chosen.translate);
-  translate->footer(kTranslateExamples);
-  mirror->callback([&chosen, mirror, promote, translate] {
-    if (promote->parsed()) CheckFlagsBefore(*promote, *mirror, {"--dry-run", "--topic", "--exclude"}, chosen.warnings);
-    if (translate->parsed())
+  const CLI::App& promote =
+      AddCommand<PromoteFlags>(*mirror, chosen,
+                               {"promote", "end a link: the target's own brokers lead its topics from then on",
+                                kPromoteExamples, AddPromoteFlags, RunPromote, kAlways});
+  const CLI::App& translate = AddCommand<TranslateFlags>(
+      *mirror, chosen,
+      {"translate", "convert offsets that a program keeps outside Kafka to those of the target", kTranslateExamples,
+       AddTranslateFlags, RunTranslate, kAlways});
+  mirror->callback([&chosen, mirror, &promote, &translate] {
+    if (promote.parsed()) CheckFlagsBefore(promote, *mirror, {"--dry-run", "--topic", "--exclude"}, chosen.warnings);
+    if (translate.parsed())
       CheckFlagsBefore(
-          *translate, *mirror,
+          translate, *mirror,
           {"--source", "--source-config", "--target-config", "--topic-prefix", "--rename", "--config", "--property"},
           chosen.warnings);
-    ChooseCopy(chosen, chosen.mirror.given,
-               [&chosen](const BeginRun& begin) { return RunMirror(chosen.mirror, begin); });
-    if (promote->parsed()) chosen.run = [&chosen] { return RunPromote(chosen.promote); };
-    if (translate->parsed()) chosen.run = [&chosen] { return RunTranslate(chosen.translate); };
-    chosen.result_is_printed = promote->parsed() || translate->parsed();
-    chosen.reads_run_options = !chosen.result_is_printed;
+    if (mirror->get_subcommands().empty())
+      ChooseCopy(chosen, chosen.mirror, RunMirror);
+    else
+      chosen.log.format = TextOfFlag(chosen.mirror.given, "--log-format");
   });
 
-  CLI::App* const verify = app.add_subcommand("verify", "compare log dirs, clusters and backups, batch by batch");
-  AddVerifyFlags(*verify, chosen.verify);
-  verify->footer(kVerifyExamples);
-  verify->callback([&chosen] {
-    chosen.run = [&chosen] { return RunVerify(chosen.verify); };
-    chosen.result_is_printed = true;
-  });
+  AddCommand<VerifyOptions>(app, chosen,
+                            {"verify", "compare log dirs, clusters and backups, batch by batch", kVerifyExamples,
+                             AddVerifyFlags, RunVerify, kAlways});
 }
 
 void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   CLI::App* const backup = app.add_subcommand("backup", "copy a cluster into object storage, to restore any minute");
   AddBackupFlags(*backup, chosen.backup);
   backup->footer(kBackupExamples + SettingsHelp(DescribeBackupSettings()));
-  CLI::App* const list = backup->add_subcommand("list", "show the moments that a backup can restore");
-  AddListBackupFlags(*list, chosen.list_backup);
-  list->footer(kListBackupExamples);
-  CLI::App* const prune = backup->add_subcommand("prune", "delete what only old moments of a backup need");
-  AddPruneFlags(*prune, chosen.prune);
-  prune->footer(kPruneExamples);
-  backup->callback([&chosen, backup, list, prune] {
-    const bool has_subcommand = list->parsed() || prune->parsed();
-    chosen.result_is_printed = has_subcommand;
+  AddCommand<ListBackupFlags>(*backup, chosen,
+                              {"list", "show the moments that a backup can restore", kListBackupExamples,
+                               AddListBackupFlags, RunListBackup, kAlways});
+  AddCommand<PruneFlags>(
+      *backup, chosen,
+      {"prune", "delete what only old moments of a backup need", kPruneExamples, AddPruneFlags, RunPrune, kAlways});
+  backup->callback([&chosen, backup] {
+    if (backup->get_subcommands().empty()) return ChooseCopy(chosen, chosen.backup, RunBackup);
     // "backup --keep 90d prune" must not prune with another time.
-    if (has_subcommand && !backup->parse_order().empty())
+    if (!backup->parse_order().empty())
       throw CLI::ValidationError(backup->parse_order().front()->get_name(), "write it after list or prune");
-    if (!has_subcommand)
-      ChooseCopy(chosen, chosen.backup.given,
-                 [&chosen](const BeginRun& begin) { return RunBackup(chosen.backup, begin); });
-    if (list->parsed()) chosen.run = [&chosen] { return RunListBackup(chosen.list_backup); };
-    if (prune->parsed()) chosen.run = [&chosen] { return RunPrune(chosen.prune); };
   });
 
-  CLI::App* const restore =
-      app.add_subcommand("restore", "write a moment of a backup into a running cluster, or a log dir");
-  AddRestoreFlags(*restore, chosen.restore);
-  restore->footer(kRestoreExamples);
-  restore->callback([&chosen] {
-    chosen.run = [&chosen] { return RunRestore(chosen.restore); };
-    chosen.result_is_printed = chosen.restore.dry_run || chosen.restore.check;
-  });
+  const auto writes_nothing = [](const RestoreFlags& flags) { return flags.dry_run || flags.check; };
+  AddCommand<RestoreFlags>(app, chosen,
+                           {"restore", "write a moment of a backup into a running cluster, or a log dir",
+                            kRestoreExamples, AddRestoreFlags, RunRestore, writes_nothing});
 }
 
 void AddServingCommands(CLI::App& app, CommandLine& chosen) {
-  CLI::App* const lead = app.add_subcommand("lead", "serve a log dir to Kafka clients");
-  AddLeadFlags(*lead, chosen.lead);
-  AddLogFlags(*lead, chosen.log);
-  lead->footer(kLeadExamples + SettingsHelp(DescribeLeadSettings()));
-  lead->callback([&chosen] { chosen.run = [&chosen] { return RunLead(chosen.lead); }; });
+  const std::string of_lead = SettingsHelp(DescribeLeadSettings());
+  CLI::App& lead = AddCommand<LeadFlags>(
+      app, chosen,
+      {"lead", "serve a log dir to Kafka clients", kLeadExamples + of_lead, AddLeadFlags, RunLead, kNever});
+  AddLogFlags(lead, chosen.log);
 
-  CLI::App* const join = app.add_subcommand("join", "be a broker in a cluster of Apache Kafka");
-  AddJoinFlags(*join, chosen.join);
-  AddLogFlags(*join, chosen.log);
-  join->footer(kJoinExamples +
-               PropertiesHelp(DescribeJoinSettings(), "lines of the --config file, or --property KEY=VALUE"));
-  join->callback([&chosen] { chosen.run = [&chosen] { return RunJoin(chosen.join); }; });
+  const std::string of_join =
+      PropertiesHelp(DescribeJoinSettings(), "lines of the --config file, or --property KEY=VALUE");
+  CLI::App& join = AddCommand<JoinFlags>(
+      app, chosen,
+      {"join", "be a broker in a cluster of Apache Kafka", kJoinExamples + of_join, AddJoinFlags, RunJoin, kNever});
+  AddLogFlags(join, chosen.log);
 
-  CLI::App* const produce =
-      app.add_subcommand("produce", "write lines from standard input to a topic, or the records of a log dir");
-  AddProduceFlags(*produce, chosen.produce);
-  produce->footer(kProduceExamples +
-                  ConsoleHelp(DescribeLineSettings(), DescribeProducerSettings(), "--producer-property"));
-  produce->callback([&chosen] {
-    chosen.run = [&chosen] { return RunProduce(chosen.produce); };
-    chosen.result_is_printed = chosen.produce.dry_run;
-  });
+  const std::string of_produce = ConsoleHelp(DescribeLineSettings(), DescribeProducerSettings(), "--producer-property");
+  AddCommand<ProduceFlags>(app, chosen,
+                           {"produce", "write lines from standard input to a topic, or the records of a log dir",
+                            kProduceExamples + of_produce, AddProduceFlags, RunProduce, kInDryRun});
 
-  CLI::App* const consume = app.add_subcommand("consume", "print the records of a topic, from a cluster or a backup");
-  AddConsumeFlags(*consume, chosen.consume);
-  consume->footer(kConsumeExamples +
-                  ConsoleHelp(DescribeRecordSettings(), DescribeConsumerSettings(), "--consumer-property"));
-  consume->callback([&chosen] {
-    chosen.run = [&chosen] { return RunConsume(chosen.consume); };
-    chosen.result_is_printed = true;
-  });
+  const std::string of_consume =
+      ConsoleHelp(DescribeRecordSettings(), DescribeConsumerSettings(), "--consumer-property");
+  AddCommand<ConsumeFlags>(app, chosen,
+                           {"consume", "print the records of a topic, from a cluster or a backup",
+                            kConsumeExamples + of_consume, AddConsumeFlags, RunConsume, kAlways});
 }
 
 void AddFileCommands(CLI::App& app, CommandLine& chosen) {
-  CLI::App* const dump = app.add_subcommand("dump", "show the content of log, index and checkpoint files");
-  AddDumpFlags(*dump, chosen.dump);
-  dump->footer(kDumpExamples);
-  dump->callback([&chosen] {
-    chosen.run = [&chosen] { return RunDump(chosen.dump); };
-    chosen.result_is_printed = true;
-  });
-
-  CLI::App* const hand_over = app.add_subcommand("hand-over", "add the topics of a copy to a new Kafka cluster");
-  AddHandOverFlags(*hand_over, chosen.hand_over);
-  hand_over->footer(kHandOverExamples);
-  hand_over->callback([&chosen] {
-    chosen.run = [&chosen] { return RunHandOver(SystemFileIo(), chosen.hand_over); };
-    chosen.result_is_printed = chosen.hand_over.dry_run;
-  });
+  AddCommand<DumpFlags>(
+      app, chosen,
+      {"dump", "show the content of log, index and checkpoint files", kDumpExamples, AddDumpFlags, RunDump, kAlways});
+  const auto hand_over = [](const HandOverOptions& options) { return RunHandOver(SystemFileIo(), options); };
+  AddCommand<HandOverOptions>(app, chosen,
+                              {"hand-over", "add the topics of a copy to a new Kafka cluster", kHandOverExamples,
+                               AddHandOverFlags, hand_over, kInDryRun});
 }
 
 void AddSettingsCommands(CLI::App& app, CommandLine& chosen) {
-  CLI::App* const doctor =
-      app.add_subcommand("doctor", "check the system, the disk and the connection to a cluster, or plan a migration");
-  AddDoctorFlags(*doctor, chosen.doctor);
-  doctor->footer(kDoctorExamples);
-  doctor->callback([&chosen] {
-    chosen.run = [&chosen] { return RunDoctor(chosen.doctor); };
-    chosen.result_is_printed = true;
-  });
+  AddCommand<DoctorFlags>(app, chosen,
+                          {"doctor", "check the system, the disk and the connection to a cluster, or plan a migration",
+                           kDoctorExamples, AddDoctorFlags, RunDoctor, kAlways});
 
   app.add_subcommand("settings", "list every setting with its default and accepted values, as Markdown")
       ->footer("Example:\n  slipstream settings | grep retention\n")

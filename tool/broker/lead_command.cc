@@ -261,12 +261,13 @@ absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags) {
   return list;
 }
 
-absl::Status RunLead(LeadFlags flags) {
+absl::Status RunLead(const LeadFlags& flags) {
+  LeadOptions options = flags.options;
   {
     const WipeFreedMemory wipe;
-    SLIP_RETURN_IF_ERROR(WithExitCode(ReadFlags(flags, flags.options), ExitCode::kUsage));
+    SLIP_RETURN_IF_ERROR(WithExitCode(ReadFlags(flags, options), ExitCode::kUsage));
   }
-  return RunLead(flags.options);
+  return RunLead(options);
 }
 
 }  // namespace slipstream

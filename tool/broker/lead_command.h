@@ -27,6 +27,6 @@ void AddLeadFlags(CLI::App& command, LeadFlags& flags);
 std::vector<SettingDescription> DescribeLeadSettings();  // for docs/reference/settings.md
 // Returns the properties, and where they are from.
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const LeadFlags& flags);
-absl::Status RunLead(LeadFlags flags);
+absl::Status RunLead(const LeadFlags& flags);
 
 }  // namespace slipstream
