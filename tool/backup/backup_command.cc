@@ -135,9 +135,7 @@ absl::Status RunBackup(const BackupFlags& flags, const BeginRun& begin) {
   if (settings.backup.bootstrap.empty())
     return UsageError("--bootstrap-server is required, or bootstrap.servers in a --config file");
   if (settings.run.dry_run) {
-    FollowConfig source;
-    source.bootstrap = settings.backup.bootstrap;
-    source.client = settings.backup.client;
+    const FollowConfig source = WayTo({settings.backup.bootstrap, settings.backup.client});
     const TopicChoice choice{
         .patterns = settings.backup.topics, .exclude = settings.backup.exclude, .copied = TopicsInBackup(settings)};
     return PrintCopyPlan(source, choice, settings.location, settings.run.format == "json");

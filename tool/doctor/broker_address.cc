@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include <chrono>
+#include "log/status.h"
 #include "session/connection.h"
 #include "session/host_lookup.h"
 #include "session/login/login.h"
@@ -36,13 +38,6 @@ class StopAfter {
   // The handler may be on its way already when this is destroyed.
   std::shared_ptr<bool> wanted_ = std::make_shared<bool>(true);
 };
-
-Finding FailedStep(std::string check, const absl::Status& why, absl::string_view what_to_do = "") {
-  return {.check = std::move(check),
-          .health = Health::kFailed,
-          .text = absl::StrCat(why.message(), what_to_do),
-          .cause = absl::IsUnauthenticated(why) ? FailureCause::kAuthentication : FailureCause::kCannotStart};
-}
 
 asio::awaitable<absl::StatusOr<HostAddresses>> LookUp(asio::io_context& io, const std::string& host,
                                                       std::chrono::milliseconds timeout) {
@@ -84,6 +79,23 @@ absl::Status FindVersions(const Connection& connection, int16_t fetch_version_ma
 
 }  // namespace
 
+Finding FailedStep(std::string check, const absl::Status& why, absl::string_view what_to_do) {
+  return {.check = std::move(check),
+          .health = Health::kFailed,
+          .text = absl::StrCat(why.message(), what_to_do),
+          .cause = absl::IsUnauthenticated(why) ? FailureCause::kAuthentication : FailureCause::kCannotStart};
+}
+
+Finding CheckLogin(Login& login) {
+  constexpr std::chrono::seconds kWaitMax{40};  // Kerberos gives up after about 30
+  const auto credential = login.Current(std::chrono::steady_clock::now() + kWaitMax);
+  if (!credential.ok()) return FailedStep(login.source().kind, credential.status());
+  Finding finding{.check = login.source().kind, .text = absl::StrCat("got ", (*credential)->description)};
+  if (const auto lifetime = (*credential)->lifetime)
+    absl::StrAppend(&finding.text, ", valid for ", std::chrono::round<std::chrono::seconds>(*lifetime).count(), " s");
+  return finding;
+}
+
 asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, ClientConfig config,
                                    int16_t fetch_version_max, AddressCheckup& checkup) {
   std::vector<Finding>& findings = checkup.findings;
@@ -91,11 +103,9 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
   const std::chrono::milliseconds timeout = config.socket_connection_setup_timeout;
   const absl::StatusOr<HostAddresses> addresses = co_await LookUp(io, endpoint.host, timeout);
   if (!addresses.ok() || addresses->empty()) {
-    findings.push_back({.check = "name",
-                        .health = Health::kFailed,
-                        .text = absl::StrCat(name, ": ", addresses.status().message(),
-                                             ": check --bootstrap-server, /etc/hosts and the DNS server"),
-                        .cause = FailureCause::kCannotStart});
+    findings.push_back(FailedStep("name",
+                                  absl::UnavailableError(absl::StrCat(name, ": ", addresses.status().message())),
+                                  ": check --bootstrap-server, /etc/hosts and the DNS server"));
     co_return;
   }
   if (const std::string address = addresses->front().to_string(); address != endpoint.host)
@@ -103,11 +113,8 @@ asio::awaitable<void> CheckAddress(asio::io_context& io, Endpoint endpoint, Clie
 
   const absl::Status reached = co_await Reach(io, *addresses, endpoint.port, timeout);
   if (!reached.ok()) {
-    findings.push_back({.check = "port",
-                        .health = Health::kFailed,
-                        .text = absl::StrCat("cannot connect to ", name, ": ", reached.message(),
-                                             ": check that the broker runs and listens there, and firewalls between"),
-                        .cause = FailureCause::kCannotStart});
+    findings.push_back(FailedStep("port", Annotate(reached, "cannot connect to " + name),
+                                  ": check that the broker runs and listens there, and firewalls between"));
     co_return;
   }
   findings.push_back({.check = "port", .text = absl::StrCat(name, " is open")});

@@ -50,19 +50,14 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> hidden, co_await FindHidden(cluster, misses));
   for (size_t i = 0; i < misses.size(); ++i)
     if (std::ranges::find(hidden, misses[i]) == hidden.end())
-      checkup.Report({.check = "topics",
-                      .health = Health::kWarning,
-                      .text = absl::StrCat(explained[i], "; topics that this client may not describe do not show: ",
-                                           HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}))});
+      checkup.Warn("topics", explained[i], "; topics that this client may not describe do not show: ",
+                   HowToAllow(checkup.address(), checkup.security(), {"TOPIC"}));
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> excluded,
                            patterns.ExplainExclusions(names.offered, choice.exclude, "topic"));
-  for (const std::string& sentence : excluded)
-    checkup.Report({.check = "topics", .health = Health::kWarning, .text = sentence});
+  for (const std::string& sentence : excluded) checkup.Warn("topics", sentence);
   if (!hidden.empty())
-    checkup.Report({.check = "describe",
-                    .health = Health::kFailed,
-                    .text = absl::StrCat("this client may not describe ", ListTopics(hidden), ": ",
-                                         HowToAllow(checkup.address(), checkup.security(), hidden))});
+    checkup.Fail("describe", "this client may not describe ", ListTopics(hidden), ": ",
+                 HowToAllow(checkup.address(), checkup.security(), hidden));
   std::vector<std::string> unlisted;
   for (const std::string& name : choice.copied)
     if (!checkup.metadata().topics.contains(name) && std::ranges::find(hidden, name) == hidden.end() &&
@@ -70,11 +65,9 @@ asio::awaitable<absl::Status> SearchTopics(ClusterClient& cluster, const Cluster
       unlisted.push_back(name);
   SLIP_CO_ASSIGN_OR_RETURN(const std::vector<std::string> forbidden, co_await FindHidden(cluster, unlisted));
   if (!forbidden.empty())
-    checkup.Report({.check = "describe",
-                    .health = Health::kWarning,
-                    .text = absl::StrCat("copied before, and would fail because this client may not describe it: ",
-                                         ListTopics(forbidden), ". Exclude it, or ",
-                                         HowToAllow(checkup.address(), checkup.security(), forbidden))});
+    checkup.Warn("describe",
+                 "copied before, and would fail because this client may not describe it: ", ListTopics(forbidden),
+                 ". Exclude it, or ", HowToAllow(checkup.address(), checkup.security(), forbidden));
   co_return absl::OkStatus();
 }
 
@@ -107,11 +100,9 @@ std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice
   const absl::Status searched =
       checkup.Ask([&](ClusterClient& cluster) { return SearchTopics(cluster, checkup, choice, chosen); });
   if (!searched.ok())
-    checkup.Report({.check = "topics", .health = Health::kFailed, .text = std::string(searched.message())});
+    checkup.Fail("topics", searched.message());
   else if (!chosen.empty())
-    checkup.Report({.check = "topics",
-                    .text = absl::StrCat("to copy: ", chosen.size(),
-                                         ", partitions: ", CountPartitions(checkup.metadata(), chosen))});
+    checkup.Pass("topics", "to copy: ", chosen.size(), ", partitions: ", CountPartitions(checkup.metadata(), chosen));
   return chosen;
 }
 
@@ -123,6 +114,13 @@ void CheckCluster(const FollowConfig& config, const TopicChoice& choice, const R
   if (files.health != CheckOpenFiles(OpenFilesLimit(), 0).health) report(files);
   checkup.ReadTopics(topics);
   checkup.ReportRate(CountPartitions(checkup.metadata(), topics));
+}
+
+FollowConfig WayTo(const MirroredCluster& cluster) {
+  FollowConfig config;
+  config.bootstrap = cluster.bootstrap;
+  config.client = cluster.client;
+  return config;
 }
 
 }  // namespace slipstream

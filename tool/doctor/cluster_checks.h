@@ -8,6 +8,7 @@
 
 #include "fetcher/follow_config.h"
 #include "fetcher/topic_patterns.h"
+#include "mirror/mirror_config.h"
 #include "mirror/plan/finding.h"
 #include "settings/follow_settings.h"
 #include "tool/doctor/cluster_checkup.h"
@@ -22,6 +23,7 @@ struct TopicChoice {
   std::set<std::string> copied = {};  // by earlier runs, which the next one asks for by name
 };
 
+FollowConfig WayTo(const MirroredCluster& cluster);  // for a ClusterCheckup
 ExitCode ExitCodeOf(const Finding& failed);
 
 TopicChoice TopicChoiceOf(const FollowSettings& settings);

@@ -13,19 +13,8 @@
 #include "session/link_width.h"
 #include "tool/doctor/broker_address.h"
 #include "tool/doctor/clock_check.h"
-#include "tool/doctor/login_check.h"
 
 namespace slipstream {
-namespace {
-
-asio::awaitable<void> RunStep(asio::io_context& io, const std::vector<Endpoint>& bootstrap, const ClientConfig& config,
-                              const ClusterCheckup::Step& step, absl::Status& result) {
-  ClusterClient cluster(io, bootstrap, config);
-  result = co_await step(cluster);
-  cluster.Close();
-}
-
-}  // namespace
 
 void ClusterCheckup::Complete(asio::awaitable<void> work) {
   asio::co_spawn(io_, std::move(work), RethrowException{});
@@ -35,7 +24,12 @@ void ClusterCheckup::Complete(asio::awaitable<void> work) {
 
 absl::Status ClusterCheckup::Ask(const Step& step) {
   absl::Status result;
-  Complete(RunStep(io_, working_, config_.client, step, result));
+  const auto run = [&]() -> asio::awaitable<void> {
+    ClusterClient cluster(io_, working_, config_.client);
+    result = co_await step(cluster);
+    cluster.Close();
+  };
+  Complete(run());
   return result;
 }
 
@@ -63,10 +57,7 @@ bool ClusterCheckup::Find() {
   if (working_.empty()) return false;
   const absl::Status found = Ask([this](ClusterClient& cluster) { return FetchMetadata(cluster); });
   if (found.ok()) return !metadata_.brokers.empty();
-  report_({.check = "cluster",
-           .health = Health::kFailed,
-           .text = std::string(found.message()),
-           .cause = absl::IsUnauthenticated(found) ? FailureCause::kAuthentication : FailureCause::kCannotStart});
+  report_(FailedStep("cluster", found));
   return false;
 }
 
@@ -93,9 +84,8 @@ void ClusterCheckup::CheckAddresses() {
 asio::awaitable<absl::Status> ClusterCheckup::FetchMetadata(ClusterClient& cluster) {
   SLIP_CO_RETURN_IF_ERROR(co_await cluster.Refresh());
   metadata_ = cluster.metadata();
-  report_({.check = "cluster",
-           .text = absl::StrCat(metadata_.cluster_id, ", brokers: ", metadata_.brokers.size(),
-                                ", topics that this client may see: ", metadata_.topics.size())});
+  Pass("cluster", metadata_.cluster_id, ", brokers: ", metadata_.brokers.size(),
+       ", topics that this client may see: ", metadata_.topics.size());
   SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await cluster.AnyBroker());
   const auto offers = [&broker](ApiKey key, int16_t version) {
     return broker->VersionFor(key, version, std::numeric_limits<int16_t>::max()).ok();
@@ -134,14 +124,9 @@ void ClusterCheckup::ReadTopics(const std::vector<std::string>& topics) {
   io_.restart();
   ReportBrokers(leaders);
   if (!leaderless.empty())
-    report_({.check = "leaders",
-             .health = Health::kWarning,
-             .text = absl::StrCat("no partition has a leader in ", ListTopics(leaderless), ": start its brokers")});
+    Warn("leaders", "no partition has a leader in ", ListTopics(leaderless), ": start its brokers");
   if (!partly_leaderless.empty())
-    report_({.check = "leaders",
-             .health = Health::kWarning,
-             .text = absl::StrCat("some partitions have no leader in ", ListTopics(partly_leaderless),
-                                  ": start their brokers")});
+    Warn("leaders", "some partitions have no leader in ", ListTopics(partly_leaderless), ": start their brokers");
   ReportRights(leaders);
   if (use_ != ClusterUse::kMirrorTarget) ReportOldFormats();
   for (const auto& [id, leader] : leaders)
@@ -208,7 +193,7 @@ void ClusterCheckup::ReportBrokers(const std::map<BrokerId, LeaderCheckup>& lead
                               leader.connected.message(), ": check its advertised.listeners and the network"),
          .cause = absl::IsUnauthenticated(leader.connected) ? FailureCause::kAuthentication : FailureCause::kRuntime});
   }
-  if (all) report_({.check = "brokers", .text = "all respond at the addresses that they give to clients"});
+  if (all) Pass("brokers", "all respond at the addresses that they give to clients");
 }
 
 void ClusterCheckup::ReportRights(const std::map<BrokerId, LeaderCheckup>& leaders) {
@@ -223,26 +208,18 @@ void ClusterCheckup::ReportRights(const std::map<BrokerId, LeaderCheckup>& leade
         others.push_back(absl::StrCat(topic, " (", error.message(), ")"));
     }
     if (!leader.read.ok())
-      report_({.check = "read",
-               .health = Health::kFailed,
-               .text = absl::StrCat("broker ", id.value, " accepts the connection, but does not send records: ",
-                                    leader.read.message(), ": try again, and look into its log"),
-               .cause = FailureCause::kRuntime});
+      Fail("read", "broker ", id.value, " accepts the connection, but does not send records: ", leader.read.message(),
+           ": try again, and look into its log");
     else if (leader.connected.ok())
       read += leader.topics.size() - leader.refused.size();
     clocks.insert(clocks.end(), leader.clocks.begin(), leader.clocks.end());
   }
   if (!forbidden.empty())
-    report_({.check = "read",
-             .health = Health::kFailed,
-             .text = absl::StrCat("this client may not read ", ListTopics(forbidden), ": ",
-                                  HowToAllow(address(), security(), forbidden))});
-  if (!others.empty())
-    report_({.check = "read",
-             .health = Health::kWarning,
-             .text = absl::StrCat("cannot read ", ListTopics(others), ": try again, and look into the brokers' logs")});
+    Fail("read", "this client may not read ", ListTopics(forbidden), ": ",
+         HowToAllow(address(), security(), forbidden));
+  if (!others.empty()) Warn("read", "cannot read ", ListTopics(others), ": try again, and look into the brokers' logs");
   if (read > 0) {
-    if (forbidden.empty() && others.empty()) report_({.check = "read", .text = "allowed for all these topics"});
+    if (forbidden.empty() && others.empty()) Pass("read", "allowed for all these topics");
     report_(CheckClock(clocks));
   }
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include <absl/strings/str_cat.h>
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
 #include "mirror/plan/finding.h"
@@ -49,8 +50,15 @@ class ClusterCheckup {
   const Endpoint& address() const { return working_.front(); }  // one that works
   const SecurityConfig& security() const { return config_.client.security; }
   void Report(const Finding& finding) const { report_(finding); }
+  // These report a finding whose text is joined from `parts`.
+  void Pass(const char* check, const auto&... parts) const { Report(check, Health::kOk, absl::StrCat(parts...)); }
+  void Warn(const char* check, const auto&... parts) const { Report(check, Health::kWarning, absl::StrCat(parts...)); }
+  void Fail(const char* check, const auto&... parts) const { Report(check, Health::kFailed, absl::StrCat(parts...)); }
 
  private:
+  void Report(const char* check, Health health, const std::string& text) const {
+    report_({.check = check, .health = health, .text = text});
+  }
   void Complete(asio::awaitable<void> work);
   void CheckAddresses();
   asio::awaitable<absl::Status> FetchMetadata(ClusterClient& cluster);

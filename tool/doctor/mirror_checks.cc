@@ -26,13 +26,6 @@
 namespace slipstream {
 namespace {
 
-FollowConfig WayTo(const MirroredCluster& cluster) {
-  FollowConfig config;
-  config.bootstrap = cluster.bootstrap;
-  config.client = cluster.client;
-  return config;
-}
-
 // As kafka-acls writes it.
 const char* NameOf(AclOperation operation) {
   switch (operation) {
@@ -60,7 +53,7 @@ class MirrorCheckup {
     const std::vector<std::string> topics = source_.Find() ? CheckSource() : std::vector<std::string>();
     if (!target_.Find()) return;
     if (const std::optional<std::string> kept = KeepNamesOfCopies(source_.metadata(), target_.metadata(), config_))
-      target_.Report({.check = "topics", .health = Health::kWarning, .text = *kept});
+      target_.Warn("topics", *kept);
     ChooseCopies(topics);
     CheckTarget();
     if (topics_.empty()) return;
@@ -79,9 +72,7 @@ class MirrorCheckup {
   std::vector<std::string> CheckSource() {
     std::vector<std::string> topics = ChooseTopics(source_, {.patterns = config_.topics, .exclude = config_.exclude});
     const char* const where = config_.mirror_maker.source.empty() ? "--topic and --exclude" : "topics in the file";
-    if (topics.empty())
-      source_.Report(
-          {.check = "topics", .health = Health::kWarning, .text = absl::StrCat("none is copied: see ", where)});
+    if (topics.empty()) source_.Warn("topics", "none is copied: see ", where);
     source_.ReadTopics(topics);
     source_.ReportRate(CountPartitions(source_.metadata(), topics));
     CheckSourceRights(topics);
@@ -108,8 +99,7 @@ class MirrorCheckup {
                       .cause = absl::IsInvalidArgument(why) ? FailureCause::kUsage : FailureCause::kRuntime,
                       .topics = {topic}});
     if (!topics.empty())
-      for (const std::string& sentence : config_.names.ExplainIdleRules(topics))
-        target_.Report({.check = "names", .health = Health::kWarning, .text = sentence});
+      for (const std::string& sentence : config_.names.ExplainIdleRules(topics)) target_.Warn("names", sentence);
     for (const auto& [from, to] : assigned.names)
       topics_.push_back({.source = from, .target = to, .at_source = source_.TakePartitions(from)});
   }
@@ -117,10 +107,7 @@ class MirrorCheckup {
   void CheckTarget() {
     const std::string& source_id = source_.metadata().cluster_id;
     if (!source_id.empty() && source_id == target_.metadata().cluster_id)
-      target_.Report(
-          {.check = "clusters",
-           .health = Health::kFailed,
-           .text = absl::StrCat("source and target are the same cluster, ", source_id, ", which a mirror refuses")});
+      target_.Fail("clusters", "source and target are the same cluster, ", source_id, ", which a mirror refuses");
     std::vector<std::string> copies, existing;
     size_t partitions = 0;
     for (const MovedTopic& topic : topics_) {
@@ -234,12 +221,9 @@ class MirrorCheckup {
         [&](Admin& admin) { return AskForRights(admin, topics, {AclOperation::kDescribeConfigs}, rights); });
     if (!asked.ok()) return ReportSilence(source_, "settings", asked);
     for (const auto& [operation, refused] : rights.refused)
-      source_.Report(
-          {.check = "settings",
-           .health = Health::kFailed,
-           .text = absl::StrCat(
-               "this client may not see the settings of ", ListTopics(refused), ", with which copies are created: ",
-               HowToAllow(source_.address(), source_.security(), {NameOf(operation)}, {.names = refused}))});
+      source_.Fail("settings", "this client may not see the settings of ", ListTopics(refused),
+                   ", with which copies are created: ",
+                   HowToAllow(source_.address(), source_.security(), {NameOf(operation)}, {.names = refused}));
     CheckGroups(source_, {kOriginsGroup}, /*describe=*/true);
   }
 
@@ -251,23 +235,16 @@ class MirrorCheckup {
         target_.AskAdmin([&](Admin& admin) { return AskForRights(admin, copies, operations, rights); });
     if (!asked.ok()) return ReportSilence(target_, "write", asked);
     if (!rights.hidden.empty())
-      target_.Report({.check = "describe",
-                      .health = Health::kFailed,
-                      .text = absl::StrCat("this client may not describe ", ListTopics(rights.hidden), ": ",
-                                           Allow(AllOperations(), rights.hidden))});
+      target_.Fail("describe", "this client may not describe ", ListTopics(rights.hidden), ": ",
+                   Allow(AllOperations(), rights.hidden));
     for (const auto& [operation, refused] : rights.refused)
       if (operation == AclOperation::kWrite)
-        target_.Report({.check = "write",
-                        .health = Health::kFailed,
-                        .text = absl::StrCat("this client may not write to ", ListTopics(refused), ": ",
-                                             Allow({NameOf(operation)}, refused))});
+        target_.Fail("write", "this client may not write to ", ListTopics(refused), ": ",
+                     Allow({NameOf(operation)}, refused));
       else
-        target_.Report(
-            {.check = "change",
-             .health = Health::kWarning,
-             .text = absl::StrCat("this client may not ",
-                                  operation == AclOperation::kAlter ? "add partitions to " : "change the settings of ",
-                                  ListTopics(refused), ": ", Allow({NameOf(operation)}, refused))});
+        target_.Warn("change", "this client may not ",
+                     operation == AclOperation::kAlter ? "add partitions to " : "change the settings of ",
+                     ListTopics(refused), ": ", Allow({NameOf(operation)}, refused));
     const size_t there = copies.size() - rights.missing.size() - rights.hidden.size();
     if (there > 0 && !rights.refused.contains(AclOperation::kWrite))
       target_.Report({.check = "write",
@@ -305,7 +282,7 @@ class MirrorCheckup {
            .text = absl::StrCat("the cluster would refuse to create ", ListTopics(refusal.second), ": ", refusal.first),
            .topics = refusal.second});
     if (missing > 0 && forbidden.empty() && others.empty())
-      target_.Report({.check = "create", .text = absl::StrCat("the mirror can create the missing copies: ", missing)});
+      target_.Pass("create", "the mirror can create the missing copies: ", missing);
   }
 
   static void CheckGroups(ClusterCheckup& cluster, const std::vector<std::string>& groups, bool describe) {
@@ -316,19 +293,16 @@ class MirrorCheckup {
     });
     if (!asked.ok()) return ReportSilence(cluster, "groups", asked);
     if (refused.empty())
-      cluster.Report({.check = "groups", .text = "the mirror can use its own groups"});
+      cluster.Pass("groups", "the mirror can use its own groups");
     else
-      cluster.Report(
-          {.check = "groups",
-           .health = Health::kWarning,
-           .text = absl::StrCat("this client may not ", describe ? "describe" : "read", " ", ListTopics(refused),
-                                ", where mirrors keep what they know about their copies: ",
-                                HowToAllow(cluster.address(), cluster.security(), {describe ? "Describe" : "Read"},
-                                           {.names = {kMirrorGroups}, .flag = "--group", .are_prefixes = true}))});
+      cluster.Warn("groups", "this client may not ", describe ? "describe" : "read", " ", ListTopics(refused),
+                   ", where mirrors keep what they know about their copies: ",
+                   HowToAllow(cluster.address(), cluster.security(), {describe ? "Describe" : "Read"},
+                              {.names = {kMirrorGroups}, .flag = "--group", .are_prefixes = true}));
   }
 
   static void ReportSilence(const ClusterCheckup& cluster, const char* check, const absl::Status& why) {
-    cluster.Report({.check = check, .health = Health::kWarning, .text = absl::StrCat("not known: ", why.message())});
+    cluster.Warn(check, "not known: ", why.message());
   }
 
   // What a mirror does with a copy from its creation on.

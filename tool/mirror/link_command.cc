@@ -140,9 +140,7 @@ asio::awaitable<absl::Status> WarnOfTakenNames(LostLink& target, const LinkConfi
 }
 
 absl::Status PrintLinkPlan(const LinkConfig& config, const KraftMemberConfig& member, bool json) {
-  FollowConfig source;
-  source.bootstrap = config.source.bootstrap;
-  source.client = config.source.client;
+  const FollowConfig source = WayTo(config.source);
   std::vector<std::string> topics;
   SLIP_RETURN_IF_ERROR(
       PrintCopyPlan(source, {.patterns = config.topics, .exclude = config.exclude}, "the target", json, &topics));
