@@ -1,4 +1,4 @@
-#include "tool/time_limit.h"
+#include "tool/run_events.h"
 
 #include <gtest/gtest.h>
 

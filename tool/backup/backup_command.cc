@@ -23,13 +23,13 @@
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
+#include "tool/run_events.h"
 #include "tool/run_main.h"
 #include "tool/status/backup_status.h"
 #include "tool/status/diagnosis.h"
 #include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
-#include "tool/time_limit.h"
 
 namespace slipstream {
 namespace {
@@ -40,26 +40,24 @@ class BackupRun {
   BackupRun(const BackupSettings& settings, ObjectStore& store, std::atomic<bool>& abort)
       : settings_(settings),
         progress_(settings.run.format == "json"),
-        signals_(io_, SIGINT, SIGTERM),
-        tick_(io_),
-        time_limit_(io_),
+        events_(io_, /*has_file=*/false),
         backup_(
             io_, settings.backup, store, abort, [this](const FollowNotice& notice) { progress_.Notice(notice); },
             [this](const PruneResult& pruned) { PrintPrune(pruned); }),
-        status_(DescribeClusters("", settings.backup.bootstrap), backup_, store) {
-    AddHangup(signals_);
-  }
+        status_(DescribeClusters("", settings.backup.bootstrap), backup_, store) {}
 
   absl::Status Run() {
     SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, settings_.run.http));
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
-    signals_.async_wait([this](const boost::system::error_code& error, int) {
-      if (error) return;
+    events_.OnStop([this] {
       BecomeStopping();
       backup_.Stop();
     });
-    EndInTime();
-    PrintEverySecond();
+    events_.OnTimeout(settings_.run.timeout, [this] { EndInTime(); });
+    events_.EverySecond([this] {
+      if (backup_.has_topics()) BecomeReady();
+      if (backup_.started()) progress_.Print(ProgressOf(status_));
+    });
     const bool until_caught_up = !settings_.run.until.empty();
     const absl::Status result = RunMain(io_, backup_.Run(until_caught_up));
     if (!backup_.started() && !result.ok()) return CannotStart(result);
@@ -72,27 +70,12 @@ class BackupRun {
  private:
   // With --timeout.
   void EndInTime() {
-    if (settings_.run.timeout.empty()) return;
-    time_limit_.expires_after(TimeLimit(settings_.run.timeout));
-    time_limit_.async_wait([this](const boost::system::error_code& error) {
-      if (error) return;
-      std::vector<LaggingPartition> lagging;
-      for (const PartitionStatus& each : status_.Status().partitions)
-        if (each.lag != 0) lagging.push_back({each.partition.ToString(), each.lag, std::string(each.state)});
-      if (lagging.empty() && backup_.started()) lagging.push_back({"storing the moment", std::nullopt, "not done"});
-      timed_out_ = NotCaughtUp(settings_.run.timeout, std::move(lagging));
-      backup_.Stop();
-    });
-  }
-
-  void PrintEverySecond() {
-    tick_.expires_after(std::chrono::seconds(1));
-    tick_.async_wait([this](const boost::system::error_code& error) {
-      if (error) return;
-      if (backup_.has_topics()) BecomeReady();
-      if (backup_.started()) progress_.Print(ProgressOf(status_));
-      PrintEverySecond();
-    });
+    std::vector<LaggingPartition> lagging;
+    for (const PartitionStatus& each : status_.Status().partitions)
+      if (each.lag != 0) lagging.push_back({each.partition.ToString(), each.lag, std::string(each.state)});
+    if (lagging.empty() && backup_.started()) lagging.push_back({"storing the moment", std::nullopt, "not done"});
+    timed_out_ = NotCaughtUp(settings_.run.timeout, std::move(lagging));
+    backup_.Stop();
   }
 
   // On stderr, because a service and a nightly job discard stdout.
@@ -106,8 +89,7 @@ class BackupRun {
   const BackupSettings& settings_;
   ProgressPrinter progress_;
   asio::io_context io_{1};
-  asio::signal_set signals_;
-  asio::steady_timer tick_, time_limit_;
+  RunEvents events_;
   Backup backup_;
   BackupStatus status_;
   std::unique_ptr<StatusServer> http_;

@@ -31,6 +31,7 @@
 #include "tool/loading_watch.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
+#include "tool/run_events.h"
 #include "tool/run_main.h"
 #include "tool/setting_flags.h"
 #include "tool/status/diagnosis.h"
@@ -38,7 +39,6 @@
 #include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
-#include "tool/time_limit.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -59,17 +59,10 @@ class FollowRun {
         values_(settings.values),
         limits_(limits),
         progress_(settings.run.format == "json"),
-        signals_(io_, SIGINT, SIGTERM),
-        reload_signal_(io_),
+        events_(io_, /*has_file=*/!options.config.empty()),
         tick_(io_),
         audit_tasks_(io_),
-        audit_watch_(audit_tasks_, [this](const FollowNotice& notice) { progress_.Notice(notice); }) {
-    // SIGHUP reloads the config file. Without one it ends the run.
-    if (options.config.empty())
-      AddHangup(signals_);
-    else
-      reload_signal_.add(SIGHUP);
-  }
+        audit_watch_(audit_tasks_, [this](const FollowNotice& notice) { progress_.Notice(notice); }) {}
 
   // Serves the probes from now on, because finding the cluster and loading the logs may take long.
   absl::Status BindHttp() {
@@ -81,7 +74,7 @@ class FollowRun {
   absl::StatusOr<std::optional<std::string>> FindCluster(const FollowConfig& config) {
     ClusterClient cluster(io_, config.bootstrap, config.client);
     bool interrupted = false;
-    OnSignal([&] {
+    events_.OnStop([&] {
       interrupted = true;
       cluster.Close();
     });
@@ -91,7 +84,7 @@ class FollowRun {
                         .text = absl::StrCat(why.message(), "; trying again")});
     };
     absl::StatusOr<std::string> id = FindClusterId(io_, cluster, trouble, [this] {
-      signals_.cancel();
+      events_.CancelOnStop();
       if (http_ != nullptr) io_.stop();  // the server would keep it running
     });
     io_.poll();  // the cancelled handlers, which use `cluster`
@@ -104,7 +97,7 @@ class FollowRun {
   // kCancelled: interrupted. REQUIRES: before Run.
   absl::StatusOr<std::unique_ptr<LogManager>> OpenLogs(LogManagerConfig config) {
     bool interrupted = false;
-    OnSignal([&] { interrupted = true; });
+    events_.OnStop([&] { interrupted = true; });
     LoadingWatch loading(
         [&] {
           io_.poll();
@@ -113,7 +106,7 @@ class FollowRun {
         [this](const std::string& line) { progress_.Notice({.text = line}); }, std::chrono::steady_clock::now());
     config.on_loaded = loading.watch();
     auto opened = LogManager::Open(SystemFileIo(), config);
-    signals_.cancel();
+    events_.CancelOnStop();
     io_.poll();
     io_.restart();
     if (!interrupted) return opened;
@@ -132,12 +125,12 @@ class FollowRun {
     status_ = std::make_unique<FollowStatus>(DescribeClusters("", config.bootstrap), *follower_,
                                              until_caught_up_ ? nullptr : &audit_watch_);
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(*status_));
-    OnSignal([this] {
+    events_.OnStop([this] {
       BecomeStopping();
       keeper_->Close();
       Stop();
     });
-    ReloadOnSignal();
+    events_.OnEachReload([this] { Reload(); });
     if (bytes_per_second_ != kUnlimitedRate) TellOfRate();
     asio::co_spawn(io_, Watch(), RethrowException{});
     keeper_ = std::make_unique<DescriptionKeeper>(io_, config, logs);
@@ -201,21 +194,6 @@ class FollowRun {
   void Stop() {
     audit_tasks_.Cancel();
     follower_->Stop();
-  }
-
-  // Calls `stop` at the next signal. A signal that arrives while nobody waits is kept for the next call.
-  void OnSignal(std::function<void()> stop) {
-    signals_.async_wait([stop = std::move(stop)](const boost::system::error_code& error, int) {
-      if (!error) stop();
-    });
-  }
-
-  void ReloadOnSignal() {
-    reload_signal_.async_wait([this](const boost::system::error_code& error, int) {
-      if (error) return;
-      Reload();
-      ReloadOnSignal();
-    });
   }
 
   // Applies the settings that can change during a run. The others apply from the next start on.
@@ -332,7 +310,7 @@ class FollowRun {
   FollowLimits& limits_;
   ProgressPrinter progress_;
   asio::io_context io_{1};
-  asio::signal_set signals_, reload_signal_;
+  RunEvents events_;
   asio::steady_timer tick_;
   TaskGroup audit_tasks_;
   AuditWatch audit_watch_;

@@ -31,13 +31,13 @@
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
+#include "tool/run_events.h"
 #include "tool/run_main.h"
 #include "tool/status/diagnosis.h"
 #include "tool/status/mirror_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/stop_signals.h"
 #include "tool/systemd.h"
-#include "tool/time_limit.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -62,15 +62,7 @@ class MirrorRun {
         until_caught_up_(run_.until == "caught-up"),
         json_(run_.format == "json"),
         progress_(json_),
-        signals_(io_, SIGINT, SIGTERM),
-        reload_signal_(io_),
-        tick_(io_),
-        time_limit_(io_) {
-    // SIGHUP reads the file again. Without a file it ends the run.
-    if (flags.config.empty())
-      AddHangup(signals_);
-    else
-      reload_signal_.add(SIGHUP);
+        events_(io_, /*has_file=*/!flags.config.empty()) {
     const bool several = flows.flows.size() > 1;
     const std::shared_ptr<FlowSources> sources = several ? std::make_shared<FlowSources>() : nullptr;
     for (MirrorFlow& flow : flows.flows) {
@@ -94,15 +86,17 @@ class MirrorRun {
   absl::Status Run() {
     SLIP_ASSIGN_OR_RETURN(http_, StatusServer::Bind(io_, run_.http));
     if (http_ != nullptr) SLIP_RETURN_IF_ERROR(http_->Start(status_));
-    signals_.async_wait([this](const boost::system::error_code& error, int) {
-      if (error) return;
+    events_.OnStop([this] {
       BecomeStopping();
       interrupted_ = true;
       for (const NamedMirror& each : mirrors_) each.mirror->Stop();
     });
-    ReloadAtSignal();
-    EndInTime();
-    PrintEverySecond();
+    events_.OnEachReload([this] { Reload(); });
+    events_.OnTimeout(run_.timeout, [this] { EndInTime(); });
+    events_.EverySecond([this] {
+      if (ClustersAreFound()) BecomeReady();
+      progress_.Print(ProgressOf(status_));
+    });
     absl::Status result;
     size_t running = mirrors_.size();
     for (const NamedMirror& each : mirrors_) {
@@ -204,14 +198,6 @@ class MirrorRun {
     return std::ranges::none_of(mirrors_, [](const NamedMirror& each) { return each.mirror->partitions().empty(); });
   }
 
-  void ReloadAtSignal() {
-    reload_signal_.async_wait([this](const boost::system::error_code& error, int) {
-      if (error) return;
-      Reload();
-      ReloadAtSignal();
-    });
-  }
-
   void Reload() {
     const WipeFreedMemory wipe;
     const absl::StatusOr<MirrorFlows> read = ReadFlows(flags_);
@@ -243,17 +229,13 @@ class MirrorRun {
 
   // With --timeout.
   void EndInTime() {
-    if (run_.timeout.empty()) return;
-    time_limit_.expires_after(TimeLimit(run_.timeout));
-    time_limit_.async_wait([this](const boost::system::error_code& error) {
-      if (error || std::ranges::all_of(mirrors_, [](const auto& each) { return each.mirror->is_ending(); })) return;
-      std::vector<LaggingPartition> lagging = status_.Lagging();
-      if (lagging.empty() && status_.Summary().counts.partitions > 0)
-        lagging.push_back(
-            {.name = "copying the offsets of groups, or the audit", .lag = std::nullopt, .state = "not done"});
-      timed_out_ = NotCaughtUp(run_.timeout, std::move(lagging));
-      for (const NamedMirror& each : mirrors_) each.mirror->Stop();
-    });
+    if (std::ranges::all_of(mirrors_, [](const auto& each) { return each.mirror->is_ending(); })) return;
+    std::vector<LaggingPartition> lagging = status_.Lagging();
+    if (lagging.empty() && status_.Summary().counts.partitions > 0)
+      lagging.push_back(
+          {.name = "copying the offsets of groups, or the audit", .lag = std::nullopt, .state = "not done"});
+    timed_out_ = NotCaughtUp(run_.timeout, std::move(lagging));
+    for (const NamedMirror& each : mirrors_) each.mirror->Stop();
   }
 
   void TellOfRate(NamedMirror& mirror, int64_t bytes_per_second) {
@@ -266,24 +248,13 @@ class MirrorRun {
         {.kind = NoticeKind::kSettings, .text = mirrors_.size() > 1 ? absl::StrCat(mirror.name, ": ", rate) : rate});
   }
 
-  void PrintEverySecond() {
-    tick_.expires_after(std::chrono::seconds(1));
-    tick_.async_wait([this](const boost::system::error_code& error) {
-      if (error) return;
-      if (ClustersAreFound()) BecomeReady();
-      progress_.Print(ProgressOf(status_));
-      PrintEverySecond();
-    });
-  }
-
   const MirrorFlags& flags_;
   const RunOptions run_;
   const std::map<std::string, size_t> run_fingerprints_;
   const bool until_caught_up_, json_;
   ProgressPrinter progress_;
   asio::io_context io_{1};
-  asio::signal_set signals_, reload_signal_;
-  asio::steady_timer tick_, time_limit_;
+  RunEvents events_;
   absl::Status timed_out_;  // OK: the time is not over
   std::vector<NamedMirror> mirrors_;
   MirrorStatus status_;
