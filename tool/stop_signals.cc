@@ -6,6 +6,9 @@
 
 #include <utility>
 
+#include <cstdlib>
+#include <string_view>
+#include "tool/exit_code.h"
 #include "tool/systemd.h"
 
 namespace slipstream {
@@ -20,20 +23,31 @@ void EndFirstProcessOnSignals() {
   }
 }
 
-StopSignals::StopSignals(asio::io_context& io, std::function<void()> on_stop) : signals_(waiting_, SIGINT, SIGTERM) {
+SignalThread::SignalThread(std::function<void()> on_signal) : signals_(waiting_, SIGINT, SIGTERM) {
   AddHangup(signals_);
-  signals_.async_wait([this, &io, on_stop = std::move(on_stop)](const boost::system::error_code& error, int) {
-    if (error) return;
-    BecomeStopping();
-    stopped_ = true;
-    asio::post(io, on_stop);
+  signals_.async_wait([on_signal = std::move(on_signal)](const boost::system::error_code& error, int) {
+    if (!error) on_signal();
   });
-  thread_ = std::thread([this] { waiting_.run(); });
+  thread_ = std::jthread([this] { waiting_.run(); });
 }
 
-StopSignals::~StopSignals() {
-  waiting_.stop();
-  thread_.join();
+SignalThread EndOnSignal(std::function<void()> last_words) {
+  return SignalThread([last_words = std::move(last_words)] {
+    // If nobody reads our output, SIGALRM ends the process.
+    constexpr unsigned kPrintingSecondsMax = 2;
+    ::alarm(kPrintingSecondsMax);
+    constexpr std::string_view kLine = "slipstream: interrupted\n";
+    (void)!::write(STDERR_FILENO, kLine.data(), kLine.size());
+    last_words();
+    std::_Exit(static_cast<int>(ExitCode::kRuntime));
+  });
 }
+
+StopSignals::StopSignals(asio::io_context& io, std::function<void()> on_stop)
+    : thread_([this, &io, on_stop = std::move(on_stop)] {
+        BecomeStopping();
+        stopped_ = true;
+        asio::post(io, on_stop);
+      }) {}
 
 }  // namespace slipstream

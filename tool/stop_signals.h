@@ -24,23 +24,34 @@ inline void AddHangup(boost::asio::signal_set& signals) {
 // handles none. The exit code is then 128 plus the signal, as a shell would report it. Does nothing in other processes.
 void EndFirstProcessOnSignals();
 
-// Waits for SIGINT, SIGTERM and SIGHUP on a thread of its own, so that a long step on the main thread can ask whether
-// to go on.
-class StopSignals {
+// Waits for the first SIGINT, SIGTERM or SIGHUP on a thread of its own, and calls a function there.
+class SignalThread {
  public:
-  // At the first signal it tells systemd, and posts `on_stop` to `io`, which outlives this.
-  StopSignals(asio::io_context& io, std::function<void()> on_stop);
-  ~StopSignals();
-  StopSignals(const StopSignals&) = delete;
-  StopSignals& operator=(const StopSignals&) = delete;
-
-  bool stopped() const { return stopped_; }  // any thread
+  explicit SignalThread(std::function<void()> on_signal);
+  ~SignalThread() { waiting_.stop(); }
 
  private:
   asio::io_context waiting_{1};
   asio::signal_set signals_;
+  std::jthread thread_;
+};
+
+// Ends a command that only reads as soon as a signal arrives, even if it waits for a disk or a broker that does not
+// respond. Such a command has nothing to clean up. While the result exists, a signal prints one line on stderr, calls
+// `last_words`, which may print for at most two seconds, and ends the process with ExitCode::kRuntime.
+[[nodiscard]] SignalThread EndOnSignal(std::function<void()> last_words = [] {});
+
+// Lets a long step on the main thread ask whether to go on.
+class StopSignals {
+ public:
+  // At the first signal it tells systemd, and posts `on_stop` to `io`, which outlives this.
+  StopSignals(asio::io_context& io, std::function<void()> on_stop);
+
+  bool stopped() const { return stopped_; }  // any thread
+
+ private:
   std::atomic<bool> stopped_ = false;
-  std::thread thread_;
+  SignalThread thread_;
 };
 
 }  // namespace slipstream

@@ -15,7 +15,6 @@
 #include "tool/backup/planned_restore.h"
 #include "tool/backup/restore_order_of.h"
 #include "tool/backup/restore_retention.h"
-#include "tool/end_on_signal.h"
 #include "tool/exit_code.h"
 #include "tool/output/counted.h"
 #include "tool/output/cpu_seconds.h"
@@ -24,6 +23,7 @@
 #include "tool/rename_flag.h"
 #include "tool/run_main.h"
 #include "tool/status/progress_printer.h"
+#include "tool/stop_signals.h"
 #include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
@@ -244,7 +244,7 @@ absl::Status RestoreToCluster(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
-  const EndOnSignal signals([] {});  // the next run resumes, as after a kill
+  const SignalThread signals = EndOnSignal();  // the next run resumes, as after a kill
   return ClusterRestoreRun(flags, std::move(config), std::move(names), backup).Run();
 }
 

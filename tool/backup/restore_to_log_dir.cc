@@ -7,12 +7,12 @@
 #include "log/status.h"
 #include "tool/backup/moment_time.h"
 #include "tool/backup/planned_restore.h"
-#include "tool/end_on_signal.h"
 #include "tool/output/counted.h"
 #include "tool/output/cpu_seconds.h"
 #include "tool/output/human_bytes.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
+#include "tool/stop_signals.h"
 
 namespace slipstream {
 namespace {
@@ -113,7 +113,7 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
                                .on_progress = [&progress](uint64_t bytes, uint64_t kept_bytes) {
                                  if (progress.is_due()) progress.Print(bytes, kept_bytes);
                                }};
-  const EndOnSignal signals([] {});  // the log dir is marked as unfinished
+  const SignalThread signals = EndOnSignal();  // the log dir is marked as unfinished
   const absl::StatusOr<RestoreResult> result = Restore(SystemFileIo(), *backup.store, restore.plan, options);
   if (absl::IsDataLoss(result.status()) && !restore.plan.on_damage)
     return WithExitCode(

@@ -10,11 +10,11 @@
 #include "log/status.h"
 #include "tool/backup/backup_source.h"
 #include "tool/common_flags.h"
-#include "tool/end_on_signal.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
+#include "tool/stop_signals.h"
 #include "tool/verify/cluster_source.h"
 #include "tool/verify/comparison.h"
 #include "tool/verify/emptied_partitions.h"
@@ -105,7 +105,7 @@ absl::Status VerifyBatches(const GateOrder& order, VerifyReport& report) {
 }
 
 absl::Status CompareSides(const GateOrder& order, VerifyReport& report) {
-  const EndOnSignal signals([&] { report.Finish("interrupted"); });
+  const SignalThread signals = EndOnSignal([&] { report.Finish("interrupted"); });
   const bool are_clusters = !order.a.brokers.empty() && !order.b.brokers.empty();
   return order.options.records && are_clusters ? VerifyRecords(order, report) : VerifyBatches(order, report);
 }

@@ -9,9 +9,9 @@
 
 #include "audit/judge.h"
 #include "log/status.h"
-#include "tool/end_on_signal.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
+#include "tool/stop_signals.h"
 #include "tool/verify/gate/gate_report.h"
 
 namespace slipstream {
@@ -61,7 +61,7 @@ AuditReport JudgeGateFacts(const GateOrder& order, const GateFacts& gathered) {
 }
 
 absl::StatusOr<GateFacts> GatherUntilSignal(const GateOrder& order) {
-  const EndOnSignal signals([] {});
+  const SignalThread signals = EndOnSignal();
   return GatherGateFacts(order);
 }
 
