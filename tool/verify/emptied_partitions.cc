@@ -53,8 +53,8 @@ void AddEmptiedPartition(const OlderRecords& older, TopicFacts& topic) {
 
 }  // namespace
 
-void JudgeEmptiedPartitions(const VerifiedSide& a, const VerifiedSide& b, const TopicRenaming& names,
-                            const std::vector<std::string>& excused, VerifyReport& report) {
+void JudgeEmptiedPartitions(const VerifyOrder& order, VerifyReport& report) {
+  const auto& [options, a, b, filter, names] = order;
   std::map<TopicPartition, OlderRecords> emptied;
   std::set<std::string> copies;
   for (const OlderRecords& older : report.FindEmptiedInB()) {
@@ -71,7 +71,7 @@ void JudgeEmptiedPartitions(const VerifiedSide& a, const VerifiedSide& b, const 
     for (const std::string& copy : copies) settings[copy] = retention;
   }
   AuditFacts facts;
-  facts.excused = excused;
+  facts.excused = options.excused;
   for (const auto& [partition, older] : emptied) {
     if (facts.topics.empty() || facts.topics.back().name != partition.topic) {
       TopicFacts& topic = facts.topics.emplace_back();

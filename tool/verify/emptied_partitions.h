@@ -12,7 +12,6 @@ namespace slipstream {
 
 // Adds a difference for each such partition of `report`, unless A's records are past B's retention, or
 // --excuse names it. No retention excuses the records of a backup. Blocks.
-void JudgeEmptiedPartitions(const VerifiedSide& a, const VerifiedSide& b, const TopicRenaming& names,
-                            const std::vector<std::string>& excused, VerifyReport& report);
+void JudgeEmptiedPartitions(const VerifyOrder& order, VerifyReport& report);
 
 }  // namespace slipstream

@@ -9,15 +9,26 @@
 #include <limits>
 #include <utility>
 
+#include <absl/status/statusor.h>
+#include <optional>
+#include <string>
+#include <vector>
+#include "audit/batch_difference.h"
 #include "audit/read_record.h"
+#include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
 #include "log/task_group.h"
 #include "mirror/records/outgoing_records.h"
+#include "mirror/topic_renaming.h"
 #include "session/cluster_client.h"
+#include "session/endpoint.h"
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
+#include "tool/verify/compared_cluster.h"
+#include "tool/verify/compared_topics.h"
 #include "tool/verify/key_comparison.h"
 #include "tool/verify/partition_choice.h"
+#include "tool/verify/verify_report.h"
 
 namespace slipstream {
 namespace {
@@ -106,7 +117,25 @@ asio::awaitable<absl::Status> DropBelow(Offset end, RecordStream& stream, OlderR
   }
 }
 
-}  // namespace
+// Compares keys, values, headers, timestamps and order of committed records. A is the source, B its copy. One side may
+// begin earlier than the other. B may lack up to `lag_max` of the newest records, but must not have more than A.
+class RecordComparison {
+ public:
+  // All outlive this.
+  RecordComparison(ComparedCluster& a, ComparedCluster& b, const ComparedTopics& topics, std::optional<int64_t> lag_max,
+                   VerifyReport& report)
+      : a_(a), b_(b), topics_(topics), lag_max_(lag_max), report_(report) {}
+
+  // Returns the first difference; nullopt: there is none.
+  asio::awaitable<absl::StatusOr<std::optional<Difference>>> Run(TopicPartition in_a, TopicPartition in_b);
+
+ private:
+  ComparedCluster& a_;
+  ComparedCluster& b_;
+  const ComparedTopics& topics_;
+  std::optional<int64_t> lag_max_;
+  VerifyReport& report_;
+};
 
 asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run(TopicPartition in_a,
                                                                                  TopicPartition in_b) {
@@ -182,32 +211,30 @@ asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run
   co_return std::nullopt;
 }
 
-namespace {
-
 // The partitions of A that are wanted, and those of them that B has, both with A's topic names.
 struct WantedPartitions {
   std::vector<TopicPartition> in_a, in_b;
 };
 
-absl::StatusOr<WantedPartitions> FindWanted(const ComparedClusters& clusters, const ClusterMetadata& a,
+absl::StatusOr<WantedPartitions> FindWanted(const VerifyOrder& order, const ClusterMetadata& a,
                                             const ClusterMetadata& b) {
   WantedPartitions found;
   std::set<std::string> topics;
   for (const auto& [name, topic] : a.topics) {
     topics.insert(name);
-    SLIP_ASSIGN_OR_RETURN(const bool wanted, clusters.patterns.Wants(name));
+    SLIP_ASSIGN_OR_RETURN(const bool wanted, order.filter.Wants(name));
     if (!wanted) continue;
     for (const auto& [index, leader] : topic.partitions) found.in_a.push_back({name, index});
-    const auto copy = b.topics.find(clusters.names.Of(name));
+    const auto copy = b.topics.find(order.names.Of(name));
     if (copy == b.topics.end()) continue;
     for (const auto& [index, leader] : copy->second.partitions) found.in_b.push_back({name, index});
   }
   if (found.in_a.empty())
     return WithExitCode(absl::NotFoundError("nothing to compare: no topic of A matches the patterns of both sides" +
-                                            clusters.patterns.ExplainMisses(topics)),
+                                            order.filter.ExplainMisses(topics)),
                         ExitCode::kCannotStart);
-  clusters.patterns.WarnOfMisses(topics);
-  SLIP_RETURN_IF_ERROR(RenameCompared(found.in_a, clusters.patterns, clusters.names).status());
+  order.filter.WarnOfMisses(topics);
+  SLIP_RETURN_IF_ERROR(RenameCompared(found.in_a, order.filter, order.names).status());
   return found;
 }
 
@@ -230,27 +257,27 @@ asio::awaitable<absl::Status> OpenBoth(asio::io_context& io, ComparedCluster& a,
 }
 
 // Compares all partitions that both have. Fails if a cluster cannot be reached any more.
-asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedClusters& clusters, ComparedCluster& a,
-                                      ComparedCluster& b, std::optional<int64_t> lag_max, VerifyReport& report) {
+asio::awaitable<absl::Status> Compare(asio::io_context& io, const VerifyOrder& order, ComparedCluster& a,
+                                      ComparedCluster& b, VerifyReport& report) {
   SLIP_CO_RETURN_IF_ERROR(co_await OpenBoth(io, a, b));
-  SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(clusters, a.metadata(), b.metadata()));
+  SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(order, a.metadata(), b.metadata()));
   std::vector<TopicPartition> common;
   std::ranges::set_intersection(wanted.in_a, wanted.in_b, std::back_inserter(common));
   report.Begin(common.size(), {});
   for (const Difference& difference : FindLacking(wanted.in_a, wanted.in_b, /*side_is_a=*/true))
     report.AddDifference(difference);
   std::vector<TopicPartition> copies = common;
-  for (TopicPartition& copy : copies) copy = clusters.names.Of(copy);
+  for (TopicPartition& copy : copies) copy = order.names.Of(copy);
   MirroredTopics names;
   for (size_t i = 0; i < common.size(); ++i) names.try_emplace(common[i].topic, copies[i].topic);
   ComparedTopics topics(io, a, b, std::move(names));
   co_await topics.Ask();
   const ComparedTopics::Refusals forbidden =
-      co_await topics.FindForbidden(clusters.patterns, clusters.names, a.client().security);
+      co_await topics.FindForbidden(order.filter, order.names, a.client().security);
   for (const auto& [topic, why] : forbidden)
     report.AddNotCompared({topic, 0}, WithExitCode(why, ExitCode::kDivergence));
-  RecordComparison comparison(a, b, topics, lag_max, report);
-  KeyComparison keys(a, b, topics, lag_max, report);
+  RecordComparison comparison(a, b, topics, order.options.lag_max, report);
+  KeyComparison keys(a, b, topics, order.options.lag_max, report);
   TaskGroup both(io);
   both.Spawn(a.Expect(common, /*reads_all=*/true));
   both.Spawn(b.Expect(copies, /*reads_all=*/true));
@@ -278,11 +305,11 @@ asio::awaitable<absl::Status> Compare(asio::io_context& io, const ComparedCluste
 
 }  // namespace
 
-absl::Status CompareRecords(const ComparedClusters& clusters, std::optional<int64_t> lag_max, VerifyReport& report) {
+absl::Status CompareRecords(const VerifyOrder& order, VerifyReport& report) {
   asio::io_context io(1);
-  ComparedCluster a(io, clusters.a, clusters.client_a, "first cluster", ReadMode::kCommittedRecords);
-  ComparedCluster b(io, clusters.b, clusters.client_b, "second cluster", ReadMode::kCommittedRecords);
-  const absl::Status compared = RunMain(io, Compare(io, clusters, a, b, lag_max, report));
+  ComparedCluster a(io, order.a.brokers, order.a.client, "first cluster", ReadMode::kCommittedRecords);
+  ComparedCluster b(io, order.b.brokers, order.b.client, "second cluster", ReadMode::kCommittedRecords);
+  const absl::Status compared = RunMain(io, Compare(io, order, a, b, report));
   a.Close();
   b.Close();
   io.restart();

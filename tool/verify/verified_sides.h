@@ -26,4 +26,12 @@ struct VerifiedSide {
 absl::StatusOr<std::array<VerifiedSide, 2>> ReadVerifiedSides(const VerifyOptions& options, const TopicRenaming& names,
                                                               SidePatterns& filter);
 
+// What `verify` was asked to do. All of these outlive the call that gets them.
+struct VerifyOrder {
+  const VerifyOptions& options;
+  const VerifiedSide &a, &b;
+  const SidePatterns& filter;
+  const TopicRenaming& names;
+};
+
 }  // namespace slipstream

@@ -59,15 +59,13 @@ absl::Status Conclude(const absl::Status& run, VerifyReport& report) {
   return failure.ok() ? difference : WithExitCode(failure, ExitCode::kDivergence);
 }
 
-absl::Status VerifyRecords(const GateOrder& order, VerifyReport& report) {
-  const auto& [options, a, b, filter, names] = order;
-  const ComparedClusters clusters{a.brokers, b.brokers, names, filter, a.client, b.client};
-  const absl::Status compared = CompareRecords(clusters, options.lag_max, report);
-  JudgeEmptiedPartitions(a, b, names, options.excused, report);
+absl::Status VerifyRecords(const VerifyOrder& order, VerifyReport& report) {
+  const absl::Status compared = CompareRecords(order, report);
+  JudgeEmptiedPartitions(order, report);
   return Conclude(compared, report);
 }
 
-absl::Status VerifyBatches(const GateOrder& order, VerifyReport& report) {
+absl::Status VerifyBatches(const VerifyOrder& order, VerifyReport& report) {
   const auto& [options, side_a, side_b, filter, names] = order;
   const bool has_backup = side_a.backup || side_b.backup;
   std::vector<const BackupSource*> backups;
@@ -91,7 +89,7 @@ absl::Status VerifyBatches(const GateOrder& order, VerifyReport& report) {
   for (BatchSource* const source : {a.get(), b.get()}) source->Expect(choice.common, options.records || !has_backup);
   const absl::Status compared = Comparison(*a, *b, options.lag_max, report).Run(choice.common);
   const bool batches_differ = !report.difference().ok();
-  JudgeEmptiedPartitions(side_a, side_b, names, options.excused, report);
+  JudgeEmptiedPartitions(order, report);
   const absl::Status result = Conclude(compared, report);
   if (batches_differ && !side_a.brokers.empty() && !side_b.brokers.empty())
     PrintTrouble(
@@ -104,7 +102,7 @@ absl::Status VerifyBatches(const GateOrder& order, VerifyReport& report) {
   return result.ok() ? are_recent : result;
 }
 
-absl::Status CompareSides(const GateOrder& order, VerifyReport& report) {
+absl::Status CompareSides(const VerifyOrder& order, VerifyReport& report) {
   const SignalThread signals = EndOnSignal([&] { report.Finish("interrupted"); });
   const bool are_clusters = !order.a.brokers.empty() && !order.b.brokers.empty();
   return order.options.records && are_clusters ? VerifyRecords(order, report) : VerifyBatches(order, report);
@@ -200,7 +198,7 @@ absl::Status RunVerify(const VerifyOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const TopicRenaming names, ReadRenameFlags(options.renames, options.topic_prefix));
   SidePatterns filter;
   SLIP_ASSIGN_OR_RETURN(const auto sides, WithExitCode(ReadVerifiedSides(options, names, filter), ExitCode::kUsage));
-  const GateOrder order{options, sides.front(), sides.back(), filter, names};
+  const VerifyOrder order{options, sides.front(), sides.back(), filter, names};
   SLIP_RETURN_IF_ERROR(WithExitCode(CheckVerifyFlags(options, order.a, order.b), ExitCode::kUsage));
   if (options.complete) return RunGate(order, [&](VerifyReport& report) { return CompareSides(order, report); });
   const absl::Status groups = options.groups.empty() ? absl::OkStatus() : VerifyGroups(order);

@@ -43,7 +43,7 @@ void MarkLostRecords(const AuditFacts& facts, AuditReport& report) {
     if (item.cause == Cause::kCopyUnknown && lost.contains({item.name, item.partition})) item.cause = Cause::kEndLost;
 }
 
-AuditReport JudgeGateFacts(const GateOrder& order, const GateFacts& gathered) {
+AuditReport JudgeGateFacts(const VerifyOrder& order, const GateFacts& gathered) {
   AuditReport report;
   const Cause of_copy =
       order.b.backup && absl::IsDataLoss(gathered.copy_opened) ? Cause::kEndLost : Cause::kCopyUnknown;
@@ -60,7 +60,7 @@ AuditReport JudgeGateFacts(const GateOrder& order, const GateFacts& gathered) {
   return report;
 }
 
-absl::StatusOr<GateFacts> GatherUntilSignal(const GateOrder& order) {
+absl::StatusOr<GateFacts> GatherUntilSignal(const VerifyOrder& order) {
   const SignalThread signals = EndOnSignal();
   return GatherGateFacts(order);
 }
@@ -85,7 +85,7 @@ void SettleByRecords(const VerifyReport& compared, AuditReport& report) {
 
 }  // namespace
 
-absl::Status RunGate(const GateOrder& order, const std::function<absl::Status(VerifyReport&)>& compare) {
+absl::Status RunGate(const VerifyOrder& order, const std::function<absl::Status(VerifyReport&)>& compare) {
   const bool json = order.options.format == "json";
   SLIP_ASSIGN_OR_RETURN(const GateFacts gathered, GatherUntilSignal(order));
   AuditReport report = JudgeGateFacts(order, gathered);
@@ -100,7 +100,7 @@ absl::Status RunGate(const GateOrder& order, const std::function<absl::Status(Ve
   return ConcludeGate(report, compared, json);
 }
 
-absl::Status VerifyGroups(const GateOrder& order) {
+absl::Status VerifyGroups(const VerifyOrder& order) {
   SLIP_ASSIGN_OR_RETURN(const GateFacts gathered, GatherUntilSignal(order));
   for (const absl::Status& opened : {gathered.source_opened, gathered.copy_opened})
     SLIP_RETURN_IF_ERROR(ExitCodeOf(opened) == ExitCode::kRuntime ? CannotStart(opened) : opened);

@@ -12,10 +12,10 @@ namespace slipstream {
 
 // Prints the audit, and returns an error with ExitCode::kDivergence unless all is proven or excused. With --records it
 // calls `compare` after the audit, so that the comparison covers all records that the audit has seen. Blocks.
-absl::Status RunGate(const GateOrder& order, const std::function<absl::Status(VerifyReport&)>& compare);
+absl::Status RunGate(const VerifyOrder& order, const std::function<absl::Status(VerifyReport&)>& compare);
 
 // Prints the verdicts of the groups that --group selects. Those that are behind or ahead are only named, unless
 // --max-lag is exceeded. Blocks.
-absl::Status VerifyGroups(const GateOrder& order);
+absl::Status VerifyGroups(const VerifyOrder& order);
 
 }  // namespace slipstream

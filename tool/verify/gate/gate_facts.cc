@@ -74,7 +74,7 @@ asio::awaitable<void> LendSettings(AuditedSide& other, AuditedSide& side, const 
 // One call of GatherGateFacts.
 class GateGatherer {
  public:
-  GateGatherer(asio::io_context& io, const GateOrder& order)
+  GateGatherer(asio::io_context& io, const VerifyOrder& order)
       : order_(order),
         options_(order.options),
         tasks_(io),
@@ -292,7 +292,7 @@ class GateGatherer {
     return topic;
   }
 
-  const GateOrder& order_;
+  const VerifyOrder& order_;
   const VerifyOptions& options_;
   TaskGroup tasks_;
   const std::unique_ptr<AuditedSide> a_, b_;
@@ -304,7 +304,7 @@ class GateGatherer {
 
 }  // namespace
 
-absl::StatusOr<GateFacts> GatherGateFacts(const GateOrder& order) {
+absl::StatusOr<GateFacts> GatherGateFacts(const VerifyOrder& order) {
   asio::io_context io(1);
   GateGatherer gatherer(io, order);
   return RunMain(io, gatherer.Gather());

@@ -10,17 +10,10 @@
 #include "mirror/topic_renaming.h"
 #include "tool/verify/gate/audited_side.h"
 #include "tool/verify/partition_choice.h"
+#include "tool/verify/verified_sides.h"
 #include "tool/verify/verify.h"
 
 namespace slipstream {
-
-// All of these outlive the call that gets them.
-struct GateOrder {
-  const VerifyOptions& options;
-  const VerifiedSide &a, &b;
-  const SidePatterns& filter;
-  const TopicRenaming& names;
-};
 
 struct GateFacts {
   AuditFacts facts;
@@ -29,6 +22,6 @@ struct GateFacts {
 };
 
 // Blocks. An error is a mistake on the command line, and carries its exit code.
-absl::StatusOr<GateFacts> GatherGateFacts(const GateOrder& order);
+absl::StatusOr<GateFacts> GatherGateFacts(const VerifyOrder& order);
 
 }  // namespace slipstream
