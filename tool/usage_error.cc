@@ -23,22 +23,21 @@ std::vector<std::string> FlagNames(const CLI::App& command) {
 
 std::vector<std::string> SubcommandNames(const CLI::App& app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; }))
-    names.push_back(command->get_name());
+  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
   return names;
 }
 
 // Returns the subcommands with this flag, such as "follow, mirror"; empty: none has it.
 std::string SubcommandsWith(const std::string& flag, const CLI::App& app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; }))
+  for (const CLI::App* command : app.get_subcommands({}))
     if (absl::c_linear_search(FlagNames(*command), flag)) names.push_back(command->get_name());
   return absl::StrJoin(names, ", ");
 }
 
 // Returns the command line of a subcommand of a subcommand, such as "slipstream mirror promote"; empty: there is none.
 std::string NestedCommand(const std::string& word, const CLI::App& app) {
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; }))
+  for (const CLI::App* command : app.get_subcommands({}))
     if (absl::c_linear_search(SubcommandNames(*command), word))
       return absl::StrCat("slipstream ", command->get_name(), " ", word);
   return "";

@@ -18,6 +18,7 @@
 
 #include "log/io/file_io.h"
 #include "log/nearest.h"
+#include "log/split_list.h"
 #include "log/status.h"
 #include "settings/client_settings.h"
 #include "settings/file_kinds.h"
@@ -54,13 +55,6 @@ std::string UnknownClusterIn(const std::string& key, const std::vector<std::stri
   for (std::string name : {key.substr(0, arrow), key.substr(arrow + 2, dot - arrow - 2)})
     if (std::ranges::find(clusters, name) == clusters.end()) return name;
   return "";
-}
-
-std::vector<std::string> ListOf(absl::string_view text) {
-  std::vector<std::string> parts;
-  for (absl::string_view part : absl::StrSplit(text, ','))
-    if (part = absl::StripAsciiWhitespace(part); !part.empty()) parts.emplace_back(part);
-  return parts;
 }
 
 // MirrorMaker's own topics, as patterns.
@@ -160,7 +154,7 @@ class FlowReader {
   absl::StatusOr<MirrorFlows> ReadFlows() {
     MirrorFlows result;
     const SettingInUse clusters = file_.Find("clusters", {"clusters"}, "");
-    const std::vector<std::string> names = ListOf(clusters.value);
+    const std::vector<std::string> names = SplitList(clusters.value);
     if (names.size() < 2)
       return absl::InvalidArgumentError(
           absl::StrCat(file_.path(), ": 'clusters' names fewer than two clusters; such as clusters = east, west"));
@@ -528,7 +522,7 @@ absl::StatusOr<MirrorFlows> ParseMirrorProperties(absl::string_view text, absl::
   absl::StatusOr<std::vector<PropertyLine>> lines = ParseJavaProperties(text);
   if (!lines.ok()) return Annotate(lines.status(), path);
   const auto names_clusters = [](const PropertyLine& line) {
-    return line.key == "clusters" && ListOf(line.value).size() > 1;
+    return line.key == "clusters" && SplitList(line.value).size() > 1;
   };
   const bool has_clusters = std::ranges::any_of(*lines, names_clusters);
   absl::StatusOr<MirrorFlows> flows = FlowReader(MirrorMakerFile(path, *std::move(lines)), overrides).Read();

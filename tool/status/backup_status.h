@@ -23,7 +23,6 @@ class BackupStatus final : public StatusSource {
   CopiedClusters clusters_;
   const Backup& backup_;
   const ObjectStore& store_;
-  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
 };
 
 }  // namespace slipstream

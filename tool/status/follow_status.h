@@ -38,7 +38,6 @@ class FollowStatus final : public StatusSource {
   const CopiedClusters clusters_;
   TopicFollower& follower_;
   const AuditWatch* const audits_;
-  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
   absl::flat_hash_map<TopicPartition, Seen> seen_;
   absl::flat_hash_map<TopicPartition, std::string> reasons_;  // of partitions in trouble
 };

@@ -19,7 +19,6 @@ class LeadStatus final : public StatusSource {
   const TopicCatalog& topics_;
   const BrokerId broker_;
   Cluster* const cluster_;
-  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
 };
 
 // Counts what `status.partitions` show in `status.replicas`, and leaves its other figures alone.

@@ -33,7 +33,6 @@ class LinkStatus final : public StatusSource {
   const CopiedClusters clusters_;
   LeadStatus leader_;
   const Link& link_;
-  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
 };
 
 }  // namespace slipstream

@@ -28,7 +28,6 @@ class MirrorStatus final : public StatusSource {
 
  private:
   std::vector<std::pair<CopiedClusters, Mirror*>> mirrors_;
-  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
 };
 
 }  // namespace slipstream

@@ -146,6 +146,9 @@ class StatusSource {
     (void)topics;
     return absl::UnimplementedError(paused ? "only a mirror can pause" : "only a mirror can resume");
   }
+
+ protected:
+  const std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
 };
 
 }  // namespace slipstream

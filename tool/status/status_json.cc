@@ -35,6 +35,17 @@ class ObjectWriter {
   void ValueIfKnown(absl::string_view name, const std::optional<Number>& number) {
     if (number) Value(name, *number);
   }
+  // `write` appends one item.
+  template <typename Items, typename Write>
+  void List(absl::string_view name, const Items& items, const Write& write, absl::string_view separator = ",\n") {
+    Name(name);
+    json_ += '[';
+    for (const auto& item : items) {
+      if (&item != &*items.begin()) absl::StrAppend(&json_, separator);
+      write(json_, item);
+    }
+    json_ += ']';
+  }
 
  private:
   std::string& json_;
@@ -97,8 +108,6 @@ void WriteTrouble(std::string& json, const std::pair<const TroubleKind, TroubleC
   object.Text("remedy", text.remedy);
 }
 
-void WriteName(std::string& json, const std::string& name) { AppendJsonString(json, name); }
-
 void WriteGroup(std::string& json, const GroupStatus& group) {
   ObjectWriter object(json);
   if (!group.flow.empty()) object.Text("flow", group.flow);
@@ -123,17 +132,6 @@ void WriteLag(std::string& json, const RunHistory::Sample& sample) {
     json += "null";
 }
 
-template <typename Items, typename Item>
-void WriteList(std::string& json, const Items& items, void (*write)(std::string&, const Item&),
-               absl::string_view separator = ",\n") {
-  json += '[';
-  for (const Item& item : items) {
-    if (&item != &*items.begin()) absl::StrAppend(&json, separator);
-    write(json, item);
-  }
-  json += ']';
-}
-
 void WriteAuditLine(std::string& json, const AuditLine& line) {
   const AuditItem& example = line.example;
   ObjectWriter object(json);
@@ -151,21 +149,14 @@ void WriteAuditLine(std::string& json, const AuditLine& line) {
   if (!line.Remedy().empty()) object.Text("remedy", line.Remedy());
 }
 
-void WriteAudits(std::string& json, const RunStatus& status, std::chrono::system_clock::time_point now) {
-  json += '[';
-  for (const AuditStatus& audit : status.audits) {
-    if (&audit != &status.audits.front()) json += ",\n";
-    ObjectWriter object(json);
-    if (!audit.flow.empty()) object.Text("flow", audit.flow);
-    if (audit.at) object.Time("time", *audit.at);
-    object.Value("age_seconds", audit.AgeSeconds(status.started, now));
-    for (const Verdict verdict : kAllVerdicts) object.Value(NameOf(verdict), audit.Count(verdict));
-    object.Name("troubles");
-    WriteList(json, SummarizeItems(audit.troubles), WriteAuditLine);
-    object.Name("notes");
-    WriteList(json, audit.named, WriteAuditLine);
-  }
-  json += ']';
+void WriteAudit(std::string& json, const AuditStatus& audit, double age_seconds) {
+  ObjectWriter object(json);
+  if (!audit.flow.empty()) object.Text("flow", audit.flow);
+  if (audit.at) object.Time("time", *audit.at);
+  object.Value("age_seconds", age_seconds);
+  for (const Verdict verdict : kAllVerdicts) object.Value(NameOf(verdict), audit.Count(verdict));
+  object.List("troubles", SummarizeItems(audit.troubles), WriteAuditLine);
+  object.List("notes", audit.named, WriteAuditLine);
 }
 
 }  // namespace
@@ -201,12 +192,11 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("keys_in_doubt", CountKeysInDoubt(status));
     }
     object.Value("failed", failed);
-    object.Name("troubles");
-    WriteList(json, CountTroubles(status), WriteTrouble);
-    if (!status.audits.empty()) {
-      object.Name("audits");
-      WriteAudits(json, status, now);
-    }
+    object.List("troubles", CountTroubles(status), WriteTrouble);
+    if (!status.audits.empty())
+      object.List("audits", status.audits, [&](std::string& list, const AuditStatus& audit) {
+        WriteAudit(list, audit, audit.AgeSeconds(status.started, now));
+      });
     if (status.backup) {
       if (status.backup->newest_moment) object.Time("newest_moment", *status.backup->newest_moment);
       object.Value("newest_moment_age_seconds", status.backup->age_seconds);
@@ -219,27 +209,17 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Name("replicas");
       WriteReplicaFigures(json, *status.replicas);
     }
-    if (!status.not_enforced.empty()) {
-      object.Name("not_enforced");
-      WriteList(json, status.not_enforced, WriteName, ",");
-    }
-    if (!status.clusters.empty()) {
-      object.Name("clusters");
-      WriteList(json, status.clusters, WriteClusters);
-    }
+    if (!status.not_enforced.empty()) object.List("not_enforced", status.not_enforced, AppendJsonString, ",");
+    if (!status.clusters.empty()) object.List("clusters", status.clusters, WriteClusters);
     if (!status.history.empty()) {
       object.Name("history");
       ObjectWriter history(json);
       history.Value("interval_seconds", RunHistory::kInterval.count());
-      history.Name("bytes_per_second");
-      WriteList(json, status.history, WriteRate, ",");
-      history.Name("lag");
-      WriteList(json, status.history, WriteLag, ",");
+      history.List("bytes_per_second", status.history, WriteRate, ",");
+      history.List("lag", status.history, WriteLag, ",");
     }
-    object.Name("partition_states");
-    WriteList(json, status.partitions, WritePartition);
-    object.Name("groups");
-    WriteList(json, status.groups, WriteGroup);
+    object.List("partition_states", status.partitions, WritePartition);
+    object.List("groups", status.groups, WriteGroup);
   }
   json += '\n';
   return json;
