@@ -15,9 +15,9 @@
 #include "settings/file_kinds.h"
 #include "settings/java_properties.h"
 #include "settings/kafka_settings.h"
-#include "settings/meant_name.h"
 #include "settings/printable.h"
 #include "settings/units.h"
+#include "settings/words.h"
 
 namespace slipstream {
 namespace {

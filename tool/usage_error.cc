@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "log/nearest.h"
-#include "settings/meant_name.h"
+#include "settings/words.h"
 
 namespace slipstream {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "mirror/start_at.h"
-#include "settings/time/local_zone.h"
+#include "settings/time/point_in_time.h"
 
 namespace slipstream {
 

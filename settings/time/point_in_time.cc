@@ -11,6 +11,10 @@
 #include <array>
 #include <utility>
 
+#include <absl/algorithm/container.h>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
 #include "settings/printable.h"
 
 namespace slipstream {
@@ -106,6 +110,11 @@ std::string WithDateAndTime(absl::string_view text, absl::CivilDay today) {
   return time;
 }
 
+constexpr char kZoneFile[] = "/etc/localtime";
+// These need no zone files, which many containers lack.
+constexpr std::array<absl::string_view, 9> kNamesOfUtc = {"",        "UTC", "UTC0", "UTC+0",  "UTC-0",
+                                                          "Etc/UTC", "GMT", "GMT0", "Etc/GMT"};
+
 }  // namespace
 
 absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
@@ -139,6 +148,26 @@ absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
   return absl::InvalidArgumentError(absl::StrCat(quoted,
                                                  " is no time such as '2026-12-22 14:29', '2026-12-22 14:29:30 "
                                                  "+01:00', 'yesterday 14:00 Europe/Berlin' or '2h ago'"));
+}
+
+absl::StatusOr<absl::TimeZone> FindLocalZone() {
+  const char* const variable = std::getenv("TZ");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+  std::string name(absl::StripPrefix(variable == nullptr ? kZoneFile : variable, ":"));
+  if (name == "localtime") name = kZoneFile;
+  absl::TimeZone zone;
+  if (absl::c_linear_search(kNamesOfUtc, name)) return absl::UTCTimeZone();
+  if (absl::LoadTimeZone(name, &zone)) return zone;
+  if (name != kZoneFile)
+    return absl::InvalidArgumentError(
+        absl::StrCat("TZ is '", Printable(name), "', and this machine has no time zone file of that name"));
+  std::error_code error;
+  const std::filesystem::path link = std::filesystem::read_symlink(kZoneFile, error);
+  if (error == std::errc::no_such_file_or_directory || link.filename() == "UTC") return absl::UTCTimeZone();
+  return absl::InvalidArgumentError(absl::StrCat("the time zone in ", kZoneFile, " cannot be read"));
+}
+
+std::string FormatMomentTime(Timestamp time, absl::TimeZone zone) {
+  return absl::FormatTime("%Y-%m-%d %H:%M:%E3S %Ez", absl::FromUnixMillis(time.value), zone);
 }
 
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-// The one parser of points in time, for every flag and setting.
+// The one parser of points in time, for every flag and setting, and this machine's time zone.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -8,10 +8,14 @@
 
 #include <optional>
 
+#include <string>
 #include "log/offset.h"
-#include "settings/time/local_zone.h"
 
 namespace slipstream {
+
+// Returns the zone that TZ names, or else that of /etc/localtime; UTC if the machine has neither. kInvalidArgument: one
+// of them names a zone that cannot be loaded. absl::LocalTimeZone would return UTC then.
+absl::StatusOr<absl::TimeZone> FindLocalZone();
 
 // Parses a time as people type it:
 //   "2026-12-22 14:29", also with seconds and their fraction, with "T" for the blank, or as in Kafka's logs;
@@ -23,5 +27,8 @@ namespace slipstream {
 absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
                                                          const absl::StatusOr<absl::TimeZone>& zone = FindLocalZone(),
                                                          absl::Time now = absl::Now());
+
+// Returns "2026-12-22 14:28:59.013 +01:00", which ParseMomentTime reads.
+std::string FormatMomentTime(Timestamp time, absl::TimeZone zone = absl::LocalTimeZone());
 
 }  // namespace slipstream

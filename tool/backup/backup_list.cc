@@ -12,14 +12,13 @@
 #include "backup/topic_history.h"
 #include "log/status.h"
 #include "settings/printable.h"
+#include "settings/time/point_in_time.h"
 #include "settings/units.h"
-#include "tool/backup/moment_time.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
-#include "tool/output/counted.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/setting_flags.h"
@@ -81,13 +80,13 @@ void PrintRunsOfMoments(std::span<const ListedMoment> moments, int64_t interval_
 void PrintHistoryAsJson(const BackupHistory& history, Timestamp now) {
   for (const ListedMoment& moment : ListMoments(history, now))
     PrintJsonLine({{"type", "moment"},
-                   {"moment", JsonMomentTime(moment.summary->time)},
+                   {"moment", JsonTime(moment.summary->time)},
                    {"partitions", moment.summary->partitions},
                    {"partitions_lacking", moment.summary->partitions_lacking},
                    {"marked", moment.is_marked},
                    {"out_of_order", moment.is_in_future || moment.is_too_early}});
   for (const BackupEvent& event : history.events)
-    PrintJsonLine({{"type", "event"}, {"at", JsonMomentTime(event.time)}, {"text", event.text}});
+    PrintJsonLine({{"type", "event"}, {"at", JsonTime(event.time)}, {"text", event.text}});
 }
 
 void PrintHistory(const BackupHistory& history, Timestamp now, int64_t interval_ms, bool all) {
@@ -129,7 +128,7 @@ void PrintTopicsOfBackup(const OpenedBackup& backup, bool json, bool all) {
     if (json)
       PrintJsonLine({{"type", "deleted_topic"},
                      {"topic", name},
-                     {"last_moment", JsonMomentTime(last->time)},
+                     {"last_moment", JsonTime(last->time)},
                      {"created_again", is_back}});
     else
       PrintTo(stdout, "{}: deleted{}; the old topic is last in --at '{}'\n", Printable(name),

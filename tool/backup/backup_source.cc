@@ -9,9 +9,9 @@
 #include "backup/read/coordinator_state.h"
 #include "backup/read/moment_reader.h"
 #include "log/status.h"
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 #include "tool/exit_code.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
 
 namespace slipstream {
 namespace {

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "log/status.h"
+#include "settings/time/point_in_time.h"
 #include "settings/units.h"
 #include "tool/backup/location_checks.h"
-#include "tool/backup/moment_time.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"

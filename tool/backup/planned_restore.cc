@@ -10,10 +10,9 @@
 #include "fetcher/client/topic_filter.h"
 #include "fetcher/follow/notice_joiner.h"
 #include "log/status.h"
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 #include "tool/exit_code.h"
-#include "tool/output/counted.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 
@@ -81,10 +80,10 @@ void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const 
       objects.push_back(object.name);
     PrintJsonLine({{"type", "plan"},
                    {"objects", flags.dry_run ? nlohmann::json(objects) : nlohmann::json()},
-                   {"at", at ? nlohmann::json(JsonMomentTime(*at)) : nlohmann::json()},
+                   {"at", at ? nlohmann::json(JsonTime(*at)) : nlohmann::json()},
                    {"resumes", resumes},
                    {"age_seconds", std::chrono::duration<double>(backup.age()).count()},
-                   {"moment", JsonMomentTime(plan.summary.time)},
+                   {"moment", JsonTime(plan.summary.time)},
                    {"topics", plan.source.topics.size()},
                    {"partitions", restore.partitions()},
                    {"download_bytes", costs.download_bytes},

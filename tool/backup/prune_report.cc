@@ -2,9 +2,10 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "settings/time/point_in_time.h"
 #include "settings/units.h"
-#include "tool/backup/moment_time.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
+#include "tool/output/json_line.h"
 #include "tool/output/print.h"
 
 namespace slipstream {
@@ -20,7 +21,7 @@ std::string DescribePrunedPart(const PrunedPart& part, size_t all) {
 }
 
 nlohmann::json MomentTimeOrNull(Timestamp time) {
-  return time < Timestamp{0} ? nlohmann::json() : nlohmann::json(JsonMomentTime(time));
+  return time < Timestamp{0} ? nlohmann::json() : nlohmann::json(JsonTime(time));
 }
 
 }  // namespace

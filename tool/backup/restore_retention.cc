@@ -13,7 +13,7 @@
 #include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/restore/restored_topics.h"
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 

@@ -11,13 +11,13 @@
 #include "log/status.h"
 #include "mirror/cluster_restore.h"
 #include "settings/client_settings.h"
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 #include "tool/backup/planned_restore.h"
 #include "tool/backup/restore_order_of.h"
 #include "tool/backup/restore_retention.h"
 #include "tool/exit_code.h"
-#include "tool/output/counted.h"
-#include "tool/output/cpu_seconds.h"
+#include "tool/output/amounts.h"
+#include "tool/output/copy_figures.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
@@ -204,7 +204,7 @@ class ClusterRestoreRun {
     if (flags_.backup.format == "json")
       return PrintJsonLine({{"type", "end"},
                             {"outcome", is_whole ? "restored" : "failed"},
-                            {"moment", JsonMomentTime(planned.plan.summary.time)},
+                            {"moment", JsonTime(planned.plan.summary.time)},
                             {"bytes", totals.bytes},
                             {"records", totals.records},
                             {"records_in_all", result.records_in_all},

@@ -5,11 +5,10 @@
 #include <filesystem>
 
 #include "log/status.h"
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 #include "tool/backup/planned_restore.h"
-#include "tool/output/counted.h"
-#include "tool/output/cpu_seconds.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
+#include "tool/output/copy_figures.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/stop_signals.h"
@@ -62,7 +61,7 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
   if (flags.backup.format == "json") {
     PrintJsonLine({{"type", "end"},
                    {"outcome", outcome},
-                   {"moment", JsonMomentTime(restore.plan.summary.time)},
+                   {"moment", JsonTime(restore.plan.summary.time)},
                    {"bytes", totals.bytes},
                    {"records", totals.records},
                    {"kept_bytes", result.kept_bytes},

@@ -9,7 +9,7 @@
 #include "backup/read/coordinator_state.h"
 #include "backup/restore_point_source.h"
 #include "log/status.h"
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
 

@@ -14,7 +14,7 @@
 #include "session/producer/producer.h"
 #include "tool/console/produce_log_dir.h"
 #include "tool/exit_code.h"
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/stop_signals.h"

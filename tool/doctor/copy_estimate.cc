@@ -6,9 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 #include "tool/output/eta.h"
-#include "tool/output/human_bytes.h"
 
 namespace slipstream {
 namespace {

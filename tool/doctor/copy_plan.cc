@@ -7,7 +7,7 @@
 
 #include "log/topic_partition.h"
 #include "tool/exit_code.h"
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 

@@ -20,7 +20,7 @@
 #include "log/io/file_io.h"
 #include "log/io/file_owner.h"
 #include "log/status.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
 
 namespace slipstream {
 namespace {

@@ -6,8 +6,7 @@
 #include <algorithm>
 
 #include "session/link_width.h"
-#include "tool/output/counted.h"
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
 
 namespace slipstream {
 namespace {

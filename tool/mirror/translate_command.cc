@@ -15,7 +15,7 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/mirror/mirror_flags.h"
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
 #include "tool/run_events.h"

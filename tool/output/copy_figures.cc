@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "tool/output/counted.h"
-#include "tool/output/human_bytes.h"
+#include <sys/resource.h>
+#include "tool/output/amounts.h"
 
 namespace slipstream {
 namespace {
@@ -44,6 +44,15 @@ std::string DescribeTotals(absl::string_view outcome, const CopyTotals& totals) 
                      HumanBytes(bytes), CountedAtTerminal(totals.records, "record", "records"),
                      PartitionsAtTerminal(totals.partitions), totals.seconds, HumanBytes(bytes / totals.seconds),
                      totals.cpu_seconds, per_gigabyte);
+}
+
+double CpuSeconds() {
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  const auto seconds = [](const timeval& time) {
+    return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
+  };
+  return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
 
 }  // namespace slipstream

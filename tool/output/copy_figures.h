@@ -30,6 +30,9 @@ class CopyRates {
 // Returns the lag for people: "10"; "unknown", or "at least 10", if it leaves out `unknown` partitions.
 std::string HumanLag(int64_t lag, size_t unknown);
 
+// Returns the user and system time of the whole process.
+double CpuSeconds();
+
 struct CopyTotals {
   uint64_t bytes = 0, records = 0;
   size_t partitions = 0;

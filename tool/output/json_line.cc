@@ -12,6 +12,8 @@ std::string JsonTime(std::chrono::system_clock::time_point time) {
   return absl::FormatTime("%Y-%m-%d%ET%H:%M:%E3SZ", absl::FromChrono(time), absl::UTCTimeZone());
 }
 
+std::string JsonTime(Timestamp time) { return JsonTime(absl::ToChronoTime(absl::FromUnixMillis(time.value))); }
+
 void AppendJsonString(std::string& json, absl::string_view text) {
   const bool plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c < '\x7f' && c != '"' && c != '\\'; });
   if (plain) {

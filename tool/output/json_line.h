@@ -7,12 +7,14 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "log/offset.h"
 #include "tool/output/output_thread.h"
 
 namespace slipstream {
 
 // Returns a moment as all our JSON has it: "2026-01-31T12:00:00.000Z".
 std::string JsonTime(std::chrono::system_clock::time_point time);
+std::string JsonTime(Timestamp time);
 
 // Appends the text in quotes, for long responses that are written without a tree of JSON values.
 void AppendJsonString(std::string& json, absl::string_view text);

@@ -6,8 +6,9 @@
 
 #include <map>
 
+#include <absl/strings/string_view.h>
+#include "log/trouble.h"
 #include "tool/status/run_status.h"
-#include "tool/status/trouble_kind.h"
 
 namespace slipstream {
 
@@ -32,5 +33,12 @@ int64_t CountKeysInDoubt(const RunStatus& status);
 // Attaches the exit code of its trouble to the error that ended a run: of a gap, of an audit's finding, or of a failed
 // authentication. Other errors stay as they are.
 absl::Status WithTroubleExitCode(const absl::Status& error);
+
+// What the status tells the user about a kind of trouble. The texts are in trouble_kind.cc.
+struct TroubleText {
+  absl::string_view cause, remedy;  // one sentence each
+};
+
+TroubleText DescribeTrouble(TroubleKind kind);
 
 }  // namespace slipstream

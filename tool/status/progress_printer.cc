@@ -8,10 +8,9 @@
 #include <utility>
 
 #include "settings/printable.h"
-#include "tool/backup/moment_time.h"
-#include "tool/output/counted.h"
-#include "tool/output/cpu_seconds.h"
-#include "tool/output/human_bytes.h"
+#include "settings/time/point_in_time.h"
+#include "tool/output/amounts.h"
+#include "tool/output/copy_figures.h"
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/metrics_json.h"

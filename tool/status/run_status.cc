@@ -1,9 +1,17 @@
 #include "tool/status/run_status.h"
 
+#include <absl/strings/str_join.h>
 #include <algorithm>
 #include <utility>
 
 namespace slipstream {
+namespace {
+
+std::string JoinAddresses(const std::vector<Endpoint>& brokers) {
+  return absl::StrJoin(brokers, ",", [](std::string* out, const Endpoint& broker) { *out += broker.ToString(); });
+}
+
+}  // namespace
 
 AuditStatus AuditStatus::Of(const AuditWatch& watch, std::string flow) {
   const AuditReport& last = watch.findings().last();
@@ -17,6 +25,11 @@ AuditStatus AuditStatus::Of(const AuditWatch& watch, std::string flow) {
 double AuditStatus::AgeSeconds(std::chrono::system_clock::time_point started,
                                std::chrono::system_clock::time_point now) const {
   return std::max(std::chrono::duration<double>(now - at.value_or(started)).count(), 0.0);
+}
+
+CopiedClusters DescribeClusters(std::string flow, const std::vector<Endpoint>& source,
+                                const std::vector<Endpoint>& target) {
+  return {.flow = std::move(flow), .source = JoinAddresses(source), .target = JoinAddresses(target)};
 }
 
 }  // namespace slipstream

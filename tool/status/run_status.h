@@ -18,10 +18,20 @@
 #include "fetcher/topic_patterns.h"
 #include "log/topic_partition.h"
 #include "log/trouble.h"
-#include "tool/status/copied_clusters.h"
+#include "session/endpoint.h"
 #include "tool/status/run_history.h"
 
 namespace slipstream {
+
+// Which clusters a run copies between. Addresses are as the user gave them: "east1:9092,east2:9092".
+struct CopiedClusters {
+  std::string flow;  // of a mirror with a configuration file: "east->west"
+  std::string source;
+  std::string target;  // "": the records go to files
+};
+
+CopiedClusters DescribeClusters(std::string flow, const std::vector<Endpoint>& source,
+                                const std::vector<Endpoint>& target = {});
 
 // What a command does not know of a partition is nullopt.
 struct PartitionStatus {

@@ -15,10 +15,9 @@
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/http/http_client.h"
+#include "tool/output/amounts.h"
 #include "tool/output/copy_figures.h"
-#include "tool/output/counted.h"
 #include "tool/output/eta.h"
-#include "tool/output/human_bytes.h"
 #include "tool/output/print.h"
 #include "tool/status/run_status.h"
 

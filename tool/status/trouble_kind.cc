@@ -1,4 +1,4 @@
-#include "tool/status/trouble_kind.h"
+#include "tool/status/diagnosis.h"
 
 namespace slipstream {
 

@@ -12,7 +12,7 @@
 #include "log/status.h"
 #include "mirror/records/outgoing_records.h"
 #include "settings/printable.h"
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 
 namespace slipstream {
 namespace {

@@ -12,7 +12,7 @@
 #include "log/status.h"
 #include "mirror/records/outgoing_records.h"
 #include "mirror/restore/restore_target.h"
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 #include "tool/output/print.h"
 #include "tool/run_main.h"
 

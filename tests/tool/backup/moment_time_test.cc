@@ -1,7 +1,8 @@
-#include "tool/backup/moment_time.h"
+#include "settings/time/point_in_time.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include "tool/output/json_line.h"
 
 namespace slipstream {
 namespace {
@@ -35,7 +36,7 @@ TEST(MomentTime, APrintedMomentIsReadAgain) {
   const Timestamp time{kSomeMinute.value + 13};
   EXPECT_EQ(FormatMomentTime(time, absl::FixedTimeZone(3600)), "2026-12-22 14:29:00.013 +01:00");
   EXPECT_EQ(ParseMomentTime(FormatMomentTime(time)).value(), time);
-  EXPECT_EQ(ParseMomentTime(JsonMomentTime(time)).value(), time);
+  EXPECT_EQ(ParseMomentTime(JsonTime(time)).value(), time);
   EXPECT_EQ(ParseMomentTime("2026-12-22 13:29:00.013", absl::UTCTimeZone()).value(), time);
 }
 

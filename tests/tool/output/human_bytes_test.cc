@@ -1,4 +1,4 @@
-#include "tool/output/human_bytes.h"
+#include "tool/output/amounts.h"
 
 #include <gtest/gtest.h>
 

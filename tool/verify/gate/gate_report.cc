@@ -10,7 +10,7 @@
 
 #include "settings/printable.h"
 #include "tool/exit_code.h"
-#include "tool/output/counted.h"
+#include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
 

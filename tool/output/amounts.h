@@ -1,14 +1,15 @@
-// Counts as text for the user.
+// Sizes and counts as text for the user.
 #pragma once
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/string_view.h>
-
 #include <string>
-
 #include "tool/output/print.h"
 
 namespace slipstream {
+
+// Returns text such as "1.5 MB" or "812 kB": decimal units, three digits.
+std::string HumanBytes(double bytes);
 
 // Returns "1 batch" or "2 batches".
 template <typename Number>
