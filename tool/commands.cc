@@ -32,7 +32,7 @@
 #include "tool/console/consume.h"
 #include "tool/console/produce.h"
 #include "tool/doctor/doctor.h"
-#include "tool/dump/dump_command.h"
+#include "tool/dump/dump.h"
 #include "tool/exit_code.h"
 #include "tool/flag_values.h"
 #include "tool/follow/follow.h"

@@ -11,10 +11,10 @@
 #include "tool/backup/backup_settings.h"
 #include "tool/broker/join.h"
 #include "tool/broker/lead_command.h"
-#include "tool/console/consume_settings.h"
-#include "tool/console/produce_settings.h"
+#include "tool/console/consume.h"
+#include "tool/console/produce.h"
 #include "tool/follow/follow.h"
-#include "tool/mirror/mirror_flags.h"
+#include "tool/mirror/mirror_settings.h"
 #include "tool/output/log_lines.h"
 
 namespace slipstream {

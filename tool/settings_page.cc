@@ -13,8 +13,8 @@
 #include "tool/backup/backup_settings.h"
 #include "tool/broker/join.h"
 #include "tool/broker/lead_command.h"
-#include "tool/console/consume_settings.h"
-#include "tool/console/produce_settings.h"
+#include "tool/console/consume.h"
+#include "tool/console/produce.h"
 
 namespace slipstream {
 namespace {

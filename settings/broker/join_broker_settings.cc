@@ -1,4 +1,4 @@
-#include "settings/broker/join_broker_settings.h"
+#include "settings/broker/join_settings.h"
 
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>

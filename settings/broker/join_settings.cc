@@ -15,7 +15,6 @@
 #include "log/status.h"
 #include "session/host_name.h"
 #include "settings/broker/connection_settings.h"
-#include "settings/broker/join_broker_settings.h"
 #include "settings/broker/listener_security.h"
 #include "settings/broker/principal_rules.h"
 #include "settings/broker/server_security.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kraft/kraft_member.h"
+#include "kraft/member_config.h"
 #include "log/compaction/compaction_limits.h"
 #include "log/log_manager.h"
 #include "session/server.h"
@@ -40,5 +41,9 @@ std::vector<SettingDescription> DescribeJoinSettings();                         
 absl::StatusOr<std::vector<SettingInUse>> ListSettings(const JoinFlags& flags);  // for `slipstream config`
 // kInvalidArgument names what is wrong, and where.
 absl::StatusOr<JoinSettings> ReadJoinSettings(const JoinFlags& flags);
+
+// Fills `file_settings` and `ignored_file_settings`: the settings as Kafka's tools know them. `table` has read the
+// broker's file into `member`.
+void DescribeFileSettings(const PropertyTable& table, KraftMemberConfig& member);
 
 }  // namespace slipstream

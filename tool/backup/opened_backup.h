@@ -13,7 +13,7 @@
 
 namespace slipstream {
 
-// Reads the settings, and prints their warnings. An error if they name no location, or one that CheckLocation refuses.
+// Reads the settings, and prints their warnings. An error if they name no location, or one that is hardly meant.
 absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, const BeginRun& begin = nullptr);
 // For restore and prune, which have their own --dry-run: refuses a run that `changes` something if the file asks for a
 // dry run.

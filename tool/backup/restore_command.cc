@@ -4,8 +4,6 @@
 
 #include "log/status.h"
 #include "tool/backup/opened_backup.h"
-#include "tool/backup/restore_to_cluster.h"
-#include "tool/backup/restore_to_log_dir.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"

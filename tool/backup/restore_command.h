@@ -26,4 +26,10 @@ struct RestoreFlags {
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags);
 absl::Status RunRestore(const RestoreFlags& flags);
 
+// Restores a moment into a running cluster, and applies its retention there later.
+absl::Status RestoreToCluster(const RestoreFlags& flags);
+
+// Restores a moment into a new log dir; with --check or --dry-run it needs none.
+absl::Status RestoreToLogDir(const RestoreFlags& flags);
+
 }  // namespace slipstream

@@ -1,4 +1,4 @@
-#include "tool/backup/restore_to_log_dir.h"
+#include "tool/backup/restore_command.h"
 
 #include <absl/strings/str_cat.h>
 

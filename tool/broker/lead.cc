@@ -12,7 +12,6 @@
 #include "log/meta_properties.h"
 #include "log/status.h"
 #include "settings/throttled_topics.h"
-#include "tool/broker/lead_broker_settings.h"
 #include "tool/exit_code.h"
 #include "tool/http/status_server.h"
 #include "tool/loading_watch.h"

@@ -12,6 +12,7 @@
 #include "broker/groups/group_timeouts.h"
 #include "broker/hosted_partition.h"
 #include "broker/record_generator.h"
+#include "broker/requests/broker_settings.h"
 #include "log/compaction/compaction_limits.h"
 #include "log/partition_log.h"
 #include "session/endpoint.h"
@@ -69,5 +70,9 @@ struct LeadOptions {
 // Serves until SIGINT or SIGTERM, then closes the logs cleanly. Once it is ready it prints "listening on HOST:PORT" on
 // stdout, a line for each listener.
 absl::Status RunLead(const LeadOptions& options);
+
+// Returns the settings as admin clients get them with DescribeConfigs: sorted by name, without those of TLS and SASL.
+// `listening`: the addresses with the ports that were bound.
+std::vector<BrokerSetting> BrokerSettingsOf(const LeadOptions& options, const std::vector<Endpoint>& listening);
 
 }  // namespace slipstream

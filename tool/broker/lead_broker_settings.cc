@@ -1,4 +1,4 @@
-#include "tool/broker/lead_broker_settings.h"
+#include "tool/broker/lead.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>

@@ -1,4 +1,4 @@
-#include "tool/console/consume_settings.h"
+#include "tool/console/consume.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>

@@ -12,7 +12,6 @@
 #include "log/status.h"
 #include "session/cluster_id.h"
 #include "session/producer/producer.h"
-#include "tool/console/produce_log_dir.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"
 #include "tool/output/json_line.h"

@@ -1,4 +1,4 @@
-#include "tool/console/produce_log_dir.h"
+#include "tool/console/produce.h"
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_cat.h>

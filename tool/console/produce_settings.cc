@@ -1,4 +1,4 @@
-#include "tool/console/produce_settings.h"
+#include "tool/console/produce.h"
 
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>

@@ -7,7 +7,7 @@
 
 #include "settings/mirror/mirror_properties.h"
 #include "tool/follow/follow.h"
-#include "tool/mirror/mirror_flags.h"
+#include "tool/mirror/mirror_settings.h"
 
 namespace slipstream {
 

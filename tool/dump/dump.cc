@@ -7,10 +7,13 @@
 
 #include <algorithm>
 
+#include <iostream>
 #include "log/status.h"
 #include "log/topic_partition.h"
+#include "tool/common_flags.h"
 #include "tool/dump/dump_files.h"
-#include "tool/dump/dump_report.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
 
 namespace slipstream {
 namespace {
@@ -100,6 +103,22 @@ absl::Status DumpPath(FileIo& io, const std::filesystem::path& path, const DumpO
     return absl::DataLossError(absl::StrCat(path.native(), ": ", report.problems(),
                                             report.problems() == 1 ? " problem" : " problems", " found"));
   return absl::OkStatus();
+}
+
+void AddDumpFlags(CLI::App& command, DumpFlags& flags) {
+  AddPathFlag(command, "PATH", flags.path, "a log, index or checkpoint file, a partition directory or a log dir")
+      ->required();
+  command.add_flag("--deep", flags.deep, "show each record too, with its key and value");
+}
+
+absl::Status RunDump(const DumpFlags& flags) {
+  DumpOptions options;
+  options.deep = flags.deep;
+  const absl::Status dumped = DumpPath(SystemFileIo(), flags.path, options, std::cout);
+  std::cout.flush();
+  if (absl::IsNotFound(dumped) || absl::IsPermissionDenied(dumped)) return WithExitCode(dumped, ExitCode::kCannotStart);
+  if (absl::IsInvalidArgument(dumped)) return WithExitCode(dumped, ExitCode::kUsage);
+  return dumped;
 }
 
 }  // namespace slipstream

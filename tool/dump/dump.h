@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <ostream>
 
+#include <CLI/App.hpp>
+#include <string>
 #include "log/io/file_io.h"
 
 namespace slipstream {
@@ -22,5 +24,14 @@ struct DumpOptions {
 // the dump goes on, and returns kDataLoss at the end. kInvalidArgument: a file of an unknown kind. kNotFound: a
 // directory without any known file. An error of FileIo ends the dump.
 absl::Status DumpPath(FileIo& io, const std::filesystem::path& path, const DumpOptions& options, std::ostream& out);
+
+// The command line.
+struct DumpFlags {
+  std::string path;
+  bool deep = false;
+};
+
+void AddDumpFlags(CLI::App& command, DumpFlags& flags);
+absl::Status RunDump(const DumpFlags& flags);
 
 }  // namespace slipstream

@@ -7,12 +7,31 @@
 
 #include <filesystem>
 
+#include <absl/strings/str_cat.h>
+#include <ostream>
 #include "log/io/file_io.h"
 #include "log/offset.h"
+#include "settings/printable.h"
 #include "tool/dump/dump.h"
-#include "tool/dump/dump_report.h"
 
 namespace slipstream {
+
+// Takes the output of a dump and counts the problems.
+class DumpReport {
+ public:
+  explicit DumpReport(std::ostream& out) : out_(out) {}
+
+  void Line(absl::string_view text) { out_ << Printable(text) << '\n'; }
+  void Problem(const std::filesystem::path& file, absl::string_view what) {
+    ++problems_;
+    Line(absl::StrCat("Problem: ", file.filename().native(), ": ", what));
+  }
+  int problems() const { return problems_; }
+
+ private:
+  std::ostream& out_;
+  int problems_ = 0;
+};
 
 absl::Status DumpLog(FileIo& io, const std::filesystem::path& path, const DumpOptions& options, DumpReport& report);
 

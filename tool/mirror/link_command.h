@@ -3,7 +3,7 @@
 
 #include <absl/status/status.h>
 
-#include "tool/mirror/mirror_flags.h"
+#include "tool/mirror/mirror_settings.h"
 
 namespace slipstream {
 

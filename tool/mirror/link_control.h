@@ -14,7 +14,7 @@
 #include <string>
 
 #include "log/asio.h"
-#include "tool/mirror/mirror_flags.h"
+#include "tool/mirror/mirror_settings.h"
 
 namespace slipstream {
 

@@ -14,7 +14,7 @@
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
-#include "tool/mirror/mirror_flags.h"
+#include "tool/mirror/mirror_settings.h"
 #include "tool/output/amounts.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"

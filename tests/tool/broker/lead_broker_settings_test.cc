@@ -1,4 +1,4 @@
-#include "tool/broker/lead_broker_settings.h"
+#include "tool/broker/lead.h"
 
 #include <gtest/gtest.h>
 

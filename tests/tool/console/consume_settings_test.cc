@@ -1,4 +1,4 @@
-#include "tool/console/consume_settings.h"
+#include "tool/console/consume.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "tool/console/produce_settings.h"
+#include "tool/console/produce.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
