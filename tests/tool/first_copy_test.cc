@@ -1,4 +1,4 @@
-#include "tool/doctor/copy_estimate.h"
+#include "tool/doctor/expected_rate.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

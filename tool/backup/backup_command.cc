@@ -17,7 +17,7 @@
 #include "log/status.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
-#include "tool/doctor/copy_plan.h"
+#include "tool/doctor/cluster_checks.h"
 #include "tool/exit_code.h"
 #include "tool/http/status_server.h"
 #include "tool/output/json_line.h"

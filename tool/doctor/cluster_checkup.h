@@ -16,7 +16,7 @@
 #include "mirror/plan/lacking_requests.h"
 #include "session/admin/admin.h"
 #include "session/cluster_client.h"
-#include "tool/doctor/topic_reader.h"
+#include "tool/doctor/leader_checkup.h"
 
 namespace slipstream {
 

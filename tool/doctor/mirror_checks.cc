@@ -21,7 +21,7 @@
 #include "mirror/topics/topic_sync.h"
 #include "session/admin/ask_at_once.h"
 #include "tool/doctor/cluster_checks.h"
-#include "tool/doctor/copy_estimate.h"
+#include "tool/doctor/expected_rate.h"
 
 namespace slipstream {
 namespace {

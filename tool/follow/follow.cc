@@ -22,7 +22,7 @@
 #include "settings/follow_limits.h"
 #include "settings/follow_settings.h"
 #include "settings/printable.h"
-#include "tool/doctor/copy_plan.h"
+#include "tool/doctor/cluster_checks.h"
 #include "tool/exit_code.h"
 #include "tool/follow/description_keeper.h"
 #include "tool/follow/follow_audit.h"

@@ -1,9 +1,12 @@
-// Compares a moment of a backup with what `restore --target` has written of it. Batches and offsets differ there, but
-// the n-th committed record lies n offsets after the first one.
+// Compares and audits a moment of a backup against what `restore --target` has written of it. Batches and offsets
+// differ there, but the n-th committed record lies n offsets after the first one.
 #pragma once
 
 #include <vector>
 
+#include <absl/status/statusor.h>
+#include <string>
+#include "audit/facts.h"
 #include "mirror/mirror_config.h"
 #include "tool/backup/backup_source.h"
 #include "tool/verify/verify_report.h"
@@ -15,5 +18,14 @@ namespace slipstream {
 // Blocks.
 void CompareRestoredPartitions(const BackupSource& backup, const MirroredCluster& cluster, const TopicRenaming& names,
                                std::vector<TopicPartition>& partitions, VerifyReport& report);
+
+// Gathers the facts for `verify --complete BACKUP CLUSTER`.
+// Returns what the backup's moment, the restore's notes and the cluster say about these partitions, their topics and
+// their groups, for Promise::kComplete. `groups`: the patterns of --group; none: the groups that a restore chooses by
+// default. A partition that was not restored from this moment has no note. Changes nothing, and blocks. Errors carry
+// their exit codes.
+absl::StatusOr<AuditFacts> AskRestoredCluster(const BackupSource& backup, const MirroredCluster& cluster,
+                                              const TopicRenaming& names, const std::vector<TopicPartition>& partitions,
+                                              const std::vector<std::string>& groups);
 
 }  // namespace slipstream

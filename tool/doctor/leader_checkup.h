@@ -1,4 +1,5 @@
-// Reads a record of each topic from one leader, to learn which topics this client may read, and the cluster's time.
+// Checks one leader: which topics this client may read there, the cluster's time, and what expected_rate.h needs to
+// know of the way.
 #pragma once
 
 #include <absl/status/status.h>
@@ -7,15 +8,27 @@
 #include <string>
 #include <vector>
 
+#include <chrono>
+#include <optional>
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
 #include "mirror/plan/lacking_requests.h"
 #include "mirror/plan/partition_survey.h"
+#include "session/admin/admin.h"
+#include "session/connection.h"
 #include "session/endpoint.h"
 #include "tool/doctor/clock_check.h"
-#include "tool/doctor/way_measurement.h"
+#include "tool/doctor/expected_rate.h"
 
 namespace slipstream {
+
+struct WayToBroker {
+  std::optional<std::chrono::nanoseconds> round_trip;  // nullopt: the broker has not responded
+  std::optional<BrokerBuffers> buffers;                // nullopt: it is near, or hides them
+};
+
+// Keeps the default of each value that the system does not show.
+SystemBuffers ReadSystemBuffers();
 
 struct LeaderCheckup {
   BrokerId id;
