@@ -2,13 +2,14 @@
 #pragma once
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/string_view.h>
 
-#include <absl/strings/match.h>
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
+
 #include "log/nearest.h"
 
 namespace slipstream {

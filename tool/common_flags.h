@@ -5,7 +5,6 @@
 #include <absl/strings/string_view.h>
 
 #include <CLI/App.hpp>
-
 #include <functional>
 #include <string>
 #include <utility>

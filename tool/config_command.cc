@@ -18,7 +18,6 @@
 #include "settings/properties.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/mirror/mirror_settings.h"
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"

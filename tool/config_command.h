@@ -4,7 +4,6 @@
 #include <absl/status/status.h>
 
 #include <CLI/App.hpp>
-
 #include <functional>
 #include <string>
 

@@ -7,7 +7,6 @@
 
 #include <CLI/App.hpp>
 #include <CLI/Validators.hpp>
-
 #include <cstdint>
 #include <limits>
 #include <string>

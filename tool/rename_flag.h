@@ -4,7 +4,6 @@
 #include <absl/status/statusor.h>
 
 #include <CLI/App.hpp>
-
 #include <string>
 #include <utility>
 #include <vector>

@@ -3,9 +3,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-
 #include <csignal>
 #include <utility>
+
 #include "settings/units.h"
 #include "tool/stop_signals.h"
 

@@ -4,7 +4,6 @@
 #include <absl/status/status.h>
 
 #include <CLI/App.hpp>
-
 #include <boost/asio/signal_set.hpp>
 #include <chrono>
 #include <cstdint>
@@ -12,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+
 #include "log/asio.h"
 
 namespace slipstream {

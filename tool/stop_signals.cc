@@ -3,11 +3,10 @@
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
-
-#include <utility>
-
 #include <cstdlib>
 #include <string_view>
+#include <utility>
+
 #include "tool/exit_code.h"
 #include "tool/systemd.h"
 

@@ -1,10 +1,9 @@
 // The signals that end a run cleanly.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
-
-#include <atomic>
 #include <csignal>
 #include <functional>
 #include <thread>

@@ -1,5 +1,6 @@
 #include "settings/time/point_in_time.h"
 
+#include <absl/algorithm/container.h>
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
@@ -9,12 +10,11 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
-
-#include <absl/algorithm/container.h>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <utility>
+
 #include "settings/printable.h"
 
 namespace slipstream {

@@ -7,8 +7,8 @@
 #include <absl/time/time.h>
 
 #include <optional>
-
 #include <string>
+
 #include "log/offset.h"
 
 namespace slipstream {

@@ -4,8 +4,6 @@
 #include <absl/strings/str_cat.h>
 #include <malloc.h>
 
-#include <boost/asio/signal_set.hpp>
-
 #include <csignal>
 #include <memory>
 #include <set>
@@ -28,7 +26,6 @@
 #include "tool/status/backup_status.h"
 #include "tool/status/diagnosis.h"
 #include "tool/status/progress_printer.h"
-#include "tool/stop_signals.h"
 #include "tool/systemd.h"
 
 namespace slipstream {

@@ -13,7 +13,6 @@
 #include "settings/units.h"
 #include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
-#include "tool/flag_checks.h"
 #include "tool/setting_flags.h"
 
 namespace slipstream {

@@ -5,7 +5,6 @@
 #include <absl/status/status.h>
 
 #include <CLI/App.hpp>
-
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -1,14 +1,14 @@
 #include "tool/backup/opened_backup.h"
 
+#include <absl/status/statusor.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <utility>
-
-#include <absl/status/statusor.h>
 #include <filesystem>
 #include <string>
+#include <utility>
+
 #include "backup/object_names.h"
 #include "log/io/file_io.h"
 #include "log/status.h"

@@ -2,7 +2,6 @@
 
 #include <csignal>
 
-#include "log/status.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"

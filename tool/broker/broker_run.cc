@@ -1,7 +1,6 @@
 #include "tool/broker/broker_run.h"
 
 #include <boost/asio/co_spawn.hpp>
-
 #include <exception>
 #include <utility>
 

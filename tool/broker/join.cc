@@ -8,7 +8,6 @@
 #include "tool/broker/broker_run.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/output/print.h"
 #include "tool/wipe_freed_memory.h"
 

@@ -7,7 +7,6 @@
 #include "broker/broker.h"
 #include "controller/cluster_member.h"
 #include "controller/member/broker_identity.h"
-#include "log/clock.h"
 #include "log/io/io_ring.h"
 #include "log/meta_properties.h"
 #include "log/status.h"

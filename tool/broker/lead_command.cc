@@ -3,9 +3,8 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/ip/address.hpp>
-
 #include <algorithm>
+#include <boost/asio/ip/address.hpp>
 
 #include "broker/requests/create_topics_handler.h"
 #include "log/asio.h"

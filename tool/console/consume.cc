@@ -5,9 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
 #include <cerrno>
 #include <chrono>
 #include <csignal>

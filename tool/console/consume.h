@@ -1,16 +1,15 @@
 // `slipstream consume`: prints the records of a topic. Its settings come from flags, a properties file and defaults.
 #pragma once
 
+#include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
 #include <CLI/App.hpp>
-
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <absl/status/status.h>
 #include "settings/properties.h"
 #include "tool/backup/backup_settings.h"
 #include "tool/console/consume_format.h"

@@ -6,7 +6,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "log/status.h"
@@ -17,7 +16,6 @@
 #include "settings/paths.h"
 #include "settings/security_properties.h"
 #include "settings/time/point_in_time.h"
-#include "settings/units.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/console/line_flags.h"

@@ -2,15 +2,14 @@
 // from flags, a properties file and defaults.
 #pragma once
 
+#include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
 #include <CLI/App.hpp>
-
 #include <map>
 #include <string>
 #include <vector>
 
-#include <absl/status/status.h>
 #include "session/producer/producer_config.h"
 #include "settings/properties.h"
 #include "tool/console/line_records.h"

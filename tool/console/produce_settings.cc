@@ -15,10 +15,8 @@
 #include "settings/kafka_settings.h"
 #include "settings/paths.h"
 #include "settings/security_properties.h"
-#include "settings/units.h"
 #include "tool/common_flags.h"
 #include "tool/console/line_flags.h"
-#include "tool/flag_checks.h"
 
 namespace slipstream {
 namespace {

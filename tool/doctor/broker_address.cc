@@ -4,12 +4,11 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
-
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <utility>
 
-#include <chrono>
 #include "log/status.h"
 #include "session/connection.h"
 #include "session/host_lookup.h"

@@ -1,10 +1,11 @@
 // Checks the way to one bootstrap server, and the login that comes before it.
 #pragma once
 
+#include <absl/status/status.h>
+
+#include <string>
 #include <vector>
 
-#include <absl/status/status.h>
-#include <string>
 #include "log/asio.h"
 #include "mirror/plan/finding.h"
 #include "session/client_config.h"

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
-
 #include <system_error>
 #include <vector>
+
 #include "log/status.h"
 #include "log/topic_partition.h"
 #include "mirror/plan/advice.h"

@@ -2,12 +2,13 @@
 // and the right to read them. Changes nothing there.
 #pragma once
 
+#include <absl/status/status.h>
+
+#include <filesystem>
 #include <set>
 #include <string>
 #include <vector>
 
-#include <absl/status/status.h>
-#include <filesystem>
 #include "fetcher/follow_config.h"
 #include "fetcher/topic_patterns.h"
 #include "mirror/mirror_config.h"

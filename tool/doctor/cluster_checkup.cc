@@ -2,9 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
 #include <limits>
 #include <utility>
 

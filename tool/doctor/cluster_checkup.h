@@ -2,6 +2,7 @@
 #pragma once
 
 #include <absl/status/status.h>
+#include <absl/strings/str_cat.h>
 
 #include <functional>
 #include <map>
@@ -9,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include <absl/strings/str_cat.h>
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
 #include "mirror/plan/finding.h"

@@ -19,7 +19,6 @@
 
 #include "log/io/file_io.h"
 #include "log/io/file_owner.h"
-#include "log/status.h"
 #include "tool/output/amounts.h"
 
 namespace slipstream {

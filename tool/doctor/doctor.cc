@@ -1,7 +1,6 @@
 #include "tool/doctor/doctor.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/string_view.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -23,9 +22,7 @@
 #include "tool/doctor/mirror_checks.h"
 #include "tool/doctor/system_checks.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/mirror/flow_conflicts.h"
-#include "tool/mirror/mirror_command.h"
 #include "tool/mirror/mirror_settings.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"

@@ -4,10 +4,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-
 #include <cmath>
 #include <string>
 #include <utility>
+
 #include "session/link_width.h"
 #include "tool/output/amounts.h"
 #include "tool/output/eta.h"

@@ -1,19 +1,18 @@
 #include "tool/doctor/leader_checkup.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/time/clock.h>
 #include <absl/time/time.h>
 
 #include <algorithm>
+#include <fstream>
 #include <map>
 #include <string>
-
-#include <absl/strings/numbers.h>
-#include <fstream>
 #include <utility>
 #include <vector>
+
 #include "fetcher/client/read_connection.h"
 #include "log/record_batch.h"
-#include "log/status.h"
 #include "log/topic_partition.h"
 #include "session/connection.h"
 #include "session/link_width.h"

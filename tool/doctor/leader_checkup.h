@@ -4,12 +4,12 @@
 
 #include <absl/status/status.h>
 
+#include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include <chrono>
-#include <optional>
 #include "fetcher/follow_config.h"
 #include "log/asio.h"
 #include "mirror/plan/lacking_requests.h"

@@ -18,7 +18,6 @@
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/topic_creation.h"
 #include "mirror/topics/topic_origins.h"
-#include "mirror/topics/topic_sync.h"
 #include "session/admin/ask_at_once.h"
 #include "tool/doctor/cluster_checks.h"
 #include "tool/doctor/expected_rate.h"

@@ -6,14 +6,13 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-
 #include <iostream>
+
 #include "log/status.h"
 #include "log/topic_partition.h"
 #include "tool/common_flags.h"
 #include "tool/dump/dump_files.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 
 namespace slipstream {
 namespace {

@@ -4,12 +4,12 @@
 
 #include <absl/status/status.h>
 
+#include <CLI/App.hpp>
 #include <cstddef>
 #include <filesystem>
 #include <ostream>
-
-#include <CLI/App.hpp>
 #include <string>
+
 #include "log/io/file_io.h"
 
 namespace slipstream {

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <absl/status/statusor.h>
+#include <absl/strings/str_cat.h>
 #include <absl/strings/string_view.h>
 
 #include <filesystem>
-
-#include <absl/strings/str_cat.h>
 #include <ostream>
+
 #include "log/io/file_io.h"
 #include "log/offset.h"
 #include "settings/printable.h"

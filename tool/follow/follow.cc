@@ -3,12 +3,9 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/signal_set.hpp>
-
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
 #include <csignal>
-#include <functional>
 #include <map>
 #include <optional>
 
@@ -37,7 +34,6 @@
 #include "tool/status/diagnosis.h"
 #include "tool/status/follow_status.h"
 #include "tool/status/progress_printer.h"
-#include "tool/stop_signals.h"
 #include "tool/systemd.h"
 #include "tool/wipe_freed_memory.h"
 

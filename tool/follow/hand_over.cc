@@ -20,7 +20,6 @@
 #include "log/topic_partition.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/follow/kraft_records.h"
 #include "tool/follow/offsets_topic.h"
 #include "tool/output/print.h"

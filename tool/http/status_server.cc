@@ -9,7 +9,6 @@
 #include "log/status.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/http/page.h"
 #include "tool/http/request_guard.h"
 #include "tool/output/json_line.h"

@@ -25,7 +25,6 @@
 #include "tool/status/diagnosis.h"
 #include "tool/status/link_status.h"
 #include "tool/status/progress_printer.h"
-#include "tool/wipe_freed_memory.h"
 
 namespace slipstream {
 namespace {

@@ -7,7 +7,6 @@
 #include <absl/status/statusor.h>
 
 #include <boost/asio/local/stream_protocol.hpp>
-
 #include <filesystem>
 #include <functional>
 #include <memory>

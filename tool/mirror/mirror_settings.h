@@ -3,10 +3,10 @@
 
 #include <absl/status/statusor.h>
 
-#include <vector>
-
 #include <CLI/App.hpp>
 #include <string>
+#include <vector>
+
 #include "mirror/mirror_config.h"
 #include "settings/client_settings.h"
 #include "settings/mirror/mirror_properties.h"

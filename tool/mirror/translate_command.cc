@@ -13,7 +13,6 @@
 #include "settings/printable.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
-#include "tool/flag_checks.h"
 #include "tool/mirror/mirror_settings.h"
 #include "tool/output/amounts.h"
 #include "tool/output/print.h"

@@ -3,7 +3,9 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/string_view.h>
+
 #include <string>
+
 #include "tool/output/print.h"
 
 namespace slipstream {

@@ -2,10 +2,10 @@
 
 #include <absl/strings/str_cat.h>
 #include <fmt/core.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 
-#include <sys/resource.h>
 #include "tool/output/amounts.h"
 
 namespace slipstream {

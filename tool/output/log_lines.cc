@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/strip.h>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

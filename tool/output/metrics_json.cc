@@ -1,4 +1,5 @@
 #include "tool/output/metrics_json.h"
+
 #include <algorithm>
 #include <utility>
 #include <vector>

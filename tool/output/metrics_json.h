@@ -1,9 +1,9 @@
 // The metrics and notices of the fetchers as JSON.
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
 
-#include <cstdint>
 #include "fetcher/fetcher_metrics.h"
 #include "fetcher/follow_notice.h"
 #include "fetcher/partition_snapshot.h"

@@ -3,10 +3,10 @@
 
 #include <absl/container/inlined_vector.h>
 #include <absl/status/status.h>
+#include <absl/strings/string_view.h>
 
 #include <map>
 
-#include <absl/strings/string_view.h>
 #include "log/trouble.h"
 #include "tool/status/run_status.h"
 

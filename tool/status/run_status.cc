@@ -1,6 +1,7 @@
 #include "tool/status/run_status.h"
 
 #include <absl/strings/str_join.h>
+
 #include <algorithm>
 #include <utility>
 

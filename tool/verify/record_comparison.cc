@@ -1,5 +1,6 @@
 #include "tool/verify/record_comparison.h"
 
+#include <absl/status/statusor.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
@@ -7,12 +8,11 @@
 #include <deque>
 #include <iterator>
 #include <limits>
-#include <utility>
-
-#include <absl/status/statusor.h>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
+
 #include "audit/batch_difference.h"
 #include "audit/read_record.h"
 #include "fetcher/client/record_fingerprint.h"
@@ -20,8 +20,6 @@
 #include "log/task_group.h"
 #include "mirror/records/outgoing_records.h"
 #include "mirror/topic_renaming.h"
-#include "session/cluster_client.h"
-#include "session/endpoint.h"
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
 #include "tool/verify/compared_cluster.h"

@@ -3,9 +3,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <deque>
+#include <set>
 #include <utility>
 
-#include <set>
 #include "audit/audited_cluster.h"
 #include "audit/read_record.h"
 #include "backup/read/committed_reader.h"

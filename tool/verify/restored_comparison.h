@@ -2,10 +2,11 @@
 // differ there, but the n-th committed record lies n offsets after the first one.
 #pragma once
 
+#include <absl/status/statusor.h>
+
+#include <string>
 #include <vector>
 
-#include <absl/status/statusor.h>
-#include <string>
 #include "audit/facts.h"
 #include "mirror/mirror_config.h"
 #include "tool/backup/backup_source.h"

@@ -1,6 +1,5 @@
 #include "tool/verify/verify.h"
 
-#include <array>
 #include <memory>
 #include <string>
 #include <utility>

@@ -1,16 +1,16 @@
 #include "tool/verify/gate/gate.h"
 
+#include <absl/status/status.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
-#include <set>
-#include <string>
-
-#include <absl/status/status.h>
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <string>
 #include <vector>
+
 #include "audit/audit_report.h"
 #include "audit/judge.h"
 #include "log/status.h"
