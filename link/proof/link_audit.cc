@@ -30,7 +30,11 @@ LinkAudit::LinkAudit(const LinkParts& parts, Link& link, LinkAuditOrder order)
     : parts_(parts), link_(link), order_(std::move(order)), tasks_(link.tasks()) {
   facts_.promise = order_.moment == Moment::kRunning ? Promise::kRunning : Promise::kComplete;
   facts_.excused = order_.excused;
-  facts_.is_share = order_.moment != Moment::kRunning;  // promote may hand over copies that are all excluded
+  // After a typo in its patterns a link copies nothing. So promote needs a selected topic too, unless it has no source
+  // to wait for, or is about a part of the topics.
+  const bool ends_whole_link = order_.moment == Moment::kBeforeCutOver && order_.asks_source &&
+                               order_.only == nullptr && parts_.linked.promoted().empty();
+  facts_.is_share = order_.moment != Moment::kRunning && !ends_whole_link;
   for (const auto& [copy, linked] : parts_.linked.topics()) {
     const bool is_begun = parts_.linked.IsPromoted(copy) && order_.moment != Moment::kAfterCutOver;
     if (order_.copies.Has(copy) && !is_begun) AddCopy(copy, linked);
