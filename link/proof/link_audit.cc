@@ -175,7 +175,7 @@ asio::awaitable<void> LinkAudit::Ask() {
   std::optional<LinkedGroups> groups;
   if (order_.asks_source && link_.copies_groups()) {
     groups.emplace(tasks_, link_, facts_);
-    co_await groups->Read(patience);
+    co_await groups->Read(copy.admin(), patience);
     if (order_.only == nullptr && order_.moment != Moment::kAfterCutOver) groups->AddMissingNames();
   }
   co_await copy.AskAsCopy(facts_);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "mirror/proof/group_places.h"
 
 namespace slipstream {
 namespace {
@@ -63,7 +64,22 @@ GroupFacts LinkedGroups::FactsOf(const FetchedOffsetsOfGroup& group) {
   return facts;
 }
 
-asio::awaitable<void> LinkedGroups::Read(std::chrono::seconds patience) {
+asio::awaitable<void> LinkedGroups::AddHidden(Admin& target) {
+  GroupsAtSource all;
+  for (const std::string& name : found_) all.offsets.try_emplace(name);
+  MirroredTopics topics;
+  for (const auto& [name, topic] : by_source_name_) topics.emplace(name, topic->copy_name);
+  co_await AddUnlistedGroups(tasks_.io(), source_, target, link_.config(), topics, all);
+  facts_.groups_listed = all.incomplete;
+  for (const auto& [name, offsets] : all.offsets) {
+    if (absl::IsNotFound(offsets.status()) || !found_.insert(name).second) continue;
+    GroupFacts& group = facts_.groups.emplace_back();
+    group.name = group.copy_name = name;
+    group.offsets = offsets.status();
+  }
+}
+
+asio::awaitable<void> LinkedGroups::Read(Admin& target, std::chrono::seconds patience) {
   const auto deadline = std::chrono::steady_clock::now() + patience;
   InterruptibleSleep pause(tasks_);
   for (bool tries_again = true; tries_again;) {
@@ -71,13 +87,15 @@ asio::awaitable<void> LinkedGroups::Read(std::chrono::seconds patience) {
     facts_.groups_listed = read.incomplete;
     facts_.groups.clear();
     found_.clear();
-    tries_again = IsRetriable(read.incomplete);
+    tries_again = false;
     for (const FetchedOffsetsOfGroup& group : read.groups) {
       if (!found_.insert(group.group_id).second) continue;  // two brokers may list a group that moves
       GroupFacts facts = FactsOf(group);
       tries_again = tries_again || IsRetriable(facts.offsets.status());
       if (!facts.offsets.ok() || !facts.offsets->empty()) facts_.groups.push_back(std::move(facts));
     }
+    if (read.incomplete.ok() && link_.config().commit_group_offsets) co_await AddHidden(target);
+    tries_again = tries_again || IsRetriable(facts_.groups_listed);
     if (std::chrono::steady_clock::now() >= deadline) co_return;
     if (tries_again) tries_again = co_await pause.For(kListGroupsAgain);
   }

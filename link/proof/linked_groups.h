@@ -19,13 +19,15 @@ class LinkedGroups {
   ~LinkedGroups() { tasks_.Cancel(); }
 
   // Adds the source's groups that have offsets in partitions with a note. Call it before the copy is asked.
-  asio::awaitable<void> Read(std::chrono::seconds patience);
+  // One that the source hides gets an error, if the user has named it or the link has carried it to `target`.
+  asio::awaitable<void> Read(Admin& target, std::chrono::seconds patience);
   void AddMissingNames();  // groups that the user has named, and that Read has not found
   // Allows for commits that were copied since Read, and for those beyond the source's end. Call it last.
   asio::awaitable<void> Complete();
 
  private:
   asio::awaitable<GroupsWithOffsets> ReadSource();
+  asio::awaitable<void> AddHidden(Admin& target);
   GroupFacts FactsOf(const FetchedOffsetsOfGroup& group);
 
   TaskGroup tasks_;

@@ -25,6 +25,13 @@ absl::StatusOr<CommittedAtSource> CommittedBy(Admin& source, const FetchedOffset
   return offsets;
 }
 
+std::set<std::string> NamedGroups(const MirrorConfig& config) {
+  std::set<std::string> named;
+  for (const std::string& name : config.groups.LiteralNames())
+    if (IsCopiedGroup({.group_id = name}, config).value_or(false)) named.insert(name);
+  return named;
+}
+
 // Consumers commit a leader epoch with their offsets, and mirrors do not.
 bool MayBeCarried(const FetchedOffsetsOfGroup& group, const std::set<std::string>& copies) {
   return std::ranges::any_of(group.topics, [&](const FetchedOffsetsOfTopic& topic) {
@@ -102,19 +109,22 @@ asio::awaitable<GroupsAtSource> ReadGroupsAtSource(asio::io_context& io, Admin& 
   GroupsAtSource found;
   if (config.groups.size() == 0 || !config.commit_group_offsets) co_return found;
   const Admin::GroupFilter is_wanted = [&config](const ListedGroup& group) { return IsCopiedGroup(group, config); };
-  std::set<std::string> named, known;
-  for (const std::string& name : config.groups.LiteralNames())
-    if (is_wanted({.group_id = name}).value_or(false)) named.insert(name);
-  if (source.metadata().topics.contains("__consumer_offsets")) known = named;
+  std::set<std::string> known;
+  if (source.metadata().topics.contains("__consumer_offsets")) known = NamedGroups(config);
   const GroupsWithOffsets read = co_await source.ReadGroups(is_wanted, std::move(known));
   if (!absl::IsUnimplemented(read.incomplete)) found.incomplete = read.incomplete;  // else it has no groups
   for (const FetchedOffsetsOfGroup& group : read.groups) {
     absl::StatusOr<CommittedAtSource>& offsets = found.offsets[group.group_id];
     if (!offsets.ok()) offsets = CommittedBy(source, group);  // two brokers may list a group that moves
   }
-  if (!found.incomplete.ok()) co_return found;
+  if (found.incomplete.ok()) co_await AddUnlistedGroups(io, source, target, config, topics, found);
+  co_return found;
+}
+
+asio::awaitable<void> AddUnlistedGroups(asio::io_context& io, Admin& source, Admin& target, const MirrorConfig& config,
+                                        const MirroredTopics& topics, GroupsAtSource& found) {
   std::set<std::string> unlisted = co_await FindOnlyAtTarget(target, config, topics, found);
-  for (const std::string& name : named)
+  for (const std::string& name : NamedGroups(config))
     if (found.offsets.try_emplace(name, absl::NotFoundError("it has no offsets")).second) unlisted.insert(name);
   const auto ask = [&](const std::string& name) -> asio::awaitable<absl::Status> {
     std::vector<std::string> one(1, name);
@@ -125,7 +135,6 @@ asio::awaitable<GroupsAtSource> ReadGroupsAtSource(asio::io_context& io, Admin& 
   };
   std::vector<std::string> asked(unlisted.begin(), unlisted.end());
   found.incomplete = co_await AskAtOnce(io, std::move(asked), ask);
-  co_return found;
 }
 
 void AddGroups(const GroupsAtSource& source, const MirrorConfig& config, AuditFacts& facts) {

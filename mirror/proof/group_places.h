@@ -26,6 +26,9 @@ struct GroupsAtSource {
 // mirror has carried it into these topics. Creates no topic of offsets. All arguments outlive the call.
 asio::awaitable<GroupsAtSource> ReadGroupsAtSource(asio::io_context& io, Admin& source, Admin& target,
                                                    const MirrorConfig& config, const MirroredTopics& topics);
+// The last step of ReadGroupsAtSource: adds the named and the hidden groups that `found` lacks, each with its error.
+asio::awaitable<void> AddUnlistedGroups(asio::io_context& io, Admin& source, Admin& target, const MirrorConfig& config,
+                                        const MirroredTopics& topics, GroupsAtSource& found);
 
 // Adds the groups that have offsets in the partitions of `facts`, or that are named, still without places. Pure.
 void AddGroups(const GroupsAtSource& source, const MirrorConfig& config, AuditFacts& facts);

@@ -197,7 +197,9 @@ def copied_topic_forbidden(scene):
 
 @act(Has.SOURCE_CLUSTER | Has.GROUPS)
 def group_forbidden(scene):
+    """The group reads on, so an offset that was copied before is old."""
     with responding(scene.source, hide_group(scene.workload.group)):
+        scene.workload.advance_group()
         yield
 
 

@@ -56,6 +56,9 @@ class Workload:
         self._written = end
         self.client.commit(self.group, self.orders, 0, GROUP_OFFSETS[end])
 
+    def advance_group(self):
+        self.client.commit(self.group, self.orders, 0, GROUP_OFFSETS[self._written] + 1)
+
     def begin_transaction(self):
         transaction = Transaction(self.client, f"{self.prefix}writer")
         for index in range(2):
