@@ -41,6 +41,7 @@ class Job:
     has = Has.NOTHING
     processes = 1
     needs_kafka_target = False
+    ends_by_itself = True  # False: start() first stops the last run
     hands_over = False  # its success lets clients write to the copy, so it succeeds only once
     stores_at_end = False  # nothing is in the copy before a run ends
     is_gate = False  # its success promises as much as that of `verify --complete`
@@ -179,6 +180,7 @@ class Link(Job):
 
     has = Has.SOURCE_CLUSTER | Has.OWN_COPY | Has.LOGS | Has.TARGET_CLUSTER | Has.GROUPS
     needs_kafka_target = is_gate = keeps_partitions = True
+    ends_by_itself = False
     keeps_batches = False  # `promote` begins a leader epoch
     slowness = 4
 
@@ -214,7 +216,9 @@ log.retention.check.interval.ms=200
         self.scene.wait(lambda: "joined cluster" in self.runs[0].output, "the link's registration", self.runs, is_certain=True)
 
     def _await_copy(self):
-        self.scene.wait(lambda: not self.scene.findings(self.goal, with_group=True), "a complete copy", self.runs)
+        """After an act the copy may never be complete. The wait is short then, since `promote` waits for a link that lags."""
+        self.scene.wait(lambda: not self.scene.findings(self.goal, with_group=True), "a complete copy", self.runs,
+                        seconds=self.scene.give_up_seconds() / 3)
 
     def run_in_between(self):
         self.start()

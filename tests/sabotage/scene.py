@@ -55,14 +55,14 @@ class Scene:
 
     # Waiting.
 
-    def _give_up_seconds(self):
+    def give_up_seconds(self):
         return GIVE_UP_SECONDS * self.job.slowness * min(max(1, os.getloadavg()[0] / os.cpu_count() / 2), LOAD_FACTOR_MAX)
 
     def wait(self, condition, what, runs, is_certain=False, seconds=None):
         """Waits for the condition while one of the runs is alive, if there are any. Before the first act it must come true."""
         if not self.is_sabotaged:
             seconds = PATIENCE_SECONDS
-        deadline = time.monotonic() + (seconds or (PATIENCE_SECONDS if is_certain else self._give_up_seconds()))
+        deadline = time.monotonic() + (seconds or (PATIENCE_SECONDS if is_certain else self.give_up_seconds()))
         step = 0.02
         while True:
             assert not self.workspace.interrupted.is_set(), "interrupted"
@@ -80,12 +80,12 @@ class Scene:
             self.story.append(f"run {self.runs.index(run) + 1} is stopped")
             run.process.terminate()
             with contextlib.suppress(AssertionError):
-                run.wait(self._give_up_seconds())
+                run.wait(self.give_up_seconds())
             run.kill()
 
     def linger(self, runs):
         """Gives processes time to do harm."""
-        self.wait(lambda: False, "", runs, seconds=self._give_up_seconds() / 4)
+        self.wait(lambda: False, "", runs, seconds=self.give_up_seconds() / 4)
 
     def _reach(self, offset):
         """Waits until the job has copied what it can before the offset, and asks for more."""
@@ -181,7 +181,8 @@ class Scene:
         self.judge_gate()
         if not succeeded:  # the operator removes the cause, and tries again
             self._end_acts()
-            self._kill()
+            if job.ends_by_itself:
+                self._kill()
             job.start()
             self.judge_job(job.finish())
             self.judge_gate()
@@ -211,7 +212,7 @@ class Scene:
             listings = self.source.proxy.listings
             self._act(END)
             if self._is_misled:
-                self.wait(lambda: self.source.proxy.listings > listings, "", job.runs, seconds=self._give_up_seconds() / 4)
+                self.wait(lambda: self.source.proxy.listings > listings, "", job.runs, seconds=self.give_up_seconds() / 4)
                 self._end_acts(only_misleading=True)
             job.hold.move_to(None)
 

@@ -163,8 +163,10 @@ class Client:
             time.sleep(0.02)
 
     def grow_topic(self, topic, partitions):
+        """Broker 1 leads the new partitions. Kafka requires that they have as many replicas as the old ones."""
         self._require(topic)
-        added = array([array([int32(1)])] * (partitions - self.partitions(topic)))
+        replicas = sorted(partitions_of(self._metadata(topic))[0]["replicas"])
+        added = array([array([int32(broker) for broker in replicas])] * (partitions - self.partitions(topic)))
         self.call(ADD_PARTITIONS, array([string(topic) + int32(partitions) + added]) + TIMEOUT + int8(0))
         wait_until(lambda: self.partitions(topic) == partitions, f"the new partitions of {topic}", step=0.02)
 
