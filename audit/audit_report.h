@@ -53,6 +53,7 @@ enum class Cause : uint8_t {
   kSourceUnknown,
   kCopyUnknown,
   kNoNote,
+  kMissedTombstones,
   kStartInDoubt,
 };
 

@@ -265,6 +265,43 @@ asio::awaitable<void> AuditedCluster::AskAsSource(AuditFacts& facts) {
   (co_await AskAtOnce(tasks_.io(), std::move(late), ask)).IgnoreError();  // each partition has its own
 }
 
+asio::awaitable<void> AuditedCluster::AskEpochEnds(AuditFacts& facts) {
+  using Question = std::pair<TopicFacts*, int32_t>;
+  std::vector<Question> open;
+  for (TopicFacts& topic : facts.topics) {
+    if (!topic.source.ok()) continue;
+    for (const auto& [index, note] : topic.notes) {
+      const std::optional<PartitionLeader> leader = metadata_.LeaderOf({topic.name, index});
+      if (note.last_epoch && leader && leader->leader_epoch > note.last_epoch->leader_epoch)
+        open.emplace_back(&topic, index);
+    }
+  }
+  const auto ask = [this](const Question& question) -> asio::awaitable<absl::Status> {
+    TopicFacts& topic = *question.first;
+    const TopicPartition partition{topic.name, question.second};
+    const LeaderEpoch epoch = topic.notes.at(partition.partition).last_epoch->leader_epoch;
+    const absl::StatusOr<std::optional<EpochEndOffset>> end = co_await reader_.EndOfEpoch(partition, epoch);
+    topic.epoch_ends.erase(partition.partition);
+    if (!end.ok())
+      topic.epoch_ends[partition.partition] = end.status();
+    else if (end->has_value())
+      topic.epoch_ends[partition.partition] = **end;
+    co_return end.status();
+  };
+  for (const Deadline deadline = NewDeadline(); !open.empty();) {
+    (co_await AskAtOnce(tasks_.io(), open, ask)).IgnoreError();  // each partition has its own
+    std::erase_if(open, [](const Question& question) {
+      const auto end = question.first->epoch_ends.find(question.second);
+      return end == question.first->epoch_ends.end() || !IsRetriable(end->second.status());
+    });
+    if (open.empty()) break;
+    if (const bool goes_on = co_await PauseBefore(deadline); !goes_on) break;
+    std::set<std::string> names;
+    for (const Question& question : open) names.insert(question.first->name);
+    (co_await LookUp(names)).IgnoreError();  // the next try shows it
+  }
+}
+
 asio::awaitable<void> AuditedCluster::AskSizes(AuditFacts& facts) {
   std::map<TopicPartition, absl::StatusOr<int64_t>*> wanted;
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;

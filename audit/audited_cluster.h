@@ -32,6 +32,8 @@ class AuditedCluster {
   asio::awaitable<void> AskAsCopy(AuditFacts& facts);
   // Fills `source`, `retained_from` and `raised_from`. REQUIRES: `copy`, `notes`, `asked` and `former` are filled.
   asio::awaitable<void> AskAsSource(AuditFacts& facts);
+  // Fills `epoch_ends`. Call it at the source, after AskAsSource. A running job needs none: its fetches compare epochs.
+  asio::awaitable<void> AskEpochEnds(AuditFacts& facts);
   // Fills `copy_bytes`, where a size may excuse a start. Call it at the copy.
   asio::awaitable<void> AskSizes(AuditFacts& facts);
 

@@ -39,6 +39,10 @@ struct CopyNote {
   std::string hole_excuse;     // the flag for which it lacks records between origin() and position(); "": it has all
   // Where the first record that the copy needs lies, if somebody has searched for it: see FindStartsInDoubt.
   std::optional<Offset> first_place;
+  // The source's leader epoch of the last copied batch, and an offset up to which the source had that epoch at least.
+  std::optional<EpochEndOffset> last_epoch;
+  int64_t replaced = 0;  // records before position() that the copy has lost, and whose offsets others have taken
+  bool has_keys_in_doubt = false;  // the job has marked that it may have missed tombstones
 };
 
 }  // namespace slipstream

@@ -78,6 +78,8 @@ struct TopicFacts : TopicOrder {
   std::map<int32_t, absl::StatusOr<Offset>> retained_from;  // the source's first offset that no retention.ms covers
   std::map<int32_t, absl::StatusOr<Offset>> raised_from;    // the source's first offset after `former.bytes_until`
   std::map<int32_t, absl::StatusOr<int64_t>> copy_bytes;
+  // Where CopyNote::last_epoch ends at the source. Only for partitions that have had an election since, if it can tell.
+  std::map<int32_t, absl::StatusOr<EpochEndOffset>> epoch_ends;
 };
 
 struct AuditedOffset {
@@ -86,6 +88,7 @@ struct AuditedOffset {
   bool is_copied = true;       // false: the copy has not reached that offset yet, so `place` is its end
   int64_t lacking = 0;         // offsets that the group has not read, and that lie before the copy's accepted start
   std::optional<Offset> copy;  // nullopt: the group has none there
+  bool is_leftover = false;    // the group has none at the source, so `place` is the copy's start
 };
 
 struct GroupFacts {

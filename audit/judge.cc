@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "audit/deletion_rules.h"
+#include "fetcher/client/same_topic.h"
 #include "log/deletion_settings.h"
 
 namespace slipstream {
@@ -40,6 +41,7 @@ bool Fails(const Judgement& judgement, Promise promise) {
     case Cause::kNotAtSource:
     case Cause::kGroupAhead:
     case Cause::kGroupRuns:
+    case Cause::kMissedTombstones:
     case Cause::kStartInDoubt: return false;
     default: return !judgement.is_optional;
   }
@@ -136,6 +138,20 @@ Judgement JudgeEnd(const TopicFacts& topic, const NotedPartition& partition, Pro
   return {Cause::kLag, absl::StrCat(lag, lag == 1 ? " offset" : " offsets"), lag};
 }
 
+// Judges what equal offsets hide: a side has lost its newest records and got others, or deleted keys live on.
+Judgement JudgeHistory(const TopicFacts& topic, const NotedPartition& partition) {
+  const CopyNote& note = partition.note;
+  if (note.replaced > 0) return {Cause::kEndLost, "others have written at their offsets", note.replaced};
+  if (const auto found = topic.epoch_ends.find(partition.index); found != topic.epoch_ends.end() && note.last_epoch) {
+    const absl::StatusOr<EpochEndOffset>& now = found->second;
+    if (!now.ok()) return UnansweredOptional(Cause::kSourceUnknown, now.status());
+    if (HasLostRecords(*now, note.last_epoch->leader_epoch, note.last_epoch->end_offset))
+      return {Cause::kSourceLost, absl::StrCat("its next leader epoch begins at offset ", now->end_offset.value),
+              std::max<int64_t>(0, note.position().source - now->end_offset)};
+  }
+  return {note.has_keys_in_doubt ? Cause::kMissedTombstones : Cause::kAgrees};
+}
+
 // Returns the one that fails, else the one that says more.
 Judgement Worse(const Judgement& one, const Judgement& other, Promise promise) {
   const auto weight = [promise](const Judgement& judgement) {
@@ -157,8 +173,10 @@ std::optional<NotedPartition> FindNoted(const TopicFacts& topic, int32_t index) 
 
 // REQUIRES: both sides have the topic.
 Judgement JudgePartition(const TopicFacts& topic, int32_t index, Promise promise) {
-  if (const std::optional<NotedPartition> noted = FindNoted(topic, index))
-    return Worse(JudgeEnd(topic, *noted, promise), JudgeStart(topic, *noted), promise);
+  if (const std::optional<NotedPartition> noted = FindNoted(topic, index)) {
+    const Judgement by_offsets = Worse(JudgeEnd(topic, *noted, promise), JudgeStart(topic, *noted), promise);
+    return Worse(by_offsets, JudgeHistory(topic, *noted), promise);
+  }
   const absl::StatusOr<LogEnds> source = FactOf(topic.source->partitions, index);
   const absl::StatusOr<LogEnds> copy = FactOf(topic.copy->partitions, index);
   if (!topic.copy->partitions.contains(index)) return {Cause::kPartitionMissing};
@@ -222,8 +240,9 @@ Judgement JudgeOffset(const GroupFacts& group, const AuditedOffset& offset) {
   const std::string at = offset.partition.ToString();
   if (offset.copy && *offset.copy > offset.place.highest) {
     if (group.is_handed_over) return {Cause::kAgrees};
-    return {Cause::kGroupAhead,
-            absl::StrCat(at, " at offset ", offset.copy->value, " instead of ", offset.place.highest.value),
+    const std::string expected =
+        offset.is_leftover ? ", and the source has none" : absl::StrCat(" instead of ", offset.place.highest.value);
+    return {Cause::kGroupAhead, absl::StrCat(at, " at offset ", offset.copy->value, expected),
             *offset.copy - offset.place.highest};
   }
   if (!offset.copy || *offset.copy < offset.place.lowest || !offset.is_copied) {
@@ -302,7 +321,9 @@ AuditReport Judge(const AuditFacts& facts, RefusedChecks refused) {
   for (const TopicFacts& topic : facts.topics) {
     const std::optional<Judgement> identity = JudgeIdentity(topic);
     add(ItemKind::kTopic, topic.name, identity ? *identity : JudgeShape(topic));
-    has_topics |= !identity || (identity->cause != Cause::kFlag && identity->cause != Cause::kNotAtSource);
+    // A job has nothing left to do for a deleted topic, but applications cannot move on that alone.
+    has_topics |= !identity || (identity->cause != Cause::kFlag && identity->cause != Cause::kNotAtSource &&
+                                (identity->cause != Cause::kDeletedAtSource || facts.promise != Promise::kComplete));
     if (identity) continue;
     if (topic.judges_settings) add(ItemKind::kSettings, topic.name, JudgeSettings(topic));
     for (const auto& [index, ends] : topic.source->partitions)

@@ -11,6 +11,7 @@
 #include "link/proof/linked_groups.h"
 #include "link/topics/source_settings.h"
 #include "log/deletion_settings.h"
+#include "mirror/proof/leftover_offsets.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -112,6 +113,7 @@ std::optional<CopyNote> LinkAudit::NoteOf(const LinkedPartition& partition) cons
   const Offset confirmed = is_compared ? copy.copied_to : std::min(partition.last_batch->base_offset, copy.copied_to);
   CopyNote note = CopyNote::SameOffsets(Offset{0}, confirmed, copy.copied_to);
   if (link_.config().PassesGaps(copy.source.topic)) note.gap_excuse = "--on-gap continue";
+  note.has_keys_in_doubt = order_.moment == Moment::kBeforeCutOver && link_.tombstones().IsInDoubt(copy.source);
   return note;
 }
 
@@ -156,8 +158,20 @@ asio::awaitable<AuditReport> LinkAudit::Run() {
   co_await Ask();
   tasks_.Cancel();
   co_await tasks_.WaitForAll();
+  // promote may hand over copies whose topics the source has all deleted.
+  facts_.is_share |= std::ranges::any_of(facts_.topics, [](const TopicFacts& topic) {
+    return topic.was_copied && topic.excuse.empty() && absl::IsNotFound(topic.source.status());
+  });
   AuditReport report = Judge(facts_, RefusedChecks::kSkip);
-  for (AuditItem& item : report.items) AddReason(item);
+  // A group that the source has forgotten is mostly out of use. It gets a warning, and holds up no cut-over.
+  std::set<std::string> forgotten;
+  for (const GroupFacts& group : facts_.groups)
+    if (group.offsets.ok() && std::ranges::all_of(*group.offsets, &AuditedOffset::is_leftover))
+      forgotten.insert(group.name);
+  for (AuditItem& item : report.items) {
+    AddReason(item);
+    if (item.cause == Cause::kGroupAhead && forgotten.contains(item.name)) item.fails = false;
+  }
   co_return report;
 }
 
@@ -191,6 +205,12 @@ asio::awaitable<void> LinkAudit::Ask() {
   if (order_.asks_source) co_await AskMissingSettings(source);
   co_await copy.AskSizes(facts_);
   if (groups) co_await groups->Complete();
+  if (!groups || order_.moment != Moment::kBeforeCutOver || !link_.config().commit_group_offsets) co_return;
+  const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return link_.groups().IsWanted(group); };
+  const GroupsAtSource at_copy = co_await ReadGroupsAtCopy(tasks_, copy.admin(), is_wanted, facts_);
+  const std::set<std::string> suspects = FindGroupsWithLeftovers(at_copy, facts_);
+  const GroupsAtSource at_source = co_await ReadGroupsAgain(tasks_, source.admin(), suspects);
+  AddLeftovers(at_copy, at_source, facts_);
 }
 
 asio::awaitable<void> LinkAudit::AskMissingSettings(AuditedCluster& source) {

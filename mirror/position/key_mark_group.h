@@ -16,6 +16,8 @@ namespace slipstream {
 
 class KeyMarkGroup final : public KeyMarkStore {
  public:
+  static constexpr char kGroup[] = "slipstream-mirror-state";
+
   // All outlive this.
   KeyMarkGroup(asio::io_context& io, const MirrorConfig& config, const ClusterMetadata& source,
                const ClusterMetadata& target)
@@ -54,7 +56,6 @@ class KeyMarkGroup final : public KeyMarkStore {
   void Close() override { target_.Close(); }
 
  private:
-  static constexpr char kGroup[] = "slipstream-mirror-state";
   static constexpr size_t kMarksPerRequest = 1'000;  // the coordinator writes a request as one batch
 
   const TopicRenaming& names_;  // KeepNamesOfCopies may change them at the start

@@ -45,6 +45,7 @@ CopyNote CopyNoteOf(const PositionNote& note, const std::string& topic, const Mi
   copy.pairs.push_back({note.next.source, note.next.target});
   for (const OffsetPair& pair : note.older) copy.pairs.push_back({pair.source, pair.target});
   copy.sent_to = note.next.target;
+  if (note.last_epoch >= LeaderEpoch{0}) copy.last_epoch = EpochEndOffset{note.last_epoch, note.next.source};
   // A new copy begins at the source's log start offset, which only rises, unless the user has chosen another place.
   if (copy.origin().copy == Offset{0}) copy.start_excuse = "--start-at";
   if (config.PassesGaps(topic))

@@ -9,6 +9,7 @@
 
 #include "audit/audited_cluster.h"
 #include "log/status.h"
+#include "mirror/position/key_mark_group.h"
 #include "mirror/position/noted_position.h"
 #include "mirror/position/position_store.h"
 #include "mirror/proof/asked_copy.h"
@@ -66,6 +67,11 @@ class NotedCopy {
     const bool have_moved = co_await AwaitNotes(copy.reader());
     if (have_moved) co_await source.AskAsSource(facts_);
     co_await copy.AskSizes(facts_);
+    if (order_.promise == Promise::kComplete) {
+      co_await source.AskEpochEnds(facts_);
+      co_await SearchReplacedEnds(tasks_.io(), copy, positions_, facts_);
+      co_await ReadKeyMarks();
+    }
     std::vector<OpenPlace> open = PlaceGroups(groups_, groups_, same_offsets, facts_);
     if (MayBeAhead(facts_)) {
       const GroupsAtSource later =
@@ -223,6 +229,28 @@ class NotedCopy {
       }
     }
     return same_offsets;
+  }
+
+  // A mirror that may not read the marks keeps none, so a refusal is no finding.
+  asio::awaitable<void> ReadKeyMarks() {
+    if (positions_.empty()) co_return;
+    const std::string group = KeyMarkGroup::kGroup;
+    absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> stored;
+    for (const Deadline deadline = Now() + order_.patience;;) {
+      stored = co_await target_admin_.ReadOffsets(group);
+      if (!IsRetriable(stored.status()) || Now() >= deadline || tasks_.cancelled()) break;
+      co_await pause_.For(kGatherAgainAfter);
+      (co_await target_.Refresh()).IgnoreError();  // the next try shows it
+    }
+    if (IsRetriable(stored.status()))
+      facts_.topics_listed.Update(Annotate(stored.status(), "reading the mirror's key marks"));
+    if (!stored.ok()) co_return;
+    std::set<TopicPartition> in_doubt;
+    for (const FetchedOffsetsOfTopic& topic : *stored)
+      for (const FetchedOffset& mark : topic.partitions)
+        if (ParseKeyMark(mark.metadata.value_or("")).is_in_doubt) in_doubt.insert({topic.name, mark.partition_index});
+    for (TopicFacts& topic : facts_.topics)
+      for (auto& [index, note] : topic.notes) note.has_keys_in_doubt = in_doubt.contains({topic.copy_name, index});
   }
 
   bool HasEnded(const TopicFacts& topic) const {

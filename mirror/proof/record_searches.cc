@@ -12,6 +12,7 @@
 #include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
 #include "mirror/groups/target_place.h"
+#include "mirror/position/noted_position.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
 
@@ -95,6 +96,20 @@ asio::awaitable<absl::StatusOr<CopyBounds>> SearchPlace(PartitionReader& source,
   co_return bounds;
 }
 
+// Where a mirror has noted the end of a copy.
+struct NotedEnd {
+  TopicPartition partition;
+  CopyNote* note;
+  ProducerStamp producer;  // of the record at that end
+  int64_t lacking = 0;     // of the producer's records, by the leader
+};
+
+void CountLacking(const std::vector<DescribedProducer>& producers, NotedEnd& end) {
+  for (const DescribedProducer& producer : producers)
+    if (producer.producer_id == end.producer.producer_id && producer.producer_epoch == end.producer.producer_epoch)
+      end.lacking = int64_t{end.producer.base_sequence} - producer.last_sequence - 1;
+}
+
 }  // namespace
 
 asio::awaitable<void> SearchStarts(asio::io_context& io, PartitionReader& source, PartitionReader& target,
@@ -128,6 +143,46 @@ asio::awaitable<void> SearchPlaces(asio::io_context& io, PartitionReader& source
   };
   std::vector<std::vector<const Alike*>> turns = DivideAmongRequests(std::move(searches), kProofSearchesAtOnce);
   for (std::vector<const Alike*>& some : turns) (co_await AskAtOnce(io, std::move(some), ask)).IgnoreError();
+}
+
+asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& target,
+                                         const NotesByPartition& positions, AuditFacts& facts) {
+  std::map<TopicPartition, NotedEnd> ends;
+  std::map<BrokerId, std::vector<TopicPartition>> by_leader;
+  for (TopicFacts& topic : facts.topics) {
+    for (auto& [index, note] : topic.notes) {
+      const TopicPartition name{topic.copy_name, index};
+      const auto stored = positions.find(name);
+      const std::optional<PartitionLeader> leader = target.admin().metadata().LeaderOf(name);
+      if (!leader || stored == positions.end() || stored->second.next.target != note.position().copy) continue;
+      ends.emplace(name, NotedEnd{name, &note, stored->second.producer});
+      by_leader[leader->leader].push_back(name);
+    }
+  }
+  std::vector<BrokerId> leaders;
+  leaders.reserve(by_leader.size());
+  for (const auto& [leader, partitions] : by_leader) leaders.push_back(leader);
+  const auto describe = [&](BrokerId leader) -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target.admin().DescribeProducers(leader, by_leader[leader]));
+    for (const DescribeProducersTopicResponse& topic : topics)
+      for (const DescribeProducersPartition& partition : topic.partitions)
+        if (const auto end = ends.find({topic.name, partition.partition_index}); end != ends.end())
+          CountLacking(partition.active_producers, end->second);
+    co_return absl::OkStatus();
+  };
+  (co_await AskAtOnce(io, std::move(leaders), describe)).IgnoreError();
+  std::vector<const NotedEnd*> suspects;
+  for (const auto& [name, end] : ends)
+    if (end.lacking > 0) suspects.push_back(&end);
+  // A leader that has rebuilt its producers from a compacted log may know an older sequence.
+  const auto confirm = [&](const NotedEnd* end) -> asio::awaitable<absl::Status> {
+    const Offset noted = end->note->position().copy;
+    SLIP_CO_ASSIGN_OR_RETURN(const auto next, co_await ReadNextProducer(target.reader(), end->partition, noted));
+    if (next && next->producer_id != end->producer.producer_id) end->note->replaced = end->lacking;
+    co_return absl::OkStatus();
+  };
+  std::vector<std::vector<const NotedEnd*>> turns = DivideAmongRequests(std::move(suspects), kProofSearchesAtOnce);
+  for (std::vector<const NotedEnd*>& some : turns) (co_await AskAtOnce(io, std::move(some), confirm)).IgnoreError();
 }
 
 }  // namespace slipstream

@@ -3,13 +3,15 @@
 
 #include <vector>
 
+#include "audit/audited_cluster.h"
 #include "audit/facts.h"
 #include "fetcher/client/partition_reader.h"
+#include "mirror/position/position_store.h"
 #include "mirror/proof/group_places.h"
 
 namespace slipstream {
 
-// The arguments of both outlive the call.
+// The arguments outlive the call.
 
 // Looks in the copy for the source's first record, and sets CopyNote::first_place. After an error the start stays in
 // doubt.
@@ -18,5 +20,9 @@ asio::awaitable<void> SearchStarts(asio::io_context& io, PartitionReader& source
 // Narrows the places as far as the records tell. An error becomes the group's `copy_read`.
 asio::awaitable<void> SearchPlaces(asio::io_context& io, PartitionReader& source, PartitionReader& target,
                                    const std::vector<OpenPlace>& places);
+// Sets CopyNote::replaced where the leader has had fewer records from the mirror's producer than the note says.
+// Reads only the last batch of such a copy. Finds nothing if the leader refuses, or has forgotten the producer.
+asio::awaitable<void> SearchReplacedEnds(asio::io_context& io, AuditedCluster& target,
+                                         const NotesByPartition& positions, AuditFacts& facts);
 
 }  // namespace slipstream

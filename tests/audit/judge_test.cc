@@ -45,6 +45,11 @@ struct Parts {
   void Retain(const char* setting, const char* value) const {
     (*topic.asked)[setting] = (*topic.copy_settings)[setting] = value;
   }
+  // The copy ends with a batch of epoch 3. The source has had an election, and says where that epoch ends.
+  void Elect(int32_t epoch, int64_t end) const {
+    note.last_epoch = EpochEndOffset{LeaderEpoch{3}, Offset{200}};
+    topic.epoch_ends[0] = EpochEndOffset{LeaderEpoch{epoch}, Offset{end}};
+  }
 
   AuditFacts& all;
   TopicFacts& topic = all.topics[0];
@@ -74,7 +79,7 @@ std::vector<JudgedCase> JudgedCases() {
       {kSourceUnknown, all, [](auto& p) { p.topic.source->partitions[0] = silent; }},
       {kCopyUnknown, all, [](auto& p) { p.topic.copy = refused; }},
       {kCopyUnknown, all, [](auto& p) { p.topic.copy->partitions[0] = silent; }},
-      {kDeletedAtSource, none, [](auto& p) { p.topic.was_copied = true, p.topic.source = unknown; }},
+      {kDeletedAtSource, none, [](auto& p) { p.all.is_share = p.topic.was_copied = true, p.topic.source = unknown; }},
       {kNotAtSource, gate, [](auto& p) { p.all.is_share = true, p.topic.source = unknown; }},
       {kTopicMissing, all, [](auto& p) { p.topic.copy = unknown; }},
       {kTopicReplaced, all, [](auto& p) { p.topic.copy->id = TopicIdOf('x'); }},
@@ -102,6 +107,13 @@ std::vector<JudgedCase> JudgedCases() {
       {kAgrees, none, [](auto& p) { p.copy.end = p.note.sent_to = Offset{101}; }},
       {kAgrees, none, [](auto& p) { p.copy.end = Offset{101}, p.topic.is_handed_over = true; }},
       {kSourceLost, all, [](auto& p) { p.source.end = Offset{199}; }},
+      {kAgrees, none, [](auto& p) { p.Elect(3, 200); }},
+      {kSourceLost, all, [](auto& p) { p.Elect(3, 190); }},
+      {kSourceLost, all, [](auto& p) { p.Elect(2, 200); }},
+      {kSourceLost, all, [](auto& p) { p.Elect(3, 190), p.source.end = Offset{205}; }},
+      {kSourceUnknown, all, [](auto& p) { p.Elect(3, 200), p.topic.epoch_ends[0] = silent; }},
+      {kEndLost, all, [](auto& p) { p.note.replaced = 10; }},
+      {kMissedTombstones, gate, [](auto& p) { p.note.has_keys_in_doubt = true; }},
       {kLag, ends, [](auto& p) { p.source.end = Offset{201}; }},
       {kLag, gate, [](auto& p) { p.source.end = Offset{201}, p.note.goal = Offset{200}; }},
       {kGap, all,
@@ -175,6 +187,20 @@ TEST(Judge, ProvesNothingThatNobodyHasAsked) {
   const AuditReport report = Judge({.topics = {TopicFacts()}, .groups = {GroupFacts()}, .acls = AclFacts()});
   EXPECT_EQ(report.Count(Verdict::kUnknown), report.items.size());
   EXPECT_TRUE(std::ranges::all_of(report.items, &AuditItem::fails));
+}
+
+TEST(Judge, DeletedTopicsAloneAreNotComplete) {
+  for (const Promise promise : kAllPromises) {
+    AuditFacts facts = WholeCopy(promise);
+    TopicFacts deleted;
+    deleted.name = "gone";
+    deleted.was_copied = true;
+    deleted.source = absl::NotFoundError("unknown");
+    facts.topics.push_back(deleted);
+    EXPECT_TRUE(Judge(facts).holds());
+    facts.topics = {deleted};
+    EXPECT_EQ(Judge(facts).holds(), promise != kComplete);
+  }
 }
 
 TEST(Judge, EachChangeHasOneCauseAndBreaksItsPromises) {

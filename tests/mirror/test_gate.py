@@ -1,6 +1,7 @@
 """`verify --complete` for each pair of sides, and what plain `verify` says about records that it cannot compare."""
 
 import json
+import os
 import shutil
 
 from two_leaders import TwoLeadersTestCase
@@ -41,6 +42,16 @@ class GateTestCase(TwoLeadersTestCase):
         self.assertEqual((code, last["type"], last["complete"]), (EXIT_DIVERGENCE if failing else EXIT_DONE, "audit", not failing), str(run))
         return failing
 
+    def replace_newest(self, name, size):
+        """The side crashes, keeps `size` bytes of orders-0, and gets five other records."""
+        getattr(self, name).run.kill()
+        os.truncate(self.segment(name), size)
+        setattr(self, name, self.lead(name))
+        getattr(self, name).put("orders", 0, [("key", "other")] * 5)
+
+    def segment(self, name):
+        return getattr(self, name).log_dir / "orders-0" / f"{0:020}.log"
+
 
 class ClustersGateTest(GateTestCase):
     def gate(self, *flags):
@@ -68,7 +79,7 @@ class ClustersGateTest(GateTestCase):
         self.assertEqual(self.check(EXIT_DONE, *words).stdout,
                          "proven   1 topic, 1 partition, the settings of 1 topic, 1 group\n"
                          "excused  topic quiet: a flag or setting explains the difference (--exclude)\n"
-                         "complete: all is proven or excused\n")
+                         "complete: all is proven or excused; only --records compares the records\n")
         self.target.commit("billing", "orders", 0, 9)
         self.assertRegex(self.check(EXIT_DIVERGENCE, *words).stdout,
                          r"\nshort +group billing: .*\n +to do +.*--excuse 'group:billing'\nnot complete: 1 item is short\n\Z")
@@ -99,6 +110,32 @@ class ClustersGateTest(GateTestCase):
         run = self.check(EXIT_DIVERGENCE, "verify", "--records", url(self.source), url(self.target))
         self.assertRegex(run.stderr, "TOPIC_AUTHORIZATION_FAILED.*orders|orders.*TOPIC_AUTHORIZATION_FAILED")
 
+    def test_equal_ends_do_not_hide_replaced_records(self):
+        self.source.delete_group("billing")
+        self.mirror()
+        sizes = {name: self.segment(name).stat().st_size for name in ("source", "target")}
+        self.source.produce("orders", 0, range(10, 15))
+        self.mirror()
+        self.check(EXIT_DONE, "backup", "-b", self.source.address, "--topic", ".*", "--to", self.home / "store", "--until", "caught-up")
+        self.replace_newest("source", sizes["source"])
+        self.assertEqual(self.gate(), {"partition:orders-0": "source-lost"})
+        self.assertEqual(self.findings(url(self.source), self.home / "store"), {"partition:orders-0": "source-lost"})
+        self.replace_newest("target", sizes["target"])
+        self.assertEqual(self.gate(), {"partition:orders-0": "end-lost"})
+
+    def test_offsets_that_the_source_has_deleted_are_ahead(self):
+        self.source.produce("quiet", 0, range(5))
+        self.source.commit("gone", "orders", 0, 4)
+        self.mirror("--group", ".*")
+        for group in "billing", "gone":
+            self.source.delete_group(group)
+        self.source.commit("billing", "quiet", 0, 2)
+        self.mirror("--group", ".*")
+        self.target.commit("at-start", "orders", 0, 0)
+        self.assertEqual(self.gate(), {"group:billing": "group-ahead", "group:gone": "group-ahead"})
+        self.assertEqual(self.gate("--group", "bill.*"), {"group:billing": "group-ahead"})
+        self.assertEqual(self.gate("--topic", "quiet"), {})
+
     def test_no_side_is_a_copy_of_itself(self):
         self.check(EXIT_USAGE, "verify", "--complete", url(self.source), url(self.source))
         self.assertEqual(self.findings(url(self.source), self.home / "missing"), {"topic:*": "copy-unknown"})
@@ -128,6 +165,11 @@ class StoredGateTest(GateTestCase):
         self.source.proxy.rules = {METADATA: forbid_orders}
         for copy in copies:
             self.assertEqual(self.findings(url(self.source), copy, "--exclude", "new"), {"topic:orders": "source-unknown"})
+
+    def test_a_mark_of_missed_tombstones_fails(self):
+        files = self.follow()
+        (files / "slipstream-key-marks").write_text("orders-0 whole=1 doubt\nquiet-0 whole=1\n")
+        self.assertEqual(self.findings(url(self.source), files), {"partition:orders-0": "missed-tombstones"})
 
     def test_a_segment_that_is_lost_in_the_middle_fails(self):
         self.source.produce("orders", 0, range(10, 15))

@@ -4,7 +4,7 @@ from two_leaders import TwoLeadersTestCase
 
 # isort: split
 from messages import PRODUCE
-from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
+from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, wait_until
 
 KEPT, DELETED = [f"kept {number}" for number in range(5)], [f"deleted {number:02}" for number in range(30)]
 REPAIR = ("--repair-keys", "orders")
@@ -53,6 +53,8 @@ class RepairKeysTest(TwoLeadersTestCase):
     def test_deleted_keys_are_listed_and_removed(self):
         self.miss_tombstones()
         self.assertIn("--repair-keys orders", self.mirror(*self.flags).stderr)
+        gate = "verify", "--complete", "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", "orders"
+        self.assertIn("may have missed tombstones", self.check(EXIT_DIVERGENCE, *gate).stdout)
         end = self.target.offset("orders", 0)
         listed = self.check(EXIT_DONE, *self.mirror_args(*REPAIR, "--dry-run", "--format", "json"))
         self.assertEqual([line["key"] for line in self.lines(listed, "stale_key")], DELETED)
@@ -61,6 +63,7 @@ class RepairKeysTest(TwoLeadersTestCase):
         self.assertEqual(self.target.offset("orders", 0), end)
         self.assertIn("removed 30 keys", self.mirror(*self.flags, *REPAIR).output)
         self.assertIn("removed 0 keys", self.mirror(*self.flags, *REPAIR).output)
+        self.check(EXIT_DONE, *gate)
         self.assert_copying_resumes_exactly()
 
     def test_a_killed_repair_goes_on_even_without_its_position(self):

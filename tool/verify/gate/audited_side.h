@@ -48,6 +48,9 @@ class AuditedSide {
   virtual bool NeedsSettingsOf(const std::string& /*topic*/) const { return false; }
   virtual void TakeSettings(const std::string& /*topic*/, const TopicSettings& /*settings*/) {}
 
+  // Adds to the notes what the job of this copy has stored: its last leader epochs, or its marks of missed tombstones.
+  virtual asio::awaitable<void> AddMarks(std::vector<TopicFacts>& /*topics*/) { co_return; }
+
   // These are as those of AuditedCluster.
   virtual asio::awaitable<AuditedCluster::Topics> AskTopics(std::set<std::string> names) = 0;
   virtual asio::awaitable<AuditedCluster::Settings> AskSettings(std::set<std::string> names) = 0;

@@ -97,7 +97,7 @@ void PrintAuditItems(const AuditReport& report, bool json) {
 
 // Prints the last line of --complete. `compared`: the result of --records or --max-age. Returns an error with
 // ExitCode::kDivergence unless both hold.
-absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compared, bool json) {
+absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compared, bool with_records, bool json) {
   const bool is_complete = report.holds() && compared.ok();
   nlohmann::json line = {{"type", "audit"},
                          {"complete", is_complete},
@@ -110,8 +110,9 @@ absl::Status ConcludeGate(const AuditReport& report, const absl::Status& compare
     if (count > 0) reasons.push_back(absl::StrCat(Counted(count, "item is ", "items are "), NameOf(verdict)));
   }
   if (!compared.ok()) reasons.emplace_back(compared.message());
-  const std::string text =
-      is_complete ? "complete: all is proven or excused" : absl::StrCat("not complete: ", absl::StrJoin(reasons, ", "));
+  const absl::string_view hint = with_records ? "" : "; only --records compares the records";
+  const std::string text = is_complete ? absl::StrCat("complete: all is proven or excused", hint)
+                                       : absl::StrCat("not complete: ", absl::StrJoin(reasons, ", "));
   if (json)
     PrintJsonLine(line);
   else
@@ -180,9 +181,11 @@ void FailLaggingGroups(const AuditFacts& facts, int64_t lag_max, AuditReport& re
     item.fails |= item.cause == Cause::kGroupLag && (item.offsets > lag_max || lacking.contains(item.name));
 }
 
-void SettleByRecords(const VerifyReport& compared, AuditReport& report) {
+// Only between clusters does the comparison find keys that the copy alone has.
+void SettleByRecords(const VerifyReport& compared, bool are_clusters, AuditReport& report) {
   for (AuditItem& item : report.items) {
-    const bool is_open = item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt;
+    const bool is_open = item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt ||
+                         (item.cause == Cause::kMissedTombstones && are_clusters);
     if (is_open && item.kind == ItemKind::kPartition && compared.IsWhole({item.name, item.partition}))
       item = {item.kind, item.name, item.partition, Cause::kAgrees, false, ""};
   }
@@ -199,10 +202,10 @@ absl::Status RunGate(const VerifyOrder& order, const std::function<absl::Status(
     VerifyReport records(json);
     compared = compare(records);
     if (ExitCodeOf(compared) == ExitCode::kUsage) return compared;
-    SettleByRecords(records, report);
+    SettleByRecords(records, !order.b.brokers.empty(), report);
   }
   PrintAuditItems(report, json);
-  return ConcludeGate(report, compared, json);
+  return ConcludeGate(report, compared, order.options.records, json);
 }
 
 absl::Status VerifyGroups(const VerifyOrder& order) {

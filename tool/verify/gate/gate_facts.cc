@@ -10,6 +10,8 @@
 
 #include "fetcher/client/topic_filter.h"
 #include "log/status.h"
+#include "mirror/groups/group_rules.h"
+#include "mirror/proof/leftover_offsets.h"
 #include "mirror/proof/noted_copy.h"
 #include "mirror/topics/acl_sync.h"
 #include "session/admin/topic_facts.h"
@@ -96,6 +98,7 @@ class GateGatherer {
       co_await AskTwoClusters();
     else if (!AskRestored())
       co_await AskWithSameOffsets();
+    co_await AddLeftoverOffsets();
     co_await AddUnlistedTopics();
     if (options_.acls && a_->backup() != nullptr)
       facts().acls = co_await AskRestoredAcls(a_->backup()->plan().source, b_->cluster()->admin(), listed_);
@@ -239,6 +242,10 @@ class GateGatherer {
     co_await b_->AskAsCopy(facts());
     if (a_->backup() == nullptr) ExcuseStartsOfLogDirs(order_.b, facts().topics);
     co_await a_->AskAsSource(facts());
+    if (a_->cluster() != nullptr && options_.complete) {
+      co_await b_->AddMarks(facts().topics);
+      co_await a_->cluster()->AskEpochEnds(facts());
+    }
     if (b_->cluster() != nullptr) co_await b_->cluster()->AskSizes(facts());
     PlaceGroups(groups, groups, names, facts());
     proof.Complete(facts());
@@ -264,6 +271,27 @@ class GateGatherer {
       for (const auto& [group, offsets] : copied.offsets) named.insert(group);
     }
     co_return co_await a_->ReadGroups(is_chosen, std::move(named));
+  }
+
+  asio::awaitable<void> AddLeftoverOffsets() {
+    if (config_.groups.size() == 0 || !facts().topics_listed.ok()) co_return;
+    const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return IsCopiedGroup(group, config_); };
+    const AuditedSide::GroupChoice is_chosen = [this](const std::string& group) {
+      return config_.groups.Matches(group).value_or(false);
+    };
+    const std::set<std::string> only_listed;
+    GroupsAtSource in_b, in_a;
+    if (b_->cluster() != nullptr)
+      in_b = co_await ReadGroupsAtCopy(tasks_, b_->cluster()->admin(), is_wanted, facts());
+    else
+      in_b = co_await b_->ReadGroups(is_chosen, only_listed);
+    if (b_->cluster() == nullptr && !in_b.incomplete.ok()) co_return;  // each group of A has this error
+    const std::set<std::string> suspects = FindGroupsWithLeftovers(in_b, facts());
+    if (a_->cluster() != nullptr)
+      in_a = co_await ReadGroupsAgain(tasks_, a_->cluster()->admin(), suspects);
+    else if (!suspects.empty())  // a stored side that lacks a whole group may never have been asked to keep it
+      in_a = co_await a_->ReadGroups(is_chosen, only_listed);
+    AddLeftovers(in_b, in_a, facts());
   }
 
   // Adds the topics that are excluded, and those that A does not list although they are named or B has them.

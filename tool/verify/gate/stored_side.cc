@@ -11,6 +11,7 @@
 #include "backup/restore.h"
 #include "backup/source_description.h"
 #include "backup/unfinished_restore.h"
+#include "fetcher/client/key_marks.h"
 #include "log/deletion_settings.h"
 #include "log/meta_properties.h"
 #include "log/status.h"
@@ -130,6 +131,21 @@ class LogDirSide final : public StoredSide {
     if (settings.contains(kCleanupPolicy)) compacts_elsewhere_[topic] = RetentionOf(settings).compacts;
   }
 
+  asio::awaitable<void> AddMarks(std::vector<TopicFacts>& topics) override {
+    const std::vector<std::filesystem::path> paths(logs_->paths().begin(), logs_->paths().end());
+    KeyMarkFile file(paths);
+    const absl::StatusOr<KeyMarks> marks = co_await file.Read();
+    for (TopicFacts& topic : topics) {
+      if (!marks.ok()) {
+        topic.copy = marks.status();
+        continue;
+      }
+      for (auto& [index, note] : topic.notes)
+        if (const auto mark = marks->find({topic.copy_name, index}); mark != marks->end())
+          note.has_keys_in_doubt = mark->second.is_in_doubt;
+    }
+  }
+
   asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadBatches(TopicPartition partition, Offset from,
                                                              int32_t bytes) override {
     SLIP_CO_ASSIGN_OR_RETURN(const std::unique_ptr<BatchStream> stream, logs_->Open(partition));
@@ -241,6 +257,12 @@ class BackupSide final : public StoredSide {
   std::string cluster_id() const override { return backup_->backup().catalog.head().header.cluster_id; }
   const BackupSource* backup() const override { return backup_.get(); }
 
+  asio::awaitable<void> AddMarks(std::vector<TopicFacts>& topics) override {
+    for (TopicFacts& topic : topics)
+      for (auto& [index, note] : topic.notes) note.last_epoch = FindLastEpoch({topic.copy_name, index});
+    co_return;
+  }
+
   asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadBatches(TopicPartition, Offset, int32_t) override {
     co_return absl::UnimplementedError("only --records downloads the batches of a backup");
   }
@@ -248,6 +270,23 @@ class BackupSide final : public StoredSide {
  private:
   const std::vector<TopicPartition>& partitions() const override { return backup_->partitions(); }
   const SourceDescription& description() const override { return backup_->plan().source; }
+
+  // The catalog has the epochs of a partition's newest history only, and the last batch may lie after the moment.
+  std::optional<EpochEndOffset> FindLastEpoch(const TopicPartition& partition) const {
+    const std::map<TopicPartition, PartitionTail>& tails = backup_->backup().catalog.head().tails;
+    const auto tail = tails.find(partition);
+    const auto planned = backup_->plan().partitions.find(partition);
+    if (tail == tails.end() || planned == backup_->plan().partitions.end()) return std::nullopt;
+    const PartitionMark& mark = planned->second.mark;
+    if (mark.lineage.branch != tail->second.lineage.branch) return std::nullopt;
+    std::optional<EpochEndOffset> last;
+    for (const EpochStart& epoch : tail->second.epochs) {
+      const Offset end = std::max(epoch.start_offset, tail->second.last_batch) + 1;
+      if (epoch.epoch >= LeaderEpoch{0} && epoch.start_offset < mark.end)
+        last = EpochEndOffset{epoch.epoch, std::min(end, mark.end)};
+    }
+    return last;
+  }
 
   absl::StatusOr<OffsetsByGroup> ReadStoredGroups() const override {
     ObjectStore& store = *backup_->backup().store;

@@ -1,0 +1,28 @@
+// Offsets that a group has at the copy, for partitions of which it has none at the source. Somebody has deleted them
+// there, or they have expired. A consumer that would begin again at the source would then skip records at the copy.
+//
+// Call these in their order, when the other facts are complete. All arguments outlive the calls.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "audit/facts.h"
+#include "log/task_group.h"
+#include "mirror/proof/group_places.h"
+#include "session/admin/admin.h"
+
+namespace slipstream {
+
+// Reads the wanted groups that `facts` has, and the other wanted ones that no consumer has used at the copy.
+asio::awaitable<GroupsAtSource> ReadGroupsAtCopy(TaskGroup& owner, Admin& copy, const Admin::GroupFilter& is_wanted,
+                                                 const AuditFacts& facts);
+// Pure.
+std::set<std::string> FindGroupsWithLeftovers(const GroupsAtSource& at_copy, const AuditFacts& facts);
+// Reads these groups at the source, since a first commit may have been copied meanwhile. The result has no offsets for
+// a group that the source lacks, and leaves out one that it forbids.
+asio::awaitable<GroupsAtSource> ReadGroupsAgain(TaskGroup& owner, Admin& source, const std::set<std::string>& names);
+// Adds the leftovers of the groups in `at_source`. Pure.
+void AddLeftovers(const GroupsAtSource& at_copy, const GroupsAtSource& at_source, AuditFacts& facts);
+
+}  // namespace slipstream
