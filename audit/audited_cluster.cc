@@ -9,6 +9,7 @@
 #include "audit/deletion_rules.h"
 #include "audit/group_members.h"
 #include "audit/judge.h"
+#include "audit/store_result.h"
 #include "fetcher/client/read_connection.h"
 #include "fetcher/client/same_topic.h"
 #include "log/deletion_settings.h"
@@ -77,15 +78,15 @@ AuditedCluster::AuditedCluster(TaskGroup& owner, const ClientConfig& client, con
       patience_(patience),
       metadata_{.cluster_id = known.cluster_id, .controller_id = known.controller_id, .brokers = known.brokers},
       admin_(owner.io(), client, metadata_, name_),
-      reader_(owner.io(), client, metadata_, name_),
-      pause_(tasks_) {
+      reader_(owner.io(), client, metadata_, name_) {
   tasks_.CloseOnCancel(admin_);
   tasks_.CloseOnCancel(reader_);
 }
 
 asio::awaitable<bool> AuditedCluster::PauseBefore(Deadline deadline) {
   if (std::chrono::steady_clock::now() >= deadline) co_return false;
-  co_return co_await pause_.For(kAskAgainAfter);
+  InterruptibleSleep pause(tasks_);
+  co_return co_await pause.For(kAskAgainAfter);
 }
 
 asio::awaitable<absl::Status> AuditedCluster::LookUp(const std::set<std::string>& names) {
@@ -125,8 +126,12 @@ asio::awaitable<void> AuditedCluster::AskEnds(const std::set<std::string>& names
     topics[name] = TopicSide{.id = found->second.topic_id};
     for (const auto& [index, leader] : found->second.partitions) partitions.push_back({name, index});
   }
-  const PartitionReader::Offsets starts = co_await reader_.StartsOf(partitions);
-  const PartitionReader::Offsets ends = co_await reader_.EndsOf(partitions);
+  // A leader gets both on one connection and responds in this order, so no start is after its end.
+  PartitionReader::Offsets starts, ends;
+  TaskGroup both(tasks_.io());
+  both.Spawn(StoreResult(reader_.StartsOf(partitions), starts));
+  both.Spawn(StoreResult(reader_.EndsOf(partitions), ends));
+  co_await both.WaitForAll();
   for (const TopicPartition& partition : partitions) {
     const absl::StatusOr<Offset>&start = starts.at(partition), &end = ends.at(partition);
     absl::StatusOr<LogEnds>& fact = topics[partition.topic]->partitions[partition.partition];
@@ -219,9 +224,13 @@ asio::awaitable<void> AuditedCluster::AskAsCopy(AuditFacts& facts) {
     if (topic.copy.ok() && topic.judges_settings) described.insert(topic.copy_name);
     counts_replicas |= topic.replicas > 0;
   }
-  Settings settings = co_await AskSettings(std::move(described));
+  Settings settings;
   absl::StatusOr<std::map<std::string, int16_t>> replicas;
-  if (counts_replicas) replicas = co_await ReadReplicaCounts(admin_);
+  TaskGroup all(tasks_.io());
+  all.Spawn(StoreResult(AskSettings(std::move(described)), settings));
+  if (counts_replicas) all.Spawn(StoreResult(ReadReplicaCounts(admin_), replicas));
+  all.Spawn(AskGroups(facts.groups));
+  co_await all.WaitForAll();
   // Services that replicate by other means show one replica, whatever was asked for.
   const bool shows_replicas =
       replicas.ok() && std::ranges::any_of(*replicas, [](const auto& topic) { return topic.second > 1; });
@@ -233,7 +242,6 @@ asio::awaitable<void> AuditedCluster::AskAsCopy(AuditFacts& facts) {
     else if (const auto found = replicas->find(topic.copy_name); shows_replicas && found != replicas->end())
       topic.copy->replicas = found->second;
   }
-  co_await AskGroups(facts.groups);
 }
 
 asio::awaitable<void> AuditedCluster::AskAsSource(AuditFacts& facts) {

@@ -65,7 +65,6 @@ class AuditedCluster {
   ClusterMetadata metadata_;
   Admin admin_;
   PartitionReader reader_;
-  InterruptibleSleep pause_;
   size_t next_broker_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "audit/audited_cluster.h"
+#include "audit/store_result.h"
 #include "log/status.h"
 #include "mirror/position/key_mark_group.h"
 #include "mirror/position/noted_position.h"
@@ -49,8 +50,13 @@ class NotedCopy {
   ~NotedCopy() { tasks_.Cancel(); }
 
   asio::awaitable<absl::StatusOr<AuditFacts>> Gather() {
-    SLIP_CO_RETURN_IF_ERROR(Annotate(co_await source_.Bootstrap(), "source"));
-    SLIP_CO_RETURN_IF_ERROR(Annotate(co_await target_.Bootstrap(), "target"));
+    absl::Status has_source, has_target;
+    TaskGroup both(tasks_.io());
+    both.Spawn(StoreResult(source_.Bootstrap(), has_source));
+    both.Spawn(StoreResult(target_.Bootstrap(), has_target));
+    co_await both.WaitForAll();
+    SLIP_CO_RETURN_IF_ERROR(Annotate(has_source, "source"));
+    SLIP_CO_RETURN_IF_ERROR(Annotate(has_target, "target"));
     KeepNamesOfCopies(source_.metadata(), target_.metadata(), config_);
     for (const Deadline deadline = Now() + order_.patience;;) {
       SLIP_CO_ASSIGN_OR_RETURN(const bool may_change, co_await ReadWhatIsAsked());
@@ -166,10 +172,14 @@ class NotedCopy {
   asio::awaitable<absl::StatusOr<bool>> ReadWhatIsAsked() {
     facts_ = AuditFacts();
     facts_.promise = order_.promise;
-    const absl::Status positions = co_await ReadPositions();
+    absl::Status positions;
+    absl::StatusOr<NotesByTopic> origins;
+    TaskGroup both(tasks_.io());
+    both.Spawn(StoreResult(ReadPositions(), positions));
+    both.Spawn(StoreResult(ReadTopicNotes(target_admin_, /*only_listed=*/true), origins));
+    co_await both.WaitForAll();
     // Otherwise a copy would pass for one without notes.
     if (IsRetriable(positions)) facts_.topics_listed = Annotate(positions, "reading the mirror's positions");
-    absl::StatusOr<NotesByTopic> origins = co_await ReadTopicNotes(target_admin_, /*only_listed=*/true);
     if (origins.ok()) origins_ = *std::move(origins);
     SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(source_.metadata(), config_));
     const std::set<std::string> returning = co_await FindReturning(selected);
@@ -187,8 +197,9 @@ class NotedCopy {
       TakePositions(topic);
       facts_.topics.push_back(std::move(topic));
     }
-    limits_ = co_await ReadSourceLimits(source_admin_, facts_);
-    groups_ = co_await ReadGroupsAtSource(tasks_.io(), source_admin_, target_admin_, config_, copies_);
+    both.Spawn(StoreResult(ReadSourceLimits(source_admin_, facts_), limits_));
+    both.Spawn(StoreResult(ReadGroupsAtSource(tasks_.io(), source_admin_, target_admin_, config_, copies_), groups_));
+    co_await both.WaitForAll();
     AddGroups(groups_, config_, facts_);
     co_return IsRetriable(positions) || groups_.may_change() ||
         std::ranges::any_of(limits_, [](const auto& topic) { return IsRetriable(topic.second.status()); });

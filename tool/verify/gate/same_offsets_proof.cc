@@ -1,19 +1,25 @@
 #include "tool/verify/gate/same_offsets_proof.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "audit/batch_difference.h"
+#include "audit/store_result.h"
 #include "fetcher/client/same_topic.h"
 #include "link/topics/noted_origins.h"
+#include "log/bytes.h"
+#include "log/task_group.h"
 #include "session/admin/ask_at_once.h"
+#include "session/admin/request_parts.h"
 
 namespace slipstream {
 namespace {
 
-constexpr size_t kLastBatchesInMemory = 128;
+constexpr size_t kLastBatchesHashedAtOnce = 2'000, kLastBatchesInMemory = 128;
 
 // What links have noted in their target, by its names.
 struct NotesOfLinks {
@@ -72,6 +78,26 @@ std::optional<RecordBatchView> FindBatchWith(Offset offset, const BatchesOfSide&
   return std::nullopt;
 }
 
+// What is kept of a side's last batch, so that thousands can be asked for at once.
+struct HashedLastBatch {
+  absl::Status read;
+  std::optional<std::pair<Offset, size_t>> hash;  // its base offset, and a hash of the bytes after the leader epoch
+  Offset stable_end;
+};
+
+// The arguments outlive the call.
+asio::awaitable<void> HashLastBatch(AuditedSide& side, const TopicPartition& name, Offset last,
+                                    HashedLastBatch& result) {
+  const absl::StatusOr<BatchesOfSide> batches = co_await side.ReadBatches(name, last, /*bytes=*/1);
+  result.read = batches.status();
+  if (!batches.ok()) co_return;
+  result.stable_end = batches->stable_end;
+  if (const std::optional<RecordBatchView> batch = FindBatchWith(last, *batches)) {
+    const absl::string_view text = AsText(batch->bytes().subspan(BatchField::kMagic));
+    result.hash.emplace(batch->base_offset(), std::hash<std::string_view>()({text.data(), text.size()}));
+  }
+}
+
 bool HasOtherLastRecord(const RecordBatchView& batch, const RecordBatchView& other) {
   const std::optional<LastRecord> record = LastRecordOf(batch);
   return record && CompareAtOffset(*record, other) == Sameness::kDifferent;
@@ -99,17 +125,23 @@ class SameOffsetsProver {
       copy_names.insert(to);
     }
     links_ = co_await ReadNotesOfLinks(copy_, source_.cluster_id());
-    AuditedCluster::Topics copies = co_await copy_.AskTopics(std::move(copy_names));
-    AuditedCluster::Topics originals = co_await source_.AskTopics(std::move(names));
+    AuditedCluster::Topics copies, originals;
+    TaskGroup both(io);
+    both.Spawn(StoreResult(copy_.AskTopics(std::move(copy_names)), copies));
+    both.Spawn(StoreResult(source_.AskTopics(std::move(names)), originals));
+    co_await both.WaitForAll();
     for (const auto& [from, to] : topics)
       if (originals[from].ok() && copies[to].ok()) AddTopic(from, *originals[from], to, *copies[to]);
-    const auto compare = [this](PairOfLogs* logs) { return Compare(*logs); };
-    for (size_t next = 0; next < logs_.size();) {
-      std::vector<PairOfLogs*> some;
-      some.reserve(kLastBatchesInMemory);
-      while (next < logs_.size() && some.size() < kLastBatchesInMemory) some.push_back(&logs_[next++]);
-      (co_await AskAtOnce(io, std::move(some), compare)).IgnoreError();  // each partition has its own
-    }
+    std::vector<PairOfLogs*> all;
+    all.reserve(logs_.size());
+    for (PairOfLogs& logs : logs_) all.push_back(&logs);
+    const auto by_hashes = [this, &io](PairOfLogs* logs) { return CompareHashes(io, *logs); };
+    std::vector<std::vector<PairOfLogs*>> turns = DivideAmongRequests(std::move(all), kLastBatchesHashedAtOnce);
+    for (std::vector<PairOfLogs*>& some : turns)
+      (co_await AskAtOnce(io, std::move(some), by_hashes)).IgnoreError();  // each partition has its own
+    const auto by_records = [this](PairOfLogs* logs) { return CompareRecords(*logs); };
+    turns = DivideAmongRequests(std::move(differing_), kLastBatchesInMemory);
+    for (std::vector<PairOfLogs*>& some : turns) (co_await AskAtOnce(io, std::move(some), by_records)).IgnoreError();
     std::set<std::string> proven;
     for (const auto& [partition, note] : proof_.notes) proven.insert(partition.topic);
     for (const PairOfLogs& logs : logs_) {
@@ -151,13 +183,30 @@ class SameOffsetsProver {
     logs.ends_with_markers = next >= logs.copy.end;
   }
 
-  asio::awaitable<absl::Status> Compare(PairOfLogs& logs) {
+  asio::awaitable<absl::Status> CompareHashes(asio::io_context& io, PairOfLogs& logs) {
     if (source_.backup() != nullptr) co_await LookForMarkers(logs);
     if (!logs.has_common_offsets()) co_return absl::OkStatus();
     if (has_backup()) {
       if (logs.is_related) proof_.notes[logs.name] = logs.Note();
       co_return absl::OkStatus();
     }
+    const Offset last = logs.common_end() + -1;
+    HashedLastBatch original, copy;
+    TaskGroup both(io);
+    both.Spawn(HashLastBatch(source_, logs.name, last, original));
+    both.Spawn(HashLastBatch(copy_, logs.copy_name, last, copy));
+    co_await both.WaitForAll();
+    if (!original.read.ok()) co_return proof_.unread_at_source[logs.name] = original.read;
+    if (!copy.read.ok()) co_return proof_.unread_at_copy[logs.name] = copy.read;
+    logs.stable_end = original.stable_end;
+    if (original.hash && original.hash == copy.hash)
+      proof_.notes[logs.name] = logs.Note();
+    else
+      differing_.push_back(&logs);
+    co_return absl::OkStatus();
+  }
+
+  asio::awaitable<absl::Status> CompareRecords(PairOfLogs& logs) {
     const Offset last = logs.common_end() + -1;
     const absl::StatusOr<BatchesOfSide> original = co_await source_.ReadBatches(logs.name, last, /*bytes=*/1);
     if (!original.ok()) co_return proof_.unread_at_source[logs.name] = original.status();
@@ -172,6 +221,7 @@ class SameOffsetsProver {
   AuditedSide& copy_;
   NotesOfLinks links_;
   std::vector<PairOfLogs> logs_;
+  std::vector<PairOfLogs*> differing_;  // in their last batches, which compaction may explain
   SameOffsetsProof proof_;
 };
 
