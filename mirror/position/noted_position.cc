@@ -25,7 +25,7 @@ int64_t SequencesBetween(int32_t first, int32_t last, int64_t near) {
 
 // Who has written to a part of the target's log.
 struct Writers {
-  bool has_others = false;          // records of another producer, which consumers see
+  int64_t others_records = 0;       // of other producers, which consumers see
   int64_t others_offsets = 0;       // of all batches of other producers, also of those that consumers do not see
   std::optional<int32_t> next_own;  // sequence after the last batch of the mirror's own producer; nullopt: it has none
 };
@@ -45,7 +45,7 @@ asio::awaitable<absl::StatusOr<Writers>> ReadWriters(PartitionReader& reader, To
       read.next_own = AdvanceSequence(batch.last_sequence(), 1);
     } else {
       read.others_offsets += batch.last_offset_delta() + 1;
-      read.has_others = read.has_others || ((*next)->is_visible && batch.record_count() > 0);
+      if ((*next)->is_visible) read.others_records += batch.record_count();
     }
   }
   co_return read;
@@ -224,7 +224,8 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
       const absl::StatusOr<Writers> since_note =
           co_await ReadWriters(target, to, note.next.target, *target_end, note.producer.producer_id);
       if (!since_note.ok()) co_return since_note.status();
-      if (since_note->has_others) position.question = OpenQuestion::kOthersWrote;
+      position.foreign = since_note->others_records;
+      if (position.foreign > 0) position.question = OpenQuestion::kOthersWrote;
       position.has_own_behind = since.what == SinceNote::kHasMore;
       since.count = since_note->next_own
                         ? std::max<int64_t>(0, SequencesBetween(note.producer.base_sequence, *since_note->next_own, 0))

@@ -32,6 +32,16 @@ bool IsBetter(const MirrorPosition& compared, const CopyEnd& end) {
          (!end.is_way_back || compared.source_next > end.position.source_next);
 }
 
+// Returns true if the records after the note end as copies do, but are more than the source has had since. Two mirrors
+// have then written them, each with its own producer id. MirrorMaker 2 mostly has none, and may repeat records.
+bool IsCopiedTwice(const MirrorPosition& compared, const MirrorPosition& noted) {
+  const bool is_exact =
+      compared.question == OpenQuestion::kNone && !compared.has_gap && !compared.is_jump && !compared.is_empty;
+  const Offset noted_to = noted.has_gap ? noted.gap_start : noted.source_next;
+  return is_exact && compared.producer.producer_id >= 0 &&
+         noted.foreign > std::max<int64_t>(0, compared.source_next - noted_to);
+}
+
 // Takes the way back, else the note, else equal offsets. If that is not sure, a repair or equal records may replace it.
 PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
   if (evidence.lacks(PositionFinding::kWayBack)) return {.needs = PositionFinding::kWayBack};
@@ -49,7 +59,9 @@ PositionChoice FindCopyEnd(const PositionEvidence& evidence) {
     if (evidence.lacks(PositionFinding::kRepaired)) return {.needs = PositionFinding::kRepaired};
     if (evidence.repaired) return {.position = *evidence.repaired};
     if (evidence.lacks(PositionFinding::kCompared)) return {.needs = PositionFinding::kCompared};
-    if (!end || IsBetter(evidence.compared, *end)) return {.position = evidence.compared};
+    PositionChoice compared{.position = evidence.compared};
+    if (end && IsCopiedTwice(evidence.compared, end->position)) compared.position.question = OpenQuestion::kOthersWrote;
+    if (!end || IsBetter(evidence.compared, *end)) return compared;
   }
   return {.position = end->position, .follows_note = end->follows_note};
 }

@@ -14,6 +14,9 @@ constexpr std::chrono::seconds kNoteInterval{5}, kLookForDeletedInterval{30};
 constexpr std::chrono::milliseconds kNoteRetry{200};
 constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request covers many partitions
 constexpr std::chrono::milliseconds kLastNotesMax{2'000};
+// From storing a new producer id to reading it again. Another mirror's request has this long to arrive.
+constexpr std::chrono::nanoseconds kOtherProposalMin = std::chrono::milliseconds(100),
+                                   kOtherProposalMax = std::chrono::seconds(1);
 constexpr std::chrono::seconds kWithoutNotes{10};
 constexpr std::chrono::seconds kReadNotesAgain{10};  // while the mirror does without
 
@@ -55,7 +58,9 @@ asio::awaitable<absl::Status> PositionNotes::ReadIfDue() {
 void PositionNotes::Load(MirroredPartition& partition) {
   Noted& noted = Of(partition);
   const PositionNote* const stored = store_.Find(partition.target);
-  if (stored == nullptr || noted.note) return;
+  if (noted.note) return;
+  noted.replaced_producer_id = stored == nullptr ? -1 : stored->producer.producer_id;
+  if (stored == nullptr) return;
   noted.note = *stored;
   noted.noted_to = stored->next.source;
 }
@@ -109,6 +114,7 @@ bool PositionNotes::Begin(MirroredPartition& partition, MirrorPosition position)
   const bool has_new_epoch = position.producer.producer_id < 0 || position.is_jump;
   const ProducerStamp producer = has_new_epoch ? ProducerForJump(position.producer, new_producer_) : position.producer;
   if (producer.producer_id == new_producer_.producer_id) noted.new_producer_id = producer.producer_id;
+  noted.has_new_id = producer.producer_id != position.producer.producer_id || (was_unstored && noted.has_new_id);
   if (!note)
     note = PositionNote{.next = next, .last_epoch = position.last_epoch, .producer = producer, .older = {}};
   else if (has_new_epoch)
@@ -189,7 +195,29 @@ asio::awaitable<void> PositionNotes::Run() {
   co_await tasks_.WaitForAll();
 }
 
+bool PositionNotes::HasProposals() const {
+  return std::ranges::any_of(partitions_, [](const auto& entry) { return entry.second.ProposesId(); });
+}
+
+asio::awaitable<bool> PositionNotes::YieldToOtherMirrors() {
+  if (!HasProposals()) co_return true;
+  const absl::Status read = co_await store_.Read();
+  if (!read.ok() || tasks_.cancelled()) co_return HasToDoWithout();
+  for (auto& [name, noted] : partitions_) {
+    const PositionNote* const stored = store_.Find(noted.partition.target);
+    if (!noted.ProposesId() || !noted.note || stored == nullptr) continue;
+    const int64_t id = stored->producer.producer_id;
+    if (id == noted.note->producer.producer_id || id == noted.replaced_producer_id) continue;
+    noted.awaits_first_note = false;  // or it would jump, and fence the other mirror
+    noted.note = std::nullopt;
+    owner_.LookForPosition(noted.partition, {.why = absl::AbortedError("another mirror has begun the copy")});
+  }
+  co_return true;
+}
+
 asio::awaitable<bool> PositionNotes::Store(bool all) {
+  const auto began_at = std::chrono::steady_clock::now();
+  bool may_go_on = co_await YieldToOtherMirrors();
   if (!owner_.IsHeardByGroup()) co_return tasks_.cancelled();
   struct Sent {
     TopicPartition source;
@@ -208,7 +236,16 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
     all_sent.push_back({name, noted.detaches, waits});
   }
   if (entries.empty()) co_return true;
-  const std::set<TopicPartition> stored = co_await store_.Store(std::move(entries));
+  const bool has_proposals = HasProposals();
+  std::set<TopicPartition> stored;
+  if (may_go_on) stored = co_await store_.Store(std::move(entries));
+  if (has_proposals && !stored.empty() && !store_.is_refused()) {
+    const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began_at;
+    InterruptibleSleep pause(tasks_);
+    co_await pause.For(std::clamp(took, kOtherProposalMin, kOtherProposalMax));
+    may_go_on = co_await YieldToOtherMirrors();
+    if (!may_go_on) stored.clear();
+  }
   NoteAvailable(!stored.empty());
   bool have_all = true, has_begun = false;
   for (const Sent& sent : all_sent) {
@@ -222,8 +259,10 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
     if (waits && !is_stored && !is_running)
       partition.BecomeFindingPosition(absl::UnavailableError("its position cannot be noted in the target yet"));
     if (!is_stored && !(waits && (is_running || !noted.has_jumped) && HasToDoWithout())) continue;
-    if (const PositionNote* const note = store_.Find(partition.target); note != nullptr && is_stored)
+    if (const PositionNote* const note = store_.Find(partition.target); note != nullptr && is_stored) {
       noted.noted_to = note->next.source;
+      noted.replaced_producer_id = note->producer.producer_id;
+    }
     if (!waits) continue;
     if (is_running) noted.note->read_epoch = std::exchange(noted.awaited_epoch, LeaderEpoch{-1});
     noted.awaits_first_note = false;

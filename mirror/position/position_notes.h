@@ -22,7 +22,8 @@ class PositionNotes {
     virtual ~Owner() = default;
     virtual bool IsHeardByGroup() const = 0;                 // false: another mirror may have the partitions by now
     virtual void OnNoted(MirroredPartition& partition) = 0;  // it has waited for its note
-    virtual void UseLeaders() = 0;                           // follows one or more calls of OnNoted
+    virtual void LookForPosition(MirroredPartition& partition, LostPosition lost) = 0;
+    virtual void UseLeaders() = 0;  // follows one or more calls of OnNoted
   };
 
   // All outlive this.
@@ -67,16 +68,19 @@ class PositionNotes {
  private:
   struct Noted {
     MirroredPartition& partition;
-    std::optional<PositionNote> note;  // nullopt: this mirror has not copied it yet, or another one has since
-    Offset noted_to;                   // the source offset in the stored note
-    uint64_t detaches = 0;             // a note that was sent before the last one releases nothing
-    int64_t new_producer_id = -1;      // the last one that this run has begun to write with
-    LeaderEpoch awaited_epoch;         // -1: none waits for its note
+    std::optional<PositionNote> note;   // nullopt: this mirror has not copied it yet, or another one has since
+    Offset noted_to;                    // the source offset in the stored note
+    uint64_t detaches = 0;              // a note that was sent before the last one releases nothing
+    int64_t new_producer_id = -1;       // the last one that this run has begun to write with
+    int64_t replaced_producer_id = -1;  // in the stored note that the position was found with; -1: there was none
+    LeaderEpoch awaited_epoch;          // -1: none waits for its note
     bool awaits_first_note = false;
+    bool has_new_id = false;         // its first note names a producer id that only this mirror knows
     bool must_jump = false;          // the next position needs a new epoch of the producer
     bool has_unstored_note = false;  // it was detached while it awaited its first note
     bool has_jumped = false;         // the copy has begun with a jump
 
+    bool ProposesId() const { return has_new_id && awaits_first_note && Waits(); }
     bool Waits() const {
       return awaited_epoch >= LeaderEpoch{0} ||
              (awaits_first_note && partition.state() == MirrorState::kFindingPosition);
@@ -87,6 +91,10 @@ class PositionNotes {
   // Stores the notes of partitions that wait for theirs, and with `all` those of all that have moved. Returns false if
   // some wait still.
   asio::awaitable<bool> Store(bool all);
+  // Reads the notes if a partition proposes a producer id. Where another mirror has stored one meanwhile, the partition
+  // looks for its position again, with that note. Returns false if the proposals have to wait for another try.
+  asio::awaitable<bool> YieldToOtherMirrors();
+  bool HasProposals() const;
   asio::awaitable<void> StoreAllAndWake();
   // Lets the next Store write the notes again that the target has lost. An idle partition would never get one.
   asio::awaitable<bool> FindDeleted();
