@@ -139,6 +139,8 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
   const bool has_compared = std::exchange(may_lack_position_, may_lack_position_ && is_late);
   // A note of an older epoch may arrive late. The next mirror sees that it no longer counts.
   const auto [producer, is_unknown] = producers_.emplace(note.producer.producer_id, note.producer.producer_epoch);
+  if (!is_late) timely_note_of_ = *producer;
+  late_note_of_ = *producer == timely_note_of_ ? std::nullopt : std::optional(*producer);
   const auto later = std::next(producer);
   // An earlier note may have named an epoch that nobody has written with.
   const bool is_unused = !is_late && *producer > last_producer_;
@@ -159,7 +161,7 @@ void CopyCheck::OnNoted(const PositionNote& note, bool is_late) {
 }
 
 bool CopyCheck::CanBePlaced(bool ends_late) const {
-  if (!may_lack_position_ && !ends_late) return true;
+  if (!may_lack_position_ && !ends_late && !HasOutdatedNote()) return true;
   const auto is_removed = [this](size_t source) { return source != kNone && written_[source].is_removed; };
   return !rows_repeat_ && doubles_ == 0 && std::ranges::none_of(copies_, is_removed);
 }

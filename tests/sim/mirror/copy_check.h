@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -42,6 +43,8 @@ class CopyCheck {
   // Returns false if neither a note nor the source's records show where the copy ends. `ends_late`: a dead mirror's
   // request has outdated the note.
   bool CanBePlaced(bool ends_late) const;
+  // Returns true if a dead mirror's note has replaced that of the producer which has written last.
+  bool HasOutdatedNote() const { return late_note_of_ && *late_note_of_ != last_producer_; }
   Offset copied_to() const;  // of the source: after the last copied record
   // Returns where a group continues that has read the source up to `read`, so that it repeats nothing.
   Offset TargetOf(Offset read) const;
@@ -72,9 +75,11 @@ class CopyCheck {
   sim::Trace& trace_;
   const std::string name_;
   const bool rows_repeat_;
-  std::pair<int64_t, int16_t> last_producer_;  // id and epoch of the target's last batch
-  int32_t last_sequence_ = -1;                 // its first one
-  size_t after_last_batch_ = 0;                // next_, without the notes since that batch
+  std::pair<int64_t, int16_t> last_producer_;                // id and epoch of the target's last batch
+  std::pair<int64_t, int16_t> timely_note_of_;               // id and epoch of the last note that was not late
+  int32_t last_sequence_ = -1;                               // its first one
+  size_t after_last_batch_ = 0;                              // next_, without the notes since that batch
+  std::optional<std::pair<int64_t, int16_t>> late_note_of_;  // nullopt: the stored note has replaced none too late
   std::vector<Written> written_;
   std::map<Offset, size_t> by_offset_;
   std::vector<size_t> copies_;  // by their offsets: of which record; kNone: a repair wrote it

@@ -122,6 +122,13 @@ class Simulation {
     is_undecidable_ = trace_.violation() && ends_late_[partition];
   }
 
+  // By an outdated note with another producer id, the copied records look like somebody else's.
+  bool SaysNoPlace(const FollowNotice& notice) const {
+    return absl::StrContains(notice.text, "are not in the source's") ||
+           (absl::StrContains(notice.text, "something else has written") &&
+            checks_[static_cast<size_t>(notice.partitions.at(0).partition)].HasOutdatedNote());
+  }
+
   // The mirror asks its user for --start-at. That is right only if nothing else can tell.
   void OnNoPlace(const std::vector<TopicPartition>& partitions) {
     for (const TopicPartition& name : partitions) {
@@ -161,8 +168,7 @@ class Simulation {
                                                 trace_.Tell("mirror ", number, ": ", notice.text);
                                                 if (absl::StrContains(notice.text, "repaired: removed"))
                                                   ++process.repaired;
-                                                if (absl::StrContains(notice.text, "are not in the source's"))
-                                                  OnNoPlace(notice.partitions);
+                                                if (SaysNoPlace(notice)) OnNoPlace(notice.partitions);
                                               });
     tasks_.Spawn(RunOne(process, number));
     return process;
