@@ -7,6 +7,7 @@
 
 #include "log/offset.h"
 #include "log/record_batch.h"
+#include "mirror/position/position_note.h"
 
 namespace slipstream {
 
@@ -60,6 +61,7 @@ struct MirrorPosition {
   OpenQuestion question = OpenQuestion::kNone;
   // With kOthersWrote: the mirror has written after them, so the last records prove nothing.
   bool has_own_behind = false;
+  ChosenPlace chosen = ChosenPlace::kNone;  // by --start-at
 
   void CheckInvariants() const;
 };

@@ -157,6 +157,7 @@ absl::Status FollowAnswer(const PositionEvidence& evidence, const StartAt& answe
     position.has_gap = true;
     position.gap_start = position.source_next;
   }
+  position.chosen = position.question == OpenQuestion::kNone ? ChosenPlace::kStart : ChosenPlace::kResume;
   position.source_next = next;
   position.last_epoch = LeaderEpoch{-1};
   position.question = OpenQuestion::kNone;

@@ -14,6 +14,8 @@ namespace slipstream {
 namespace {
 
 constexpr char kFormat[] = "1";
+// The last word of a note. Earlier releases read it as a pair at no distance, and ignore the rest.
+constexpr char kChosenStart[] = "0:0:start", kChosenResume[] = "0:0:resume";
 constexpr size_t kOlderMax = 30;
 constexpr int kNearestDistance = 8;  // pairs nearer than 2^8 offsets count as equally far away
 
@@ -94,6 +96,8 @@ std::string PrintPositionNote(const PositionNote& note, size_t older_max) {
     absl::StrAppend(&text, " ", later.source - pair.source, ":", later.target - pair.target);
     later = pair;
   }
+  if (note.chosen != ChosenPlace::kNone)
+    absl::StrAppend(&text, " ", note.chosen == ChosenPlace::kStart ? kChosenStart : kChosenResume);
   return text;
 }
 
@@ -120,6 +124,10 @@ std::optional<PositionNote> ParsePositionNote(absl::string_view text) {
   }
   OffsetPair later = note.next;
   for (size_t i = pairs; i < words.size(); ++i) {
+    if (words[i] == kChosenStart || words[i] == kChosenResume) {
+      note.chosen = words[i] == kChosenStart ? ChosenPlace::kStart : ChosenPlace::kResume;
+      continue;
+    }
     const std::pair<absl::string_view, absl::string_view> distance = absl::StrSplit(words[i], ':');
     int64_t of_source = 0, of_target = 0;
     if (!absl::SimpleAtoi(distance.first, &of_source) || !absl::SimpleAtoi(distance.second, &of_target))

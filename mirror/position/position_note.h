@@ -24,6 +24,13 @@ struct OffsetPair {
   bool operator==(const OffsetPair&) const = default;
 };
 
+// What --start-at has decided about a copy. The audit excuses the differences that follow from it.
+enum class ChosenPlace : uint8_t {
+  kNone,    // or an earlier release has written the note
+  kStart,   // where the new copy began
+  kResume,  // where it continued after a question, so the copy lacks records or has others
+};
+
 struct PositionNote {
   Uuid source_topic_id, target_topic_id;  // zero: unknown
   OffsetPair next;                        // what is copied next
@@ -31,6 +38,7 @@ struct PositionNote {
   LeaderEpoch read_epoch;                 // the newest one of the source whose records the mirror may have sent
   ProducerStamp producer;                 // who writes it, and with which sequence number
   std::vector<OffsetPair> older;          // the newest first; for a target that has lost its end
+  ChosenPlace chosen = ChosenPlace::kNone;
 
   // The copy has come as far as `to`, behind a batch of this epoch. REQUIRES: `to` is not before `next` in either log.
   void Advance(OffsetPair to, LeaderEpoch epoch);

@@ -121,6 +121,7 @@ bool PositionNotes::Begin(MirroredPartition& partition, MirrorPosition position)
     note->Jump(next, position.last_epoch, producer, position.breaks_pairs);
   else
     note->Advance(next, position.last_epoch);
+  note->chosen = std::max(note->chosen, position.chosen);
   // An id from an upgrade is stored even if no record follows.
   if (std::exchange(note->source_topic_id, partition.source_topic_id) != partition.source_topic_id) noted.noted_to = {};
   note->target_topic_id = partition.target_topic_id.value_or(Uuid{});

@@ -46,8 +46,12 @@ CopyNote CopyNoteOf(const PositionNote& note, const std::string& topic, const Mi
   for (const OffsetPair& pair : note.older) copy.pairs.push_back({pair.source, pair.target});
   copy.sent_to = note.next.target;
   if (note.last_epoch >= LeaderEpoch{0}) copy.last_epoch = EpochEndOffset{note.last_epoch, note.next.source};
-  // A new copy begins at the source's log start offset, which only rises, unless the user has chosen another place.
-  if (copy.origin().copy == Offset{0}) copy.start_excuse = "--start-at";
+  // A new copy begins at the source's log start offset. A crash or an election may lower that offset again.
+  if (copy.origin().copy == Offset{0})
+    copy.start_excuse = note.chosen != ChosenPlace::kNone
+                            ? "--start-at"
+                            : "an earlier leader had deleted them, or an earlier release had --start-at";
+  if (note.chosen == ChosenPlace::kResume) copy.hole_excuse = "--start-at has resumed it after it had diverged";
   if (config.PassesGaps(topic))
     copy.gap_excuse = config.purged.Matches(topic).value_or(false) ? "--follow-deletes" : "--on-gap continue";
   return copy;
