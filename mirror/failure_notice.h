@@ -26,6 +26,7 @@ class FailureNotice {
         {.severity = severity,
          .text = absl::StrCat(consequence_, ": ", failure, severity == NoticeSeverity::kInfo ? "" : "; trying again")});
   }
+  const std::string& last_failure() const { return last_failure_; }  // "": the last try has succeeded
 
  private:
   const std::function<void(const FollowNotice&)>& notice_;

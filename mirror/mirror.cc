@@ -6,9 +6,7 @@
 #include <utility>
 
 #include "log/status.h"
-#include "log/trouble.h"
 #include "mirror/records/source_consumer.h"
-#include "mirror/topics/copy_login.h"
 #include "mirror/topics/copy_naming.h"
 
 namespace slipstream {
@@ -18,20 +16,7 @@ constexpr std::chrono::milliseconds kAskForIdAgain{100};
 constexpr std::chrono::milliseconds kLookForEnd{20};
 constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
 constexpr std::chrono::milliseconds kStartAgain{5'000};
-// Brokers may differ about a new topic or setting for a moment, and the mirror fixes some findings.
-constexpr int kLastAuditsMax = 3;
-constexpr std::chrono::milliseconds kAuditAgain{500};
 constexpr std::chrono::minutes kShortRun{1};  // with an end: it is audited only then
-
-// Returns an error if the source has deleted the partition before this run had copied it.
-absl::Status CheckDeletion(const MirroredPartition& partition, const Subscription& source, const MirrorConfig& config) {
-  const std::string& topic = partition.source.topic;
-  const bool is_deleted = partition.state() == MirrorState::kLeftOut && source.FateOf(topic) == TopicFate::kDeleted &&
-                          IsWanted(topic, config).value_or(true);
-  if (!is_deleted || partition.reached_goal() || config.PassesGaps(topic)) return absl::OkStatus();
-  const absl::Status deleted = absl::FailedPreconditionError("deleted at the source before all of it was copied");
-  return WithTrouble(Annotate(deleted, partition.source.ToString()), TroubleKind::kGap);
-}
 
 }  // namespace
 
@@ -41,6 +26,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       notice_(std::move(notice)),
       clusters_(tasks_, config_, notice_),
       origins_(tasks_, config_, clusters_.source(), clusters_.target(), notice_),
+      earlier_copies_(config_, clusters_.subscription(), origins_, notice_),
       naming_(config_, notice_),
       control_(tasks_, config_, clusters_, origins_, notice_),
       preparer_(tasks_, config_, clusters_, origins_, partitions_, control_, notice_),
@@ -60,6 +46,7 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
       audit_(tasks_, config_,
              {clusters_, partitions_, control_.notes(), groups_, origins_, preparer_.topics(), preparer_.settings()},
              notice_, std::bind_front(&Mirror::FixFindings, this)),
+      last_audit_(tasks_, config_, {clusters_.subscription(), partitions_, groups_, mirror_maker_topics_, audit_}),
       pause_(tasks_),
       end_pause_(tasks_) {}
 
@@ -101,51 +88,6 @@ size_t Mirror::CountElsewhere() const {
   return count;
 }
 
-asio::awaitable<void> Mirror::RememberCopies(const TopicOwners& noted) {
-  Subscription& source = clusters_.subscription();
-  const std::vector<std::string> named = config_.topics.LiteralNames();
-  std::set<std::string> doubtful;
-  for (const auto& [copy, topic] : noted) {
-    if (source.topics().contains(topic) || !source.selection().Selects(topic, {}) || config_.names.Of(topic) != copy)
-      continue;
-    const CopiedBy by = WhoHasCopied(origins_.at_target(), copy, source.metadata(), config_.source.client.security);
-    if (by == CopiedBy::kThisLogin || source.metadata().topics.contains(topic) ||
-        std::ranges::find(named, topic) != named.end())
-      source.Remember(topic);
-    else if (!asked_copies_.contains(topic))
-      doubtful.insert(topic);
-  }
-  if (doubtful.empty()) co_return;
-  const absl::StatusOr<ClusterMetadata> found = co_await source.client().LookUp(doubtful);
-  if (!found.ok()) co_return;  // the next refresh asks again
-  std::vector<std::string> forbidden;
-  for (const auto& [name, topic] : found->topics) {
-    if (!doubtful.contains(name)) continue;
-    asked_copies_.insert(name);
-    if (topic.error == KafkaError::kTopicAuthorizationFailed)
-      forbidden.push_back(name);
-    else
-      source.Remember(name);
-  }
-  if (!forbidden.empty()) notice_({.severity = NoticeSeverity::kWarning, .text = DescribeOthersCopies(forbidden)});
-}
-
-asio::awaitable<void> Mirror::ReportForbiddenCopies() {
-  const TopicOwners noted = origins_.NotedOwners();
-  co_await RememberCopies(noted);
-  Subscription& source = clusters_.subscription();
-  std::set<std::string> unlisted;
-  for (const auto& [name, watched] : source.topics())
-    if (!source.metadata().topics.contains(name)) unlisted.insert(name);
-  if (unlisted.empty()) co_return;
-  const absl::StatusOr<ClusterMetadata> found = co_await source.client().LookUp(unlisted);
-  if (!found.ok()) co_return;
-  for (const auto& [name, topic] : found->topics)
-    if (topic.error == KafkaError::kTopicAuthorizationFailed)
-      notice_({.severity = NoticeSeverity::kWarning,
-               .text = absl::StrCat(name, " was copied before, and would fail: ", source.Forbidden(name).message())});
-}
-
 asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   until_caught_up_ = until_caught_up;
   absl::Status result = co_await Begin();
@@ -169,12 +111,12 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
     const auto watch_from = std::chrono::steady_clock::now() + (until_caught_up ? kShortRun : std::chrono::minutes(0));
     tasks_.Spawn(
         audit_.Watch([this, watch_from] { return std::chrono::steady_clock::now() >= watch_from && IsAuditable(); }));
-    if (until_caught_up) tasks_.Spawn(CatchUp());
+    if (until_caught_up) tasks_.Spawn(last_audit_.Run(std::bind_front(&Mirror::RecordsAreDone, this)));
     result = co_await clusters_.subscription().Run(*this, /*needs_topics=*/until_caught_up);
     audit_.Stop();
     result.Update(cannot_catch_up_);
     ReportOtherOffsets();
-    const bool may_purge = result.ok() && (!last_audit_ || last_audit_->holds());
+    const bool may_purge = result.ok() && !last_audit_.has_failed();
     if (config_.purged.size() > 0 && may_purge && !is_ending() && !clusters_.is_replaced()) {
       co_await control_.notes().StoreLast();
       co_await purges_.Follow();
@@ -182,20 +124,14 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
   }
   for (const auto& [name, partition] : partitions_)
     if (result.ok() && partition->needs_help()) result = Annotate(partition->reason(), name.ToString());
-  for (const auto& [name, partition] : partitions_)
-    if (result.ok() && until_caught_up) result = CheckDeletion(*partition, clusters_.subscription(), config_);
+  if (until_caught_up) result.Update(last_audit_.CheckDeletions());
   if (result.ok() && clusters_.is_replaced())
     result = Restate(clusters_.trouble(), absl::StatusCode::kFailedPrecondition);
   for (const auto& [name, partition] : partitions_)  // a run that is stopped has no time for an audit
-    if (!last_audit_ && partition->is_copied_here()) result.Update(CheckRetention(*partition));
+    if (!last_audit_.has_report() && partition->is_copied_here()) result.Update(CheckRetention(*partition));
   result.Update(repair_.refusal());
   result.Update(idle_patterns_["--repair-keys"]);
-  if (last_audit_)
-    result.Update(audit_.Conclude(*last_audit_));
-  else if (until_caught_up && !is_ending())  // the trouble that ended the run may be over by now
-    result.Update(
-        WithTrouble(absl::FailedPreconditionError("a trouble has ended the run before its audit; run it again"),
-                    TroubleKind::kUnproven));
+  if (last_audit_.has_report() || (until_caught_up && !is_ending())) result.Update(last_audit_.Conclude());
   Stop();
   co_await tasks_.WaitForAll();
   co_return result;
@@ -239,7 +175,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   const MirroredTopics selected = ListedTopics(clusters_.subscription(), config_);
   const MirroredTopics wanted = co_await WithoutReturning(selected);
   const TopicOwners noted = origins_.NotedOwners();
-  co_await RememberCopies(noted);
+  co_await earlier_copies_.Remember(noted);
   const MirroredTopics topics = copied_ = naming_.Decide(wanted, noted);
   MirroredTopics without_circles = topics;
   std::erase_if(without_circles, [this](const auto& topic) { return origins_.CircleOf(topic.first) != Circle::kNone; });
@@ -290,7 +226,7 @@ void Mirror::ReportIdlePatterns(const MirroredTopics& topics) {
 asio::awaitable<void> Mirror::LookForEarlierRuns() {
   co_await origins_.LookAtTarget();
   const TopicOwners noted = origins_.NotedOwners();
-  co_await RememberCopies(noted);
+  co_await earlier_copies_.Remember(noted);
   if (config_.start_at.empty()) co_return;
   for (const auto& [name, topic] : clusters_.target().topics)
     if (origins_.IsNotedCopy(name)) control_.decider().EndFirstStart();
@@ -343,7 +279,7 @@ asio::awaitable<absl::StatusOr<std::vector<PlannedTopic>>> Mirror::Plan(StaleKey
   const MirroredTopics wanted = co_await WithoutReturning(selected);
   SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(wanted, origins_.NotedOwners()));
   const MirroredTopics topics = naming_.Decide(wanted, origins_.NotedOwners());
-  co_await ReportForbiddenCopies();
+  co_await earlier_copies_.ReportForbidden();
   std::vector<PlannedTopic> plan;
   for (const auto& [from, to] : topics) {
     const auto there = clusters_.target().topics.find(to);
@@ -394,44 +330,6 @@ void Mirror::Apply(const MirrorConfig& config) {
 
 bool Mirror::IsAuditable() const {
   return has_all_topics_ && (partitions_.empty() || has_share()) && !clusters_.is_replaced();
-}
-
-asio::awaitable<void> Mirror::AwaitGroupPass(InterruptibleSleep& pause) {
-  if (config_.groups.size() == 0) co_return;
-  const uint64_t pass = groups_.passes_begun() + 1;
-  groups_.BeginPassSoon();
-  while (!clusters_.subscription().is_stopped() &&
-         (groups_.passes_done() < pass || !mirror_maker_topics_.has_written_all()))
-    co_await pause.For(kLookForEnd);
-}
-
-asio::awaitable<void> Mirror::CatchUp() {
-  Subscription& source = clusters_.subscription();
-  InterruptibleSleep pause(tasks_);
-  const auto has_own_error = [this, &source](const auto& entry) {
-    return entry.second->needs_help() || !CheckDeletion(*entry.second, source, config_).ok();
-  };
-  for (int audits = 0; !source.is_stopped();) {
-    co_await pause.For(kLookForEnd);
-    if (!RecordsAreDone()) continue;
-    GroupsAtSource groups = co_await audit_.ReadGroups();
-    co_await AwaitGroupPass(pause);
-    if (!RecordsAreDone() || source.is_stopped()) continue;
-    if (std::ranges::any_of(partitions_, has_own_error)) break;
-    if (groups.may_change()) {
-      co_await pause.For(kAuditAgain);
-      continue;
-    }
-    std::optional<AuditReport> report = co_await audit_.Ask(Promise::kGoal, std::move(groups));
-    if (!report || source.is_stopped()) continue;
-    if (report->holds() || ++audits == kLastAuditsMax) {
-      last_audit_ = std::move(report);
-      break;
-    }
-    co_await pause.For(kAuditAgain);
-    (co_await source.AwaitRefresh()).IgnoreError();  // the next audit shows it
-  }
-  source.Stop();
 }
 
 void Mirror::FixFindings(const AuditReport& report) {

@@ -6,10 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "mirror/earlier_copies.h"
 #include "mirror/groups/group_sync.h"
 #include "mirror/keys/key_repair.h"
 #include "mirror/partition_roster.h"
-#include "mirror/proof/mirror_audit.h"
+#include "mirror/proof/last_audit.h"
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "mirror/topics/purge_follower.h"
@@ -80,10 +81,6 @@ class Mirror final : private Subscription::Events {
   asio::awaitable<absl::Status> Begin();
   // Reads the notes of both clusters. Returns these topics, except those that are left out as the target's own.
   asio::awaitable<MirroredTopics> WithoutReturning(MirroredTopics topics);
-  // Watches the topics that earlier runs have copied. Only warns of a forbidden one that may be another user's.
-  asio::awaitable<void> RememberCopies(const TopicOwners& noted);
-  // Warns of the copied topics that would fail a run, because the source forbids them.
-  asio::awaitable<void> ReportForbiddenCopies();
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
   asio::awaitable<std::chrono::nanoseconds> BetweenRefreshes() override;
   bool IsRead(const TopicPartition& name) const override;
@@ -99,10 +96,6 @@ class Mirror final : private Subscription::Events {
   asio::awaitable<void> LookForEarlierRuns();
   bool RecordsAreDone();
   bool IsAuditable() const;
-  // Ends the run when the records are copied, then the groups, and an audit has judged both.
-  asio::awaitable<void> CatchUp();
-  // Waits for a pass over the groups that begins now.
-  asio::awaitable<void> AwaitGroupPass(InterruptibleSleep& pause);
   void FixFindings(const AuditReport& report);
   asio::awaitable<void> NoteAndClose();
   asio::awaitable<void> CloseLater();
@@ -112,6 +105,7 @@ class Mirror final : private Subscription::Events {
   const NoticeSink notice_;
   MirrorClusters clusters_;
   TopicOrigins origins_;
+  EarlierCopies earlier_copies_;
   CopyNaming naming_;
   MirroredPartitions partitions_;
   CopyControl control_;
@@ -122,14 +116,13 @@ class Mirror final : private Subscription::Events {
   PurgeFollower purges_;
   KeyRepair repair_;
   MirrorAudit audit_;
+  LastAudit last_audit_;
   TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response
   InterruptibleSleep pause_, end_pause_;
   Phase phase_ = Phase::kStarting;
-  MirroredTopics copied_;                     // as of the last refresh
-  std::optional<AuditReport> last_audit_;     // of a run with `until_caught_up`
-  absl::Status cannot_catch_up_;              // ends a run with `until_caught_up`
-  std::set<std::string> with_other_offsets_;  // topics that were reported
-  std::set<std::string> asked_copies_;        // unlisted topics that may be another user's; each is asked for once
+  MirroredTopics copied_;                              // as of the last refresh
+  absl::Status cannot_catch_up_;                       // ends a run with `until_caught_up`
+  std::set<std::string> with_other_offsets_;           // topics that were reported
   std::map<std::string, absl::Status> idle_patterns_;  // by flag, as reported
   bool has_all_topics_ = false;  // the roster has taken every change of the source, and no topic is in doubt
   bool until_caught_up_ = false, has_only_returning_ = false;

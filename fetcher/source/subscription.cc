@@ -18,6 +18,17 @@ constexpr std::chrono::seconds kSameBrokerMax{60};
 
 }  // namespace
 
+asio::awaitable<absl::StatusOr<std::vector<std::string>>> FindForbiddenTopics(ClusterClient& cluster,
+                                                                              std::set<std::string> topics) {
+  std::vector<std::string> forbidden;
+  if (topics.empty()) co_return forbidden;
+  SLIP_CO_ASSIGN_OR_RETURN(const ClusterMetadata found, co_await cluster.LookUp(topics));
+  for (const auto& [name, topic] : found.topics)
+    if (topic.error == KafkaError::kTopicAuthorizationFailed) forbidden.push_back(name);
+  std::ranges::sort(forbidden);
+  co_return forbidden;
+}
+
 asio::awaitable<std::chrono::nanoseconds> Subscription::Events::BetweenRefreshes() {
   co_return std::chrono::nanoseconds::max();
 }
@@ -55,14 +66,8 @@ asio::awaitable<absl::Status> Subscription::CheckSelection(bool needs_topics) {
   std::erase_if(names, [this](const std::string& name) {
     return metadata().topics.contains(name) || !selection_.Selects(name, {});
   });
-  std::vector<std::string> forbidden;
-  if (!names.empty()) {
-    const absl::StatusOr<ClusterMetadata> found = co_await cluster_.LookUp(names);
-    if (found.ok())
-      for (const auto& [name, topic] : found->topics)
-        if (topic.error == KafkaError::kTopicAuthorizationFailed) forbidden.push_back(name);
-  }
-  co_return selection_.CheckPatterns(metadata(), needs_topics, forbidden);
+  const auto forbidden = co_await FindForbiddenTopics(cluster_, std::move(names));
+  co_return selection_.CheckPatterns(metadata(), needs_topics, forbidden.value_or(std::vector<std::string>()));
 }
 
 asio::awaitable<absl::Status> Subscription::Run(Events& events, bool needs_topics) {

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,6 +44,10 @@ struct SourceUpdate {
   bool is_regular = false;   // nobody asked for this refresh
   bool turned_away = false;  // from a broker whose metadata did not end a doubt
 };
+
+// Returns those of the topics that the cluster forbids this client to see, sorted. Sends no request for no topics.
+asio::awaitable<absl::StatusOr<std::vector<std::string>>> FindForbiddenTopics(ClusterClient& cluster,
+                                                                              std::set<std::string> topics);
 
 // Used on one thread.
 class Subscription {

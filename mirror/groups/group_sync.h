@@ -82,6 +82,7 @@ class GroupSync {
   // A pass looks at every group once. It counts as done unless a leader or coordinator was unavailable.
   uint64_t passes_begun() const { return passes_begun_; }
   uint64_t passes_done() const { return passes_done_; }
+  const std::string& last_failure() const { return failure_.last_failure(); }
   // Returns true if the last pass has found all groups of the source, and the target has responded about its own.
   bool has_found_all() const { return has_found_all_ && knows_target_; }
   // Returns the selected groups that read this topic of the source, and have members at the target, or an offset of its

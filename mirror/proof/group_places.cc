@@ -99,9 +99,10 @@ bool PlaceOffset(const TopicFacts& topic, Offset earlier, Offset later, bool has
 
 }  // namespace
 
-bool GroupsAtSource::may_change() const {
-  return IsRetriable(incomplete) ||
-         std::ranges::any_of(offsets, [](const auto& group) { return IsRetriable(group.second.status()); });
+absl::Status GroupsAtSource::FindRetriableError() const {
+  for (const auto& [name, group] : offsets)
+    if (IsRetriable(group.status())) return group.status();
+  return IsRetriable(incomplete) ? incomplete : absl::OkStatus();
 }
 
 asio::awaitable<GroupsAtSource> ReadGroupsAtSource(asio::io_context& io, Admin& source, Admin& target,

@@ -19,7 +19,7 @@ struct GroupsAtSource {
   std::map<std::string, absl::StatusOr<std::map<TopicPartition, Offset>>> offsets;
   absl::Status incomplete;  // why groups may be missing
 
-  bool may_change() const;  // another try may have fewer errors
+  absl::Status FindRetriableError() const;  // OK: another try would have the same errors
 };
 
 // Reads the groups that the patterns select. One that the source hides has an error, if the user has named it or a

@@ -9,6 +9,7 @@
 
 #include "audit/audited_cluster.h"
 #include "audit/store_result.h"
+#include "fetcher/source/subscription.h"
 #include "log/status.h"
 #include "mirror/position/key_mark_group.h"
 #include "mirror/position/noted_position.h"
@@ -159,13 +160,9 @@ class NotedCopy {
              WhoHasCopied(origins_, config_.names.Of(name), source_.metadata(), config_.source.client.security) !=
                  CopiedBy::kOtherLogin;
     });
-    std::set<std::string> forbidden;
-    if (topics.empty()) co_return forbidden;
-    const absl::StatusOr<ClusterMetadata> found = co_await source_.LookUp(topics);
-    if (!found.ok()) co_return forbidden;  // the audit asks again
-    for (const auto& [name, topic] : found->topics)
-      if (topic.error == KafkaError::kTopicAuthorizationFailed) forbidden.insert(name);
-    co_return forbidden;
+    const auto forbidden = co_await FindForbiddenTopics(source_, std::move(topics));
+    if (!forbidden.ok()) co_return std::set<std::string>();  // the audit asks again
+    co_return std::set<std::string>(forbidden->begin(), forbidden->end());
   }
 
   // Begins the facts again. Returns true if another try may have fewer errors.
@@ -201,7 +198,7 @@ class NotedCopy {
     both.Spawn(StoreResult(ReadGroupsAtSource(tasks_.io(), source_admin_, target_admin_, config_, copies_), groups_));
     co_await both.WaitForAll();
     AddGroups(groups_, config_, facts_);
-    co_return IsRetriable(positions) || groups_.may_change() ||
+    co_return IsRetriable(positions) || !groups_.FindRetriableError().ok() ||
         std::ranges::any_of(limits_, [](const auto& topic) { return IsRetriable(topic.second.status()); });
   }
 
