@@ -17,6 +17,7 @@ from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
 
 JOIN_GROUP, HEARTBEAT = 11, 12
 TOPIC_NOT_AUTHORIZED, GROUP_NOT_AUTHORIZED, UNKNOWN_MEMBER = 29, 30, 25
+COORDINATOR_LOADS = 14
 WITH_GROUP = ("--group", "billing")
 MINUTE_MS, HOUR_MS = 60_000, 3_600_000
 
@@ -40,10 +41,10 @@ class AuditTestCase(TwoLeadersTestCase):
 
 
 class AuditTest(AuditTestCase):
-    def refuse_group(self, cluster):
+    def refuse_group(self, cluster, error=GROUP_NOT_AUTHORIZED):
         def rule(call):
             response = call.forward()
-            refused = {"topics": [], "error": GROUP_NOT_AUTHORIZED}
+            refused = {"topics": [], "error": error}
             return response | {"groups": [group | refused if group["name"] == "billing" else group for group in response["groups"]]}
 
         cluster.proxy.rules = {OFFSET_FETCH: rule}
@@ -98,6 +99,19 @@ class AuditTest(AuditTestCase):
                 cluster.proxy.rules = {}
         self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
         self.assertEqual(self.target.committed("billing"), {("orders", 0): (40, "")})
+
+    def test_a_coordinator_that_stays_down_ends_the_run(self):
+        self.fill()
+        file = self.work / "impatient.properties"
+        file.write_text("request.timeout.ms=1500\n")
+        for side, cluster in ("source", self.source), ("target", self.target):
+            with self.subTest(side):
+                self.refuse_group(cluster, COORDINATOR_LOADS)
+                run = self.mirror(*WITH_GROUP, "--source-config", file, "--target-config", file, expected=EXIT_DIVERGENCE)
+                self.assertRegex(run.stderr, f"groups stay unavailable: .*{side}.*COORDINATOR_LOAD_IN_PROGRESS")
+                self.assertEqual(self.target.offset("orders", 0), 100)
+                cluster.proxy.rules = {}
+        self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
 
     def test_doctor_fails_if_the_target_refuses_a_group(self):
         self.fill()
@@ -255,6 +269,15 @@ class StoredNotesTest(AuditTestCase):
             with self.subTest(offset):
                 self.target.commit("billing", "orders", 0, offset)
                 self.assertIn(words, self.gate(EXIT_DONE if offset == 2 else EXIT_DIVERGENCE))
+
+    def test_only_a_given_start_at_is_named_as_an_excuse(self):
+        self.fill()
+        self.mirror(*WITH_GROUP, "--start-at", "orders-0=30")
+        self.assertIn("(--start-at)", self.gate(EXIT_DONE))
+        (group,) = (name for name in self.target.groups() if name.startswith("slipstream-mirror-positions"))
+        offset, note = self.target.committed(group)["orders", 0]
+        self.target.commit(group, "orders", 0, offset, note.removesuffix(" 0:0:start"))
+        self.assertIn("an earlier leader had deleted them", self.gate(EXIT_DONE))
 
     def test_the_flags_of_the_mirror_excuse_without_reading_records(self):
         self.fill()

@@ -1,6 +1,7 @@
 """A batch that is on its way lands in a log that was emptied. Nobody may report success for that copy."""
 
 import itertools
+import threading
 
 from two_leaders import TwoLeadersTestCase
 
@@ -24,7 +25,7 @@ class EmptiedLogTest(TwoLeadersTestCase):
         self.target.create("orders")
 
     def verify(self, expected):
-        self.check(expected, "verify", "--complete", *(f"kafka://{side.proxy.address}/orders" for side in (self.source, self.target)))
+        return self.check(expected, "verify", "--complete", *(f"kafka://{side.proxy.address}/orders" for side in (self.source, self.target)))
 
     def empty_before_next_batch(self):
         def rule(call):
@@ -60,6 +61,32 @@ class EmptiedLogTest(TwoLeadersTestCase):
                 self.target.proxy.release = release
                 self.source.create("orders")
                 self.check_loss(on_their_way, loses_notes)
+
+    def test_a_kill_before_the_loss_is_noted_hides_nothing(self):
+        def rule(call):
+            self.target.proxy.rules = {}
+            run.kill()
+            self.create_copy_again()
+            response = call.forward()
+            has_landed.set()
+            return response
+
+        for number, (release, on_their_way) in enumerate(itertools.product((None, "2.4"), (2, COPIED))):
+            with self.subTest(release=release, on_their_way=on_their_way):
+                self.source, self.target = self.lead(f"source{number}"), self.lead(f"target{number}")
+                self.target.proxy.release = release
+                self.source.create("orders")
+                self.source.produce("orders", 0, range(COPIED))
+                run, has_landed = self.run_mirror(), threading.Event()
+                self.target.proxy.rules = {PRODUCE: rule}
+                self.source.produce("orders", 0, range(COPIED, COPIED + on_their_way))
+                self.assertTrue(has_landed.wait(60))
+                self.verify(EXIT_DIVERGENCE)
+                self.assertIn(LOSS, self.mirror(expected=EXIT_RUNTIME).stderr)
+                self.verify(EXIT_DIVERGENCE)
+                self.mirror("--start-at", "common-end")
+                self.mirror()
+                self.assertRegex(self.verify(EXIT_DONE).stdout, "(?m)^excused .*orders-0.*--start-at")
 
     def test_the_first_batch_of_a_copy_may_land_in_the_new_topic(self):
         self.source.produce("orders", 0, range(COPIED))

@@ -72,6 +72,11 @@ Change Sets(bool StartAnswers::*flag) {
 }
 
 constexpr auto kGap = &MirrorPosition::has_gap, kBreak = &MirrorPosition::breaks_pairs;
+MirrorPosition AfterOthers(int64_t records) {
+  MirrorPosition position = With(JumpTo(500, kOthersWrote), {kBreak});
+  position.foreign = records;
+  return position;
+}
 const Choices kWaysBack = {{"back", Finds(&PositionEvidence::way_back, JumpTo(600))},
                            {"back-ahead", Finds(&PositionEvidence::way_back, JumpTo(600, kAhead))},
                            {"back-ahead-gap", Finds(&PositionEvidence::way_back, With(JumpTo(600, kAhead), {kGap}))}};
@@ -82,6 +87,7 @@ const Choices kNotes = {
     {"note-lost", Noted(At(500, kSourceLostRecords))},
     {"note-others", Noted(With(JumpTo(500, kOthersWrote), {kBreak}))},
     {"note-others-own", Noted(With(JumpTo(500, kOthersWrote), {kBreak, &MirrorPosition::has_own_behind}))},
+    {"note-others-51", Noted(AfterOthers(51))},
     {"note-outdated", Noted(std::nullopt)}};
 const Choices kOffsets = {{"same", Finds(&PositionEvidence::same_offsets, JumpTo(300))},
                           {"same-ahead", Finds(&PositionEvidence::same_offsets, JumpTo(200, kAhead))}};
@@ -211,6 +217,10 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
       {{"note", "repair", "equal"}, "500 by-note"},
       {{"note-others"}, "500 jump by-note others?"},
       {{"note-others", "equal-compacted"}, "250 jump"},
+      {{"note-others-51", "equal"}, "550 others?"},
+      {{"note-others-51", "equal", "common-end"}, "550 jump"},
+      {{"note-others-51", "equal-late"}, "700"},
+      {{"note-others-51", "equal-compacted"}, "250 jump"},
       {{"note-others", "repair", "equal"}, "400 jump"},
       {{"note-others-own", "repair", "equal"}, "500 jump by-note others?"},
       {{"note-outdated", "same", "equal"}, "550"},

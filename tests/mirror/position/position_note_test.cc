@@ -34,6 +34,19 @@ TEST(PositionNote, ComesBackAsItWasWritten) {
     EXPECT_FALSE(ParsePositionNote(other).has_value()) << other;
 }
 
+TEST(PositionNote, KeepsWhatStartAtHasChosen) {
+  PositionNote note = NoteAt(5, 0);
+  note.Advance({Offset{8}, Offset{3}}, LeaderEpoch{4});
+  for (const ChosenPlace chosen : {ChosenPlace::kNone, ChosenPlace::kStart, ChosenPlace::kResume}) {
+    for (const size_t older : {0u, 1u}) {
+      note.chosen = chosen;
+      const PositionNote read = ParsePositionNote(PrintPositionNote(note, older)).value();
+      EXPECT_EQ(read.chosen, chosen);
+      EXPECT_EQ(read.older.size(), older);
+    }
+  }
+}
+
 TEST(PositionNote, KeepsPairsAtDoublingDistances) {
   PositionNote note = NoteAt(0, 0);
   for (int64_t i = 1; i <= 100'000; ++i) note.Advance({Offset{100 * i}, Offset{100 * i}}, LeaderEpoch{4});
