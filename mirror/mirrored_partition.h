@@ -104,9 +104,9 @@ class MirroredPartition {
   size_t unconfirmed_bytes = 0;              // fetched, and not confirmed by the target
   // Returns true if the target does not take its records for now. More are not fetched then.
   bool IsStuck() const { return unconfirmed_bytes > 0 && !BatchSender::LastFailure(*sender).ok(); }
-  // Returns why records of the source are not copied, though the partition runs; OK: none wait.
+  // Returns why records of the source are not copied, though the partition runs; OK: none wait, or only briefly.
   absl::Status ReasonToWait() const {
-    return open_transaction.is_open() && source_end
+    return open_transaction.is_long() && source_end
                ? WithTrouble(absl::UnavailableError(open_transaction.Describe(source)), TroubleKind::kOpenTransaction)
                : fetch_refusal;
   }

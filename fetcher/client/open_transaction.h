@@ -26,8 +26,10 @@ class OpenTransaction {
   }
 
   bool is_open() const { return waiting_ > 0; }
-  // Returns true once for a transaction that has been open for 10 seconds.
-  bool TakeIfLong() { return is_open() && Age() >= std::chrono::seconds(10) && !std::exchange(is_reported_, true); }
+  // Returns true if the same transaction has been open for 10 seconds. A busy producer nearly always has a younger one.
+  bool is_long() const { return is_open() && Age() >= std::chrono::seconds(10); }
+  // Returns true once for each long transaction.
+  bool TakeIfLong() { return is_long() && !std::exchange(is_reported_, true); }
 
   std::string Describe(const TopicPartition& partition) const {
     const int64_t minutes = std::chrono::floor<std::chrono::minutes>(Age()).count();

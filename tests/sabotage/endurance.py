@@ -107,7 +107,9 @@ class LastingJob:
             self._has_proven |= audit.get("proven", 0) > 0
         now = time.monotonic()
         self._trouble_since = {trouble["name"]: self._trouble_since.get(trouble["name"], now) for trouble in status["troubles"]}
-        self._note_alarms([trouble for trouble in status["troubles"] if now - self._trouble_since[trouble["name"]] >= TROUBLE_SECONDS_MAX])
+        # The applications' transactions are short, so that trouble would come and go.
+        self._note_alarms([trouble for trouble in status["troubles"]
+                           if trouble["name"] == "open-transaction" or now - self._trouble_since[trouble["name"]] >= TROUBLE_SECONDS_MAX])
 
     def _note_alarms(self, troubles):
         """The run goes on after an alarm, so that it shows all of them."""
