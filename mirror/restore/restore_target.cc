@@ -154,7 +154,7 @@ asio::awaitable<absl::Status> RestoreTarget::StoreNotes(Notes notes) {
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> RestoreTarget::ForgetEmptiedTopics(Notes notes) {
+asio::awaitable<absl::StatusOr<std::set<std::string>>> RestoreTarget::ForgetEmptiedTopics(Notes notes) {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, note] : notes) partitions.push_back(partition);
   std::set<std::string> shortened, with_records;
@@ -173,13 +173,14 @@ asio::awaitable<absl::Status> RestoreTarget::ForgetEmptiedTopics(Notes notes) {
   for (const auto& [partition, note] : notes_)
     if (shortened.contains(partition.topic) && !with_records.contains(partition.topic))
       void_producers_.emplace(partition.topic, note.producer.producer_id);
+  std::set<std::string> partial;
   for (const std::string& topic : shortened) {
     if (with_records.contains(topic))
-      Warn(absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
+      partial.insert(topic);
     else
       std::erase_if(notes_, [&](const auto& note) { return note.first.topic == topic; });
   }
-  co_return absl::OkStatus();
+  co_return partial;
 }
 
 void RestoreTarget::RefuseNotes(const absl::Status& why) {

@@ -41,9 +41,9 @@ class RestoreTarget {
   asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits, bool keep);
 
   const Notes& notes() const { return notes_; }  // as Open has read them
-  // Forgets the notes of topics that have no record left, so that a restore begins again there. Warns of topics that
-  // have deleted a part of their restored records. `notes`: those to look at.
-  asio::awaitable<absl::Status> ForgetEmptiedTopics(Notes notes);
+  // Forgets the notes of topics that have no record left, so that a restore begins again there. Returns the topics
+  // that have deleted a part of their restored records. `notes`: those to look at.
+  asio::awaitable<absl::StatusOr<std::set<std::string>>> ForgetEmptiedTopics(Notes notes);
   // Reads the notes again. Returns the topic of one of these partitions that another restore has begun since Open.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> FindBegunByOther(std::vector<TopicPartition> partitions);
   bool refuses_notes() const { return refuses_notes_; }

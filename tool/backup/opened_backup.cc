@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -159,7 +160,10 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const Part
 }
 
 absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const {
-  if (&summary < history.moments.data() + history.marked)
+  const auto is_this = [&](const MomentSummary& each) {
+    return each.entry == summary.entry && each.time == summary.time;
+  };
+  if (std::ranges::any_of(std::span(history.moments).first(history.marked), is_this))
     PrintTrouble("this moment is marked for deletion; to keep it while it is read, prune with a longer --keep first");
   SLIP_ASSIGN_OR_RETURN(Moment moment, WithBackupExitCode(ReadMoment(catalog, summary), ExitCode::kCannotStart));
   return WithBackupExitCode(PlanRestore(catalog, std::move(moment), is_chosen), ExitCode::kCannotStart);

@@ -44,7 +44,7 @@ struct OpenedBackup {
   // Plans the last moment at or before `at`, the text of --at. Warns if times are out of order, or if the
   // moment is marked for deletion.
   absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen) const;
-  // REQUIRES: `summary` is in history.moments.
+  // REQUIRES: `summary` equals one of history.moments.
   absl::StatusOr<RestorePlan> Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const;
 
   // Returns the moment that Plan chooses; nullptr: there is none.

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -64,13 +65,20 @@ class ClusterRestoreRun {
   asio::awaitable<absl::Status> OpenAndRestore() {
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run)));
     SLIP_CO_ASSIGN_OR_RETURN(RestoreTarget::Notes notes, ChosenNotes());
+    const std::set<std::string> own = FindOwnTopics(notes);
     if (flags_.applies_retention) {
       for (const std::string& topic : DropNotesOfOtherBackups(notes))
-        PrintTrouble(
-            absl::StrCat(topic, " was restored from a moment that this backup lacks; set its retention yourself"));
+        if (own.contains(topic))
+          PrintTrouble(
+              absl::StrCat(topic, " was restored from a moment that this backup lacks; set its retention yourself"));
       co_return co_await ApplyRestoredRetention(target_, notes, backup_, flags_);
     }
-    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.ForgetEmptiedTopics(notes)));
+    const absl::StatusOr<std::set<std::string>> shortened = co_await target_.ForgetEmptiedTopics(notes);
+    if (!shortened.ok()) co_return CannotStart(shortened.status());
+    for (const std::string& topic : *shortened)
+      if (own.contains(topic))
+        target_.Warn(
+            absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
     SLIP_CO_ASSIGN_OR_RETURN(notes, ChosenNotes());
     DropNotesOfOtherBackups(notes);
     co_return co_await RestoreTopics(notes);
@@ -87,6 +95,19 @@ class ClusterRestoreRun {
       if (matches && names_.Of(note.source_topic) == partition.topic) chosen.emplace(partition, note);
     }
     return chosen;
+  }
+
+  // Returns the topics that the user may mean: those that --topic selects, or else those that this backup has.
+  std::set<std::string> FindOwnTopics(const RestoreTarget::Notes& notes) const {
+    const std::optional<Moment>& newest = backup_.catalog.head().moment;
+    std::set<std::string> seen, own;
+    for (const auto& [partition, note] : notes) {
+      if (!seen.insert(partition.topic).second) continue;
+      const bool is_in_newest = newest && newest->source.topics.contains(note.source_topic);
+      if (!flags_.topics.empty() || is_in_newest || backup_.FindPoint(note.point) != nullptr)
+        own.insert(partition.topic);
+    }
+    return own;
   }
 
   // Also drops those of pruned moments. Returns their topics.
