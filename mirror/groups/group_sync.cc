@@ -226,6 +226,13 @@ asio::awaitable<absl::StatusOr<std::optional<MirroredGroup::Carried>>> GroupSync
   const PlaceSearch search{source_records_, target_records_, partition.source, partition.target, kCountedOffsetsMax};
   SLIP_CO_ASSIGN_OR_RETURN(const TargetPlace place, co_await FindTargetPlace(search, source, noted));
   if (place.is_exact) co_return to(place.offset, place.offset);
+  if (noted && !noted->before && place.offset < noted->highest) {
+    // Before the oldest note, as after a failback, only the group's next record gives a useful bound.
+    SLIP_CO_ASSIGN_OR_RETURN(
+        const std::optional<Offset> next,
+        co_await FindNextRecord(search.source, search.at_source, source, search.target, search.at_target, *noted));
+    if (next) co_return to(place.offset, std::clamp(*next, place.offset, noted->highest));
+  }
   co_return to(place.offset, noted ? noted->highest : std::max(place.offset, target_end));
 }
 
