@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "audit/audited_cluster.h"
@@ -63,6 +64,10 @@ class AuditedSide {
   // and the side is no backup.
   virtual asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadBatches(TopicPartition partition, Offset from,
                                                                      int32_t bytes) = 0;
+  // Returns the batch with this offset, also if an open transaction hides it from consumers. REQUIRES: the same.
+  virtual asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadUncommitted(TopicPartition partition, Offset offset) {
+    return ReadBatches(std::move(partition), offset, /*bytes=*/1);
+  }
 };
 
 // `name`: "source" or "target". `tasks` and `side` outlive the result.

@@ -1,4 +1,5 @@
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -29,6 +30,9 @@ class ClusterSide final : public AuditedSide {
   asio::awaitable<absl::Status> Open() override {
     SLIP_CO_RETURN_IF_ERROR(co_await client_.Bootstrap());
     cluster_.emplace(tasks_, side_.client, client_.metadata(), name_);
+    uncommitted_ = std::make_unique<PartitionReader>(tasks_.io(), side_.client, cluster_->admin().metadata(), name_,
+                                                     ReadMode::kAllRecords);
+    tasks_.CloseOnCancel(*uncommitted_);
     co_return absl::OkStatus();
   }
   std::string cluster_id() const override { return client_.metadata().cluster_id; }
@@ -60,16 +64,23 @@ class ClusterSide final : public AuditedSide {
 
   asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadBatches(TopicPartition partition, Offset from,
                                                              int32_t bytes) override {
+    return ReadWith(cluster()->reader(), std::move(partition), from, bytes);
+  }
+  asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadUncommitted(TopicPartition partition, Offset offset) override {
+    return ReadWith(*uncommitted_, std::move(partition), offset, /*bytes=*/1);
+  }
+
+ private:
+  static asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadWith(PartitionReader& reader, TopicPartition partition,
+                                                                 Offset from, int32_t bytes) {
     FetchExchange exchange;
-    SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data,
-                             co_await cluster()->reader().Read(partition, from, exchange, bytes));
+    SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await reader.Read(partition, from, exchange, bytes));
     BatchesOfSide batches;
     batches.bytes.assign(data->records.bytes.begin(), data->records.bytes.end());
     if (data->last_stable_offset < data->high_watermark) batches.stable_end = data->last_stable_offset;
     co_return batches;
   }
 
- private:
   // Returns true if another try may find more.
   asio::awaitable<bool> TryToReadGroups(const GroupChoice& is_chosen, std::set<std::string> names,
                                         GroupsAtSource& found) {
@@ -107,6 +118,7 @@ class ClusterSide final : public AuditedSide {
   ClusterClient client_;
   InterruptibleSleep pause_;
   std::optional<AuditedCluster> cluster_;
+  std::unique_ptr<PartitionReader> uncommitted_;
 };
 
 }  // namespace

@@ -94,6 +94,7 @@ class GateGatherer {
     if (ExitCodeOf(result_.copy_opened) == ExitCode::kUsage) co_return result_.copy_opened;
     if (!result_.source_opened.ok() || !result_.copy_opened.ok()) co_return std::move(result_);
     SLIP_CO_RETURN_IF_ERROR(ChooseTopics());
+    facts().promise = promise();  // it says how much the source may read
     if (a_->cluster() != nullptr && b_->cluster() != nullptr)
       co_await AskTwoClusters();
     else if (!AskRestored())

@@ -12,6 +12,8 @@
 #include "fetcher/client/same_topic.h"
 #include "link/topics/noted_origins.h"
 #include "log/bytes.h"
+#include "log/control_record.h"
+#include "log/status.h"
 #include "log/task_group.h"
 #include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
@@ -20,6 +22,7 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kLastBatchesHashedAtOnce = 2'000, kLastBatchesInMemory = 128;
+constexpr int64_t kAbortMarkersMax = 1000;  // at the end of one partition; each takes a request
 
 // What links have noted in their target, by its names.
 struct NotesOfLinks {
@@ -62,13 +65,19 @@ struct PairOfLogs {
   bool is_related = false;  // ids or notes say so
   Offset stable_end = {};   // of the source, if a transaction is open there
   bool ends_with_markers = false;
-  bool may_end_with_clients = false;  // it was promoted, and no note says at which offset
+  bool may_end_with_clients = false;     // it was promoted, and no note says at which offset
+  bool source_ends_with_aborts = false;  // it has only abort markers from `copied_to` on
 
   Offset common_end() const { return std::min(source.end, copied_to); }
   bool has_common_offsets() const { return common_end() > std::max(source.start, copy.start); }
   CopyNote Note() const {
-    const Offset confirmed = stable_end >= Offset{0} ? std::min(stable_end, common_end()) : common_end();
-    return CopyNote::SameOffsets(source.start, confirmed, ends_with_markers ? copy.end : common_end());
+    const bool is_open = stable_end >= Offset{0} && stable_end < common_end();
+    const Offset confirmed = is_open && !may_end_with_clients ? stable_end : common_end();
+    CopyNote note = CopyNote::SameOffsets(source.start, confirmed, ends_with_markers ? copy.end : common_end());
+    if (is_open && may_end_with_clients)
+      note.hole_excuse = "promote has aborted a transaction that is still open at the source";
+    if (source_ends_with_aborts) note.pairs.insert(note.pairs.begin(), CopyPair{source.end, confirmed});
+    return note;
   }
 };
 
@@ -96,6 +105,12 @@ asio::awaitable<void> HashLastBatch(AuditedSide& side, const TopicPartition& nam
     const absl::string_view text = AsText(batch->bytes().subspan(BatchField::kMagic));
     result.hash.emplace(batch->base_offset(), std::hash<std::string_view>()({text.data(), text.size()}));
   }
+}
+
+bool IsAbortMarker(const RecordBatchView& batch) {
+  if (!batch.is_control()) return false;
+  const absl::StatusOr<std::optional<TransactionMarker>> marker = ReadTransactionMarker(batch);
+  return marker.ok() && *marker && (*marker)->type == ControlType::kAbort;
 }
 
 bool HasOtherLastRecord(const RecordBatchView& batch, const RecordBatchView& other) {
@@ -183,6 +198,25 @@ class SameOffsetsProver {
     logs.ends_with_markers = next >= logs.copy.end;
   }
 
+  // `promote` aborts open transactions with markers of its own, and the source does so later. The logs differ from
+  // there on, but the copy lacks nothing.
+  asio::awaitable<absl::Status> PassAbortsOfSource(PairOfLogs& logs) {
+    Offset end = logs.source.end;
+    for (; end > logs.source.start && logs.source.end - end < kAbortMarkersMax; end = end + -1) {
+      SLIP_CO_ASSIGN_OR_RETURN(const BatchesOfSide batches, co_await source_.ReadUncommitted(logs.name, end + -1));
+      const std::optional<RecordBatchView> last = FindBatchWith(end + -1, batches);
+      if (!last || !IsAbortMarker(*last)) break;
+    }
+    logs.source_ends_with_aborts = end < logs.source.end && end <= logs.copied_to;
+    if (logs.source_ends_with_aborts) logs.copied_to = end;
+    co_return absl::OkStatus();
+  }
+
+  asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadOriginal(const PairOfLogs& logs, Offset offset) {
+    if (logs.may_end_with_clients) return source_.ReadUncommitted(logs.name, offset);
+    return source_.ReadBatches(logs.name, offset, /*bytes=*/1);
+  }
+
   asio::awaitable<absl::Status> CompareHashes(asio::io_context& io, PairOfLogs& logs) {
     if (source_.backup() != nullptr) co_await LookForMarkers(logs);
     if (!logs.has_common_offsets()) co_return absl::OkStatus();
@@ -199,7 +233,8 @@ class SameOffsetsProver {
     if (!original.read.ok()) co_return proof_.unread_at_source[logs.name] = original.read;
     if (!copy.read.ok()) co_return proof_.unread_at_copy[logs.name] = copy.read;
     logs.stable_end = original.stable_end;
-    if (original.hash && original.hash == copy.hash)
+    const bool may_lack_aborts = logs.may_end_with_clients && logs.source.end > logs.copied_to;
+    if (original.hash && original.hash == copy.hash && !may_lack_aborts)
       proof_.notes[logs.name] = logs.Note();
     else
       differing_.push_back(&logs);
@@ -207,8 +242,13 @@ class SameOffsetsProver {
   }
 
   asio::awaitable<absl::Status> CompareRecords(PairOfLogs& logs) {
+    if (logs.may_end_with_clients) {
+      const absl::Status passed = co_await PassAbortsOfSource(logs);
+      if (!passed.ok()) co_return proof_.unread_at_source[logs.name] = passed;
+      if (!logs.has_common_offsets()) co_return absl::OkStatus();
+    }
     const Offset last = logs.common_end() + -1;
-    const absl::StatusOr<BatchesOfSide> original = co_await source_.ReadBatches(logs.name, last, /*bytes=*/1);
+    const absl::StatusOr<BatchesOfSide> original = co_await ReadOriginal(logs, last);
     if (!original.ok()) co_return proof_.unread_at_source[logs.name] = original.status();
     const absl::StatusOr<BatchesOfSide> copy = co_await copy_.ReadBatches(logs.copy_name, last, /*bytes=*/1);
     if (!copy.ok()) co_return proof_.unread_at_copy[logs.name] = copy.status();
