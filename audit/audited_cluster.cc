@@ -9,17 +9,20 @@
 #include "audit/deletion_rules.h"
 #include "audit/group_members.h"
 #include "audit/judge.h"
+#include "audit/retained_records.h"
 #include "audit/store_result.h"
 #include "fetcher/client/read_connection.h"
 #include "fetcher/client/same_topic.h"
 #include "log/deletion_settings.h"
 #include "session/admin/ask_at_once.h"
+#include "session/admin/request_parts.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kAskAgainAfter{250};
+constexpr size_t kAgesReadAtOnce = 16;    // each holds a response
 constexpr int64_t kClockSkewMs = 60'000;  // by which the copy's clock may be ahead of ours
 constexpr int64_t kAuditedTimeMax = std::numeric_limits<int64_t>::max() - kClockSkewMs;
 // All that a verdict depends on. Kafka has over 30 settings for each topic, and would send their synonyms too.
@@ -29,11 +32,15 @@ constexpr const char* kJudgedSettings[] = {kCleanupPolicy,        "delete.retent
 
 // A question for the first offset from a time on.
 struct OffsetByTime {
-  TopicPartition partition;
-  int64_t time_ms;
+  DeletedRecords deleted;
   Offset end;  // the result if all records are older
   absl::StatusOr<Offset>* result;
 };
+
+// Returns the time of the oldest record that a limit at `time_ms` surely keeps.
+Timestamp OldestKeptAfter(int64_t time_ms) {
+  return Timestamp{time_ms > 0 ? std::min(time_ms, kAuditedTimeMax) + kClockSkewMs : 0};
+}
 
 // Adds what another broker knows better: the topic itself, further partitions, and newer leaders.
 void MergeView(TopicMetadata& known, const TopicMetadata& other) {
@@ -258,19 +265,30 @@ asio::awaitable<void> AuditedCluster::AskAsSource(AuditFacts& facts) {
     for (const LateStart& start : FindLateStarts(topic)) {
       const TopicPartition partition{topic.name, start.partition};
       const Offset end = topic.source->partitions.at(start.partition)->end;
+      const auto deleted = [&](int64_t time_ms) {
+        return DeletedRecords{partition, &topic.notes.at(start.partition),
+                              topic.copy->partitions.at(start.partition)->start, OldestKeptAfter(time_ms)};
+      };
       if (ms || former.expired_before > 0)
-        late.push_back({partition, expired_before, end, &topic.retained_from[start.partition]});
+        late.push_back({deleted(expired_before), end, &topic.retained_from[start.partition]});
       if (former.bytes_until > 0)
-        late.push_back({partition, former.bytes_until, end, &topic.raised_from[start.partition]});
+        late.push_back({deleted(former.bytes_until), end, &topic.raised_from[start.partition]});
     }
   }
   const auto ask = [&](const OffsetByTime& one) -> asio::awaitable<absl::Status> {
-    const Timestamp oldest{one.time_ms > 0 ? std::min(one.time_ms, kAuditedTimeMax) + kClockSkewMs : 0};
-    const absl::StatusOr<std::optional<Offset>> found = co_await reader_.OffsetAt(one.partition, oldest);
+    const absl::StatusOr<std::optional<Offset>> found =
+        co_await reader_.OffsetAt(one.deleted.partition, one.deleted.oldest);
     *one.result = found.ok() ? absl::StatusOr<Offset>(found->value_or(one.end)) : found.status();
     co_return found.status();
   };
-  (co_await AskAtOnce(tasks_.io(), std::move(late), ask)).IgnoreError();  // each partition has its own
+  (co_await AskAtOnce(tasks_.io(), late, ask)).IgnoreError();  // each partition has its own
+  std::erase_if(late, [](const OffsetByTime& one) { return !one.result->ok() || !one.deleted.Reach(**one.result); });
+  const auto read = [&](const OffsetByTime& one) -> asio::awaitable<absl::Status> {
+    *one.result = co_await PassExpiredRecords(reader_, one.deleted, **one.result, facts.promise);
+    co_return absl::OkStatus();
+  };
+  std::vector<std::vector<OffsetByTime>> turns = DivideAmongRequests(std::move(late), kAgesReadAtOnce);
+  for (std::vector<OffsetByTime>& some : turns) (co_await AskAtOnce(tasks_.io(), std::move(some), read)).IgnoreError();
 }
 
 asio::awaitable<void> AuditedCluster::AskEpochEnds(AuditFacts& facts) {

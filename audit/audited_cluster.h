@@ -1,4 +1,5 @@
-// Asks one cluster for the facts of an audit, with a few requests for each broker, and reads no records.
+// Asks one cluster for the facts of an audit, with a few requests for each broker. It reads records
+// only where a search by time does not explain the copy's start.
 #pragma once
 
 #include <chrono>

@@ -29,12 +29,9 @@ class AuditTestCase(TwoLeadersTestCase):
 
     def fill_with_transactions(self):
         """The source has ten transactions of one record, and every other one is aborted."""
-        self.source.run.terminate()
-        (self.source.log_dir / ".kafka_cleanshutdown").unlink()
-        log = [batch_of_one(2 * i, b"row %d" % i, attributes=TRANSACTIONAL) + end_of_transaction(2 * i + 1, end)
-               for i, end in zip(range(10), itertools.cycle((COMMIT, ABORT)))]
-        (self.source.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(log))
-        self.source = self.lead("source")
+        self.source = self.lead_with_log(self.source, [
+            batch_of_one(2 * i, b"row %d" % i, attributes=TRANSACTIONAL) + end_of_transaction(2 * i + 1, end)
+            for i, end in zip(range(10), itertools.cycle((COMMIT, ABORT)))])
 
     def gate(self, expected):
         return self.check(expected, "verify", "--complete", *self.mirror_args()[1:]).stdout
@@ -136,6 +133,38 @@ class AuditTest(AuditTestCase):
         self.source.commit("billing", "orders", 0, 12)
         wait_until(lambda: [group["state"] for group in status()["groups"]] == ["synced"], "the state of the group")
 
+    def test_a_failback_names_a_group_that_is_ahead(self):
+        self.fill()
+        self.mirror(*WITH_GROUP)
+        self.target.produce("orders", 0, range(100, 110))
+        self.target.commit("billing", "orders", 0, 50)
+        self.source.commit("billing", "orders", 0, 60)
+        self.source, self.target = self.target, self.source
+        self.assert_line_of_error(self.mirror(*WITH_GROUP), ["group billing", "would skip records", "60 instead of 50"])
+        self.target.commit("billing", "orders", 0, 50)
+        self.assertEqual(self.mirror(*WITH_GROUP).complaints, [])
+
+    def test_a_young_transaction_is_no_trouble(self):
+        self.source = self.lead_with_log(self.source, [batch_of_one(0, b"plain"), batch_of_one(1, b"open", attributes=TRANSACTIONAL)])
+        began = time.monotonic()
+        run = self.start(*self.mirror_args("--http", "127.0.0.1:0"))
+        self.addCleanup(run.kill)
+        address = run.wait_for_output(r"status on (http://\S+/)")[1]
+
+        def waits():
+            with urllib.request.urlopen(address + "status", timeout=30) as response:
+                status = json.load(response)
+            if time.monotonic() - began < 10:
+                self.assertNotIn("open-transaction", [trouble["name"] for trouble in status["troubles"]])
+            return status["lag"] == 1
+
+        wait_until(waits, "the record before the transaction")
+
+    def test_a_run_passes_an_aborted_transaction_at_the_end(self):
+        self.fill_with_transactions()
+        self.mirror()
+        self.gate(EXIT_DONE)
+
     def test_members_are_noticed_without_a_refused_commit(self):
         self.fill()
         self.mirror(*WITH_GROUP)
@@ -222,6 +251,23 @@ class RaisedRetentionTest(AuditTestCase):
         self.target.delete_records("orders", 0, 10)
         self.source.set("orders", "retention.ms", 24 * HOUR_MS)
         self.assert_only_ten_are_excused()
+
+    def test_young_markers_and_aborted_records_retain_nothing(self):
+        now = time.time_ns() // 1_000_000
+        old = b"old", 2 * HOUR_MS, COMMIT
+        rows = [old] * 3 + [(b"aborted", 0, ABORT), old] + [(b"young", 0, COMMIT)] * 9
+        self.source.set("orders", "retention.ms", -1)
+        self.source = self.lead_with_log(self.source, [
+            batch_of_one(2 * i, value, attributes=TRANSACTIONAL, time_ms=now - age) + end_of_transaction(2 * i + 1, end, now)
+            for i, (value, age, end) in enumerate(rows)])
+        flags = "--topic-config", f"retention.ms={HOUR_MS}"
+        self.mirror(*flags)
+        self.target.delete_records("orders", 0, 4)
+        self.assertEqual(self.mirror(*flags).complaints, [])
+        self.assertIn("past its retention", self.gate(EXIT_DONE))
+        self.target.delete_records("orders", 0, 5)
+        self.assertIn("lacks older records", self.mirror(*flags, expected=EXIT_DIVERGENCE).stderr)
+        self.assertIn("lacks older records", self.gate(EXIT_DIVERGENCE))
 
     def test_a_size_excuses_no_record_after_its_raise(self):
         self.fill_with_ages(0, -30 * MINUTE_MS)

@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 
+from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
 from two_leaders import TwoLeadersTestCase
 
 # isort: split
@@ -256,6 +257,21 @@ class StoredGateTest(GateTestCase):
         self.source.produce("orders", 0, range(10, 13))
         self.assertEqual(self.findings(url(self.source), url(promoted), "--excuse", "group:*"), {"partition:orders-0": "no-note"})
 
+    def test_a_transaction_that_promote_aborted_fails_once_it_is_committed(self):
+        shared = [batch_of_one(0, b"plain"), batch_of_one(1, b"open", attributes=TRANSACTIONAL)]
+        self.target.create("orders")
+        self.target = self.lead_with_log(self.target, [*shared, end_of_transaction(2, ABORT, time_ms=2), batch_of_one(3, b"a client's")])
+        self.target.commit("slipstream-mirror-settings", "orders", 0, 0, "own retention.ms=-1\n")  # as a link leaves it
+        self.target.commit("billing", "orders", 0, 1)
+        self.source.commit("billing", "orders", 0, 1)
+        aborts = [end_of_transaction(offset, ABORT) for offset in range(2, 5)]
+        late = batch_of_one(2, b"late", attributes=TRANSACTIONAL)
+        for rest, is_complete in (([], True), (aborts[:1], True), (aborts, True), ([end_of_transaction(2, COMMIT)], False),
+                                  ([end_of_transaction(2, COMMIT), aborts[1]], False), ([late], False)):
+            self.source = self.lead_with_log(self.source, shared + rest)
+            self.assertEqual(self.findings(url(self.source), url(self.target), "--topic", "orders"),
+                             {} if is_complete else {"partition:orders-0": "no-note", "group:billing": "no-note"}, rest)
+
     def test_restores_are_complete_until_they_lose_something(self):
         store, restored = self.back_up(), self.home / "restored"
         self.check(EXIT_DONE, "restore", store, "--log-dir", restored)
@@ -263,6 +279,7 @@ class StoredGateTest(GateTestCase):
         for copy in restored, url(self.target):
             self.assertEqual(self.findings(store, copy, "--group", "billing"), {})
             self.assertEqual(self.findings(store, copy, "--records"), {})
+        self.assertEqual(self.check(EXIT_DONE, "verify", "--complete", store, url(self.target)).stderr, "")
         self.assertEqual(self.findings(store, url(self.target), "--acls"), {"acls": "source-unknown"})  # `lead` has no authorizer
         shutil.rmtree(restored / "orders-0")
         self.assertEqual(self.findings(store, restored), {"topic:orders": "topic-missing"})
@@ -271,6 +288,16 @@ class StoredGateTest(GateTestCase):
         for path in (store / "data").glob("*/*"):
             path.unlink()
         self.assertEqual(self.findings(url(self.source), store), {"partition:orders-0": "end-lost"})
+
+
+class OtherBackupTest(GateTestCase):
+    def test_a_restore_names_no_topic_of_another_backup(self):
+        for topic in "orders", "quiet":
+            self.check(EXIT_DONE, "backup", "-b", self.source.address, "--topic", topic, "--to", self.home / topic, "--until", "caught-up")
+        self.check(EXIT_DONE, "restore", self.home / "orders", "--target", self.target.proxy.address)
+        self.target.delete_records("orders", 0, 3)
+        for flags in (), ("--apply-retention",):
+            self.assertNotIn("orders", self.check(EXIT_DONE, "restore", self.home / "quiet", "--target", self.target.proxy.address, *flags).stderr)
 
 
 class UncomparedRecordsTest(GateTestCase):

@@ -31,6 +31,13 @@ class TwoLeadersTestCase(ProgramTestCase):
         client.proxy, client.run, client.log_dir = proxy, run, log_dir
         return client
 
+    def lead_with_log(self, cluster, batches):
+        """Returns the cluster after a restart, with these batches in orders-0."""
+        cluster.run.terminate()
+        (cluster.log_dir / ".kafka_cleanshutdown").unlink()
+        (cluster.log_dir / "orders-0" / f"{0:020}.log").write_bytes(b"".join(batches))
+        return self.lead(cluster.log_dir.name)
+
     def mirror_args(self, *extra):
         return ["mirror", "--source", self.source.proxy.address, "--target", self.target.proxy.address, "--topic", ".*", *extra]
 
