@@ -295,7 +295,7 @@ class RestoreIntoCluster(Restore):
         """It reads ahead, and writes nothing while a download waits. So its writes are held."""
         super().__init__(scene)
         self.hold = self.target.proxy.hold_writes(self.workload.orders)
-        self.target.config.write_text("max.request.size=3000\n")
+        self.target.config.write_text(self.target.config.read_text() + "max.request.size=3000\n")
 
     def start_swapped(self):
         """Restores into the cluster that was backed up."""

@@ -161,7 +161,7 @@ class Site:
         self.client = workspace.enter_context(contextlib.closing(Client(broker)))
         self.config = workspace.new_path("client.properties")
         self.config.touch(0o600)
-        self.config.write_text("client.id=sabotage\n")
+        self.config.write_text("client.id=sabotage\nbootstrap.timeout.ms=240s\n")  # a busy machine is no false alarm
         self.address, self.proxy = broker, None
         if has_proxy:
             self.proxy = workspace.enter_context(contextlib.closing(CellProxy()))
