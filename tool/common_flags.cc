@@ -91,7 +91,9 @@ constexpr FlagVariable kFlagVariables[] = {
     {"SLIPSTREAM_ACCEPT_GAPS", "--accept-gaps"},
     {"SLIPSTREAM_TOPICS", "--topic", "restore,verify"},
     {"SLIPSTREAM_TOPICS_EXCLUDE", "--exclude", "restore,verify"},
-    {"SLIPSTREAM_GROUPS", "--group", "restore"},
+    {"SLIPSTREAM_GROUPS", "--group", "restore,verify"},
+    {"SLIPSTREAM_TOPIC_PREFIX", "--topic-prefix", "restore,verify,translate"},
+    {"SLIPSTREAM_TOPICS_RENAME", "--rename", "restore,verify,translate"},
 };
 
 bool CommaListHas(absl::string_view list, absl::string_view word) {
