@@ -133,6 +133,14 @@ class ClustersGateTest(GateTestCase):
         self.source.commit("billing", "quiet", 0, 2)
         self.mirror("--group", ".*")
         self.target.commit("at-start", "orders", 0, 0)
+        self.target.commit("own", "orders", 0, 7)
+
+        def list_as_kafka(call):
+            """Only a group that has had members has a protocol type."""
+            response = call.forward()
+            return response | {"groups": [group if group["name"] == "own" else group | {"type": ""} for group in response["groups"]]}
+
+        self.target.proxy.rules = {LIST_GROUPS: list_as_kafka}
         self.assertEqual(self.gate(), {"group:billing": "group-ahead", "group:gone": "group-ahead"})
         self.assertEqual(self.gate("--group", "bill.*"), {"group:billing": "group-ahead"})
         self.assertEqual(self.gate("--topic", "quiet"), {})
