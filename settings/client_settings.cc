@@ -33,6 +33,9 @@ absl::Status ReadClientTable(const ClientOptions& options, FollowSettings& setti
   table.AcceptDoubtfulLimits();
   table.SetHelpCommand("slipstream follow --help-all");
   if (!options.config.empty()) SLIP_RETURN_IF_ERROR(table.ApplyFile(ExpandHome(options.config)));
+  if (settings.run.dry_run)
+    return absl::InvalidArgumentError(absl::StrCat(
+        table.PlaceOf("dry.run"), ": dry.run has no effect in a file that says how to connect; use --dry-run instead"));
   SLIP_RETURN_IF_ERROR(ApplyClientOptions(options, table));
   SLIP_ASSIGN_OR_RETURN(settings.follow.client.security, ReadClientSecurity(table, settings.written_security));
   return table.Locate(settings.follow.client.Validate());
@@ -93,8 +96,10 @@ absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, 
   WipeSecurity(settings.written_security);
   if (!read.ok()) return read;
   std::string notice = table.Warnings();
-  if (const std::string place = table.PlaceOf("topics.exclude"); !place.empty())
-    absl::StrAppend(&notice, notice.empty() ? "" : ". ", place, ": topics.exclude has no effect here; use --exclude");
+  for (const char* name : {"topics", "topics.exclude", "gap.policy", "accept.keys", "throttle", "until", "timeout"})
+    if (const std::string place = table.PlaceOf(name); !place.empty())
+      absl::StrAppend(&notice, notice.empty() ? "" : ". ", place, ": ", name, " has no effect here; use ",
+                      table.Find(name)->flags.front());
   return ClientSettings{.client = settings.follow.client,
                         .bootstrap_servers = settings.bootstrap_servers,
                         .bootstrap_place = table.PlaceOf(kClientBrokers),

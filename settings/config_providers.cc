@@ -49,6 +49,9 @@ bool IsAllowed(const std::string& path, absl::string_view allowed) {
   });
 }
 
+// For a malformed reference, which may be a password or have one in it.
+std::string WithoutKey(const ValueReference& reference) { return absl::StrCat("${", reference.provider, ":...}"); }
+
 absl::Status Unreadable(absl::string_view reference, const auto&... why) {
   return absl::InvalidArgumentError(absl::StrCat("refers to ", reference, ": ", why...));
 }
@@ -126,8 +129,7 @@ absl::StatusOr<std::string> ConfigProviders::Read(const ValueReference& referenc
   if (provider == kFileProvider) return ReadProperty(reference);
   if (provider == kDirectoryProvider) return ReadDirectory(reference);
   if (provider == kVariableProvider) return ReadVariable(reference);
-  // Not the whole text: this may be a password that only looks like a reference.
-  const std::string shown = absl::StrCat("${", reference.provider, ":...}");
+  const std::string shown = WithoutKey(reference);
   const std::string class_key = absl::StrCat(kDefinitions, ".", reference.provider, ".class");
   if (defined.empty())
     return Unreadable(shown, "no ", class_key, " says what ", reference.provider, " is; use ", kWhatWorks);
@@ -145,7 +147,7 @@ absl::StatusOr<std::string> ConfigProviders::ReadFile(const ValueReference& refe
 }
 
 absl::StatusOr<std::string> ConfigProviders::ReadProperty(const ValueReference& reference) const {
-  if (reference.path.empty()) return Unreadable(reference.text, "there is no path; write ${file:PATH:KEY}");
+  if (reference.path.empty()) return Unreadable(WithoutKey(reference), "there is no path; write ${file:PATH:KEY}");
   const std::string path = ExpandHome(reference.path);
   SLIP_ASSIGN_OR_RETURN(const std::string content, ReadFile(reference, path));
   const absl::StatusOr<std::vector<PropertyLine>> lines = ParseJavaProperties(content, JavaReading::kExact);
@@ -159,7 +161,7 @@ absl::StatusOr<std::string> ConfigProviders::ReadProperty(const ValueReference& 
 
 absl::StatusOr<std::string> ConfigProviders::ReadDirectory(const ValueReference& reference) const {
   if (reference.path.empty() || reference.key.empty() || absl::StrContains(reference.key, '/'))
-    return Unreadable(reference.text, "write ${dir:DIRECTORY:FILE}, where FILE is a name without '/'");
+    return Unreadable(WithoutKey(reference), "write ${dir:DIRECTORY:FILE}, where FILE is a name without '/'");
   const std::filesystem::path directory = ExpandHome(reference.path);
   SLIP_ASSIGN_OR_RETURN(std::string content, ReadFile(reference, directory / std::string(reference.key)));
   // Editors and `echo` end a file with a new line, which belongs to no value.

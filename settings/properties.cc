@@ -3,6 +3,8 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
 #include <algorithm>
 #include <array>
@@ -60,6 +62,18 @@ std::string AsOrigin(std::string place) {
   const std::string line = " line ";
   if (const size_t at = place.rfind(line); at != std::string::npos) place.replace(at, line.size(), ":");
   return place;
+}
+
+// Returns true if the values of a flag replace a list of the file, and lack one of its items. The flags that say what
+// is copied where are meant to do that, and gap.policy is a choice.
+bool DropsItems(const Setting& setting, absl::string_view values) {
+  for (const char* name : {"topics", "groups", "log.dirs", "gap.policy"})
+    if (setting.name == name) return false;
+  const std::string written = setting.get(), given = absl::StrCat(",", values, ",");
+  if (!setting.flag_repeats || written == setting.by_default || written == values) return false;
+  for (const absl::string_view item : absl::StrSplit(written, ',', absl::SkipWhitespace()))
+    if (!absl::StrContains(given, absl::StrCat(",", absl::StripAsciiWhitespace(item), ","))) return true;
+  return false;
 }
 
 }  // namespace
@@ -224,8 +238,15 @@ absl::Status PropertyTable::ApplyGivenFlags(const GivenFlags& given) {
     for (const std::string& flag : property.flags) {
       // Each value must be valid by itself, or a mistake could become part of the next one.
       std::vector<std::string> values = ValuesOfFlag(given, flag);
-      if (values.size() > 1) values.push_back(TextOfFlag(given, flag));
+      const std::string all = TextOfFlag(given, flag);
+      const bool drops = !values.empty() && DropsItems(property, all), merges = property.name == "topic.configs";
+      if (values.size() > 1) values.push_back(all);
+      if (drops && merges) values.push_back(absl::StrCat(absl::StripSuffix(property.get(), ","), ",", all));
       for (const std::string& value : values) SLIP_RETURN_IF_ERROR(Set({property.name, value, flag}, RefuseReferences));
+      if (!drops || merges) continue;
+      std::string& warning = warnings_[property.name];
+      absl::StrAppend(&warning, warning.empty() ? "" : ". ", flag, " replaces the whole list of ", property.name,
+                      "; repeat the flag for each item that should stay");
     }
   }
   return absl::OkStatus();

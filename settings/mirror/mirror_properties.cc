@@ -67,6 +67,11 @@ bool IsOfClients(const Setting& setting) {
   return IsOfConsumers(setting) || absl::StartsWith(setting.name, "producer.");
 }
 
+bool ChoosesPrefix(const Setting& setting) {
+  return setting.name == "replication.policy.class" || setting.name == "replication.policy.separator" ||
+         setting.name == "source.cluster.alias";
+}
+
 // Reads a duration as Java writes it: "P7D", "PT1H30M".
 std::optional<std::chrono::milliseconds> ParseIsoDuration(absl::string_view text) {
   std::chrono::milliseconds all{0};
@@ -266,11 +271,14 @@ class FlowReader {
         if (const std::string why = SetOfFlow(setting, found.value); !why.empty() && is_in_use())
           return Wrong(flow, setting.name,
                        absl::StartsWith(why, "'") ? why : absl::StrCat("'", found.value, "' ", why));
+      if (setting.flag_repeats && !table.PlaceOf(setting.name).empty()) setting.set(found.value).IgnoreError();
       if (found.origin == "default" && !setting.flags.empty()) left_to_variables.insert(setting.name);
+      if (found.origin != "default" && ChoosesPrefix(setting)) left_to_variables.erase("topic.prefix");
       fingerprints[setting.name] = absl::HashOf(found.value);
       if (is_in_use() || setting.name == "enabled") found_.push_back(Show(found, setting));
     }
     if (!is_in_use()) return absl::OkStatus();
+    SLIP_RETURN_IF_ERROR(table.ApplyGivenFlags(overrides_.given));  // again, now that it sees the file's lists
     if (overrides_.reader == VariableReader::kRun || (overrides_.reader == VariableReader::kDoctor && flow != nullptr))
       SLIP_RETURN_IF_ERROR(ApplyVariablesTo(table, left_to_variables));
     for (const SettingInUse& other : table.SettingsInUse()) {

@@ -70,10 +70,34 @@ class OptionsTest(WithLeadersTestCase):
                             self.assertEqual(shown[flag], defaults[flag])
                             self.assertIn(f"{variable} has no effect", run.stderr)
                             continue
-                        self.assertEqual(shown[flag][0], values[index])
+                        is_merged = flag == "--topic-config" and has_file and len(given) == 3
+                        self.assertEqual(shown[flag][0], f"{values[1]},{values[0]}" if is_merged else values[index])
                         self.assertRegex(shown[flag][1], {"flag": f"^{flag}$", "file": r"options:\d+", "variable": f"^{variable}$"}[winner])
                         is_new = flag in NEW_VARIABLES or (command == "mirror" and has_file)
                         self.assertEqual(f"{variable} sets {name};" in run.stderr, winner == "variable" and is_new)
+
+    def test_no_flag_drops_a_list_of_the_file_unseen(self):
+        for command in "follow", "backup", "mirror":
+            options = self.options_of(command)
+            warned = re.findall(r"(--\S+) replaces the whole list", self.run_config(command, options, flag=0, file=1)[0].stderr)
+            self.assertLessEqual({"--exclude", "--rename", "--start-at"} & set(options), set(warned))
+            self.assertFalse({"--topic", "--topic-config"} & set(warned))
+            for given in {"flag": 1, "file": 1}, {"flag": 1}:
+                self.assertNotIn("replaces", self.run_config(command, options, **given)[0].stderr)
+
+    def test_a_file_that_chooses_the_names_wins_over_a_variable(self):
+        for line in "replication.policy.class=IdentityReplicationPolicy", "source.cluster.alias=east", "replication.policy.separator=_":
+            file = self.write("names", *(each.format("127.0.0.1:1") for each in FLOW), line)
+            self.assertNotIn("copy.", self.check(EXIT_DONE, "config", "mirror", "--config", file, **variables(TOPIC_PREFIX="copy.")).stdout)
+
+    def test_no_option_in_a_login_file_is_ignored_unseen(self):
+        source, target = self.lead("north", "--generate", "orders:1:10kB"), self.lead("south")
+        mirror = ("mirror", "--source", source, "--target", target, "--topic", "orders", "--until", "caught-up")
+        for flag in "--source-config", "--target-config":
+            self.assert_one_line(EXIT_USAGE, ["line 1: dry.run has no effect"], *mirror, flag, self.write("login", "dry.run=true"))
+        self.assertFalse((self.work / "south" / "orders-0").exists())
+        run = self.check(EXIT_DONE, *mirror, "--dry-run", "--source-config", self.write("login", "topics=a", "gap.policy=stop"))
+        self.assertRegex(run.stderr, "topics has no effect here; use --topic.*gap.policy has no effect here; use --on-gap")
 
     def test_a_file_and_variables_steer_a_run(self):
         source, target = self.lead("east", "--generate", "orders:1:10kB", "--generate", "salaries:1:10kB"), self.lead("west")

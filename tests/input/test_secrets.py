@@ -70,6 +70,12 @@ class SecretsTest(WithLeadersTestCase):
         self.assert_hidden([(("config", command, "--config", self.file(name, self.reference(kind), command == "mirror")),)
                             for command, names in settings.items() for name in names for kind in ("password", next(others))])
 
+    def test_no_typing_error_shows_a_secret(self):
+        typos = [(f"sasl.password{CANARY}", ""), (f"ssl.keystore.password{CANARY}", "="),
+                 *(("sasl.password", f"${{{provider}:{CANARY}}}") for provider in ("file", "dir"))]
+        self.assert_hidden([(("config", command, "--config", self.file(name, value, command == "mirror")),)
+                            for command in ("follow", "backup", "mirror") for name, value in typos])
+
     def test_no_command_shows_a_secret_that_was_given_for_a_path(self):
         source = ("-b", "127.0.0.1:1", "-t", "a")
         commands = [("follow", *source, "--log-dir", self.work / "copy", "--config"), ("backup", *source, "--to", self.work / "backup", "--config"),
