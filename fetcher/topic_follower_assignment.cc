@@ -117,6 +117,9 @@ void TopicFollower::AddForbidden() {
     if (source_->FateOf(topic) != TopicFate::kForbidden) continue;
     if (!source_->selection().SelectsPartition(topic, partition.partition)) continue;
     PartitionCopy& copy = copies_[partition];
+    if (copy.assigned && copy.progress->health.load() != PartitionHealth::kFailed)
+      reporter_.Report(partition, {NoticeKind::kPartition, NoticeSeverity::kWarning,
+                                   std::string(source_->Forbidden(topic).message()), "no new leader can be found"});
     if (copy.assigned) continue;
     if (const PartitionLog* const log = logs_.Find(partition)) copy.progress->Publish(*log, config_.fetcher.flush_mode);
     troubles_.OnForbidden(partition, source_->Forbidden(topic));

@@ -229,6 +229,8 @@ void SourceTopics::Assign(SourcePartition& partition) {
     partition.unlisted_since = std::chrono::steady_clock::now();
   const std::optional<PartitionLeader> leader = source_.metadata().LeaderOf(partition.name);
   if (!leader || !source_.metadata().brokers.contains(leader->leader)) {
+    // Without DESCRIBE fetches may still work, but no restore point can have the topic.
+    if (source_.FateOf(topic) == TopicFate::kForbidden) partition.cursor.Withdraw();
     if (partition.cursor.is_fetched()) return;  // its leader still responds, so the metadata is behind
     source_.RefreshSoon();
     if (absl::IsPermissionDenied(partition.trouble)) return;  // the first reason stays

@@ -392,7 +392,7 @@ void FetchChannel::NoteWithheld(size_t record_bytes) {
   if (consumer_.config_.connect) return;  // no broker: a restore point also responds while it still downloads
   const bool is_withheld = limit_.OnResponse(exchange_.request.max_bytes, static_cast<int64_t>(record_bytes),
                                              behind_ > 0 && !serves_behind_);
-  if (!is_withheld || !held_back_.Add(std::chrono::steady_clock::now(), {})) return;
+  if (!is_withheld || !withheld_.Add(std::chrono::steady_clock::now(), {})) return;
   const Cursor& cursor = *Cursors(/*only_behind=*/true).front();
   events_.OnHeldBack(WithheldLine(endpoint().ToString(), cursor.partition(), cursor.offset()));
 }

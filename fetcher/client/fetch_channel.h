@@ -88,9 +88,9 @@ class FetchChannel {
   size_t behind_ = 0;
   TimePoint requested_at_, throttled_until_;
   int requests_since_doubt_ = 0;
-  HeldBack held_back_;
-  bool has_unchecked_ = false;  // cursors; the next response then has to name all, without waiting for records
-  bool serves_behind_ = false;  // the last response has records of a cursor that is behind, or was
+  HeldBack held_back_, withheld_;  // the line about an error or a quota must not hide the one about empty responses
+  bool has_unchecked_ = false;     // cursors; the next response then has to name all, without waiting for records
+  bool serves_behind_ = false;     // the last response has records of a cursor that is behind, or was
   bool wants_pause_ = false;
   bool is_open_ = false, has_topic_ids_ = false;
   bool closed_ = false;

@@ -84,8 +84,8 @@ std::unique_ptr<LeaderEndpoint> ConnectForReading(asio::io_context& io, ClientCo
 absl::Status StatusOfRefusal(KafkaError error, const std::string& topic, const std::string& cluster) {
   const std::string text = absl::StrCat("the ", cluster, "'s leader responds ", KafkaErrorName(error));
   if (error == KafkaError::kTopicAuthorizationFailed)
-    return WithKafkaError(absl::PermissionDeniedError(
-                              absl::StrCat(text, "; allow this client to READ topic ", topic, " at the ", cluster)),
+    return WithKafkaError(absl::PermissionDeniedError(absl::StrCat(text, "; allow this client to READ topic ", topic,
+                                                                   " at the ", cluster, ", and to DESCRIBE it")),
                           error);
   if (error == KafkaError::kUnknownServerError)  // as while Kafka's remote store fails
     return WithTrouble(WithKafkaError(absl::UnavailableError(text), error), TroubleKind::kRetrying);

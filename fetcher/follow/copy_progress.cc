@@ -26,9 +26,11 @@ FollowSnapshot CopyProgress::Count(bool until_caught_up) const {
   FollowSnapshot snapshot;
   snapshot.partitions = copies_.size();
   for (const auto& [partition, copy] : copies_) {
-    const PartitionHealth health = copy.progress->health.load();
+    const PartitionState state = StateOf(partition, copy);
+    const PartitionHealth health =
+        state == PartitionState::kFailed ? PartitionHealth::kFailed : copy.progress->health.load();
     const bool known = LeaderResponds(copy);
-    const std::optional<int64_t> lag = LagIn(StateOf(partition, copy), *copy.progress);
+    const std::optional<int64_t> lag = LagIn(state, *copy.progress);
     // A run until caught up ends at what the leader had when the run began.
     const bool caught_up = until_caught_up ? known : lag == 0;
     snapshot.awaiting_leader += !known && health == PartitionHealth::kFetching ? 1 : 0;
@@ -67,7 +69,9 @@ PartitionState CopyProgress::StateOf(const TopicPartition& partition, const Part
   if (log_dirs_.IsOffline(partition, copy)) return PartitionState::kOffline;
   if (absl::IsOutOfRange(copy.trouble.why())) return PartitionState::kStoppedByGap;
   const PartitionHealth health = copy.progress->health.load();
-  if (health == PartitionHealth::kFailed) return PartitionState::kFailed;
+  const bool is_replaced =
+      leaders_.TroubleAt(copy.leader.leader) == TroubleKind::kOtherCluster && !LeaderResponds(copy);
+  if (health == PartitionHealth::kFailed || is_replaced) return PartitionState::kFailed;
   if (health == PartitionHealth::kDelayed) return PartitionState::kDelayed;
   if (!LeaderResponds(copy)) return PartitionState::kAwaitingLeader;
   return copy.progress->throttled.load() ? PartitionState::kThrottled : PartitionState::kFetching;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 
 #include "mirror/records/source_consumer.h"
 
@@ -67,7 +68,10 @@ void TopicRoster::AddPartitions(const MirroredTopics& topics) {
   for (const auto& [from, to] : topics) {
     const auto topic = source_.metadata().topics.find(from);
     if (topic == source_.metadata().topics.end()) continue;
-    for (const auto& [number, leader] : topic->second.partitions) {
+    std::set<int32_t> numbers;  // a topic that was created again may have fewer partitions than its copy
+    for (const auto& [number, leader] : topic->second.partitions) numbers.insert(number);
+    for (int32_t number = 0; partitions_.all().contains({from, number}); ++number) numbers.insert(number);
+    for (const int32_t number : numbers) {
       const LinkedTopic* const linked = linked_.Find(to);
       const CopyObstacle* const obstacle = target_.placement().FindObstacle(to);
       if (linked == nullptr && obstacle == nullptr) break;  // given back by LinkedPartitions::Stop

@@ -178,7 +178,8 @@ class Consume(Command):
     has_status = False
 
     def arguments(self, flags: Sequence[str]) -> list[object]:
-        return ["consume", "--bootstrap-server", self.source, "--config", self.config, "--topic", self.topics, "--from-beginning"]
+        return ["consume", "--bootstrap-server", self.source, "--config", self.config, "--topic", self.topics,
+                *(() if "--offset" in flags else ("--from-beginning",))]
 
     def copied(self) -> str | None:
         return self.runs[-1].stdout.replace("\n", "")

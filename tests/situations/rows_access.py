@@ -55,6 +55,17 @@ def all_permissions_are_revoked(scene):
     interrupt(scene, hide_topics(TOPIC_AUTHORIZATION_FAILED))
 
 
+NEEDS_DESCRIBE = all_wait("DESCRIBE topic orders", {"failed": 1, "trouble": "permission"})
+
+
+@slow
+@row(12, only("another row shows what it does without a permission", backup=NEEDS_DESCRIBE["backup"],
+              follow=replace(NEEDS_DESCRIBE["follow"], does="says so, and continues", status=HEALTHY)))
+def permission_to_describe_is_revoked(scene):
+    scene.command.configure("metadata.max.age.ms=1000")
+    interrupt(scene, hide_topics(TOPIC_AUTHORIZATION_FAILED) | {FETCH: lambda call: call.forward()})
+
+
 @slow
 @row(12, only("it writes to no cluster as a client", mirror=FAILS_AND_RESUMES["mirror"]))
 def target_revokes_permission_to_write(scene):

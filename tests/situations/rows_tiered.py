@@ -1,12 +1,13 @@
 """A source with tiered storage, and other responses without records. Rows 20 to 22."""
 
+import re
 from dataclasses import replace
 
 from commands import Backup, Verify
-from messages import FETCH
+from messages import FETCH, LIST_OFFSETS
 from records import log
 from rows_waiting import all_wait
-from table import FALSE_ALARM, IDENTICAL, Cell, all_continue, row, slow
+from table import FALSE_ALARM, IDENTICAL, Cell, NotApplicable, all_continue, only, row, slow
 from troubles import UNKNOWN_SERVER_ERROR, compact_away, for_requests, need_time_to_read, refuse, withhold_records
 
 WITHHELD = "orders-0: .*sends no records from offset"
@@ -83,3 +84,22 @@ def remote_store_fails_briefly(scene):
 @row(22, all_wait("UNKNOWN_SERVER_ERROR", {"failed": 0}), verify=Cell("gives up", says="UNKNOWN_SERVER_ERROR", exit=1, ends=True))
 def remote_store_fails(scene):
     interrupt_a_read(scene, refuse(UNKNOWN_SERVER_ERROR, FETCH))
+
+
+@slow
+@row(22, all_wait(WITHHELD, {"failed": 0, "caught_up": 0}), verify=NotApplicable("it gives up at the error"))
+def remote_store_fails_and_is_slow_then(scene):
+    scene.copy()
+    scene.apply(refuse(UNKNOWN_SERVER_ERROR, FETCH))
+    scene.append("fg")
+    scene.wait_for(lambda: re.search("tiered storage fails|fetch: UNKNOWN_SERVER_ERROR", scene.run.output), "a line about the error")
+    scene.apply(withhold_records())
+    scene.check()
+    scene.apply({})
+
+
+@row(22, only("it begins at no time, or has no time limit",
+              consume=Cell("fails", says="--timeout-ms has passed", has="", exit=1, ends=True, flags=("--offset", "1h ago", "--timeout-ms", "3000"))))
+def remote_store_fails_in_the_search_for_a_time(scene):
+    scene.serve()
+    scene.apply(refuse(UNKNOWN_SERVER_ERROR, LIST_OFFSETS))

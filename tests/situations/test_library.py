@@ -71,9 +71,11 @@ OWN_CELLS = {
     "11_password_is_changed": NotApplicable("its password comes from no file"),
     "12_permission_to_read_is_revoked": FORBIDDEN,
     "12_all_permissions_are_revoked": FORBIDDEN,
+    "12_permission_to_describe_is_revoked": NotApplicable("the program under test has no status that names a trouble"),
     "13_pattern_cannot_match_any_name": Cell("says so, and waits for topics", says="did you mean 'orders'", status={"partitions": 0}),
     "13_one_name_is_excluded": NotApplicable("another test here has exclusions"),
     "14_transaction_is_open": Cell("waits before the transaction", says="2 offsets wait .* transaction that is still open", has="abc"),
+    "15_source_is_another_cluster": Cell("copies nothing", says="belongs to cluster", status={"caught_up": 0}, has="abcde"),
     "19_topic_is_forbidden_before_last_run": NotApplicable("the embedder decides when a run ends"),
 }
 

@@ -65,6 +65,8 @@ absl::Status ConsumedTopic::HoldUp() const {
     const Cursor& cursor = partition.cursor;
     if (partition.end && cursor.offset() >= *partition.end) continue;
     if (!partition.failure.ok()) return partition.failure;
+    if (partition.seek_to >= Timestamp{0})  // this search may wait for tiered storage
+      return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not found the time"));
     if (partition.end)
       return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not sent offsets ",
                                                  cursor.offset().value, " to ", partition.end->value - 1));
@@ -156,6 +158,7 @@ asio::awaitable<void> ConsumedTopic::LookUpOffsets(Timestamp which) {
     if (partition.seek_to == which) queries.push_back({partition.cursor.partition(), LeaderEpoch{-1}});
   const PartitionReader::Answers answers = co_await offsets_.ListOffsets(std::move(queries), which);
   for (const auto& [name, answer] : answers) {
+    partitions_.at(name.partition).failure = answer.status();
     if (answer.ok() && which >= Timestamp{0} && answer->offset < Offset{0})
       partitions_.at(name.partition).seek_to = kLatestTimestamp;  // all its records are older
     else if (answer.ok())

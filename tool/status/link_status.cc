@@ -23,7 +23,7 @@ void AddSilence(TimePoint last, TimePoint now, const std::string& known, Partiti
   status.severity = NoticeSeverity::kError;
   status.reason = absl::StrCat("the source has not responded since ", JsonTime(last), known,
                                status.reason.empty() ? "" : "; ", status.reason);
-  status.known_trouble = TroubleKind::kSourceSilent;
+  if (status.reason_trouble != TroubleKind::kOtherCluster) status.known_trouble = TroubleKind::kSourceSilent;
   status.since = last;
   status.awaits_leader = 1;
   status.lag = status.lag_bytes = std::nullopt;
