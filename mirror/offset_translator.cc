@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/steady_timer.hpp>
+
 #include <algorithm>
 #include <limits>
 
@@ -43,6 +45,13 @@ void OffsetTranslator::Close() {
 asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets offsets,
                                                                       std::chrono::milliseconds patience) {
   const auto give_up_at = std::chrono::steady_clock::now() + patience;
+  // A reader waits longer than that for tiered storage. Each offset gets this time, however short the patience is.
+  constexpr std::chrono::seconds kSearchMin{5};
+  asio::steady_timer limit(co_await asio::this_coro::executor);
+  const auto give_up = [this](const boost::system::error_code& error) {
+    if (!error)
+      for (PartitionReader* const reader : {&source_records_, &target_records_}) reader->Close();
+  };
   Places places;
   for (int tries = 1;; ++tries) {
     if (tries % kTriesWithOneBroker == 0)
@@ -50,10 +59,15 @@ asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets of
     const absl::Status read = co_await ReadNotes();
     for (const auto& [name, offset] : offsets) {
       absl::StatusOr<TargetPlace>& place = places[name];
+      limit.expires_at(std::max(give_up_at, std::chrono::steady_clock::now() + kSearchMin));
+      limit.async_wait(give_up);
       if (read.ok())
         place = co_await PlaceOf(name, offset);
       else
         place = read;
+      limit.cancel();
+      if (absl::IsCancelled(place.status()))
+        place = absl::DeadlineExceededError("the records were not read within --timeout; tiered storage may be slow");
     }
     std::erase_if(offsets, [&](const auto& each) { return !IsRetriable(places.at(each.first).status()); });
     if (offsets.empty() || std::chrono::steady_clock::now() >= give_up_at) co_return places;
