@@ -209,7 +209,7 @@ MIRROR_FAILS = replace(WAITS_FOR_ITS_CLUSTER, says="belongs to cluster.*nothing 
 
 @slow
 @row(15, follow=replace(WAITS_FOR_ITS_CLUSTER, status=MIRROR_FAILS.status), mirror=MIRROR_FAILS,
-     link=replace(WAITS_FOR_ITS_CLUSTER, status=MIRROR_FAILS.status), backup=WAITS_FOR_ITS_CLUSTER,
+     link=WAITS_FOR_ITS_CLUSTER, backup=WAITS_FOR_ITS_CLUSTER,
      verify=NotApplicable("it compares any two clusters, and keeps no id between runs"),
      consume=replace(WAITS_FOR_ITS_CLUSTER, status={}, exit=1, ends=True))
 def source_is_another_cluster(scene):
