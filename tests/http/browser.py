@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import select
+import signal
 import subprocess
 import sys
 import time
@@ -28,7 +29,7 @@ class Browser:
              "--disable-gpu", "--disable-dev-shm-usage", "--disable-background-networking", "--no-first-run",
              "--window-size=1300,850", f"--user-data-dir={directory}/chromium", "--remote-debugging-pipe",
              *(["--force-dark-mode"] if dark else []), "about:blank"],
-            pass_fds=inner, stdin=subprocess.DEVNULL, stdout=self._log, stderr=self._log)
+            pass_fds=inner, stdin=subprocess.DEVNULL, stdout=self._log, stderr=self._log, start_new_session=True)
         for descriptor in inner:
             os.close(descriptor)
         self._rest = b""
@@ -86,7 +87,7 @@ class Browser:
             self.press(letter, letter)
 
     def close(self):
-        self.process.kill()
+        os.killpg(self.process.pid, signal.SIGKILL)  # its children write to the directory too
         self.process.wait()
         os.close(self._write)
         os.close(self._read)

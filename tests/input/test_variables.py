@@ -73,7 +73,7 @@ class VariablesTest(WithLeadersTestCase):
         check = ("restore", self.work / "flags-backup", "--check")
         self.assert_one_line(EXIT_DONE, ["SLIPSTREAM_TOPICS has no effect on restore; use --topic"], *check, **variables(TOPICS="orders"))
         self.assertEqual(self.check(EXIT_DONE, *check, "-t", "orders", **variables(TOPICS="orders")).complaints, [])
-        compare = ("verify", self.work / "flags-backup", f"kafka://{reading[1]}")
+        compare = ("verify", self.work / "flags-backup", f"kafka://{reading[1]}/orders")
         for name, flag in (("TOPIC_PREFIX", "--topic-prefix"), ("TOPICS_RENAME", "--rename"), ("GROUPS", "--group")):
             self.assert_one_line(EXIT_DONE, [f"SLIPSTREAM_{name} has no effect on verify; use {flag}"], *compare, **variables(**{name: "a"}))
 
