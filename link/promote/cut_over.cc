@@ -78,6 +78,15 @@ asio::awaitable<absl::Status> CutOver::Run() {
 }
 
 asio::awaitable<absl::Status> CutOver::Begin() {
+  const std::function<bool()> have_new_partitions_begun = [this] {
+    return order_.without_source || !link_.has_source() ||
+           std::ranges::none_of(link_.partitions(), [this](const auto& entry) {
+             const MirroredPartition& copy = entry.second->copy;
+             return IsAwaited(*entry.second) && copy.state() == MirrorState::kFindingPosition && copy.reason().ok();
+           });
+  };
+  const absl::Status waited = co_await WaitUntil(have_new_partitions_begun, "a partition has not begun");
+  if (absl::IsCancelled(waited)) co_return waited;  // CheckPartitions names a partition that is late
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
   if (order_.without_source) {
     SLIP_CO_RETURN_IF_ERROR(co_await TellWhatMayBeLost());
@@ -204,7 +213,9 @@ asio::awaitable<absl::Status> CutOver::AbortTransactions() {
     const absl::StatusOr<Offset> appended = co_await AppendTxnMarker(*hosted, marker, parts_.queue);
     if (!appended.ok()) co_return appended.status();
   }
-  if (!open.empty()) tell_(absl::StrCat("aborted ", open.size(), " open transactions"));
+  if (!open.empty())
+    tell_(absl::StrCat("aborted ", open.size(), " open transactions; the source may still commit them, so run ",
+                       "verify --records before you fail back"));
   co_return absl::OkStatus();
 }
 

@@ -21,6 +21,18 @@ bool LacksNewestRecords(const AuditReport& report) {
                              [](const AuditItem& item) { return item.fails && item.cause == Cause::kLag; });
 }
 
+// A link that copies adds the source's new topics and partitions by itself. But `promote --topic` has chosen its topics
+// by now, and would leave a new one out.
+bool OnlyLacksWhatIsNew(const AuditReport& report, const LinkedPartitions::Map& partitions, bool takes_new_topics) {
+  return std::ranges::all_of(report.items, [&](const AuditItem& item) {
+    if (!item.fails || item.verdict() == Verdict::kBehind) return true;
+    if (item.cause != Cause::kPartitionMissing && (item.cause != Cause::kTopicMissing || !takes_new_topics))
+      return false;
+    const auto found = partitions.find({item.name, std::max(item.partition, 0)});
+    return found == partitions.end() || (found->second->copy.is_copied_here() && !found->second->copy.needs_help());
+  });
+}
+
 bool ProvesAllRecords(const AuditReport& report) {
   return report.Count(ItemKind::kPartition, Verdict::kProven) > 0 &&
          std::ranges::all_of(report.items, [](const AuditItem& item) {
@@ -111,7 +123,10 @@ asio::awaitable<absl::StatusOr<AuditReport>> CutOver::WaitForProof(bool is_pause
     // An excuse for a lost start must not cost the newest records too.
     if (report.ok() && report->holds() && (is_late || !CatchesUp())) co_return report;
     if (report.ok() && !report->holds()) {
-      if (!report->is_only_behind()) co_return Refusal(*report, /*counts_lag=*/false);
+      const bool may_heal =
+          is_paused ? report->is_only_behind()
+                    : !report->items.empty() && OnlyLacksWhatIsNew(*report, link_.partitions(), chosen_.all);
+      if (!may_heal) co_return Refusal(*report, /*counts_lag=*/false);
       if (is_paused && LacksNewestRecords(*report))
         co_return absl::FailedPreconditionError("the source has got more records: stop its producers, then try again");
     }

@@ -296,6 +296,7 @@ class PromoteTest(LinkTestCase):
         dry = self.check(EXIT_DONE, *promote, "--dry-run")
         self.assertIn("the only in-sync replica of 3 partitions in 2 topics", dry.stdout)
         self.assertRegex(dry.stdout, r"orphan-open-0: broker [12] leads, from offset 10 on")
+        self.assertIn("run verify --records before you fail back", dry.stdout)
         self.check(EXIT_DONE, *promote)
         wait_until(lambda: self.driver.topic_settings("orphan").items() <= self.target.driver.topic_settings("orphan").items(), "the settings")
         self.target.driver.produce("orphan-open", 10, properties={"enable.idempotence": "true"})
@@ -369,6 +370,18 @@ class PromoteTest(LinkTestCase):
         self.check(EXIT_DONE, *back)
         self.assertEqual(self.target.driver.end_offsets("returned"), [1027])
         self.assertEqual(self.driver.end_offsets("returned"), [1034])  # the 7 records are there twice
+
+    def test_waits_for_a_partition_and_a_topic_that_are_new(self):
+        self.driver.create_topic("late-grown", [[1]])
+        self.driver.produce("late-grown", 10)
+        config = self.config("late")
+        link = self.link(config, "late-.*")
+        self.assert_copied("late-grown")
+        kafka_script("topics", "--bootstrap-server", self.cluster.bootstrap, "--alter", "--topic", "late-grown", "--partitions", 2)
+        self.driver.create_topic("late-new", [[1]])
+        self.check(EXIT_DONE, "mirror", "promote", "--target-config", config)
+        self.assertEqual([len(self.target.driver.describe(topic)) for topic in ("late-grown", "late-new")], [2, 1])
+        self.assertEqual(link.wait(60), EXIT_DONE, str(link))
 
     def test_waits_for_the_end_of_a_committed_transaction(self):
         """Before, the target aborted a transaction whose commit the source had not yet written to the partition."""
