@@ -43,6 +43,9 @@ class GateTestCase(TwoLeadersTestCase):
         self.assertEqual((code, last["type"], last["complete"]), (EXIT_DIVERGENCE if failing else EXIT_DONE, "audit", not failing), str(run))
         return failing
 
+    def screen(self, *words):
+        return self.check(EXIT_DIVERGENCE, "verify", "--complete", *words).stdout
+
     def replace_newest(self, name, size):
         """The side crashes, keeps `size` bytes of orders-0, and gets five other records."""
         getattr(self, name).run.kill()
@@ -264,6 +267,35 @@ class StoredGateTest(GateTestCase):
         self.assertEqual(self.findings(url(self.source), url(promoted)), {})
         self.source.produce("orders", 0, range(10, 13))
         self.assertEqual(self.findings(url(self.source), url(promoted), "--excuse", "group:*"), {"partition:orders-0": "no-note"})
+        self.assertIn("after the promote", self.screen(url(self.source), url(promoted)))
+
+    def test_a_source_cannot_hide_late_records_by_deleting_them(self):
+        def in_epoch(epoch, offset):
+            batch = batch_of_one(offset, b"value")
+            return batch[:12] + epoch.to_bytes(4, "big") + batch[16:]
+
+        self.source.delete_group("billing")
+        self.target.create("orders")
+        self.target = self.lead_with_log(self.target, [in_epoch(int(offset >= 10), offset) for offset in range(20)])
+        self.target.commit("slipstream-mirror-settings", "orders", 0, 0, "own retention.ms=-1\n")  # as a link leaves it
+        sides = url(self.source), url(self.target), "--topic", "orders"
+        self.source.delete_records("orders", 0, 10)
+        self.assertEqual(self.findings(*sides), {})
+        self.source.produce("orders", 0, range(10, 13))
+        self.source.delete_records("orders", 0, 13)
+        self.assertEqual(self.findings(*sides), {"partition:orders-0": "gap"})
+        self.assertRegex(self.screen(*sides), r"from offset 10\); 3 offsets\n.*the promoted copy lacks")
+        self.assertEqual(self.findings(*sides, "--excuse", "partition:orders-0"), {})
+
+    def test_the_advice_for_a_restore_names_the_restore(self):
+        store = self.back_up()
+        self.target.create("orders")
+        sides = store, url(self.target), "--topic", "orders"
+        self.assertIn("to do  run the restore", self.screen(*sides))
+        self.target.produce("orders", 0, range(5))
+        self.assertIn("to do  give the --at of the restore", self.screen(*sides))
+        for flags, warns in ((), True), (("--group", ".*"), False):
+            self.assertEqual("no group is checked" in self.check(EXIT_DIVERGENCE, "verify", "--complete", *sides, *flags).stderr, warns)
 
     def test_a_transaction_that_promote_aborted_fails_once_it_is_committed(self):
         shared = [batch_of_one(0, b"plain"), batch_of_one(1, b"open", attributes=TRANSACTIONAL)]

@@ -49,9 +49,39 @@ std::string ListProven(const AuditReport& report) {
   return parts.empty() ? "nothing" : absl::StrJoin(parts, ", ");
 }
 
+// How B was made from A, where no running job can add what it lacks.
+struct EndedCopy {
+  bool is_restored = false;        // A is a backup
+  std::set<std::string> promoted;  // topics, by A's names
+
+  EndedCopy(const VerifyOrder& order, const AuditFacts& facts) : is_restored(order.a.backup && !order.b.backup) {
+    for (const TopicFacts& topic : facts.topics)
+      if (topic.is_handed_over && !order.a.brokers.empty()) promoted.insert(topic.name);
+  }
+
+  // Returns "" if the remedy is that of any copy.
+  absl::string_view Remedy(const AuditItem& item) const {
+    if (is_restored && item.cause == Cause::kGroupLag) return "restore the group too, or leave it out with --group";
+    if (item.kind != ItemKind::kPartition) return "";
+    if (is_restored && item.cause == Cause::kLag) return "run the restore, or run it again if it was interrupted";
+    if (is_restored && item.cause == Cause::kNoNote)
+      return "give the --at of the restore; if a link has copied a restored log dir, give that as A; otherwise add "
+             "--records, which compares each record";
+    if (!promoted.contains(item.name)) return "";
+    if (item.cause == Cause::kNoNote)
+      return "the source has probably got records or a commit after the promote; stop its producers, and add "
+             "--records to see the first difference";
+    if (item.cause == Cause::kGap)
+      return "the source has got records that the promoted copy lacks, and has deleted them; stop its producers, and "
+             "accept the loss with --excuse";
+    return "";
+  }
+};
+
 // The audit's remedies are for all commands. Here --records is a flag of the same one.
-std::string RemedyAtGate(const AuditLine& line) {
+std::string RemedyAtGate(const AuditLine& line, const EndedCopy& ended) {
   const AuditItem& item = line.example;
+  if (const absl::string_view remedy = ended.Remedy(item); !remedy.empty()) return std::string(remedy);
   if (item.kind == ItemKind::kPartition && (item.cause == Cause::kNoNote || item.cause == Cause::kStartInDoubt))
     return "check that A is the source, and add --records, which compares each record";
   if (item.cause == Cause::kNoNote)
@@ -61,7 +91,7 @@ std::string RemedyAtGate(const AuditLine& line) {
   return absl::StrCat(line.Remedy(), "; or accept it with --excuse '", item.Label(), "'");
 }
 
-void PrintItemAsJson(const AuditItem& item) {
+void PrintItemAsJson(const AuditItem& item, const EndedCopy& ended) {
   PrintJsonLine({{"type", "item"},
                  {"item", item.Label()},
                  {"kind", std::string(NameOf(item.kind))},
@@ -70,15 +100,15 @@ void PrintItemAsJson(const AuditItem& item) {
                  {"fails", item.fails},
                  {"offsets", item.offsets},
                  {"detail", item.detail},
-                 {"remedy", RemedyAtGate(AuditLine{item})}});
+                 {"remedy", RemedyAtGate(AuditLine{item}, ended)}});
 }
 
 // Prints what is proven, and a line for each other cause with its remedy. JSON has a line for each item that is not
 // proven.
-void PrintAuditItems(const AuditReport& report, bool json) {
+void PrintAuditItems(const AuditReport& report, const EndedCopy& ended, bool json) {
   if (json) {
     for (const AuditItem& item : report.items)
-      if (item.verdict() != Verdict::kProven) PrintItemAsJson(item);
+      if (item.verdict() != Verdict::kProven) PrintItemAsJson(item, ended);
     return;
   }
   PrintGateLine("proven", ListProven(report));
@@ -90,7 +120,7 @@ void PrintAuditItems(const AuditReport& report, bool json) {
       const std::string count =
           absl::StrCat("; ", Counted(line.offsets, "offset", "offsets"), line.items > 1 ? " in all" : "");
       PrintGateLine(NameOf(verdict), absl::StrCat(line.Describe(), line.offsets > 0 && !says_count ? count : ""));
-      if (!line.Remedy().empty()) PrintGateLine("  to do", RemedyAtGate(line));
+      if (!line.Remedy().empty()) PrintGateLine("  to do", RemedyAtGate(line, ended));
     }
   }
 }
@@ -181,6 +211,13 @@ void FailLaggingGroups(const AuditFacts& facts, int64_t lag_max, AuditReport& re
     item.fails |= item.cause == Cause::kGroupLag && (item.offsets > lag_max || lacking.contains(item.name));
 }
 
+// Files as A have no default for --group, unless `restore --target` has written B. Only its topics have shares.
+bool LeavesGroupsOut(const VerifyOrder& order, const AuditFacts& facts) {
+  const auto is_restored = [](const TopicFacts& topic) { return topic.share.has_value(); };
+  return order.a.brokers.empty() && !order.b.brokers.empty() && order.options.groups.empty() && !facts.topics.empty() &&
+         std::ranges::none_of(facts.topics, is_restored);
+}
+
 // Only between clusters does the comparison find keys that the copy alone has.
 void SettleByRecords(const VerifyReport& compared, bool are_clusters, AuditReport& report) {
   for (AuditItem& item : report.items) {
@@ -197,6 +234,7 @@ absl::Status RunGate(const VerifyOrder& order, const std::function<absl::Status(
   const bool json = order.options.format == "json";
   SLIP_ASSIGN_OR_RETURN(const GateFacts gathered, GatherUntilSignal(order));
   AuditReport report = JudgeGateFacts(order, gathered);
+  if (LeavesGroupsOut(order, gathered.facts)) PrintTrouble("no group is checked; add --group '.*' to check all of A");
   absl::Status compared = gathered.are_recent;
   if (order.options.records && gathered.source_opened.ok() && gathered.copy_opened.ok()) {
     VerifyReport records(json);
@@ -204,7 +242,7 @@ absl::Status RunGate(const VerifyOrder& order, const std::function<absl::Status(
     if (ExitCodeOf(compared) == ExitCode::kUsage) return compared;
     SettleByRecords(records, !order.b.brokers.empty(), report);
   }
-  PrintAuditItems(report, json);
+  PrintAuditItems(report, EndedCopy(order, gathered.facts), json);
   return ConcludeGate(report, compared, order.options.records, json);
 }
 
@@ -217,7 +255,7 @@ absl::Status VerifyGroups(const VerifyOrder& order) {
   std::erase_if(report.items, [&](const AuditItem& item) { return item.kind != ItemKind::kGroup && has_topics; });
   if (report.items.empty()) return absl::OkStatus();
   if (order.options.lag_max) FailLaggingGroups(gathered.facts, *order.options.lag_max, report);
-  PrintAuditItems(report, order.options.format == "json");
+  PrintAuditItems(report, EndedCopy(order, gathered.facts), order.options.format == "json");
   return WithExitCode(report.Conclude(), ExitCode::kDivergence);
 }
 

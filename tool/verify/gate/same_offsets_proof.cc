@@ -113,6 +113,17 @@ bool IsAbortMarker(const RecordBatchView& batch) {
   return marker.ok() && *marker && (*marker)->type == ControlType::kAbort;
 }
 
+// Returns the leader epoch of the batch with this offset. nullopt: compaction has removed it, or it is an abort marker,
+// which a promote may have written in either epoch. The arguments outlive the call.
+asio::awaitable<absl::StatusOr<std::optional<LeaderEpoch>>> ReadEpochAt(AuditedSide& side, const TopicPartition& name,
+                                                                        Offset offset) {
+  SLIP_CO_ASSIGN_OR_RETURN(const BatchesOfSide batches, co_await side.ReadUncommitted(name, offset));
+  const std::optional<RecordBatchView> batch = FindBatchWith(offset, batches);
+  std::optional<LeaderEpoch> epoch;
+  if (batch && !IsAbortMarker(*batch)) epoch = batch->partition_leader_epoch();
+  co_return epoch;
+}
+
 bool HasOtherLastRecord(const RecordBatchView& batch, const RecordBatchView& other) {
   const std::optional<LastRecord> record = LastRecordOf(batch);
   return record && CompareAtOffset(*record, other) == Sameness::kDifferent;
@@ -212,6 +223,27 @@ class SameOffsetsProver {
     co_return absl::OkStatus();
   }
 
+  // The source has no record left to compare. But a promote begins a leader epoch at the copy, where the source ended
+  // then. If the source now ends inside an epoch, it has got records since, and the copy has others at their offsets.
+  asio::awaitable<absl::Status> FindEndOfPromoted(PairOfLogs& logs) {
+    const Offset end = logs.source.end;
+    if (end <= logs.copy.start || end >= logs.copy.end) co_return absl::OkStatus();
+    SLIP_CO_ASSIGN_OR_RETURN(const auto last, co_await ReadEpochAt(copy_, logs.copy_name, end + -1));
+    SLIP_CO_ASSIGN_OR_RETURN(const auto next, co_await ReadEpochAt(copy_, logs.copy_name, end));
+    if (!last || last != next) co_return absl::OkStatus();
+    Offset low = logs.copy.start, high = end + -1;  // the epoch begins at one of these, or between them
+    while (low < high) {
+      const Offset middle = low + (high - low) / 2;
+      SLIP_CO_ASSIGN_OR_RETURN(const auto epoch, co_await ReadEpochAt(copy_, logs.copy_name, middle));
+      if (epoch == last)
+        high = middle;
+      else
+        low = middle + 1;
+    }
+    logs.copied_to = high;
+    co_return absl::OkStatus();
+  }
+
   asio::awaitable<absl::StatusOr<BatchesOfSide>> ReadOriginal(const PairOfLogs& logs, Offset offset) {
     if (logs.may_end_with_clients) return source_.ReadUncommitted(logs.name, offset);
     return source_.ReadBatches(logs.name, offset, /*bytes=*/1);
@@ -219,6 +251,10 @@ class SameOffsetsProver {
 
   asio::awaitable<absl::Status> CompareHashes(asio::io_context& io, PairOfLogs& logs) {
     if (source_.backup() != nullptr) co_await LookForMarkers(logs);
+    if (!logs.has_common_offsets() && logs.may_end_with_clients && source_.cluster() != nullptr) {
+      const absl::Status found = co_await FindEndOfPromoted(logs);
+      if (!found.ok()) co_return proof_.unread_at_copy[logs.name] = found;
+    }
     if (!logs.has_common_offsets()) co_return absl::OkStatus();
     if (has_backup()) {
       if (logs.is_related) proof_.notes[logs.name] = logs.Note();
@@ -280,8 +316,9 @@ void SameOffsetsProof::Complete(AuditFacts& facts) const {
       if (unread_at_source.contains(name)) source = unread_at_source.at(name);
       if (unread_at_copy.contains(name)) copy->second = unread_at_copy.at(name);
       if (!notes.contains(name) || !topic.notes.contains(index) || !source.ok()) continue;
-      Offset& sent_to = topic.notes.at(index).sent_to;  // copying may have gone on since the proof
-      if (copy->second.ok()) sent_to = std::max(sent_to, std::min(source->end, copy->second->end));
+      Offset& sent_to = topic.notes.at(index).sent_to;  // a copy that is not promoted may have grown since
+      if (copy->second.ok() && !promoted.contains(topic.name))
+        sent_to = std::max(sent_to, std::min(source->end, copy->second->end));
     }
   }
   const auto is_promoted = [&](const AuditedOffset& offset) {
