@@ -215,7 +215,7 @@ asio::awaitable<absl::Status> CutOver::AbortTransactions() {
   }
   if (!open.empty())
     tell_(absl::StrCat("aborted ", open.size(), " open transactions; the source may still commit them, so run ",
-                       "verify --records before you fail back"));
+                       "verify --complete before you fail back"));
   co_return absl::OkStatus();
 }
 

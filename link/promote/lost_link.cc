@@ -219,7 +219,7 @@ void LostLink::TellPlan() const {
   tell_("nobody knows how many records of the source were still to be copied");
   if (const auto open = std::ranges::count_if(producers_, &KnownProducer::is_in_transaction); open > 0)
     tell_(absl::StrCat(open, " open transactions are aborted; the source may still commit them, so run ",
-                       "verify --records before you fail back"));
+                       "verify --complete before you fail back"));
 }
 
 asio::awaitable<absl::Status> LostLink::SkipProducerIds() {
