@@ -74,6 +74,8 @@ void CopyCheck::OnProduced(ByteSpan batch, const ModelLog::Appended& appended) {
     const std::string of = absl::StrCat(what, " is a copy of ", written.record.offset.value);
     if (written.fate != Fate::kCommitted) trace_.Report("COMMITTED", absl::StrCat(of, ", which is not committed"));
     if (source < next_) trace_.Report("ONCE", absl::StrCat(of, ", again"));
+    // A note that goes back permits duplicates. A mirror that finds the end of the copy needs none.
+    if (source >= after_last_batch_) next_ = std::max(next_, after_last_batch_);
     for (size_t skipped = next_; skipped < source; ++skipped)
       if (IsMissing(written_[skipped]))
         trace_.Report("ALL", absl::StrCat(of, ", but ", written_[skipped].record.offset.value, " was skipped"));
