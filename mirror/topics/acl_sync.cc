@@ -1,5 +1,6 @@
 #include "mirror/topics/acl_sync.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <boost/asio/this_coro.hpp>
@@ -10,6 +11,7 @@
 
 #include "log/async_event.h"
 #include "log/status.h"
+#include "session/admin/request_parts.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -80,6 +82,47 @@ std::string NameSomeAcls(const std::vector<AclCreation>& acls) {
     absl::StrAppend(&text, i == 0 ? "" : ", ", PrintAcl(acls[i]));
   if (acls.size() > kAclsNamedMax) absl::StrAppend(&text, " and ", acls.size() - kAclsNamedMax, " more");
   return text;
+}
+
+// Returns false if the cluster shows that it lets only super users use a topic without ACLs. Kafka lists the setting
+// if it is in the broker's file, but hides its value.
+asio::awaitable<absl::StatusOr<bool>> MayAllowEveryone(Admin& cluster) {
+  const std::string setting = "allow.everyone.if.no.acl.found";
+  const std::vector<BrokerId> brokers = cluster.LiveBrokers();
+  if (brokers.empty()) co_return absl::UnavailableError("the target lists no broker");
+  const BrokerId broker = brokers.front();
+  DescribeConfigsRequest request;
+  request.resources.push_back(
+      {ConfigResourceType::kBroker, absl::StrCat(broker.value), std::vector<std::string>(1, setting)});
+  DescribeConfigsResponse response;
+  const absl::Status called = co_await CallVia(cluster.ConnectTo(broker), request, response);
+  if (absl::IsUnimplemented(called)) co_return false;
+  SLIP_CO_RETURN_IF_ERROR(called);
+  for (const DescribeConfigsResult& result : response.results) {
+    // This client is no super user then, and uses a topic without ACLs all the same.
+    if (result.error_code == KafkaError::kClusterAuthorizationFailed) co_return true;
+    for (const DescribeConfigsResourceResult& each : result.configs)
+      if (each.name == setting) co_return !absl::EqualsIgnoreCase(each.value.value_or(""), "false");
+  }
+  co_return false;
+}
+
+// Takes the ACLs out of `missing` that would be the first of a topic which everybody may use, since they would lock
+// out all others, the mirror too. Returns them. The arguments outlive the call.
+asio::awaitable<absl::StatusOr<std::vector<AclCreation>>> TakeLockingAcls(
+    Admin& target, const std::vector<DescribeAclsResource>& there, std::vector<AclCreation>& missing) {
+  std::vector<AclCreation> first, others;
+  for (const AclCreation& acl : missing) {
+    const auto guards = [&acl](const DescribeAclsResource& each) {
+      return !each.acls.empty() && AppliesToTopic(each, acl.resource_name);
+    };
+    (std::ranges::any_of(there, guards) ? others : first).push_back(acl);
+  }
+  if (first.empty()) co_return first;
+  SLIP_CO_ASSIGN_OR_RETURN(const bool may_be_open, co_await MayAllowEveryone(target));
+  if (!may_be_open) co_return std::vector<AclCreation>();
+  missing = std::move(others);
+  co_return first;
 }
 
 }  // namespace
@@ -170,9 +213,14 @@ asio::awaitable<void> AclSync::Sync(const MirroredTopics& topics) {
 asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   SLIP_CO_ASSIGN_OR_RETURN(const auto here, co_await source_.DescribeTopicAcls());
   const absl::StatusOr<std::vector<DescribeAclsResource>> there = co_await target_.DescribeTopicAcls();
+  if (IsRetriable(there.status())) co_return there.status();
   const std::set<AclCreation> present = there.ok() ? AclsOfCopies(*there, topics) : created_;
   std::vector<AclCreation> missing = AclsForTarget(here, topics);
   std::erase_if(missing, [&](const AclCreation& acl) { return present.contains(acl); });
+  std::vector<AclCreation> locking;
+  if (there.ok()) {
+    SLIP_CO_ASSIGN_OR_RETURN(locking, co_await TakeLockingAcls(target_, *there, missing));
+  }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateAcls(missing));
   absl::Status result;
   for (size_t i = 0; i < missing.size(); ++i) {
@@ -181,7 +229,14 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   }
   if (!there.ok()) co_return result;
   const std::set<std::string> before = std::exchange(reported_, {});
-  for (const FollowNotice& left : ExplainLeftAcls(here, *there, topics, created_)) {
+  std::vector<FollowNotice> notices = ExplainLeftAcls(here, *there, topics, created_);
+  if (!locking.empty())
+    notices.push_back(
+        {.severity = NoticeSeverity::kWarning,
+         .text = absl::StrCat("the first ACLs of a topic are not copied: ", NameSomeAcls(locking),
+                              "; the target may have allow.everyone.if.no.acl.found=true, so they could lock out ",
+                              "its producers and this mirror; give those their ACLs there first")});
+  for (const FollowNotice& left : notices) {
     if (!before.contains(left.text)) notice_(left);
     reported_.insert(left.text);
   }

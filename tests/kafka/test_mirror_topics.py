@@ -3,7 +3,7 @@
 import signal
 import struct
 
-from harness import EXIT_DONE, EXIT_RUNTIME
+from harness import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME
 from kafka_cluster import KafkaCluster
 from program_runs import wait_until
 from test_mirror import MirrorTestCase
@@ -156,3 +156,22 @@ class MirrorTopicsTest(MirrorTestCase):
         config = self.mm2_file("east->west.topics = checked", "emit.checkpoints.enabled = true", "replication.policy.separator = -")
         self.check(EXIT_DONE, "mirror", "--config", config, "--until", "caught-up")
         self.assertEqual(self.target.driver.end_offsets("east-checkpoints-internal"), [1])
+
+
+class OpenTargetTest(MirrorTestCase):
+    """Everybody may use a topic of the target until it has an ACL."""
+
+    properties = AUTHORIZER
+    target_properties = (AUTHORIZER[0], "allow.everyone.if.no.acl.found=true")
+
+    def test_acls_lock_nobody_out(self):
+        self.driver.create_topic("open", [[1]])
+        self.driver.produce("open", 10)
+        self.driver.allow("open", "User:owner", "ALL")
+        held = self.mirror("open", extra=("--acls",), expected=EXIT_DIVERGENCE)
+        self.assertIn("the first ACLs of a topic are not copied: ALLOW READ on topic open for User:owner", held.stderr)
+        self.assertEqual((self.target.driver.acls(), self.target.driver.end_offsets("open")), ([], [10]))
+        self.target.driver.allow("open", "User:ANONYMOUS", "ALL")
+        wait_until(self.target.driver.acls, "the ACL at the broker")
+        self.mirror("open", extra=("--acls",))
+        self.assertEqual(self.target.driver.acls(), [("open", "User:ANONYMOUS", "ALL"), ("open", "User:owner", "READ")])
