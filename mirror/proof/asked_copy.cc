@@ -1,6 +1,7 @@
 #include "mirror/proof/asked_copy.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
 
 #include <optional>
 #include <set>
@@ -10,6 +11,7 @@
 #include "audit/deletion_rules.h"
 #include "fetcher/client/topic_filter.h"
 #include "log/deletion_settings.h"
+#include "mirror/topics/chosen_settings.h"
 #include "session/admin/topic_facts.h"
 
 namespace slipstream {
@@ -18,6 +20,16 @@ namespace {
 // The policy comes first, since it says which of the others apply.
 constexpr const char* kAuditedSettings[] = {kCleanupPolicy, "delete.retention.ms", "min.compaction.lag.ms",
                                             "retention.bytes", "retention.ms"};
+
+// Returns false if the mirror's note says that it has only taken this setting from the source.
+bool MayBeChosen(const CopiedSettings& given, const std::string& name, const DescribedSetting& at_source) {
+  const auto entry = given.find(kChosenEntry);
+  if (entry == given.end()) return true;
+  const std::string text = entry->second.value_or("");
+  const std::set<std::string> chosen = absl::StrSplit(text, ',');
+  return chosen.contains(name) || chosen.contains(kAllAreChosen) ||
+         (chosen.contains(kDefaultsAreChosen) && !at_source.is_dynamic);
+}
 
 }  // namespace
 
@@ -87,11 +99,15 @@ void FillAskedSettings(const absl::StatusOr<DescribedSettings>& source, const Ch
     const auto given = chosen.given.find(name);
     std::optional<std::string> value = at_source.value;
     const char* chosen_by = "--topic-config";
+    const char* doubt = "";
     if (rules.of_target.contains(name)) {
       value = AsValueOfKafka(name, rules.of_target.at(name));
-    } else if (given != chosen.given.end() && given->second && DeletesMore(name, given->second, value)) {
+    } else if (given != chosen.given.end() && given->second && DeletesMore(name, given->second, value) &&
+               MayBeChosen(chosen.given, name, at_source)) {
       value = given->second;
       chosen_by = "the mirror has set";
+      if (!chosen.given.contains(kChosenEntry))
+        doubt = "; an earlier release has not noted whether that is from --topic-config or an old value of the source";
     } else if (!follows_source && !topic.copy_settings.ok()) {
       topic.asked = topic.copy_settings.status();
       return;
@@ -103,7 +119,7 @@ void FillAskedSettings(const absl::StatusOr<DescribedSettings>& source, const Ch
     asked[name] = *value;
     if (name == kCleanupPolicy) policies = PoliciesOf(value);
     if (at_source.value && AppliesToPolicies(name, policies) && DeletesMore(name, value, at_source.value))
-      topic.settings_excuse = absl::StrCat(chosen_by, " ", name, "=", *value);
+      topic.settings_excuse = absl::StrCat(chosen_by, " ", name, "=", *value, doubt);
   }
   topic.asked = std::move(asked);
 }

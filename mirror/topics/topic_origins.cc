@@ -11,7 +11,9 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "mirror/topics/chosen_settings.h"
 #include "mirror/topics/copy_login.h"
+#include "session/admin/topic_facts.h"
 
 namespace slipstream {
 namespace {
@@ -39,6 +41,24 @@ RetentionLimits LimitsIn(const CopiedSettings& given) {
   for (const auto& [name, value] : given)
     if (value) settings[name] = *value;
   return RetentionOf(settings);
+}
+
+// Returns `given` with the kChosenEntry of this mirror.
+CopiedSettings WithChoicesOf(const MirrorConfig& config, CopiedSettings given) {
+  given.erase(kChosenEntry);
+  if (given.empty()) return given;
+  const SettingRules& rules = config.setting_rules;
+  std::set<std::string> chosen;
+  if (!config.copy_settings) chosen.insert(kAllAreChosen);
+  if (rules.defaults_from == DefaultsFrom::kTarget) chosen.insert(kDefaultsAreChosen);
+  for (const auto& [name, value] : given) {
+    const auto own = rules.of_target.find(name);
+    if (own == rules.of_target.end() ? !IsCopied(name, rules).value_or(true)
+                                     : !DeletesMore(name, value, AsValueOfKafka(name, own->second)))
+      chosen.insert(name);
+  }
+  given[kChosenEntry] = absl::StrJoin(chosen, ",");
+  return given;
 }
 
 // In notes. Earlier releases skip a field that they do not know, if it has no space.
@@ -83,7 +103,7 @@ TopicNote ParseNote(absl::string_view text) {
   TopicNote note{.origins = ParseOrigins(text), .given = {}, .ended = {}, .stopped = {}};
   for (const absl::string_view part : absl::StrSplit(text, ',', absl::SkipEmpty())) {
     const std::pair<absl::string_view, absl::string_view> setting = absl::StrSplit(part, absl::MaxSplits('=', 1));
-    if (DecidesAboutDeletion(setting.first))
+    if (DecidesAboutDeletion(setting.first) || setting.first == kChosenEntry)
       note.given[std::string(setting.first)] = absl::StrReplaceAll(setting.second, {{"+", ","}});
     if (setting.first == kEnded) note.ended.emplace(setting.second);
     if (const size_t at = setting.second.find('@'); setting.first == kCopyOf && at != absl::string_view::npos)
@@ -268,7 +288,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     if (const auto found = at_source_.find(from); found != at_source_.end()) note.origins = found->second.origins;
     note.origins[source_.cluster_id] = Now();
     note.copy_of[source_.cluster_id] = from;
-    note.given = GivenSettings(to);
+    note.given = WithChoicesOf(config_, GivenSettings(to));
     note.former = FormerRetentionOf(to);
     note.stopped = NoteOf(to).stopped;
     const auto stored = stored_.find(to);
