@@ -257,7 +257,8 @@ Judgement JudgeOffset(const GroupFacts& group, const AuditedOffset& offset) {
 
 Judgement JudgeGroup(GroupFacts group, Promise promise) {
   if (!group.excuse.empty()) return {Cause::kFlag, group.excuse};
-  if (absl::IsNotFound(group.offsets.status())) return {Cause::kNotAtSource};
+  if (absl::IsNotFound(group.offsets.status()))
+    return {Cause::kNotAtSource, std::string(group.offsets.status().message())};
   if (!group.offsets.ok()) return Unanswered(Cause::kSourceUnknown, group.offsets.status());
   if (!group.copy_read.ok())
     return group.refusal.ok() ? Unanswered(Cause::kCopyUnknown, group.copy_read)

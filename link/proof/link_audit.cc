@@ -164,13 +164,9 @@ asio::awaitable<AuditReport> LinkAudit::Run() {
   });
   AuditReport report = Judge(facts_, RefusedChecks::kSkip);
   // A group that the source has forgotten is mostly out of use. It gets a warning, and holds up no cut-over.
-  std::set<std::string> forgotten;
-  for (const GroupFacts& group : facts_.groups)
-    if (group.offsets.ok() && std::ranges::all_of(*group.offsets, &AuditedOffset::is_leftover))
-      forgotten.insert(group.name);
   for (AuditItem& item : report.items) {
     AddReason(item);
-    if (item.cause == Cause::kGroupAhead && forgotten.contains(item.name)) item.fails = false;
+    if (item.cause == Cause::kGroupAhead && forgotten_.contains(item.name)) item.fails = false;
   }
   co_return report;
 }
@@ -207,10 +203,10 @@ asio::awaitable<void> LinkAudit::Ask() {
   if (groups) co_await groups->Complete();
   if (!groups || order_.moment != Moment::kBeforeCutOver || !link_.config().commit_group_offsets) co_return;
   const Admin::GroupFilter is_wanted = [this](const ListedGroup& group) { return link_.groups().IsWanted(group); };
-  const GroupsAtSource at_copy = co_await ReadGroupsAtCopy(tasks_, copy.admin(), is_wanted, facts_);
+  const GroupsAtCopy at_copy = co_await ReadGroupsAtCopy(tasks_, copy.admin(), is_wanted);
   const std::set<std::string> suspects = FindGroupsWithLeftovers(at_copy, facts_);
   const GroupsAtSource at_source = co_await ReadGroupsAgain(tasks_, source.admin(), suspects);
-  AddLeftovers(at_copy, at_source, facts_);
+  forgotten_ = AddLeftovers(at_copy, at_source, facts_);
 }
 
 asio::awaitable<void> LinkAudit::AskMissingSettings(AuditedCluster& source) {

@@ -65,8 +65,9 @@ class LinkAudit {
   const LinkAuditOrder order_;
   TaskGroup tasks_;  // cancelled with the link's
   AuditFacts facts_;
-  std::set<std::string> uncopied_;  // the source's topics; one of their name at the target is no copy
-  Starts taken_over_;               // the noted starts of the copies that a failback took over
+  std::set<std::string> uncopied_;   // the source's topics; one of their name at the target is no copy
+  std::set<std::string> forgotten_;  // groups with offsets at the copy, and none at the source
+  Starts taken_over_;                // the noted starts of the copies that a failback took over
 };
 
 }  // namespace slipstream

@@ -1,5 +1,7 @@
 #include "mirror/proof/leftover_offsets.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -21,6 +23,23 @@ struct Leftover {
   AuditedOffset offset;
 };
 
+// No broker lists the groups of a partition without a leader. The metadata of `cluster` may lack that topic.
+asio::awaitable<absl::Status> LookForCoordinators(Admin& cluster) {
+  const std::set<std::string> names = {"__consumer_offsets"};
+  const std::vector<BrokerId> brokers = cluster.LiveBrokers();
+  for (const BrokerId broker : brokers) {
+    const absl::StatusOr<ClusterMetadata> found = co_await cluster.LookUpTopics(broker, names);
+    if (!found.ok()) continue;  // the list of groups has that error
+    for (const auto& [name, topic] : found->topics)
+      for (const auto& [number, partition] : topic.partitions)
+        if (names.contains(name) && partition.leader < BrokerId{0})
+          co_return absl::UnavailableError(
+              absl::StrCat(name, "-", number, " has no leader, so its groups have no coordinator"));
+    break;
+  }
+  co_return absl::OkStatus();
+}
+
 // Its error is one that may pass, and did not. The groups of other errors are in the result, or the cluster has none.
 asio::awaitable<GroupsWithOffsets> ReadGroupsPatiently(TaskGroup& owner, Admin& cluster,
                                                        const Admin::GroupFilter& is_wanted) {
@@ -28,8 +47,9 @@ asio::awaitable<GroupsWithOffsets> ReadGroupsPatiently(TaskGroup& owner, Admin& 
   const std::set<std::string> only_listed;
   InterruptibleSleep pause(owner);
   for (;;) {
+    const absl::Status coordinated = co_await LookForCoordinators(cluster);
     GroupsWithOffsets read = co_await cluster.ReadGroups(is_wanted, only_listed);
-    if (!IsRetriable(read.incomplete)) read.incomplete = absl::OkStatus();
+    if (!IsRetriable(read.incomplete)) read.incomplete = coordinated;
     for (const FetchedOffsetsOfGroup& group : read.groups)
       if (const absl::Status refused = cluster.GroupRefusal(group.group_id, "reading offsets", group.error_code);
           IsRetriable(refused))
@@ -47,7 +67,8 @@ std::vector<Leftover> FindLeftovers(const GroupsAtSource& at_copy, const AuditFa
     if (topic.excuse.empty() && !topic.is_handed_over && topic.source.ok() && topic.copy.ok())
       topics[topic.copy_name] = &topic;
   std::map<std::string, const GroupFacts*> judged;
-  for (const GroupFacts& group : facts.groups) judged[group.name] = &group;
+  for (const GroupFacts& group : facts.groups)
+    if (!absl::IsNotFound(group.offsets.status())) judged[group.name] = &group;
   for (const auto& [name, committed] : at_copy.offsets) {
     if (!committed.ok()) continue;
     std::set<TopicPartition> known;
@@ -74,31 +95,33 @@ std::vector<Leftover> FindLeftovers(const GroupsAtSource& at_copy, const AuditFa
 
 }  // namespace
 
-asio::awaitable<GroupsAtSource> ReadGroupsAtCopy(TaskGroup& owner, Admin& copy, const Admin::GroupFilter& is_wanted,
-                                                 const AuditFacts& facts) {
-  std::set<std::string> judged;
-  for (const GroupFacts& group : facts.groups) judged.insert(group.name);
+asio::awaitable<GroupsAtCopy> ReadGroupsAtCopy(TaskGroup& owner, Admin& copy, const Admin::GroupFilter& is_wanted) {
   // A group gets a protocol type from its first member. Consumers commit a leader epoch, and mirrors do not.
-  const Admin::GroupFilter may_be_copied = [&](const ListedGroup& group) -> absl::StatusOr<bool> {
-    if (!judged.contains(group.group_id) && !group.protocol_type.empty()) return false;
+  std::set<std::string> had_members;
+  const Admin::GroupFilter note_members = [&](const ListedGroup& group) {
+    if (!group.protocol_type.empty()) had_members.insert(group.group_id);
     return is_wanted(group);
   };
-  const GroupsWithOffsets read = co_await ReadGroupsPatiently(owner, copy, may_be_copied);
-  GroupsAtSource found;
-  if (!read.incomplete.ok()) found.incomplete = Annotate(read.incomplete, "at the copy");
+  const GroupsWithOffsets read = co_await ReadGroupsPatiently(owner, copy, note_members);
+  GroupsAtCopy found;
+  if (!read.incomplete.ok()) found.groups.incomplete = Annotate(read.incomplete, "at the copy");
   for (const FetchedOffsetsOfGroup& group : read.groups) {
-    std::map<TopicPartition, Offset>& offsets = found.offsets[group.group_id].emplace();
-    for (const FetchedOffsetsOfTopic& topic : group.topics)
-      for (const FetchedOffset& offset : topic.partitions)
-        if (offset.committed_leader_epoch < LeaderEpoch{0} || judged.contains(group.group_id))
-          offsets[{topic.name, offset.partition_index}] = offset.committed_offset;
+    std::map<TopicPartition, Offset>& offsets = found.groups.offsets[group.group_id].emplace();
+    for (const FetchedOffsetsOfTopic& topic : group.topics) {
+      for (const FetchedOffset& offset : topic.partitions) {
+        const TopicPartition partition{topic.name, offset.partition_index};
+        offsets[partition] = offset.committed_offset;
+        if (offset.committed_leader_epoch >= LeaderEpoch{0} || had_members.contains(group.group_id))
+          found.of_consumers.emplace(group.group_id, partition);
+      }
+    }
   }
   co_return found;
 }
 
-std::set<std::string> FindGroupsWithLeftovers(const GroupsAtSource& at_copy, const AuditFacts& facts) {
+std::set<std::string> FindGroupsWithLeftovers(const GroupsAtCopy& at_copy, const AuditFacts& facts) {
   std::set<std::string> names;
-  for (const Leftover& leftover : FindLeftovers(at_copy, facts)) names.insert(leftover.group);
+  for (const Leftover& leftover : FindLeftovers(at_copy.groups, facts)) names.insert(leftover.group);
   return names;
 }
 
@@ -128,25 +151,35 @@ asio::awaitable<GroupsAtSource> ReadGroupsAgain(TaskGroup& owner, Admin& source,
   co_return found;
 }
 
-void AddLeftovers(const GroupsAtSource& at_copy, const GroupsAtSource& at_source, AuditFacts& facts) {
-  std::vector<Leftover> leftovers = FindLeftovers(at_copy, facts);
-  facts.groups_listed.Update(at_copy.incomplete);
+std::set<std::string> AddLeftovers(const GroupsAtCopy& at_copy, const GroupsAtSource& at_source, AuditFacts& facts) {
+  std::vector<Leftover> leftovers = FindLeftovers(at_copy.groups, facts);
+  facts.groups_listed.Update(at_copy.groups.incomplete);
   facts.groups_listed.Update(at_source.incomplete);
   std::map<std::string, size_t> places;  // in facts.groups
   for (size_t i = 0; i < facts.groups.size(); ++i) places[facts.groups[i].name] = i;
+  std::set<std::string> forgotten;
   for (Leftover& leftover : leftovers) {
     const auto now = at_source.offsets.find(leftover.group);
     if (now == at_source.offsets.end() || !now->second.ok() || now->second->contains(leftover.at_source)) continue;
+    const bool is_at_source = !now->second->empty();
+    if (!is_at_source && at_copy.of_consumers.contains({leftover.group, leftover.offset.partition})) continue;
     const auto [place, is_new] = places.try_emplace(leftover.group, facts.groups.size());
-    if (is_new) {
-      GroupFacts& group = facts.groups.emplace_back();
-      group.name = group.copy_name = leftover.group;
+    GroupFacts& group = is_new ? facts.groups.emplace_back() : facts.groups[place->second];
+    if (is_new) group.name = group.copy_name = leftover.group;
+    if (is_new && !is_at_source) forgotten.insert(leftover.group);
+    if (!group.offsets.ok()) {
+      if (!is_new && !is_at_source) continue;  // it is named, and the source lacks it
       group.offsets.emplace();
       group.copy_read = absl::OkStatus();
       group.runs_at_copy = false;
     }
-    facts.groups[place->second].offsets->push_back(std::move(leftover.offset));
+    // The group may have advanced in the topics that are handed over, but the leftover lies in another.
+    if (std::exchange(group.is_handed_over, false))
+      for (AuditedOffset& offset : *group.offsets)
+        if (offset.copy) offset.place.highest = std::max(offset.place.highest, *offset.copy);
+    group.offsets->push_back(std::move(leftover.offset));
   }
+  return forgotten;
 }
 
 }  // namespace slipstream

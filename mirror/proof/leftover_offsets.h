@@ -6,6 +6,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 
 #include "audit/facts.h"
 #include "log/task_group.h"
@@ -14,15 +15,20 @@
 
 namespace slipstream {
 
-// Reads the wanted groups that `facts` has, and the other wanted ones that no consumer has used at the copy.
-asio::awaitable<GroupsAtSource> ReadGroupsAtCopy(TaskGroup& owner, Admin& copy, const Admin::GroupFilter& is_wanted,
-                                                 const AuditFacts& facts);
+struct GroupsAtCopy {
+  GroupsAtSource groups;
+  // Offsets that a consumer may have committed at the copy. They count only if the source has their group too.
+  std::set<std::pair<std::string, TopicPartition>> of_consumers;
+};
+
+asio::awaitable<GroupsAtCopy> ReadGroupsAtCopy(TaskGroup& owner, Admin& copy, const Admin::GroupFilter& is_wanted);
 // Pure.
-std::set<std::string> FindGroupsWithLeftovers(const GroupsAtSource& at_copy, const AuditFacts& facts);
+std::set<std::string> FindGroupsWithLeftovers(const GroupsAtCopy& at_copy, const AuditFacts& facts);
 // Reads these groups at the source, since a first commit may have been copied meanwhile. The result has no offsets for
 // a group that the source lacks, and leaves out one that it forbids.
 asio::awaitable<GroupsAtSource> ReadGroupsAgain(TaskGroup& owner, Admin& source, const std::set<std::string>& names);
-// Adds the leftovers of the groups in `at_source`. Pure.
-void AddLeftovers(const GroupsAtSource& at_copy, const GroupsAtSource& at_source, AuditFacts& facts);
+// Adds the leftovers of the groups in `at_source`. Returns the groups that this adds although the source has no offset
+// of them in any topic. Pure.
+std::set<std::string> AddLeftovers(const GroupsAtCopy& at_copy, const GroupsAtSource& at_source, AuditFacts& facts);
 
 }  // namespace slipstream

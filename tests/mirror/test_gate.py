@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 
 from test_runs import ABORT, COMMIT, TRANSACTIONAL, batch_of_one, end_of_transaction
@@ -10,7 +11,7 @@ from two_leaders import TwoLeadersTestCase
 # isort: split
 from messages import DESCRIBE_SETTINGS, LIST_GROUPS, METADATA
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE
-from troubles import TOPIC_AUTHORIZATION_FAILED
+from troubles import LEADER_NOT_AVAILABLE, TOPIC_AUTHORIZATION_FAILED
 
 
 def url(cluster):
@@ -147,6 +148,53 @@ class ClustersGateTest(GateTestCase):
         self.assertEqual(self.gate(), {"group:billing": "group-ahead", "group:gone": "group-ahead"})
         self.assertEqual(self.gate("--group", "bill.*"), {"group:billing": "group-ahead"})
         self.assertEqual(self.gate("--topic", "quiet"), {})
+
+    def test_a_leftover_counts_whatever_the_pattern(self):
+        self.source.produce("quiet", 0, range(5))
+        self.mirror("--group", ".*")
+        self.assertRegex(self.check(EXIT_DIVERGENCE, "verify", "--complete", url(self.source), url(self.target), "--topic", "quiet",
+                                    "--group", "billing").stdout, "group billing: .*it has no offsets of these topics")
+        self.target.commit("billing", "quiet", 0, 5)  # `lead` lists each group as one that has had members
+        for topics in "quiet", ".*":
+            for groups in "billing", ".*":
+                self.assertEqual(self.gate("--topic", topics, "--group", groups), {"group:billing": "group-ahead"}, (topics, groups))
+
+    def test_leftovers_are_looked_for_when_all_groups_have_a_coordinator(self):
+        self.mirror("--group", ".*")
+        self.source.produce("quiet", 0, range(5))
+        self.mirror()
+        looks = []
+
+        def elect_late(call):
+            """The group is listed only after the election."""
+            response = call.forward()
+            if [topic["name"] for topic in call.request["topics"] or []] != ["__consumer_offsets"]:
+                return response
+            looks.append(call)
+            if len(looks) == 3:
+                self.target.commit("billing", "quiet", 0, 5)
+            if len(looks) >= 3:
+                return response
+            partition = {"error": LEADER_NOT_AVAILABLE, "index": 0, "leader": -1, "epoch": 0, "replicas": [], "isr": [], "offline": []}
+            return response | {"topics": [topic | {"error": 0, "partitions": [partition]} for topic in response["topics"]]}
+
+        self.target.proxy.rules = {METADATA: elect_late}
+        self.assertEqual(self.gate(), {"group:billing": "group-ahead"})
+
+    def test_only_a_chosen_setting_excuses_a_copy_that_keeps_less(self):
+        self.source.delete_group("billing")
+        for name, less, more in ("retention.ms", 3_600_000, -1), ("cleanup.policy", "compact", "delete"):
+            for flags, findings in (("--topic-config", f"{name}={less}"), {}), ((), {"settings:quiet": "keeps-less"}):
+                self.source.set("quiet", name, less)
+                self.mirror("--exclude", "orders", *flags)
+                self.source.set("quiet", name, more)
+                self.assertEqual(self.gate("--topic", "quiet"), findings, (name, flags))
+            _, note = self.target.committed("slipstream-mirror-origins")["quiet", 0]
+            self.target.commit("slipstream-mirror-origins", "quiet", 0, 0, re.sub(",chosen=[^,]*", "", note))  # as earlier releases
+            self.assertIn(f"{name}={less}; an earlier release has not noted",
+                          self.check(EXIT_DONE, "verify", "--complete", url(self.source), url(self.target), "--topic", "quiet").stdout)
+            self.mirror("--exclude", "orders")
+            self.assertEqual(self.gate("--topic", "quiet"), {})
 
     def test_no_side_is_a_copy_of_itself(self):
         self.check(EXIT_USAGE, "verify", "--complete", url(self.source), url(self.source))
@@ -296,6 +344,17 @@ class StoredGateTest(GateTestCase):
         self.assertIn("to do  give the --at of the restore", self.screen(*sides))
         for flags, warns in ((), True), (("--group", ".*"), False):
             self.assertEqual("no group is checked" in self.check(EXIT_DIVERGENCE, "verify", "--complete", *sides, *flags).stderr, warns)
+
+    def test_a_promoted_topic_excuses_no_leftover_in_another(self):
+        self.source.produce("quiet", 0, range(5))
+        shutil.copytree(self.follow(), self.home / "promoted")
+        promoted = self.lead("promoted")
+        promoted.commit("billing", "orders", 0, 8)
+        promoted.commit("slipstream-mirror-settings", "orders", 0, 0, "own retention.ms=-1\n")  # as a link leaves it
+        self.assertEqual(self.findings(url(self.source), url(promoted)), {})
+        promoted.commit("billing", "quiet", 0, 5)
+        self.assertRegex(self.check(EXIT_DIVERGENCE, "verify", "--complete", url(self.source), url(promoted)).stdout,
+                         r"group billing: .*\(quiet-0 at offset 5, and the source has none\); 5 offsets")
 
     def test_a_transaction_that_promote_aborted_fails_once_it_is_committed(self):
         shared = [batch_of_one(0, b"plain"), batch_of_one(1, b"open", attributes=TRANSACTIONAL)]

@@ -281,12 +281,13 @@ class GateGatherer {
       return config_.groups.Matches(group).value_or(false);
     };
     const std::set<std::string> only_listed;
-    GroupsAtSource in_b, in_a;
+    GroupsAtCopy in_b;
+    GroupsAtSource in_a;
     if (b_->cluster() != nullptr)
-      in_b = co_await ReadGroupsAtCopy(tasks_, b_->cluster()->admin(), is_wanted, facts());
+      in_b = co_await ReadGroupsAtCopy(tasks_, b_->cluster()->admin(), is_wanted);
     else
-      in_b = co_await b_->ReadGroups(is_chosen, only_listed);
-    if (b_->cluster() == nullptr && !in_b.incomplete.ok()) co_return;  // each group of A has this error
+      in_b.groups = co_await b_->ReadGroups(is_chosen, only_listed);
+    if (b_->cluster() == nullptr && !in_b.groups.incomplete.ok()) co_return;  // each group of A has this error
     const std::set<std::string> suspects = FindGroupsWithLeftovers(in_b, facts());
     if (a_->cluster() != nullptr)
       in_a = co_await ReadGroupsAgain(tasks_, a_->cluster()->admin(), suspects);
