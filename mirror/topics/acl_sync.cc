@@ -84,33 +84,40 @@ std::string NameSomeAcls(const std::vector<AclCreation>& acls) {
   return text;
 }
 
-// Returns false if the cluster shows that it lets only super users use a topic without ACLs. Kafka lists the setting
-// if it is in the broker's file, but hides its value.
-asio::awaitable<absl::StatusOr<bool>> MayAllowEveryone(Admin& cluster) {
-  const std::string setting = "allow.everyone.if.no.acl.found";
+enum class AccessWithoutAcl : uint8_t { kSuperUsers, kEveryone, kHidden };
+
+// Returns who may use a topic without ACLs, given that this client does. Kafka lists the authorizer's settings if they
+// are in the broker's file, but hides their values.
+asio::awaitable<absl::StatusOr<AccessWithoutAcl>> ReadAccessWithoutAcl(Admin& cluster) {
+  const std::vector<std::string> names = {"allow.everyone.if.no.acl.found", "super.users"};
   const std::vector<BrokerId> brokers = cluster.LiveBrokers();
   if (brokers.empty()) co_return absl::UnavailableError("the target lists no broker");
   const BrokerId broker = brokers.front();
   DescribeConfigsRequest request;
-  request.resources.push_back(
-      {ConfigResourceType::kBroker, absl::StrCat(broker.value), std::vector<std::string>(1, setting)});
+  request.resources.push_back({ConfigResourceType::kBroker, absl::StrCat(broker.value), names});
   DescribeConfigsResponse response;
   const absl::Status called = co_await CallVia(cluster.ConnectTo(broker), request, response);
-  if (absl::IsUnimplemented(called)) co_return false;
+  if (absl::IsUnimplemented(called)) co_return AccessWithoutAcl::kSuperUsers;
   SLIP_CO_RETURN_IF_ERROR(called);
+  bool may_be_open = false, has_super_users = false;
   for (const DescribeConfigsResult& result : response.results) {
-    // This client is no super user then, and uses a topic without ACLs all the same.
-    if (result.error_code == KafkaError::kClusterAuthorizationFailed) co_return true;
-    for (const DescribeConfigsResourceResult& each : result.configs)
-      if (each.name == setting) co_return !absl::EqualsIgnoreCase(each.value.value_or(""), "false");
+    // A super user is never refused.
+    if (result.error_code == KafkaError::kClusterAuthorizationFailed) co_return AccessWithoutAcl::kEveryone;
+    for (const DescribeConfigsResourceResult& each : result.configs) {
+      if (each.name == names[0]) may_be_open = !absl::EqualsIgnoreCase(each.value.value_or(""), "false");
+      if (each.name == names[1]) has_super_users = true;
+    }
   }
-  co_return false;
+  if (!may_be_open) co_return AccessWithoutAcl::kSuperUsers;
+  co_return has_super_users ? AccessWithoutAcl::kHidden : AccessWithoutAcl::kEveryone;
 }
 
-// Takes the ACLs out of `missing` that would be the first of a topic which everybody may use, since they would lock
-// out all others, the mirror too. Returns them. The arguments outlive the call.
-asio::awaitable<absl::StatusOr<std::vector<AclCreation>>> TakeLockingAcls(
-    Admin& target, const std::vector<DescribeAclsResource>& there, std::vector<AclCreation>& missing) {
+// The first ACL of a topic that everybody may use locks out all others, the mirror too. Takes such ACLs out of
+// `missing`, or only warns of them if the target hides who may use the topic. Returns the warning, or "". The arguments
+// outlive the call.
+asio::awaitable<absl::StatusOr<std::string>> GuardFirstAcls(Admin& target,
+                                                            const std::vector<DescribeAclsResource>& there,
+                                                            std::vector<AclCreation>& missing) {
   std::vector<AclCreation> first, others;
   for (const AclCreation& acl : missing) {
     const auto guards = [&acl](const DescribeAclsResource& each) {
@@ -118,11 +125,16 @@ asio::awaitable<absl::StatusOr<std::vector<AclCreation>>> TakeLockingAcls(
     };
     (std::ranges::any_of(there, guards) ? others : first).push_back(acl);
   }
-  if (first.empty()) co_return first;
-  SLIP_CO_ASSIGN_OR_RETURN(const bool may_be_open, co_await MayAllowEveryone(target));
-  if (!may_be_open) co_return std::vector<AclCreation>();
+  if (first.empty()) co_return std::string();
+  SLIP_CO_ASSIGN_OR_RETURN(const AccessWithoutAcl access, co_await ReadAccessWithoutAcl(target));
+  if (access == AccessWithoutAcl::kSuperUsers) co_return std::string();
+  if (access == AccessWithoutAcl::kHidden)
+    co_return absl::StrCat("these are the first ACLs of a topic: ", NameSomeAcls(first), "; if the target has ",
+                           "allow.everyone.if.no.acl.found=true, its producers and this mirror now need ACLs too");
   missing = std::move(others);
-  co_return first;
+  co_return absl::StrCat("the first ACLs of a topic are not copied: ", NameSomeAcls(first), "; the target has ",
+                         "allow.everyone.if.no.acl.found=true, so they would lock out its producers and this mirror; ",
+                         "give those their ACLs there first");
 }
 
 }  // namespace
@@ -217,9 +229,9 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   const std::set<AclCreation> present = there.ok() ? AclsOfCopies(*there, topics) : created_;
   std::vector<AclCreation> missing = AclsForTarget(here, topics);
   std::erase_if(missing, [&](const AclCreation& acl) { return present.contains(acl); });
-  std::vector<AclCreation> locking;
+  std::string warning;
   if (there.ok()) {
-    SLIP_CO_ASSIGN_OR_RETURN(locking, co_await TakeLockingAcls(target_, *there, missing));
+    SLIP_CO_ASSIGN_OR_RETURN(warning, co_await GuardFirstAcls(target_, *there, missing));
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateAcls(missing));
   absl::Status result;
@@ -230,12 +242,7 @@ asio::awaitable<absl::Status> AclSync::Create(const MirroredTopics& topics) {
   if (!there.ok()) co_return result;
   const std::set<std::string> before = std::exchange(reported_, {});
   std::vector<FollowNotice> notices = ExplainLeftAcls(here, *there, topics, created_);
-  if (!locking.empty())
-    notices.push_back(
-        {.severity = NoticeSeverity::kWarning,
-         .text = absl::StrCat("the first ACLs of a topic are not copied: ", NameSomeAcls(locking),
-                              "; the target may have allow.everyone.if.no.acl.found=true, so they could lock out ",
-                              "its producers and this mirror; give those their ACLs there first")});
+  if (!warning.empty()) notices.push_back({.severity = NoticeSeverity::kWarning, .text = warning});
   for (const FollowNotice& left : notices) {
     if (!before.contains(left.text)) notice_(left);
     reported_.insert(left.text);

@@ -175,3 +175,16 @@ class OpenTargetTest(MirrorTestCase):
         wait_until(self.target.driver.acls, "the ACL at the broker")
         self.mirror("open", extra=("--acls",))
         self.assertEqual(self.target.driver.acls(), [("open", "User:ANONYMOUS", "ALL"), ("open", "User:owner", "READ")])
+
+
+class ClosedTargetTest(MirrorTestCase):
+    """The target sets the same value to false, which it hides too. The mirror is a super user."""
+
+    properties = AUTHORIZER
+    target_properties = (*AUTHORIZER, "allow.everyone.if.no.acl.found=false")
+
+    def test_the_first_acls_are_copied_with_a_warning(self):
+        self.driver.create_topic("closed", [[1]])
+        self.driver.allow("closed", "User:owner", "ALL")
+        self.assertIn("these are the first ACLs of a topic", self.mirror("closed", extra=("--acls",)).stderr)
+        self.assertEqual(self.target.driver.acls(), [("closed", "User:owner", "READ")])
