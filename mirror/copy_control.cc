@@ -144,7 +144,17 @@ bool CopyControl::PassGap(MirroredPartition& partition, const MirrorPosition& po
                                               " before they were copied")
                                : absl::StrCat("the source deleted everything below offset ", position.source_next.value,
                                               ", perhaps before all of it was copied");
-  if (!config_.PassesGaps(partition.source.topic)) {
+  const std::string& topic = partition.source.topic;
+  // The first copied record would count as proof of the direction, and the target's own records would be deleted.
+  if (position.gap_start < Offset{0} && config_.purged.Matches(topic).value_or(false) &&
+      !config_.confirmed_copies.Matches(topic).value_or(false)) {
+    StopPartition(partition, MirrorState::kDiverged,
+                  absl::FailedPreconditionError(
+                      "the target's last records are not in the source, and --follow-deletes would delete them; if "
+                      "they are copies, start once with --confirm-direction TOPIC"));
+    return false;
+  }
+  if (!config_.PassesGaps(topic)) {
     StopPartition(partition, MirrorState::kGap, absl::OutOfRangeError(lost));
     return false;
   }

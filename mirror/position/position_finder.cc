@@ -151,6 +151,7 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
       SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
       position.source_next = std::max(start, std::min(after.value_or(start), position.target_end));
       position.is_jump = true;
+      position.foreign = search->has_last ? 0 : 1;  // or compaction has removed the last one from the source
       co_return position;
     }
     if (search->after_row.size() == 1) {
@@ -178,7 +179,8 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
   const bool all_is_newer = search->from ? *search->from <= source_start : !search->has_batches;
   if (all_is_newer && search->has_last) {  // the source has deleted only older ones of the compared records
     position.source_next = *search->after_last;
-  } else if (!all_is_newer || source_start == Offset{0}) {
+  } else if (!all_is_newer || source_start == Offset{0} || search->after_last) {
+    // The source deletes its oldest records first. If it has some of the compared ones, it never had the later ones.
     position.question = OpenQuestion::kNoPlace;
   } else if (position.target_end != source_start) {
     // A copy never has more offsets than its source. So only one that ends at the source's start is known to lack

@@ -1,9 +1,12 @@
 """What deletes at the target first proves that the target has the copy."""
 
+import itertools
+import struct
+
 from two_leaders import TwoLeadersTestCase
 
 # isort: split
-from client import EARLIEST
+from client import EARLIEST, record_batch
 from program_runs import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME
 
 DIRECTIONS, POSITIONS = "slipstream-mirror-directions", "slipstream-mirror-positions"
@@ -103,3 +106,39 @@ class DirectionTest(TwoLeadersTestCase):
         for flags in (), CONFIRM:
             self.check(EXIT_DONE, *self.mirror_args(*REPAIR, *flags, "--dry-run"))
         self.assertNotIn(DIRECTIONS, self.target.groups())
+
+    def test_records_of_others_are_no_gap(self):
+        """Whatever the source has deleted, and whichever flag passes gaps, the target keeps its own records and gets no duplicates."""
+        self.copy_records(range(50))
+        self.target.put("orders", 0, [("own", str(number)) for number in range(30)])
+        for before, flags in itertools.product((10, 50), ((), PURGE, ("--on-gap", "continue"))):
+            self.source.delete_records("orders", 0, before)
+            self.assertIn("something else has written", self.mirror(*flags, expected=EXIT_RUNTIME).stderr)
+            self.assertEqual(list(self.target.read("orders", 0)), list(range(80)))
+
+    def test_records_of_others_do_not_restart_a_compacted_copy(self):
+        self.copy_records(range(50))
+        self.target.put("orders", 0, [("own", "value")])
+        self.source = self.lead_with_log(self.source, [struct.pack(">q", at) + record_batch([("key", "value")])[8:] for at in (60, 70)])
+        self.assertIn("something else has written", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(self.target.offset("orders", 0), 51)
+
+    def test_a_swapped_mirror_without_notes_deletes_no_record(self):
+        self.copy_records(range(50))
+        self.source.produce("orders", 0, range(50, 100))
+        self.delete_notes(DIRECTIONS, POSITIONS)
+        self.swap()
+        for before in 10, 50:
+            self.source.delete_records("orders", 0, before)
+            self.mirror(*PURGE, expected=EXIT_RUNTIME)
+            self.assertEqual(list(self.target.read("orders", 0)), list(range(100)))
+
+    def test_a_copy_that_only_the_user_knows_is_confirmed(self):
+        self.copy_records(range(50))
+        self.delete_notes(DIRECTIONS, POSITIONS)
+        self.source.produce("orders", 0, range(50, 100))
+        self.source.delete_records("orders", 0, 70)
+        self.assertIn(HOW, self.mirror(*PURGE, expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(list(self.target.read("orders", 0)), list(range(50)))
+        self.mirror(*PURGE, *CONFIRM)
+        self.assertEqual(list(self.target.read("orders", 0)), list(range(50, 80)))

@@ -77,6 +77,10 @@ MirrorPosition AfterOthers(int64_t records) {
   position.foreign = records;
   return position;
 }
+MirrorPosition WithoutLastRecord(MirrorPosition position) {
+  position.foreign = 1;
+  return position;
+}
 const Choices kWaysBack = {{"back", Finds(&PositionEvidence::way_back, JumpTo(600))},
                            {"back-ahead", Finds(&PositionEvidence::way_back, JumpTo(600, kAhead))},
                            {"back-ahead-gap", Finds(&PositionEvidence::way_back, With(JumpTo(600, kAhead), {kGap}))}};
@@ -95,6 +99,7 @@ const Choices kRepairs = {{"repair", Finds(&PositionEvidence::repaired, With(Jum
 const Choices kRecords = {{"equal", Compared(At(550))},
                           {"equal-late", Compared(At(700))},
                           {"equal-compacted", Compared(JumpTo(250))},
+                          {"equal-compacted-not-last", Compared(WithoutLastRecord(JumpTo(250)))},
                           {"equal-gap", Compared(With(At(10), {kGap}))},
                           {"expired", Compared(With(At(10), {&MirrorPosition::is_empty}))},
                           {"new", Compared({.source_next = {10}, .target_end = {0}, .is_empty = true})}};
@@ -217,6 +222,8 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
       {{"note", "repair", "equal"}, "500 by-note"},
       {{"note-others"}, "500 jump by-note others?"},
       {{"note-others", "equal-compacted"}, "250 jump"},
+      {{"note-others", "equal-compacted-not-last"}, "500 jump by-note others?"},
+      {{"note-others", "equal-gap"}, "500 jump by-note others?"},
       {{"note-others-51", "equal"}, "550 others?"},
       {{"note-others-51", "equal", "common-end"}, "550 jump"},
       {{"note-others-51", "equal-late"}, "700"},
