@@ -27,7 +27,7 @@ bool IsSure(const CopyEnd& end) {
 // Returns true if comparing the records has shown where the copy ends, and `end` was only a guess.
 bool IsBetter(const MirrorPosition& compared, const CopyEnd& end) {
   if (compared.question != OpenQuestion::kNone) return false;
-  // Others have written after the note. They were a mirror only if their records are found in the source.
+  // Others have written after the note. They were a mirror only if the source has their last record.
   if (end.follows_note) return !compared.has_gap && compared.foreign == 0;
   return !compared.has_gap && !compared.is_jump && !compared.is_empty &&
          (!end.is_way_back || compared.source_next > end.position.source_next);

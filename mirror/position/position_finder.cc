@@ -151,7 +151,7 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
       SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
       position.source_next = std::max(start, std::min(after.value_or(start), position.target_end));
       position.is_jump = true;
-      position.foreign = search->has_last ? 0 : 1;  // or compaction has removed the last one from the source
+      position.foreign = search->has_last ? 0 : 1;  // it may also have been compacted away
       co_return position;
     }
     if (search->after_row.size() == 1) {
