@@ -104,7 +104,7 @@ class TopicFollower::Events final : public FetchEvents, public Subscription::Eve
     Post([this, partition] { follower_.troubles_.OnRecovered(partition); });
   }
   void OnNotice(const std::string& text) override {
-    Post([this, text] { follower_.reporter_.Report({.severity = NoticeSeverity::kWarning, .text = text}); });
+    Post([this, text] { follower_.reporter_.Report({.text = text}); });
   }
   void OnOtherRecords(const TopicPartition& partition, const absl::Status& why) override {
     Post([this, partition, why] {
