@@ -2,7 +2,6 @@
 
 from dataclasses import replace
 
-from commands import Follow
 from messages import FETCH
 from table import FALSE_ALARM, Cell, all_continue, row, slow
 from troubles import (
@@ -55,8 +54,6 @@ def interrupt(scene, rules):
 @slow
 @row(10, all_wait("throttles.*quota", {"failed": 0}), verify=Cell("says so, and waits", says="throttles.*quota", ends=True))
 def quota_lasts(scene):
-    if isinstance(scene.command, Follow):
-        scene.command.configure("quiet=true")  # the line is a warning
     interrupt(scene, enforce_quota())
 
 
