@@ -150,8 +150,8 @@ bool CopyControl::PassGap(MirroredPartition& partition, const MirrorPosition& po
       !config_.confirmed_copies.Matches(topic).value_or(false)) {
     StopPartition(partition, MirrorState::kDiverged,
                   absl::FailedPreconditionError(
-                      "the target's last records are not in the source, and --follow-deletes would delete them; if "
-                      "they are copies, start once with --confirm-direction TOPIC"));
+                      "nothing shows that the target's last records are copies, and --follow-deletes would delete "
+                      "them; if they are, start once with --confirm-direction TOPIC"));
     return false;
   }
   if (!config_.PassesGaps(topic)) {

@@ -103,6 +103,7 @@ asio::awaitable<absl::StatusOr<AccessWithoutAcl>> ReadAccessWithoutAcl(Admin& cl
   for (const DescribeConfigsResult& result : response.results) {
     // A super user is never refused.
     if (result.error_code == KafkaError::kClusterAuthorizationFailed) co_return AccessWithoutAcl::kEveryone;
+    if (result.error_code != KafkaError::kNone) co_return AccessWithoutAcl::kHidden;
     for (const DescribeConfigsResourceResult& each : result.configs) {
       if (each.name == names[0]) may_be_open = !absl::EqualsIgnoreCase(each.value.value_or(""), "false");
       if (each.name == names[1]) has_super_users = true;
