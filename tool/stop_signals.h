@@ -40,7 +40,7 @@ class SignalThread {
 // `last_words`, which may print for at most two seconds, and ends the process with ExitCode::kRuntime.
 [[nodiscard]] SignalThread EndOnSignal(std::function<void()> last_words = [] {});
 
-// Lets a long step on the main thread ask whether to go on.
+// Lets a long step on the main thread ask whether to continue.
 class StopSignals {
  public:
   // At the first signal it tells systemd, and posts `on_stop` to `io`, which outlives this.

@@ -33,7 +33,7 @@ class DiskWatch {
     std::function<int32_t(const std::string& topic)> min_isr_of;
     std::function<void()> fence_changed;
   };
-  // Looks at the disks after each Wake, until the owner is cancelled. Returns an error if the broker cannot go on
+  // Looks at the disks after each Wake, until the owner is cancelled. Returns an error if the broker cannot run
   // without a failed one.
   asio::awaitable<absl::Status> Run(ReplicaManager& replicas, const TopicCatalog& led, Calls calls);
   void Wake() { woken_.NotifyAll(); }

@@ -55,7 +55,7 @@ struct MirrorPosition {
   // Consumers may see records twice: the source has deleted some that had to be counted, so the place may be too early.
   bool may_double = false;
   int64_t doubled = 0;  // records that the target has twice, because its leader had forgotten who writes them
-  int64_t foreign = 0;  // with kOthersWrote: the records of others after the note
+  int64_t foreign = 0;  // records of others after the note; after comparing compacted logs, 1 if the last is unknown
   int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
   Offset ahead_from;    // with kAhead: where the target's own records begin
   OpenQuestion question = OpenQuestion::kNone;

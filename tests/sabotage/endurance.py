@@ -112,7 +112,7 @@ class LastingJob:
                            if trouble["name"] == "open-transaction" or now - self._trouble_since[trouble["name"]] >= TROUBLE_SECONDS_MAX])
 
     def _note_alarms(self, troubles):
-        """The run goes on after an alarm, so that it shows all of them."""
+        """The run continues after an alarm, so that it shows all of them."""
         for trouble in troubles:
             if self._alarms.setdefault(trouble["name"], trouble) is trouble:
                 print(f"{time.strftime('%X')} {self.name}: a false alarm: {trouble}", file=sys.stderr, flush=True)

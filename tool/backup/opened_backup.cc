@@ -60,7 +60,7 @@ absl::StatusOr<std::string> CheckBackupDirectory(const BackupSettings& settings,
 
 // Checks that the location of a backup is the place that its writer meant. "bucket/east" is a directory.
 // Returns a warning, or "". kInvalidArgument: the command would begin a backup, or prune one, in a directory that was
-// hardly meant. A backup that exists goes on.
+// hardly meant. An existing backup continues.
 absl::StatusOr<std::string> CheckLocation(const BackupSettings& settings, BackupUse use) {
   const std::string& location = settings.location;
   if (absl::StartsWith(location, "s3://")) return use == BackupUse::kWrite ? WarnOfBucketPrefix(location) : "";
