@@ -1,0 +1,49 @@
+#include "log/io_thread.h"
+
+#include <absl/strings/str_cat.h>
+#include <pthread.h>
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <condition_variable>
+#include <mutex>
+#include <stdexcept>
+#include <utility>
+
+namespace slipstream {
+
+absl::StatusOr<std::unique_ptr<IoThread>> IoThread::Start(std::string name) {
+  try {
+    std::unique_ptr<IoThread> started(new IoThread);
+    const asio::steady_timer opens_descriptors(started->io_);
+    started->thread_ = std::thread([&io = started->io_, name = std::move(name)] {
+      ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str());
+      io.run();
+    });
+    return started;
+  } catch (const std::runtime_error& error) {
+    return absl::ResourceExhaustedError(absl::StrCat("cannot start a thread: ", error.what()));
+  }
+}
+
+IoThread::~IoThread() {
+  io_.stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+void IoThread::Call(const std::function<void()>& work) {
+  std::mutex mutex;
+  std::condition_variable returned;
+  bool has_returned = false;
+  asio::post(io_, [&] {
+    work();
+    const std::scoped_lock lock(mutex);
+    has_returned = true;
+    returned.notify_one();
+  });
+  std::unique_lock lock(mutex);
+  returned.wait(lock, [&] { return has_returned; });
+}
+
+}  // namespace slipstream
