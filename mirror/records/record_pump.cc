@@ -5,6 +5,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <utility>
 
 #include "log/check.h"
@@ -16,6 +17,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kRoomPause{1};
+constexpr std::chrono::milliseconds kLookForDrained{5};
 constexpr std::chrono::milliseconds kLastBatchesMax{
     2'500};  // with the last notes, less than a group waits for a member
 // For a leader to wait for its followers. Its other partitions wait meanwhile, since a request has some of each.
@@ -89,7 +91,7 @@ void RecordPump::Detach(MirroredPartition& partition) {
   sender_.Remove(*std::exchange(partition.sender, nullptr));
   flow.in_doubt = std::exchange(flow.unconfirmed, {});
   flow.waiting.Clear();
-  flow.awaits_note = false;
+  flow.awaits_note = flow.is_drained = false;
   CountUnconfirmed(flow);
   in_memory_->released.NotifyAll();
 }
@@ -111,15 +113,41 @@ asio::awaitable<void> RecordPump::Drain() {
   is_drained_ = true;
   for (auto& [name, flow] : flows_) {
     flow.partition.cursor.Withdraw();
-    if (flow.waiting.empty()) continue;
-    flow.waiting.Clear();
-    CountUnconfirmed(flow);
-    if (flow.unconfirmed.empty())
-      flow.partition.cursor.Advance(flow.partition.copied_to, flow.partition.copied_epoch);
-    else
-      flow.partition.cursor.Advance(flow.unconfirmed.back().source_next, flow.unconfirmed.back().source_epoch);
+    DropWaiting(flow);
   }
   co_await sender_.AwaitResponses(kLastBatchesMax);
+}
+
+asio::awaitable<void> RecordPump::Drain(std::vector<MirroredPartition*> partitions) {
+  std::vector<TopicPartition> busy;  // by name, because the owner may forget a partition meanwhile
+  for (MirroredPartition* const partition : partitions) {
+    if (partition->sender == nullptr) continue;
+    Flow& flow = flows_.at(partition->source);
+    flow.is_drained = true;
+    partition->StopFetching();
+    DropWaiting(flow);
+    if (!flow.IsAllConfirmed()) busy.push_back(partition->source);
+  }
+  InterruptibleSleep pause(co_await asio::this_coro::executor);
+  const auto end = std::chrono::steady_clock::now() + kLastBatchesMax;
+  while (!closed_ && !busy.empty() && std::chrono::steady_clock::now() < end) {
+    const auto flow = flows_.find(busy.back());
+    if (flow == flows_.end() || flow->second.IsAllConfirmed())
+      busy.pop_back();
+    else
+      co_await pause.For(kLookForDrained);
+  }
+}
+
+void RecordPump::DropWaiting(Flow& flow) {
+  if (flow.waiting.empty()) return;
+  flow.waiting.Clear();
+  CountUnconfirmed(flow);
+  if (flow.unconfirmed.empty())
+    flow.partition.cursor.Advance(flow.partition.copied_to, flow.partition.copied_epoch);
+  else
+    flow.partition.cursor.Advance(flow.unconfirmed.back().source_next, flow.unconfirmed.back().source_epoch);
+  in_memory_->released.NotifyAll();  // other partitions may wait for this room
 }
 
 asio::awaitable<void> RecordPump::Run() {

@@ -60,6 +60,8 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   asio::awaitable<void> Drain();
   void Refill() { is_drained_ = false; }
   bool is_drained() const { return is_drained_; }
+  // The same for these partitions only. They are not fetched again before the caller has detached them.
+  asio::awaitable<void> Drain(std::vector<MirroredPartition*> partitions);
 
   // Drops the records of stuck partitions when they fill the buffer, which all partitions share. Runs until Close.
   asio::awaitable<void> Run();
@@ -88,8 +90,9 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     Offset out_of_order_at;     // the target's end when it last refused a sequence number
     LeaderEpoch allowed_epoch;  // by MaySendEpoch
     bool awaits_note = false;
+    bool is_drained = false;  // until Detach
     bool IsAllConfirmed() const { return unconfirmed.empty() && waiting.empty(); }
-    bool MayBeFetched() const { return partition.state() == MirrorState::kRunning && !awaits_note; }
+    bool MayBeFetched() const { return partition.state() == MirrorState::kRunning && !awaits_note && !is_drained; }
   };
 
   void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
@@ -102,6 +105,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   void OnRequestsTooLarge() override;
 
   void SendWaiting(Flow& flow);
+  void DropWaiting(Flow& flow);  // and moves the cursor back to the first of them
   OutgoingLimits LimitsOf(const Flow& flow) const;
   void CountUnconfirmed(Flow& flow);  // after each change of its batches
   bool IsFull() const;
