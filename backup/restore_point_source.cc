@@ -19,8 +19,8 @@ constexpr std::chrono::milliseconds kPauseAtEnd{50};
 
 class RestorePointSource::Leader final : public LeaderEndpoint {
  public:
-  explicit Leader(RestorePointSource& source)
-      : source_(source), reader_(source.store_, source.plan_, source.ledger_), pause_(source.io_.get_executor()) {}
+  Leader(asio::io_context& io, RestorePointSource& source)
+      : source_(source), reader_(source.store_, source.plan_, source.ledger_), pause_(io.get_executor()) {}
 
   BrokerId broker_id() const override { return kOnlyBroker; }
   const Endpoint& endpoint() const override { return source_.metadata_.brokers.at(kOnlyBroker); }
@@ -46,8 +46,11 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
       return reader_.Read(wanted_, static_cast<size_t>(request.max_bytes), wait_max);
     };
     const absl::Status read = co_await OnPool(thread_, work);
-    for (const WantedRecords& each : wanted_)
-      if (each.has_passed_hole) source_.with_holes_.insert(each.partition);
+    for (const WantedRecords& each : wanted_) {
+      if (!each.has_passed_hole) continue;
+      const std::lock_guard lock(source_.mutex_);
+      source_.with_holes_.insert(each.partition);
+    }
     if (absl::IsUnavailable(read)) co_return read;
     if (!read.ok())
       for (WantedRecords& each : wanted_) each = {each.partition, each.from, {}, {}, each.from, false, read};
@@ -84,7 +87,9 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
         data.last_stable_offset = data.high_watermark =
             each->is_at_end ? each->next
                             : std::max(source_.plan_.partitions.at(each->partition).mark.end, each->next + 1);
-        if (!each->damage.ok() && each->batches.empty()) source_.failures_.try_emplace(each->partition, each->damage);
+        if (each->damage.ok() || !each->batches.empty()) continue;
+        const std::lock_guard lock(source_.mutex_);
+        source_.failures_.try_emplace(each->partition, each->damage);
       }
     }
   }
@@ -97,9 +102,8 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
   asio::thread_pool thread_{1};
 };
 
-RestorePointSource::RestorePointSource(asio::io_context& io, ObjectStore& store, const RestorePlan& plan,
-                                       const TransactionLedger& ledger)
-    : io_(io), store_(store), plan_(plan), ledger_(ledger) {
+RestorePointSource::RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger)
+    : store_(store), plan_(plan), ledger_(ledger) {
   metadata_.brokers[kOnlyBroker] = {};
   for (const auto& [name, partition] : plan.partitions) {
     if (IsInternalTopic(name.topic)) continue;
@@ -111,6 +115,19 @@ RestorePointSource::RestorePointSource(asio::io_context& io, ObjectStore& store,
   }
 }
 
-std::unique_ptr<LeaderEndpoint> RestorePointSource::Connect() { return std::make_unique<Leader>(*this); }
+std::unique_ptr<LeaderEndpoint> RestorePointSource::Connect(asio::io_context& io) {
+  return std::make_unique<Leader>(io, *this);
+}
+
+absl::Status RestorePointSource::FailureOf(const TopicPartition& partition) const {
+  const std::lock_guard lock(mutex_);
+  const auto failure = failures_.find(partition);
+  return failure == failures_.end() ? absl::OkStatus() : failure->second;
+}
+
+bool RestorePointSource::HasHole(const TopicPartition& partition) const {
+  const std::lock_guard lock(mutex_);
+  return with_holes_.contains(partition);
+}
 
 }  // namespace slipstream

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 
 #include "backup/read/transaction_ledger.h"
@@ -15,24 +16,23 @@ namespace slipstream {
 class RestorePointSource final : public FixedSource {
  public:
   // All outlive this.
-  RestorePointSource(asio::io_context& io, ObjectStore& store, const RestorePlan& plan,
-                     const TransactionLedger& ledger);
+  RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger);
 
   const ClusterMetadata& metadata() const override { return metadata_; }
   Offset StartOf(const TopicPartition& partition) const override { return plan_.partitions.at(partition).mark.start; }
-  std::unique_ptr<LeaderEndpoint> Connect() override;
-  const std::map<TopicPartition, absl::Status>& failures() const override { return failures_; }
-  bool HasHole(const TopicPartition& partition) const override { return with_holes_.contains(partition); }
+  std::unique_ptr<LeaderEndpoint> Connect(asio::io_context& io) override;
+  absl::Status FailureOf(const TopicPartition& partition) const override;
+  bool HasHole(const TopicPartition& partition) const override;
 
  private:
   class Leader;
 
-  asio::io_context& io_;
   ObjectStore& store_;
   const RestorePlan& plan_;
   const TransactionLedger& ledger_;
   ClusterMetadata metadata_;
   std::map<Uuid, std::string> names_;  // of the topics, by the ids that they have here
+  mutable std::mutex mutex_;           // for the next two
   std::map<TopicPartition, absl::Status> failures_;
   std::set<TopicPartition> with_holes_;
 };

@@ -3,7 +3,6 @@
 
 #include <absl/status/status.h>
 
-#include <map>
 #include <memory>
 
 #include "session/cluster_metadata.h"
@@ -11,7 +10,7 @@
 
 namespace slipstream {
 
-// Used on one thread.
+// Thread-safe.
 class FixedSource {
  public:
   virtual ~FixedSource() = default;
@@ -20,9 +19,10 @@ class FixedSource {
   virtual Offset StartOf(const TopicPartition& partition) const = 0;
   // Returns the broker, which this must outlive. It serves fetches only, by topic id, as with read_committed. All
   // transactions have ended. A partition's high watermark falls to the end of its last batch when that is delivered.
-  virtual std::unique_ptr<LeaderEndpoint> Connect() = 0;
-  // Returns the partitions whose next records cannot be read, and why. Fetches get no more of their records.
-  virtual const std::map<TopicPartition, absl::Status>& failures() const = 0;
+  // The endpoint is used on the thread of `io` only. A partition moves to another endpoint by a fetch at its offset.
+  virtual std::unique_ptr<LeaderEndpoint> Connect(asio::io_context& io) = 0;
+  // Returns why the partition's next records cannot be read; OK: no fetch has met such records.
+  virtual absl::Status FailureOf(const TopicPartition& partition) const = 0;
   // Returns true if the partition lacks records, or a fetch has passed lost ones.
   virtual bool HasHole(const TopicPartition& partition) const = 0;
 };

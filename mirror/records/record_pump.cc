@@ -33,9 +33,9 @@ size_t JoinThreadsOf(const MirrorConfig& config) {
   return std::min(config.limits.join_threads_max, spare_cores);
 }
 
-ConsumerConfig PumpConsumerOf(const MirrorConfig& config, FixedSource* fixed_source) {
+ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, FixedSource* fixed_source) {
   ConsumerConfig consumer = SourceConsumerOf(config, ReadMode::kCommittedRecords);
-  if (fixed_source != nullptr) consumer.connect = [fixed_source](BrokerId) { return fixed_source->Connect(); };
+  if (fixed_source != nullptr) consumer.connect = [fixed_source, &io](BrokerId) { return fixed_source->Connect(io); };
   return consumer;
 }
 
@@ -57,7 +57,7 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const C
       notice_(notice),
       owner_(owner),
       workers_(io, JoinThreadsOf(config)),
-      consumer_(io, PumpConsumerOf(config, clusters.fixed_source), clusters.source, *this),
+      consumer_(io, PumpConsumerOf(io, config, clusters.fixed_source), clusters.source, *this),
       sender_(io, config.target.client, SenderConfig(config), *this),
       in_memory_(std::make_shared<HeldBytes>(io)),
       pause_(io.get_executor()) {}

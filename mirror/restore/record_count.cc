@@ -51,12 +51,13 @@ absl::Status CountResponse(const PartitionData& data, Counting& counting) {
 
 }  // namespace
 
-asio::awaitable<void> CountRestoredRecords(FixedSource& source, std::vector<RecordCount>& counts) {
+asio::awaitable<void> CountRestoredRecords(asio::io_context& io, FixedSource& source,
+                                           std::vector<RecordCount>& counts) {
   std::vector<Counting> open;
   for (RecordCount& count : counts) open.push_back({&count, count.partition->note.next.source});
   const auto name_of = [](const Counting& each) -> const TopicPartition& { return each.count->partition->copy.source; };
   std::ranges::sort(open, {}, name_of);
-  const std::unique_ptr<LeaderEndpoint> leader = source.Connect();
+  const std::unique_ptr<LeaderEndpoint> leader = source.Connect(io);
   FetchExchange exchange;
   exchange.request.max_bytes = kCountedResponseBytes;
   exchange.request.max_wait_ms = kCountedResponseWaitMs;
@@ -75,8 +76,8 @@ asio::awaitable<void> CountRestoredRecords(FixedSource& source, std::vector<Reco
     auto each = open.begin();
     for (const FetchableTopicResponse& topic : exchange.response.responses) {
       for (const PartitionData& data : topic.partitions) {
-        const auto failure = source.failures().find(name_of(*each));
-        each->count->status = failure != source.failures().end() ? failure->second : CountResponse(data, *each);
+        each->count->status = source.FailureOf(name_of(*each));
+        if (each->count->status.ok()) each->count->status = CountResponse(data, *each);
         ++each;
       }
     }

@@ -21,6 +21,6 @@ struct RecordCount {
 
 // Passes the records of each partition from its note on, until the note has reached `target_end`. All partitions are
 // read together. Waits for a store that does not respond.
-asio::awaitable<void> CountRestoredRecords(FixedSource& source, std::vector<RecordCount>& counts);
+asio::awaitable<void> CountRestoredRecords(asio::io_context& io, FixedSource& source, std::vector<RecordCount>& counts);
 
 }  // namespace slipstream

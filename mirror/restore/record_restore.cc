@@ -56,7 +56,7 @@ asio::awaitable<absl::Status> RecordRestore::Run(const std::function<void()>& on
     source_ends.push_back(count.partition->note.next.source);
     count.partition->Rewind({count.partition->start, count.partition->note.first});
   }
-  co_await CountRestoredRecords(source_, without_places);
+  co_await CountRestoredRecords(io_, source_, without_places);
   for (size_t i = 0; i < without_places.size(); ++i) {
     SLIP_CO_RETURN_IF_ERROR(without_places[i].status);
     without_places[i].partition->Finish(source_ends[i]);
@@ -111,7 +111,7 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
     partition->Rewind(note.places && note.next.target <= *end ? note.next : OffsetPair{partition->start, note.first});
     counts.push_back({partition, *end});
   }
-  co_await CountRestoredRecords(source_, counts);
+  co_await CountRestoredRecords(io_, source_, counts);
   std::vector<RestoredPartition*> found;
   for (const RecordCount& count : counts) {
     RestoredPartition& partition = *count.partition;
@@ -188,8 +188,8 @@ bool RecordRestore::FinishPartitions() {
       pump_.Detach(copy);
       copy.BecomePaused();
       partition.Finish(copy.copied_to);
-    } else if (is_idle && source_.failures().contains(name)) {
-      StopPartition(copy, MirrorState::kFailed, source_.failures().at(name));
+    } else if (is_idle && !source_.FailureOf(name).ok()) {
+      StopPartition(copy, MirrorState::kFailed, source_.FailureOf(name));
     } else {
       are_all_done = false;
     }

@@ -171,7 +171,7 @@ class ClusterRestoreRun {
     TransactionLedger ledger;
     SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddRestoredCommits(*backup_.store, planned.plan, flags_, ledger, order),
                                                ExitCode::kCannotStart));
-    RestorePointSource source(io_, *backup_.store, planned.plan, ledger);
+    RestorePointSource source(*backup_.store, planned.plan, ledger);
     ClusterRestore restore(io_, config_, target_, order, source);
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
     SLIP_CO_RETURN_IF_ERROR(ReportEarlierHoles(notes));

@@ -38,13 +38,14 @@ absl::Status SkipRecordsBefore(Timestamp time, const std::string& name, BackedUp
 class ConsumedBackup final : public ConsumedRecords {
  public:
   ConsumedBackup(asio::io_context& io, const BackedUpTopic& topic, ConsumeReaderConfig config, Sink sink)
-      : config_(std::move(config)),
+      : io_(io),
+        config_(std::move(config)),
         sink_(std::move(sink)),
-        source_(io, *topic.backup.store, topic.plan, topic.ledger),
+        source_(*topic.backup.store, topic.plan, topic.ledger),
         next_(topic.starts) {}
 
   asio::awaitable<absl::Status> Run() override {
-    const std::unique_ptr<LeaderEndpoint> leader = source_.Connect();
+    const std::unique_ptr<LeaderEndpoint> leader = source_.Connect(io_);
     FetchExchange exchange;
     exchange.request.max_bytes = kBackupResponseBytes;
     exchange.request.max_wait_ms = kBackupResponseWaitMs;
@@ -78,9 +79,12 @@ class ConsumedBackup final : public ConsumedRecords {
       if (closed_) return absl::OkStatus();
       if (next_.at(number) >= data.high_watermark) next_.erase(number);
     }
-    return source_.failures().empty() ? absl::OkStatus() : source_.failures().begin()->second;
+    for (const PartitionData& data : response.partitions)
+      SLIP_RETURN_IF_ERROR(source_.FailureOf({config_.topic, data.partition_index}));
+    return absl::OkStatus();
   }
 
+  asio::io_context& io_;
   const ConsumeReaderConfig config_;
   const Sink sink_;
   RestorePointSource source_;
