@@ -27,7 +27,7 @@ absl::StatusOr<std::unique_ptr<IoThread>> IoThread::Start(std::string name) {
   }
 }
 
-IoThread::~IoThread() {
+void IoThread::Join() {
   io_.stop();
   if (thread_.joinable()) thread_.join();
 }

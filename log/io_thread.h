@@ -19,8 +19,7 @@ class IoThread {
  public:
   // kResourceExhausted: the system refuses a thread, or the descriptors for it. Tools show 15 letters of `name`.
   static absl::StatusOr<std::unique_ptr<IoThread>> Start(std::string name);
-  // Ends the thread after its present handler, and drops the others. So end all coroutines on it first.
-  ~IoThread();
+  ~IoThread() { Join(); }
   IoThread(const IoThread&) = delete;
   IoThread& operator=(const IoThread&) = delete;
 
@@ -28,6 +27,8 @@ class IoThread {
   // Runs `work` on the thread, and blocks until it has returned. So it may use the caller's data.
   // REQUIRES: another thread calls this, and the thread never waits for that one.
   void Call(const std::function<void()>& work);
+  // Ends the thread after its present handler, and drops the others. So end all coroutines on it first.
+  void Join();
 
  private:
   IoThread() = default;

@@ -46,6 +46,7 @@ void CopyControl::LookForPosition(MirroredPartition& partition, LostPosition los
     if (!partition.needs_help()) partition.BecomeFindingPosition();  // it may come from another mirror
     return partition.BecomeTroubled(MirrorState::kFailed, partition.name_refusal);
   }
+  if (partition.on_thread) pump_.Sync();
   lost.has_batches_in_doubt = partition.unconfirmed_bytes > 0;
   Detach(partition);
   if (lost.must_jump) notes_.RequireJump(partition);
@@ -110,7 +111,7 @@ void CopyControl::ReportUnusedStart(const MirroredPartition& partition) {
 }
 
 void CopyControl::OnNoted(MirroredPartition& partition) {
-  if (partition.sender != nullptr) return pump_.OnEpochNoted(partition);
+  if (partition.is_attached()) return pump_.OnEpochNoted(partition);
   if (Of(partition).hold == Holding::kAwaitsNote) {
     Of(partition).hold = Holding::kReserved;
     return;
@@ -146,12 +147,15 @@ bool CopyControl::PassGap(MirroredPartition& partition, const MirrorPosition& po
                                               ", perhaps before all of it was copied");
   const std::string& topic = partition.source.topic;
   // The first copied record would count as proof of the direction, and the target's own records would be deleted.
-  if (position.gap_start < Offset{0} && config_.purged.Matches(topic).value_or(false) &&
+  const bool is_purged = config_.purged.Matches(topic).value_or(false);
+  const bool is_repaired = config_.PassesGaps(topic) && config_.repaired_keys.Matches(topic).value_or(false);
+  if (position.gap_start < Offset{0} && (is_purged || is_repaired) &&
       !config_.confirmed_copies.Matches(topic).value_or(false)) {
     StopPartition(partition, MirrorState::kDiverged,
                   absl::FailedPreconditionError(
-                      "nothing shows that the target's last records are copies, and --follow-deletes would delete "
-                      "them; if they are, start once with --confirm-direction TOPIC"));
+                      absl::StrCat("nothing shows that the target's last records are copies, and ",
+                                   is_purged ? "--follow-deletes" : "--repair-keys",
+                                   " would delete them; if they are, start once with --confirm-direction TOPIC")));
     return false;
   }
   if (!config_.PassesGaps(topic)) {
@@ -201,6 +205,7 @@ void CopyControl::StopPartition(MirroredPartition& partition, MirrorState state,
 void CopyControl::Detach(MirroredPartition& partition) {
   Of(partition).found = std::nullopt;
   Of(partition).hold = Holding::kNone;
+  if (partition.on_thread) pump_.Sync();
   notes_.BeforeDetach(partition);
   pump_.Detach(partition);
 }
@@ -209,17 +214,17 @@ void CopyControl::SetPaused(MirroredPartition& partition, bool paused) {
   Of(partition).is_to_pause = paused;
   if (paused && partition.is_copied_here() && !partition.needs_help()) {
     Of(partition).hold = Holding::kNone;
-    partition.StopFetching();
+    pump_.StopFetching(partition);
     partition.BecomePaused();
   } else if (!paused && (partition.state() == MirrorState::kPaused || partition.needs_help())) {
-    if (partition.sender != nullptr) return partition.BecomeRunning();
+    if (partition.is_attached()) return partition.BecomeRunning();
     LookForPosition(partition, {});
   }
 }
 
 void CopyControl::Hold(MirroredPartition& partition) {
   Of(partition).hold = Holding::kAttached;
-  partition.StopFetching();
+  pump_.StopFetching(partition);
   partition.BecomeFindingPosition();
 }
 
@@ -256,7 +261,7 @@ void CopyControl::Release(MirroredPartition& partition, std::optional<Offset> ta
 }
 
 bool CopyControl::Forget(MirroredPartition& partition) {
-  SLIP_CHECK(partition.sender == nullptr);
+  SLIP_CHECK(!partition.is_attached());
   if (!searches_.Forget(partition)) return false;
   notes_.Forget(partition);
   pump_.Forget(partition);

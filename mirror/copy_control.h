@@ -11,13 +11,13 @@
 
 #include "fetcher/client/tombstone_watch.h"
 #include "mirror/position/position_searches.h"
-#include "mirror/records/record_pump.h"
+#include "mirror/records/record_pumps.h"
 #include "mirror/topics/topic_origins.h"
 
 namespace slipstream {
 
 // Used on one thread.
-class CopyControl final : private RecordPump::Owner, private PositionNotes::Owner, private PositionSearches::Owner {
+class CopyControl final : private RecordPumps::Owner, private PositionNotes::Owner, private PositionSearches::Owner {
  public:
   // All outlive this.
   CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters, const TopicOrigins& origins,
@@ -63,7 +63,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
 
   void Start();  // its tasks run until the owner is cancelled
 
-  RecordPump& pump() { return pump_; }
+  RecordPumps& pump() { return pump_; }
   PositionNotes& notes() { return notes_; }
   PositionDecider& decider() { return decider_; }
   PositionSearches& searches() { return searches_; }
@@ -84,7 +84,10 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) override {
     return notes_.MaySendEpoch(partition, epoch);
   }
-  void OnHole(const MirroredPartition& partition) override { tombstones_.OnHole(partition.source); }
+  LeaderEpoch NotedEpoch(const MirroredPartition& partition) const override {
+    return notes_.Find(partition)->read_epoch;
+  }
+  void OnHole(MirroredPartition& partition) override { tombstones_.OnHole(partition.source); }
   void OnMetadataNeeded() override { clusters_.WantRefresh(); }
   bool IsHeardByGroup() const override { return !is_heard_ || is_heard_(); }
   void OnNoted(MirroredPartition& partition) override;
@@ -103,7 +106,7 @@ class CopyControl final : private RecordPump::Owner, private PositionNotes::Owne
   const TopicOrigins& origins_;
   const MirrorNotices& notice_;
   std::function<bool()> is_heard_;
-  RecordPump pump_;
+  RecordPumps pump_;
   PositionNotes notes_;
   PositionDecider decider_;
   PositionSearches searches_;

@@ -24,7 +24,7 @@ struct PlannedTopic {
   size_t target_partitions = 0;  // now; 0: the topic is not there yet
 };
 
-// Used on one thread, which does all the work but compressing: one core copies faster than a network delivers.
+// Used on one thread. Other threads only move and compress records.
 class Mirror final : private Subscription::Events {
  public:
   using NoticeSink = MirrorNotices;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "fetcher/topic_patterns.h"
+#include "log/thread_load.h"
 #include "mirror/start_at.h"
 #include "mirror/topic_renaming.h"
 #include "mirror/topics/copied_settings.h"
@@ -63,6 +64,7 @@ struct MirrorLimits {
   int32_t produce_bytes = kProduceBytesMax;  // max.request.size; more counts as kProduceBytesMax
   size_t join_threads_max = 4;               // that compress batches again; 0: the mirror's own thread does
   size_t repair_keys_max = 0;                // that a repair compares at once; 0: KeyTable's default
+  int32_t threads = kThreadsAsNeeded;        // that move records
 };
 
 struct MirrorConfig {

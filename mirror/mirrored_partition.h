@@ -5,7 +5,6 @@
 #include <absl/status/status.h>
 #include <absl/strings/string_view.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -14,13 +13,13 @@
 #include <utility>
 
 #include "fetcher/client/cursor.h"
-#include "fetcher/client/open_transaction.h"
 #include "log/check.h"
 #include "log/offset.h"
 #include "log/topic_partition.h"
 #include "log/trouble.h"
 #include "log/uuid.h"
 #include "mirror/groups/copied_offsets.h"
+#include "mirror/mirrored_progress.h"
 #include "session/producer/batch_sender.h"
 
 namespace slipstream {
@@ -67,7 +66,14 @@ constexpr bool MayBecome(MirrorState from, MirrorState to) {
   }
 }
 
-class MirroredPartition {
+// What the Consumer and the BatchSender of a pump say about a partition.
+struct PumpView {
+  Offset fetched_to;
+  bool is_fetched = false;
+  absl::Status send_failure;  // see BatchSender::LastFailure
+};
+
+class MirroredPartition : public MirroredProgress {
  public:
   using TimePoint = std::chrono::system_clock::time_point;
 
@@ -94,67 +100,38 @@ class MirroredPartition {
   void BecomeLeftOut(absl::Status reason) { Become(MirrorState::kLeftOut, std::move(reason)); }
   void BecomeTroubled(MirrorState state, absl::Status reason) { Become(state, std::move(reason)); }
 
-  // Returns true, and remembers it, if the user has not heard of this trouble yet. OK ends the trouble.
-  bool IsNewsToUser(const absl::Status& trouble) { return std::exchange(reported_trouble_, trouble) != trouble; }
+  MirroredProgress& progress() { return *this; }
 
+  // These two are unused while the pump of another thread has the partition.
   Cursor cursor{source};
-  absl::Status fetch_refusal;  // why the source gave no records, if it may do so later; OK once it gave some
-  OpenTransaction open_transaction;
   BatchSender::Partition* sender = nullptr;  // nullptr: nothing is sent to the target
-  size_t unconfirmed_bytes = 0;              // fetched, and not confirmed by the target
+  std::optional<PumpView> on_thread;         // what that pump has last said of them
+  PumpView view() const {
+    if (on_thread) return *on_thread;
+    return {cursor.offset(), cursor.is_fetched(),
+            sender == nullptr ? absl::OkStatus() : BatchSender::LastFailure(*sender)};
+  }
+  bool is_attached() const { return sender != nullptr || on_thread.has_value(); }
   // Returns true if the target does not take its records for now. More are not fetched then.
-  bool IsStuck() const { return unconfirmed_bytes > 0 && !BatchSender::LastFailure(*sender).ok(); }
+  bool IsStuck() const {
+    return unconfirmed_bytes > 0 && !(on_thread ? on_thread->send_failure : BatchSender::LastFailure(*sender)).ok();
+  }
   // Returns why records of the source are not copied, though the partition runs; OK: none wait, or only briefly.
   absl::Status ReasonToWait() const {
     return open_transaction.is_long() && source_end
                ? WithTrouble(absl::UnavailableError(open_transaction.Describe(source)), TroubleKind::kOpenTransaction)
                : fetch_refusal;
   }
+  void StopFetching() {
+    cursor.Withdraw();
+    ForgetSourceEnd();
+  }
 
-  // How far the copy is. Valid once the partition was kRunning.
-  Offset copied_to;                  // the target has all records of the source below this offset
-  LeaderEpoch copied_epoch;          // of the batch before it; -1: unknown
-  Offset target_end;                 // where the next batch goes
-  std::optional<Offset> source_end;  // its high watermark; nullopt: not known now
-  std::optional<Offset> goal;        // the first source_end of this run
-  int64_t lag() const { return source_end ? std::max<int64_t>(0, *source_end - copied_to) : 0; }
-  bool knows_lag() const { return source_end.has_value(); }
-  bool reached_goal() const { return goal && copied_to >= *goal; }
   bool has_everything() const { return state_ == MirrorState::kRunning && knows_lag() && lag() == 0; }
   bool has_other_offsets() const { return state_ == MirrorState::kRunning && copied_to != target_end; }
   bool caught_up() const { return state_ == MirrorState::kRunning && reached_goal(); }
 
   CopiedOffsets offsets;  // of what this run of the mirror has copied
-
-  // For the status.
-  uint64_t bytes = 0, records = 0;                                    // confirmed by the target
-  Timestamp last_timestamp;                                           // of the last confirmed batch
-  std::chrono::milliseconds latency{-1};                              // from that to its confirmation; -1: none yet
-  std::optional<std::chrono::system_clock::time_point> behind_since;  // when the copy last had everything
-
-  void NoteSourceEnd(Offset end) {
-    const bool had_all = source_end && lag() == 0;
-    source_end = end;
-    if (!goal) goal = end;
-    if (had_all && lag() > 0) behind_since = std::chrono::system_clock::now();
-  }
-  // Call it when the partition is not fetched any more: the source may get more records.
-  void ForgetSourceEnd() {
-    if (source_end && lag() == 0) behind_since = std::chrono::system_clock::now();
-    source_end = std::nullopt;
-  }
-  void StopFetching() {
-    cursor.Withdraw();
-    ForgetSourceEnd();
-  }
-  void NoteCopied(uint64_t copied_bytes, uint64_t copied_records, Timestamp timestamp) {
-    bytes += copied_bytes;
-    records += copied_records;
-    last_timestamp = timestamp;
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    latency = std::max(std::chrono::milliseconds(0), std::chrono::duration_cast<std::chrono::milliseconds>(now) -
-                                                         std::chrono::milliseconds(timestamp.value));
-  }
 
  private:
   void Become(MirrorState state, absl::Status reason) {
@@ -166,7 +143,7 @@ class MirroredPartition {
 
   MirrorState state_ = MirrorState::kFindingPosition;
   TimePoint since_ = std::chrono::system_clock::now();
-  absl::Status reason_, reported_trouble_;
+  absl::Status reason_;
 };
 
 using MirroredPartitions = std::map<TopicPartition, std::unique_ptr<MirroredPartition>>;  // by the source's names

@@ -249,7 +249,7 @@ void PartitionRoster::DetachDeletedCopies() {
   }
   for (const std::string& topic : deleted) preparer_.ForgetCopy(topic);
   for (const auto& [name, partition] : partitions_) {
-    if (partition->sender == nullptr || partition->target_topic_id == clusters_.TopicIdAtTarget(partition->target))
+    if (!partition->is_attached() || partition->target_topic_id == clusters_.TopicIdAtTarget(partition->target))
       continue;
     control_.Detach(*partition);
     partition->target_topic_id = std::nullopt;

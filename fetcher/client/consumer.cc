@@ -24,7 +24,8 @@ Consumer::Consumer(asio::io_context& io, ConsumerConfig config, const ClusterMet
       config_(std::move(config)),
       metadata_(metadata),
       events_(events),
-      rate_limit_(config_.bytes_per_second, std::chrono::steady_clock::now()),
+      own_rate_(config_.bytes_per_second, std::chrono::steady_clock::now()),
+      rate_limit_(config_.shared_rate != nullptr ? *config_.shared_rate : own_rate_),
       names_rack_(config_.follows_rack),
       tasks_(io) {}
 

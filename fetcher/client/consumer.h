@@ -27,6 +27,7 @@ struct ConsumerConfig {
   ReadMode mode = ReadMode::kCommittedRecords;
   bool follows_rack = false;  // false: client.rack is not sent, so that leaders send the records
   int64_t bytes_per_second = kUnlimitedRate;
+  std::shared_ptr<ByteRateLimit> shared_rate = nullptr;  // of the Consumers of several threads; it replaces that rate
   // One response of each connection fits into `responses_bytes`, within the two bounds.
   int64_t responses_bytes = 48 << 20;
   int32_t response_bytes_min = 1 << 20, response_bytes_max = 8 << 20;
@@ -89,7 +90,8 @@ class Consumer {
   const ConsumerConfig config_;
   const ClusterMetadata& metadata_;
   Events& events_;
-  ByteRateLimit rate_limit_;
+  ByteRateLimit own_rate_;
+  ByteRateLimit& rate_limit_;
   std::atomic<bool> names_rack_;  // false once a replica has failed
   std::map<BrokerId, std::shared_ptr<BrokerChannels>> channels_;
   TaskGroup tasks_;

@@ -171,7 +171,7 @@ void PositionNotes::BeforeDetach(MirroredPartition& partition) {
   noted.awaited_epoch = LeaderEpoch{-1};
   // The note of its jump may not be stored. The next mirror would not find what is written with this epoch.
   noted.has_unstored_note = std::exchange(noted.awaits_first_note, false) || noted.has_unstored_note;
-  if (partition.sender != nullptr) noted.note = NoteNow(partition);
+  if (partition.is_attached()) noted.note = NoteNow(partition);
 }
 
 asio::awaitable<void> PositionNotes::Run() {
@@ -230,7 +230,7 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
   for (auto& [name, noted] : partitions_) {
     const bool waits = noted.Waits();
     if (!noted.note || !(waits || all)) continue;
-    if (noted.partition.sender != nullptr) noted.note = NoteNow(noted.partition);  // which keeps older pairs
+    if (noted.partition.is_attached()) noted.note = NoteNow(noted.partition);  // which keeps older pairs
     if (!waits && noted.note->next.source == noted.noted_to) continue;
     entries.push_back({noted.partition.target, *noted.note});
     entries.back().note.read_epoch = std::max(noted.note->read_epoch, noted.awaited_epoch);
@@ -254,7 +254,7 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
     if (found == partitions_.end() || found->second.detaches != sent.detaches) continue;
     Noted& noted = found->second;
     MirroredPartition& partition = noted.partition;
-    const bool waits = sent.waited && noted.Waits(), is_running = partition.sender != nullptr;
+    const bool waits = sent.waited && noted.Waits(), is_running = partition.is_attached();
     const bool is_stored = stored.contains(partition.target);
     have_all = have_all && (is_stored || !waits);
     if (waits && !is_stored && !is_running)

@@ -16,7 +16,7 @@
 namespace slipstream {
 namespace {
 
-bool HasPosition(const MirroredPartition& partition) { return partition.sender != nullptr; }
+bool HasPosition(const MirroredPartition& partition) { return partition.is_attached(); }
 
 // `only_whole`: those whose settings this mirror audits.
 MirroredTopics CopiesIn(const AuditFacts& facts, bool only_whole) {
@@ -142,6 +142,7 @@ bool MirrorAudit::TakePositions(TopicFacts& topic, AuditFacts& facts) const {
 }
 
 bool MirrorAudit::TakeSent(AuditFacts& facts) const {
+  parts_.pumps.Sync();
   bool hold = true;
   for (TopicFacts& topic : facts.topics) {
     for (auto each = topic.notes.begin(); each != topic.notes.end();) {
@@ -151,7 +152,8 @@ bool MirrorAudit::TakeSent(AuditFacts& facts) const {
       if (partition != nullptr && HasPosition(*partition) && partition->target_end >= note.position().copy &&
           partition->target_topic_id.value_or(Uuid{}) == topic.copy_id) {
         // Each record that is on its way takes an offset of the source.
-        note.sent_to = partition->target_end + std::max<int64_t>(0, partition->cursor.offset() - partition->copied_to);
+        note.sent_to =
+            partition->target_end + std::max<int64_t>(0, partition->view().fetched_to - partition->copied_to);
         ++each;
         continue;
       }

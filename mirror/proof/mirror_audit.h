@@ -10,6 +10,7 @@
 #include "mirror/groups/group_sync.h"
 #include "mirror/position/position_notes.h"
 #include "mirror/proof/group_places.h"
+#include "mirror/records/record_pumps.h"
 #include "mirror/topics/setting_sync.h"
 #include "mirror/topics/topic_origins.h"
 
@@ -22,6 +23,7 @@ class MirrorAudit {
   struct Parts {
     const MirrorClusters& clusters;
     const MirroredPartitions& partitions;
+    RecordPumps& pumps;
     const PositionNotes& notes;
     const GroupSync& groups;
     const TopicOrigins& origins;

@@ -33,9 +33,11 @@ size_t JoinThreadsOf(const MirrorConfig& config) {
   return std::min(config.limits.join_threads_max, spare_cores);
 }
 
-ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, FixedSource* fixed_source) {
+ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, const RecordPump::Clusters& clusters) {
   ConsumerConfig consumer = SourceConsumerOf(config, ReadMode::kCommittedRecords);
-  if (fixed_source != nullptr) consumer.connect = [fixed_source, &io](BrokerId) { return fixed_source->Connect(io); };
+  consumer.shared_rate = clusters.rate;
+  if (FixedSource* const fixed_source = clusters.fixed_source)
+    consumer.connect = [fixed_source, &io](BrokerId) { return fixed_source->Connect(io); };
   return consumer;
 }
 
@@ -57,7 +59,7 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const C
       notice_(notice),
       owner_(owner),
       workers_(io, JoinThreadsOf(config)),
-      consumer_(io, PumpConsumerOf(io, config, clusters.fixed_source), clusters.source, *this),
+      consumer_(io, PumpConsumerOf(io, config, clusters), clusters.source, *this),
       sender_(io, config.target.client, SenderConfig(config), *this),
       in_memory_(std::make_shared<HeldBytes>(io)),
       pause_(io.get_executor()) {}
@@ -173,6 +175,7 @@ void RecordPump::Close() {
 void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) {
   Flow& flow = *static_cast<Flow*>(cursor.owner);
   MirroredPartition& partition = flow.partition;
+  owner_.OnChanging(partition);
   partition.fetch_refusal = absl::OkStatus();
   partition.NoteSourceEnd(data.high_watermark);
   std::shared_ptr<void> held;
@@ -200,6 +203,7 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
 void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {
   const Flow& flow = *static_cast<Flow*>(cursor.owner);
   MirroredPartition& partition = flow.partition;
+  owner_.OnChanging(partition);
   switch (event.kind) {
     case ReadEvent::Kind::kInterrupted: partition.fetch_refusal = event.why; return partition.ForgetSourceEnd();
     case ReadEvent::Kind::kRefused: return owner_.StopPartition(partition, MirrorState::kFailed, event.why);
@@ -227,6 +231,7 @@ void RecordPump::Warn(const MirroredPartition& partition, absl::string_view what
 }
 
 void RecordPump::CountUnconfirmed(Flow& flow) {
+  owner_.OnChanging(flow.partition);
   size_t bytes = flow.waiting.bytes();
   for (const Unconfirmed& batch : flow.unconfirmed) bytes += batch.bytes;
   unconfirmed_bytes_ +=

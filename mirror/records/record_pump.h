@@ -29,15 +29,18 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     virtual void StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) = 0;
     // Returns false if records of this leader epoch must not be sent before OnEpochNoted.
     virtual bool MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch) = 0;
-    virtual void OnHole(const MirroredPartition& partition) = 0;
+    virtual void OnHole(MirroredPartition& partition) = 0;
     virtual void OnMetadataNeeded() = 0;
     // The target has confirmed these records. Called in the order of their offsets.
-    virtual void OnCopied(const MirroredPartition& /*partition*/, const OffsetRun& /*run*/) {}
+    virtual void OnCopied(MirroredPartition& /*partition*/, const OffsetRun& /*run*/) {}
+    // The present handler changes the partition's MirroredProgress or its PumpView.
+    virtual void OnChanging(MirroredPartition& /*partition*/) {}
   };
 
   struct Clusters {
-    const ClusterMetadata &source, &target;  // the owner keeps them fresh
-    FixedSource* fixed_source = nullptr;     // nullptr: the source's brokers are reached over the network
+    const ClusterMetadata &source, &target;         // the owner keeps them fresh
+    FixedSource* fixed_source = nullptr;            // nullptr: the source's brokers are reached over the network
+    std::shared_ptr<ByteRateLimit> rate = nullptr;  // of all pumps; nullptr: that of the config, for this one
   };
 
   // All outlive this.
@@ -54,7 +57,6 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_note = false; }
   // Reads from the present leaders, and writes to them.
   void UseLeaders();
-  void SetRate(int64_t bytes_per_second) { consumer_.SetRate(bytes_per_second); }
 
   // Fetches nothing until Refill, and waits up to 2.5 seconds for the batches that are on their way.
   asio::awaitable<void> Drain();

@@ -182,14 +182,16 @@ bool RecordRestore::FinishPartitions() {
   for (auto& [name, partition] : partitions_) {
     MirroredPartition& copy = partition.copy;
     if (partition.note.step != RestoreStep::kWriting || copy.needs_help()) continue;
+    const absl::Status unreadable = source_.FailureOf(name);
+    if (!unreadable.ok()) pump_.Sync();  // the records before the damage may be on their way
     partition.note.has_hole |= source_.HasHole(name);
     const bool is_idle = copy.state() == MirrorState::kRunning && copy.unconfirmed_bytes == 0;
     if (is_idle && copy.has_everything()) {
       pump_.Detach(copy);
       copy.BecomePaused();
       partition.Finish(copy.copied_to);
-    } else if (is_idle && !source_.FailureOf(name).ok()) {
-      StopPartition(copy, MirrorState::kFailed, source_.FailureOf(name));
+    } else if (is_idle && !unreadable.ok()) {
+      StopPartition(copy, MirrorState::kFailed, unreadable);
     } else {
       are_all_done = false;
     }
@@ -200,7 +202,7 @@ bool RecordRestore::FinishPartitions() {
 void RecordRestore::ReportStandstill() {
   for (const auto& [name, partition] : partitions_) {
     const MirroredPartition& copy = partition.copy;
-    const absl::Status& why = copy.IsStuck() ? BatchSender::LastFailure(*copy.sender) : copy.reason();
+    const absl::Status why = copy.IsStuck() ? copy.view().send_failure : copy.reason();
     if (why.ok() || copy.needs_help()) continue;
     if (std::exchange(reported_, why) != why)
       target_.Warn(absl::StrCat(copy.target.ToString(), " waits: ", why.message(), "; trying again"));
@@ -226,7 +228,7 @@ void RecordRestore::StopPartition(MirroredPartition& partition, MirrorState stat
   partition.BecomeTroubled(state, std::move(why));
 }
 
-void RecordRestore::OnCopied(const MirroredPartition& partition, const OffsetRun& run) {
+void RecordRestore::OnCopied(MirroredPartition& partition, const OffsetRun& run) {
   partitions_.at(partition.source).Pass(run);
   has_copied_ = true;
 }

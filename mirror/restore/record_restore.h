@@ -1,18 +1,19 @@
-// Writes the records of a restore through a mirror's RecordPump, and finds where each partition resumes.
+// Writes the records of a restore through a mirror's RecordPumps, and finds where each partition resumes.
 #pragma once
 
 #include <functional>
+#include <limits>
 #include <map>
 #include <vector>
 
-#include "mirror/records/record_pump.h"
+#include "mirror/records/record_pumps.h"
 #include "mirror/restore/record_count.h"
 #include "mirror/restore/restore_target.h"
 
 namespace slipstream {
 
 // Used on one thread.
-class RecordRestore final : private RecordPump::Owner {
+class RecordRestore final : private RecordPumps::Owner {
  public:
   // All outlive this. REQUIRES: each partition has a note with a producer.
   RecordRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target, FixedSource& source,
@@ -37,15 +38,18 @@ class RecordRestore final : private RecordPump::Owner {
   void LookForPosition(MirroredPartition& partition, LostPosition lost) override;
   void StopPartition(MirroredPartition& partition, MirrorState state, absl::Status why) override;
   bool MaySendEpoch(MirroredPartition&, LeaderEpoch) override { return true; }
-  void OnHole(const MirroredPartition&) override {}
+  LeaderEpoch NotedEpoch(const MirroredPartition&) const override {
+    return LeaderEpoch{std::numeric_limits<int32_t>::max()};
+  }
+  void OnHole(MirroredPartition&) override {}
   void OnMetadataNeeded() override { wants_refresh_ = true; }
-  void OnCopied(const MirroredPartition& partition, const OffsetRun& run) override;
+  void OnCopied(MirroredPartition& partition, const OffsetRun& run) override;
 
   asio::io_context& io_;
   RestoreTarget& target_;
   FixedSource& source_;
   RestoredPartitions& partitions_;
-  RecordPump pump_;
+  RecordPumps pump_;
   Lost lost_;
   InterruptibleSleep pause_;
   absl::Status reported_;  // why nothing was written

@@ -13,6 +13,7 @@
 
 #include "fetcher/follow/name_pattern.h"
 #include "log/status.h"
+#include "settings/copy_threads.h"
 #include "settings/follow_settings.h"
 #include "settings/mirror/start_at_text.h"
 #include "settings/paths.h"
@@ -282,6 +283,7 @@ void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
   AddTargetOptions(table, flow, config);
   AddLossOptions(table, flow, config);
   AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
+  AddThreadsProperty(table, config.limits.threads).NotForLinks().help += "; each flow has its own";
 }
 
 }  // namespace

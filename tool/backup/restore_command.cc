@@ -2,13 +2,22 @@
 
 #include <csignal>
 
+#include "mirror/mirror_config.h"
+#include "settings/copy_threads.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/rename_flag.h"
+#include "tool/setting_flags.h"
 
 namespace slipstream {
+
+PropertyTable RestoreLimitProperties(MirrorLimits& limits) {
+  PropertyTable table;
+  AddThreadsProperty(table, limits.threads);
+  return table;
+}
 
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   AddAtFlag(command, flags.at);
@@ -59,6 +68,9 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       .add_flag("--apply-retention", flags.applies_retention,
                 "give restored topics their old retention; the target then deletes older records")
       ->needs(target);
+  MirrorLimits defaults;
+  AddSettingFlags(command, RestoreLimitProperties(defaults), flags.limits);
+  command.get_option("--threads")->needs(target);
   AddBackupReaderFlags(command, flags.backup);
 }
 

@@ -11,6 +11,8 @@
 
 namespace slipstream {
 
+struct MirrorLimits;
+
 struct RestoreFlags {
   BackupFlags backup;
   std::string at, log_dir, age_max;
@@ -21,8 +23,11 @@ struct RestoreFlags {
   std::string target, target_config, topic_prefix;
   std::vector<std::string> renames, properties;
   bool no_groups = false, acls = false, applies_retention = false;
+  GivenFlags limits;  // see RestoreLimitProperties
 };
 
+// Returns the settings of a restore that a mirror has too. REQUIRES: `limits` outlives the table.
+PropertyTable RestoreLimitProperties(MirrorLimits& limits);
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags);
 absl::Status RunRestore(const RestoreFlags& flags);
 

@@ -39,6 +39,7 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const ClientSettings target, ReadClientSettings(options, &config.limits.produce_bytes));
   if (!target.notice.empty()) PrintTrouble(target.notice);
   config.target.client = target.client;
+  SLIP_RETURN_IF_ERROR(RestoreLimitProperties(config.limits).ApplyGivenFlags(flags.limits));
   return config;
 }
 

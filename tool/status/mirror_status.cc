@@ -9,10 +9,10 @@ namespace {
 // Returns why the partition stands still, or needs help; OK: all is well. A running one may wait for a leader.
 absl::Status ReasonOf(const MirroredPartition& partition) {
   if (partition.state() != MirrorState::kRunning) return partition.reason();
-  if (partition.IsStuck()) return Annotate(BatchSender::LastFailure(*partition.sender), "target");
+  if (partition.IsStuck()) return Annotate(partition.view().send_failure, "target");
   if (const absl::Status waits = partition.ReasonToWait(); !waits.ok()) return waits;
-  return !partition.cursor.is_fetched() ? absl::UnavailableError("source: the partition has no leader")
-                                        : absl::OkStatus();
+  return !partition.view().is_fetched ? absl::UnavailableError("source: the partition has no leader")
+                                      : absl::OkStatus();
 }
 
 NoticeSeverity SeverityOf(const MirroredPartition& partition, const absl::Status& reason) {
