@@ -44,10 +44,10 @@ PartitionReader::Offsets OffsetsIn(const std::map<TopicPartition, absl::StatusOr
 
 // One request to one leader, with the questions of several callers.
 struct PartitionReader::SharedRequest {
-  SharedRequest(asio::io_context& io, std::shared_ptr<ReadConnection> to, Question what)
+  SharedRequest(asio::io_context& io, std::shared_ptr<MergedFetches> to, Question what)
       : leader(std::move(to)), question(what), ended(io.get_executor()) {}
 
-  const std::shared_ptr<ReadConnection> leader;
+  const std::shared_ptr<MergedFetches> leader;
   const Question question;
   std::map<TopicPartition, LeaderEpoch> queries;
   std::map<TopicPartition, std::optional<OffsetAnswer>> answers;
@@ -59,16 +59,17 @@ absl::Status PartitionReader::Refused(const TopicPartition& partition, KafkaErro
   return Annotate(StatusOfRefusal(error, partition.topic, cluster_), partition.ToString());
 }
 
-absl::StatusOr<std::shared_ptr<ReadConnection>> PartitionReader::LeaderOf(const TopicPartition& partition) {
+absl::StatusOr<std::shared_ptr<MergedFetches>> PartitionReader::LeaderOf(const TopicPartition& partition) {
   if (closed_) return absl::CancelledError("closed");
   const std::optional<PartitionLeader> leader = metadata_.LeaderOf(partition);
   const auto broker = leader ? metadata_.brokers.find(leader->leader) : metadata_.brokers.end();
   if (broker == metadata_.brokers.end())
     return absl::UnavailableError(absl::StrCat(partition.ToString(), leader ? " has no leader" : " does not exist"));
-  std::shared_ptr<ReadConnection>& connection = leaders_[broker->first];
+  std::shared_ptr<MergedFetches>& connection = leaders_[broker->first];
   if (connection != nullptr && connection->broker().endpoint() == broker->second) return connection;
   if (connection != nullptr) connection->broker().Close();
-  connection = std::make_shared<ReadConnection>(ConnectForReading(io_, config_, metadata_, broker->first), mode_);
+  connection = std::make_shared<MergedFetches>(io_, ConnectForReading(io_, config_, metadata_, broker->first), mode_,
+                                               std::min(kReadBytes, config_.response_bytes_max / 2));
   return connection;
 }
 
@@ -85,7 +86,7 @@ asio::awaitable<PartitionReader::Replies> PartitionReader::AskLeaders(std::vecto
   std::vector<std::pair<TopicPartition, std::shared_ptr<SharedRequest>>> joined;
   std::vector<std::shared_ptr<SharedRequest>> begun;
   for (const auto& [partition, epoch] : queries) {
-    const absl::StatusOr<std::shared_ptr<ReadConnection>> leader = LeaderOf(partition);
+    const absl::StatusOr<std::shared_ptr<MergedFetches>> leader = LeaderOf(partition);
     if (!leader.ok()) {
       replies.emplace(partition, leader.status());
       continue;
@@ -266,10 +267,11 @@ asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(Topi
   const auto began = std::chrono::steady_clock::now();
   ResponseLimit limit = response_limit_;  // a copy, since other partitions may be served meanwhile
   for (int tries = 1;; ++tries) {
-    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<ReadConnection> leader, LeaderOf(partition));
+    SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<MergedFetches> leader, LeaderOf(partition));
     const int32_t bytes = limit.Apply(tries == 1 ? bytes_max : std::max(bytes_max, ResponseLimit::kBytesMin));
     exchange.request = FetchOfOne(partition, topic_id, offset, bytes);
-    SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await Fetch(*leader, partition, exchange));
+    const bool alone = tries > 1 || limit.Apply(kReadBytes) < kReadBytes;  // the leader has withheld records
+    SLIP_CO_ASSIGN_OR_RETURN(const PartitionData* const data, co_await Fetch(*leader, partition, exchange, alone));
     const Offset end = ReadableEnd(*data, mode_ == ReadMode::kCommittedRecords);
     if (offset >= end || ReachesOffset(data->records.bytes, offset)) {
       if (tries > 1) response_limit_ = limit;
@@ -293,13 +295,17 @@ asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Read(Topi
   }
 }
 
-asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Fetch(ReadConnection& leader,
+asio::awaitable<absl::StatusOr<const PartitionData*>> PartitionReader::Fetch(MergedFetches& leader,
                                                                              const TopicPartition& partition,
-                                                                             FetchExchange& exchange) {
+                                                                             FetchExchange& exchange, bool alone) {
   const bool by_id = !exchange.request.topics.front().topic_id.IsZero();
   // While a quota is used up, responses are empty, and the broker reads the next request only after a pause.
   do {
-    SLIP_CO_RETURN_IF_ERROR(co_await leader.Fetch(exchange, by_id));
+    if (alone) {
+      SLIP_CO_RETURN_IF_ERROR(co_await leader.connection().Fetch(exchange, by_id));
+    } else {
+      SLIP_CO_RETURN_IF_ERROR(co_await leader.Fetch(exchange, by_id));
+    }
     const std::chrono::milliseconds pause(exchange.response.throttle_time_ms);
     if (pause.count() > 0 && report_held_back_ && held_back_.Add(std::chrono::steady_clock::now(), pause))
       report_held_back_(HeldBack::Line(leader.broker().endpoint().ToString(), "a quota"));

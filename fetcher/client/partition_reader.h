@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "fetcher/client/merged_fetches.h"
 #include "fetcher/client/read_connection.h"
 #include "fetcher/lane/held_back.h"
 #include "fetcher/lane/withheld_records.h"
@@ -22,10 +23,12 @@ namespace slipstream {
 
 // Mostly the first read has all records that are looked for, and many partitions are looked up at once.
 inline constexpr int32_t kFirstReadBytes = 256 << 10, kReadBytes = 4 << 20;
+// How many coroutines a caller runs at once if they keep no records while they wait. Each takes some kilobytes.
+inline constexpr size_t kReadersAtOnce = 2'500;
 
 // Used on one thread; calls may overlap. Errors name the partition; those that may pass are kUnavailable.
-// Questions of one kind that coroutines ask at the same time become one request to each leader, and all leaders are
-// asked at once. So a caller with many partitions runs its coroutines beside each other.
+// Questions of one kind that coroutines ask at the same time become one request to each leader, and so do reads. All
+// leaders are asked at once. So a caller with many partitions runs its coroutines beside each other.
 class PartitionReader {
  public:
   // `metadata` outlives this, and its owner keeps it fresh. `cluster`: such as "target", for messages.
@@ -92,19 +95,19 @@ class PartitionReader {
   absl::Status Refused(const TopicPartition& partition, KafkaError error) const;
   asio::awaitable<absl::StatusOr<OffsetAnswer>> Ask(TopicPartition partition, Timestamp timestamp);
   asio::awaitable<Answers> AskAll(std::vector<TopicPartition> partitions, Timestamp timestamp);
-  // Sends one fetch, or more while a quota is used up.
-  asio::awaitable<absl::StatusOr<const PartitionData*>> Fetch(ReadConnection& leader, const TopicPartition& partition,
-                                                              FetchExchange& exchange);
+  // Sends one fetch, or more while a quota is used up. `alone`: it shares no request.
+  asio::awaitable<absl::StatusOr<const PartitionData*>> Fetch(MergedFetches& leader, const TopicPartition& partition,
+                                                              FetchExchange& exchange, bool alone);
   // Shared, because a broker may move while calls run.
-  absl::StatusOr<std::shared_ptr<ReadConnection>> LeaderOf(const TopicPartition& partition);
+  absl::StatusOr<std::shared_ptr<MergedFetches>> LeaderOf(const TopicPartition& partition);
 
   asio::io_context& io_;
   ClientConfig config_;
   const ClusterMetadata& metadata_;
   const std::string cluster_;
   const ReadMode mode_;
-  std::map<BrokerId, std::shared_ptr<ReadConnection>> leaders_;
-  std::map<std::pair<const ReadConnection*, Question>, std::shared_ptr<SharedRequest>> unsent_;
+  std::map<BrokerId, std::shared_ptr<MergedFetches>> leaders_;
+  std::map<std::pair<const MergedFetches*, Question>, std::shared_ptr<SharedRequest>> unsent_;
   ResponseLimit response_limit_;
   HeldBack held_back_;
   std::function<void(const std::string&)> report_held_back_;

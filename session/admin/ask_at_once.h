@@ -3,6 +3,7 @@
 
 #include <absl/status/status.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "log/asio.h"
@@ -22,6 +23,26 @@ asio::awaitable<absl::Status> AskAtOnce(asio::io_context& io, std::vector<Part> 
   for (const Part& part : parts) tasks.Spawn(run(part));
   co_await tasks.WaitForAll();
   co_return result;
+}
+
+// Awaits `ask(index)` for each index below `count`, at most `at_once_max` at the same time. Returns their results by
+// index. `ask` outlives the call.
+template <class Ask>
+asio::awaitable<std::vector<absl::Status>> AskEachIndex(asio::io_context& io, size_t count, size_t at_once_max,
+                                                        const Ask& ask) {
+  std::vector<absl::Status> results(count);
+  size_t next = 0;
+  const auto run = [&]() -> asio::awaitable<void> {
+    while (next < count) {
+      const size_t index = next++;
+      const absl::Status asked = co_await ask(index);
+      results[index] = asked;
+    }
+  };
+  TaskGroup tasks(io);
+  for (size_t i = 0; i < std::min(count, at_once_max); ++i) tasks.Spawn(run());
+  co_await tasks.WaitForAll();
+  co_return results;
 }
 
 }  // namespace slipstream
