@@ -2,7 +2,10 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <utility>
+
 #include "fetcher/client/same_topic.h"
+#include "log/status.h"
 #include "log/trouble.h"
 #include "mirror/position/way_back.h"
 
@@ -15,7 +18,19 @@ Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClu
       readers_(readers),
       notice_(notice),
       opposite_positions_(owner, config.source, clusters.target(), clusters.source(), no_notice_),
+      read_ended_(owner.io().get_executor()),
       uncopied_(config.uncopied_dir) {}
+
+asio::awaitable<absl::Status> Failback::ReadOppositeNotes() {
+  if (std::exchange(is_reading_, true)) {
+    co_await read_ended_.Wait();
+    co_return opposite_read_;
+  }
+  opposite_read_ = co_await opposite_positions_.Read();
+  is_reading_ = false;
+  read_ended_.NotifyAll();
+  co_return opposite_read_;
+}
 
 void Failback::ReportWait(const TopicPartition& partition, const absl::Status& why) {
   if (absl::IsCancelled(why) || !reported_.insert(std::string(why.message())).second) return;
@@ -30,11 +45,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(
   const TopicPartition from = partition.source, to = partition.target;
   const Uuid source_id = partition.source_topic_id, target_id = partition.target_topic_id.value_or(Uuid{});
   if (config_.names.GetsPrefix(from.topic)) co_return std::nullopt;
-  if (!opposite_notes_are_read_) {
-    const absl::Status read = co_await opposite_positions_.Read();
-    if (!read.ok()) co_return read;
-    opposite_notes_are_read_ = true;
-  }
+  if (!opposite_read_.ok()) SLIP_CO_RETURN_IF_ERROR(co_await ReadOppositeNotes());
   const PositionNote* const there = opposite_positions_.Find(from);
   // Of both directions, the one that was copied last has the later offsets.
   if (there == nullptr || there->next.target <= noted || AreDifferentTopics(there->target_topic_id, source_id) ||

@@ -34,6 +34,7 @@ class Failback {
   bool lacks_notes() const { return opposite_positions_.is_refused(); }
 
  private:
+  asio::awaitable<absl::Status> ReadOppositeNotes();                          // calls that overlap share one read
   void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once
 
   const MirrorConfig& config_;
@@ -42,7 +43,9 @@ class Failback {
   const MirrorNotices& notice_;
   const MirrorNotices no_notice_ = [](const FollowNotice&) {};
   PositionStore opposite_positions_;  // those of a mirror from the target to the source, which lie in the source
-  bool opposite_notes_are_read_ = false;
+  absl::Status opposite_read_ = absl::UnavailableError("they were not read yet");  // the result of the last read
+  bool is_reading_ = false;
+  AsyncEvent read_ended_;
   UncopiedRecords uncopied_;
   std::set<std::string> reported_;
 };

@@ -23,6 +23,12 @@ int64_t SequencesBetween(int32_t first, int32_t last, int64_t near) {
   return near + rest;
 }
 
+// The source may have far more records than are counted, in each of thousands of partitions.
+int32_t FirstBytesToCount(int64_t records) {
+  constexpr int64_t kRecordBytes = 2 << 10, kRecordsMin = 16;
+  return static_cast<int32_t>(std::clamp(records, kRecordsMin, kReadBytes / kRecordBytes) * kRecordBytes);
+}
+
 // Who has written to a part of the target's log.
 struct Writers {
   int64_t others_records = 0;       // of other producers, which consumers see
@@ -154,7 +160,7 @@ asio::awaitable<absl::StatusOr<CountedPlace>> CountCopied(PartitionReader& sourc
   };
   if (*log_start > start) pass(*log_start, false);
   place.is_expired = !place.is_exact;
-  CommittedBatches batches(source, std::move(partition), place.next);
+  CommittedBatches batches(source, std::move(partition), place.next, FirstBytesToCount(left));
   while (left > 0) {
     const absl::StatusOr<const CommittedBatch*> next = co_await batches.Next();
     if (!next.ok()) co_return next.status();

@@ -15,6 +15,16 @@
 #include "mirror/position/same_offsets.h"
 
 namespace slipstream {
+namespace {
+
+constexpr size_t kLogComparisonsAtOnce = 100;
+
+bool KeepsRecords(PositionFinding finding) {
+  return finding == PositionFinding::kSameOffsets || finding == PositionFinding::kRepaired ||
+         finding == PositionFinding::kCompared;
+}
+
+}  // namespace
 
 PositionDecider::PositionDecider(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters,
                                  PositionNotes& notes, const MirrorNotices& notice)
@@ -99,7 +109,11 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
     SLIP_CO_ASSIGN_OR_RETURN(choice, ChoosePosition(evidence));
     if (choice.needs == PositionFinding::kNone) break;
     SLIP_CHECK(evidence.lacks(choice.needs));
-    SLIP_CO_RETURN_IF_ERROR(co_await Gather(search, choice, evidence));
+    if (KeepsRecords(choice.needs)) {
+      SLIP_CO_RETURN_IF_ERROR(co_await GatherInTurn(search, choice, evidence));
+    } else {
+      SLIP_CO_RETURN_IF_ERROR(co_await Gather(search, choice, evidence));
+    }
     evidence.gathered = choice.needs;
     if (evidence.gathered < PositionFinding::kLastRecords)  // a reason may come up until the end of the copy is known
       evidence.must_compare = search.of->must_compare && search.of->question == OpenQuestion::kNone;
@@ -113,6 +127,25 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
   if (position.producer.producer_id < 0 && position.target_end > Offset{0})  // its records have expired
     SLIP_CO_RETURN_IF_ERROR(co_await notes_.RenewProducerIdFor(partition));
   co_return position;
+}
+
+asio::awaitable<absl::Status> PositionDecider::GatherInTurn(PositionSearch search, const PositionChoice& choice,
+                                                            PositionEvidence& evidence) {
+  if (turns_taken_ < kLogComparisonsAtOnce) {
+    ++turns_taken_;
+  } else {
+    AsyncEvent turn(tasks_.io().get_executor());
+    awaiting_turn_.push_back(&turn);
+    co_await turn.Wait();
+  }
+  const absl::Status gathered = co_await Gather(search, choice, evidence);
+  if (awaiting_turn_.empty()) {
+    --turns_taken_;
+  } else {
+    awaiting_turn_.front()->NotifyAll();  // which passes this turn on
+    awaiting_turn_.pop_front();
+  }
+  co_return gathered;
 }
 
 asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, const PositionChoice& choice,

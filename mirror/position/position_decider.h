@@ -1,6 +1,7 @@
 // Finds where the copy of a partition continues: asks both clusters for the evidence that ChoosePosition needs.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@ struct SearchedPartition {
   MirroredPartition& partition;
   uint64_t searches = 0;  // so far; only the last one counts
   int running_searches = 0;
+  bool is_waiting = false;                         // for its next search to begin
   CopyEvidence evidence = CopyEvidence::kUnknown;  // about the topic with the partition's target_topic_id
   bool is_only_looked_at = false;                  // for the evidence: another mirror copies it
   // As in LostPosition, until a search has ended.
@@ -53,6 +55,9 @@ class PositionDecider {
  private:
   // Adds the finding that `choice` needs to the evidence.
   asio::awaitable<absl::Status> Gather(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
+  // The same for findings that keep records in memory while they wait. Only some of these run at once.
+  asio::awaitable<absl::Status> GatherInTurn(PositionSearch search, const PositionChoice& choice,
+                                             PositionEvidence& evidence);
   asio::awaitable<absl::StatusOr<Sameness>> CompareLastRecords(const MirroredPartition& partition,
                                                                const MirrorPosition& position);
   // Ends the search if a newer one has begun. Otherwise discards a note that does not count any more.
@@ -69,6 +74,8 @@ class PositionDecider {
   const MirrorNotices& notice_;
   MirrorReaders readers_;
   Failback failback_;
+  size_t turns_taken_ = 0;  // by calls of GatherInTurn
+  std::deque<AsyncEvent*> awaiting_turn_;
   bool is_first_start_ = true;  // no mirror between these clusters has noted anything before
   bool has_reported_unproved_ = false;
 };

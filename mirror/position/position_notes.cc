@@ -11,6 +11,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kNoteInterval{5}, kLookForDeletedInterval{30};
+constexpr size_t kSampledNotes = 1'000;
 constexpr std::chrono::milliseconds kNoteRetry{200};
 constexpr std::chrono::milliseconds kNoteCountedAfter{300};  // so that one request covers many partitions
 constexpr std::chrono::milliseconds kLastNotesMax{2'000};
@@ -19,6 +20,10 @@ constexpr std::chrono::nanoseconds kOtherProposalMin = std::chrono::milliseconds
                                    kOtherProposalMax = std::chrono::seconds(1);
 constexpr std::chrono::seconds kWithoutNotes{10};
 constexpr std::chrono::seconds kReadNotesAgain{10};  // while the mirror does without
+
+bool NeedsStoredNote(const MirroredPartition& partition) {
+  return partition.state() == MirrorState::kRunning || partition.state() == MirrorState::kPaused;
+}
 
 }  // namespace
 
@@ -130,6 +135,7 @@ bool PositionNotes::Begin(MirroredPartition& partition, MirrorPosition position)
   // Stores a counted position soon, before the source deletes the records that are needed to count again.
   if (!waits && next.source != noted.noted_to)
     store_all_at_ = std::min(store_all_at_, std::chrono::steady_clock::now() + kNoteCountedAfter);
+  if (waits) may_wait_.insert(partition.source);
   pause_.Interrupt();
   return !waits;
 }
@@ -160,6 +166,7 @@ bool PositionNotes::MaySendEpoch(MirroredPartition& partition, LeaderEpoch epoch
     return true;
   }
   noted.awaited_epoch = epoch;
+  may_wait_.insert(partition.source);
   is_wanted_ = true;
   pause_.Interrupt();
   return false;
@@ -180,7 +187,8 @@ asio::awaitable<void> PositionNotes::Run() {
   while (!tasks_.cancelled()) {
     const auto now = std::chrono::steady_clock::now();
     if (now >= look_at) {
-      co_await FindDeleted();
+      const bool has_sample = co_await HasSampleOfNotes();
+      if (!has_sample) co_await FindDeleted();
       look_at = std::chrono::steady_clock::now() + kLookForDeletedInterval;
       continue;
     }
@@ -197,14 +205,41 @@ asio::awaitable<void> PositionNotes::Run() {
 }
 
 bool PositionNotes::HasProposals() const {
-  return std::ranges::any_of(partitions_, [](const auto& entry) { return entry.second.ProposesId(); });
+  return std::ranges::any_of(may_wait_, [this](const TopicPartition& name) {
+    const auto found = partitions_.find(name);
+    return found != partitions_.end() && found->second.ProposesId();
+  });
+}
+
+std::vector<PositionNotes::Noted*> PositionNotes::ListWaiting() {
+  std::vector<Noted*> waiting;
+  std::erase_if(may_wait_, [&](const TopicPartition& name) {
+    const auto found = partitions_.find(name);
+    if (found == partitions_.end()) return true;
+    Noted& noted = found->second;
+    if (noted.Waits()) waiting.push_back(&noted);
+    return noted.awaited_epoch < LeaderEpoch{0} && !noted.awaits_first_note;
+  });
+  return waiting;
+}
+
+std::vector<PositionNotes::Noted*> PositionNotes::ListWaitingOrMoved() {
+  std::vector<Noted*> listed = ListWaiting();
+  for (auto& [name, noted] : partitions_) {
+    if (!noted.note || noted.Waits()) continue;
+    const MirroredPartition& partition = noted.partition;
+    const Offset next = partition.is_attached() ? partition.copied_to : noted.note->next.source;
+    if (next != noted.noted_to) listed.push_back(&noted);
+  }
+  return listed;
 }
 
 asio::awaitable<bool> PositionNotes::YieldToOtherMirrors() {
   if (!HasProposals()) co_return true;
   const absl::Status read = co_await store_.Read();
   if (!read.ok() || tasks_.cancelled()) co_return HasToDoWithout();
-  for (auto& [name, noted] : partitions_) {
+  for (Noted* const waiting : ListWaiting()) {
+    Noted& noted = *waiting;
     const PositionNote* const stored = store_.Find(noted.partition.target);
     if (!noted.ProposesId() || !noted.note || stored == nullptr) continue;
     const int64_t id = stored->producer.producer_id;
@@ -227,14 +262,13 @@ asio::awaitable<bool> PositionNotes::Store(bool all) {
   };
   std::vector<Sent> all_sent;
   std::vector<PositionStore::Entry> entries;
-  for (auto& [name, noted] : partitions_) {
-    const bool waits = noted.Waits();
-    if (!noted.note || !(waits || all)) continue;
+  for (Noted* const listed : all ? ListWaitingOrMoved() : ListWaiting()) {
+    Noted& noted = *listed;
+    if (!noted.note) continue;
     if (noted.partition.is_attached()) noted.note = NoteNow(noted.partition);  // which keeps older pairs
-    if (!waits && noted.note->next.source == noted.noted_to) continue;
     entries.push_back({noted.partition.target, *noted.note});
     entries.back().note.read_epoch = std::max(noted.note->read_epoch, noted.awaited_epoch);
-    all_sent.push_back({name, noted.detaches, waits});
+    all_sent.push_back({noted.partition.source, noted.detaches, noted.Waits()});
   }
   if (entries.empty()) co_return true;
   const bool has_proposals = HasProposals();
@@ -289,14 +323,26 @@ asio::awaitable<void> PositionNotes::StoreAllAndWake() {
   last_pause_.Interrupt();
 }
 
+asio::awaitable<bool> PositionNotes::HasSampleOfNotes() {
+  if (store_.is_refused() || partitions_.size() <= kSampledNotes) co_return false;
+  std::vector<TopicPartition> sample;
+  auto each = partitions_.lower_bound(sample_from_);
+  for (size_t seen = 0; seen < partitions_.size() && sample.size() < kSampledNotes; ++seen, ++each) {
+    if (each == partitions_.end()) each = partitions_.begin();
+    if (NeedsStoredNote(each->second.partition)) sample.push_back(each->second.partition.target);
+  }
+  sample_from_ = each == partitions_.end() ? TopicPartition() : each->first;
+  if (sample.empty()) co_return true;
+  std::ranges::sort(sample);
+  co_return co_await store_.HasNotesOf(std::move(sample));
+}
+
 asio::awaitable<bool> PositionNotes::FindDeleted() {
   if (tasks_.cancelled() || store_.is_refused() || partitions_.empty()) co_return false;
   const absl::StatusOr<NotesByPartition> present = co_await store_.Look();
   bool has_lost = false;
   for (auto& [name, noted] : partitions_) {
-    const MirrorState state = noted.partition.state();
-    const bool is_copied = state == MirrorState::kRunning || state == MirrorState::kPaused;
-    if (!present.ok() || !is_copied || present->contains(noted.partition.target)) continue;
+    if (!present.ok() || !NeedsStoredNote(noted.partition) || present->contains(noted.partition.target)) continue;
     noted.noted_to = {};
     has_lost = true;
   }

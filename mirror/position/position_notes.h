@@ -5,6 +5,8 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
+#include <vector>
 
 #include "log/task_group.h"
 #include "mirror/mirror_clusters.h"
@@ -95,9 +97,13 @@ class PositionNotes {
   // looks for its position again, with that note. Returns false if the proposals have to wait for another try.
   asio::awaitable<bool> YieldToOtherMirrors();
   bool HasProposals() const;
+  std::vector<Noted*> ListWaiting();  // for their notes
+  std::vector<Noted*> ListWaitingOrMoved();
   asio::awaitable<void> StoreAllAndWake();
   // Lets the next Store write the notes again that the target has lost. An idle partition would never get one.
   asio::awaitable<bool> FindDeleted();
+  // Returns true if the target has the notes of the next 1,000 partitions in turn. Mostly it loses all or none.
+  asio::awaitable<bool> HasSampleOfNotes();
   void NoteAvailable(bool are_available);
 
   TaskGroup tasks_;
@@ -105,6 +111,8 @@ class PositionNotes {
   Owner& owner_;
   PositionStore store_;
   std::map<TopicPartition, Noted> partitions_;
+  std::set<TopicPartition> may_wait_;  // all partitions with an awaited_epoch or awaits_first_note, and some others
+  TopicPartition sample_from_;
   ProducerStamp new_producer_;
   std::chrono::steady_clock::time_point store_all_at_, read_at_;
   std::optional<std::chrono::steady_clock::time_point> lost_at_;  // nullopt: notes can be read and written

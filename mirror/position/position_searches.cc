@@ -1,7 +1,5 @@
 #include "mirror/position/position_searches.h"
 
-#include <absl/container/flat_hash_set.h>
-
 #include <utility>
 
 #include "session/backoff.h"
@@ -9,7 +7,6 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kDecisionsAtOnce = 100;
 constexpr std::chrono::milliseconds kSearchPause{100}, kSearchPauseMax{2'000};
 
 CopyEvidence EvidenceIn(const MirrorPosition& position) {
@@ -56,14 +53,14 @@ void PositionSearches::KeepReason(MirroredPartition& partition, const LostPositi
 void PositionSearches::Begin(MirroredPartition& partition) {
   SearchedPartition& searched = Of(partition);
   ++searched.searches;
-  waiting_.push_back(&searched);
+  if (!std::exchange(searched.is_waiting, true)) waiting_.push_back(&searched);
   news_.NotifyAll();
 }
 
 void PositionSearches::LookAt(MirroredPartition& partition) {
   SearchedPartition& searched = Of(partition);
   if (std::exchange(searched.is_only_looked_at, true)) return;
-  waiting_.push_back(&searched);
+  if (!std::exchange(searched.is_waiting, true)) waiting_.push_back(&searched);
   news_.NotifyAll();
 }
 
@@ -75,7 +72,7 @@ CopyEvidence PositionSearches::EvidenceOf(const MirroredPartition& partition) co
 bool PositionSearches::Forget(MirroredPartition& partition) {
   SearchedPartition& searched = Of(partition);
   if (searched.running_searches > 0) return false;
-  std::erase(waiting_, &searched);
+  if (searched.is_waiting) std::erase(waiting_, &searched);
   partitions_.erase(partition.source);
   return true;
 }
@@ -90,7 +87,7 @@ asio::awaitable<void> PositionSearches::Run() {
       if (tasks_.cancelled() || has_failed_) continue;
       ++running_;
       tasks_.Spawn(DecideByEnds(TakeWaiting()));
-    } else if (!undecided_.empty() && decisions_ < kDecisionsAtOnce) {
+    } else if (!undecided_.empty() && decisions_ < kReadersAtOnce) {
       const PositionSearch search = undecided_.front();
       undecided_.pop_front();
       ++decisions_;
@@ -113,9 +110,8 @@ asio::awaitable<void> PositionSearches::ReadNotes() {
 
 std::vector<PositionSearch> PositionSearches::TakeWaiting() {
   std::vector<PositionSearch> searches;
-  absl::flat_hash_set<SearchedPartition*> taken;
   for (SearchedPartition* const searched : std::exchange(waiting_, {})) {
-    if (!taken.insert(searched).second) continue;
+    searched->is_waiting = false;
     MirroredPartition& partition = searched->partition;
     const bool is_only_looked_at = std::exchange(searched->is_only_looked_at, false) && !partition.is_copied_here();
     if (!is_only_looked_at && (partition.state() != MirrorState::kFindingPosition || !owner_.MaySearch(partition)))

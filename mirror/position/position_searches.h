@@ -1,5 +1,5 @@
 // Runs the searches for positions. All partitions that wait are decided together by the ends of their logs, and the
-// rest one by one, many at once.
+// rest one by one. Thousands of these searches run at once, so that their questions share requests.
 #pragma once
 
 #include <deque>

@@ -7,11 +7,15 @@
 
 #include "log/status.h"
 #include "log/trouble.h"
+#include "session/admin/ask_at_once.h"
+#include "session/wire/messages/offset_fetch.h"
 
 namespace slipstream {
 namespace {
 
 constexpr size_t kEntryBytes = 100;  // that the coordinator writes besides group, topic and metadata
+constexpr size_t kNoteRequestsAtOnce = 16;
+constexpr int16_t kOffsetFetchOfOneGroup = 7;  // the last version
 
 // A refused password or a damaged response must not end the notes for the rest of the run.
 bool IsRefusalOfNotes(const absl::Status& why) {
@@ -63,14 +67,43 @@ asio::awaitable<absl::Status> PositionStore::Read() {
   co_return absl::OkStatus();
 }
 
+asio::awaitable<bool> PositionStore::HasNotesOf(std::vector<TopicPartition> partitions) {
+  OffsetFetchRequest request;
+  request.group_id = GroupId();
+  std::vector<OffsetFetchTopic>& topics = request.topics.emplace();
+  for (const TopicPartition& partition : partitions) {
+    if (topics.empty() || topics.back().name != partition.topic) topics.push_back({partition.topic, {}});
+    topics.back().partition_indexes.push_back(partition.partition);
+  }
+  const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await admin_.CoordinatorOf(request.group_id);
+  if (!coordinator.ok()) co_return false;
+  OffsetFetchResponse response;
+  BufferPool frames(1);
+  ReceivedFrame frame;
+  const absl::Status called = co_await (*coordinator)->Call(request, response, frames, frame, kOffsetFetchOfOneGroup);
+  if (!called.ok() || response.error_code != KafkaError::kNone) co_return false;
+  size_t notes = 0;
+  for (const FetchedOffsetsOfTopic& topic : response.topics)
+    for (const FetchedOffset& partition : topic.partitions)
+      if (ParsePositionNote(partition.metadata.value_or(""))) ++notes;
+  co_return notes == partitions.size();
+}
+
 asio::awaitable<std::set<TopicPartition>> PositionStore::Store(std::vector<Entry> entries) {
   std::set<TopicPartition> stored;
-  while (!entries.empty() && !is_refused_) {
-    const absl::Status result = co_await StoreSome(entries, stored);
-    if (result.ok()) continue;
-    if (!IsRefusalOfNotes(result)) co_return stored;
-    Refuse(result);
-  }
+  bool has_failed = false;
+  const auto store = [&](size_t /*sender*/) -> asio::awaitable<absl::Status> {
+    while (!entries.empty() && !is_refused_ && !has_failed) {
+      const absl::Status result = co_await StoreSome(entries, stored);
+      if (IsRefusalOfNotes(result))
+        Refuse(result);
+      else if (!result.ok())
+        has_failed = true;
+    }
+    co_return absl::OkStatus();
+  };
+  co_await AskEachIndex(io_, kNoteRequestsAtOnce, kNoteRequestsAtOnce, store);
+  if (!is_refused_) co_return stored;
   for (const Entry& entry : entries) stored.insert(entry.partition);
   co_return stored;
 }
@@ -79,6 +112,8 @@ asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entri
   const std::string group = GroupId();
   std::map<std::string, std::vector<OffsetCommitPartition>> topics;
   std::map<TopicPartition, PositionNote> sent;
+  // Requests that run at the same time lower each limit only once.
+  const size_t older_max = older_max_, request_bytes_max = request_bytes_max_;
   for (size_t bytes = 0; !entries.empty() && bytes < request_bytes_max_; entries.pop_back()) {
     Entry& entry = entries.back();
     std::string text = PrintPositionNote(entry.note, older_max_);
@@ -98,7 +133,7 @@ asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entri
     sent.erase(refusal.partition);
     if (refusal.error == KafkaError::kUnknownTopicOrPartition) continue;  // it was deleted since
     const absl::Status why = admin_.GroupRefusal(group, absl::StrCat("writing group ", group), refusal.error);
-    if (refusal.error == KafkaError::kOffsetMetadataTooLarge && older_max_ > 0) {
+    if (refusal.error == KafkaError::kOffsetMetadataTooLarge && older_max > 0) {
       has_large_notes = true;
       refused = absl::UnavailableError("the target takes less metadata");
     } else if (refusal.error == KafkaError::kTopicAuthorizationFailed) {
@@ -114,8 +149,8 @@ asio::awaitable<absl::Status> PositionStore::StoreSome(std::vector<Entry>& entri
     stored.insert(partition);
     notes_[partition] = std::move(note);
   }
-  if (has_large_notes) older_max_ /= 2;
-  if (is_large) request_bytes_max_ = std::max<size_t>(1, request_bytes_max_ / 2);
+  if (has_large_notes) older_max_ = std::min(older_max_, older_max / 2);
+  if (is_large) request_bytes_max_ = std::clamp<size_t>(request_bytes_max / 2, 1, request_bytes_max_);
   co_return refused;
 }
 

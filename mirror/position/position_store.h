@@ -30,7 +30,8 @@ class PositionStore {
   // All outlive this. `owner` is the group of the object that this is a member of.
   PositionStore(TaskGroup& owner, const MirroredCluster& target, const ClusterMetadata& source_metadata,
                 const ClusterMetadata& target_metadata, const std::function<void(const FollowNotice&)>& notice)
-      : source_(source_metadata),
+      : io_(owner.io()),
+        source_(source_metadata),
         target_(target_metadata),
         notice_(notice),
         admin_(owner.io(), target.client, target_metadata, "target") {
@@ -42,6 +43,8 @@ class PositionStore {
   const PositionNote* Find(const TopicPartition& target) const;  // nullptr: there is none
   // Returns the notes that the target has now, and changes nothing here.
   asio::awaitable<absl::StatusOr<NotesByPartition>> Look() { return ReadPositionNotes(admin_, GroupId()); }
+  // Returns true if the target has a note for each of these, which are sorted. False also after an error.
+  asio::awaitable<bool> HasNotesOf(std::vector<TopicPartition> partitions);
   bool is_refused() const { return is_refused_; }
   // Returns true if no mirror between these clusters has ever noted anything.
   bool is_known_to_be_empty() const { return notes_.empty() && !is_refused_; }
@@ -60,6 +63,7 @@ class PositionStore {
   asio::awaitable<absl::Status> StoreSome(std::vector<Entry>& entries, std::set<TopicPartition>& stored);
   void Refuse(const absl::Status& why);
 
+  asio::io_context& io_;
   const ClusterMetadata& source_;
   const ClusterMetadata& target_;
   const std::function<void(const FollowNotice&)>& notice_;

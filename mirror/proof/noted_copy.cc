@@ -29,7 +29,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kGatherAgainAfter{250};
 constexpr std::chrono::seconds kNextNotesWithin{6};  // a mirror stores them every 5 seconds
-constexpr size_t kLastBatchesAtOnce = 32;            // for more, waiting for the notes costs less
+constexpr size_t kLastBatchesEarlyMax = 32;          // for more, waiting for the notes costs less
 
 // One call of GatherNotedCopy.
 class NotedCopy {
@@ -324,8 +324,8 @@ class NotedCopy {
         have_moved |= TakeNewerNote(partition);
         if (partition.is_longer()) longer.push_back(&partition);
       }
-      if (longer.size() > kLastBatchesAtOnce && !is_last) longer.clear();
-      std::vector<std::vector<Unsettled*>> turns = DivideAmongRequests(std::move(longer), kLastBatchesAtOnce);
+      if (longer.size() > kLastBatchesEarlyMax && !is_last) longer.clear();
+      std::vector<std::vector<Unsettled*>> turns = DivideAmongRequests(std::move(longer), kReadersAtOnce);
       for (std::vector<Unsettled*>& some : turns)
         (co_await AskAtOnce(tasks_.io(), std::move(some), ask)).IgnoreError();  // each partition has its own
       std::erase_if(open, [](const Unsettled& each) {

@@ -7,6 +7,7 @@
 #include "log/status.h"
 #include "log/trouble.h"
 #include "mirror/position/noted_position.h"
+#include "session/admin/ask_at_once.h"
 
 namespace slipstream {
 namespace {
@@ -99,12 +100,17 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
   std::vector<TopicPartition> names;
   for (const auto& [partition, why] : lost) names.push_back(partition->copy.target);
   const PartitionReader::Offsets ends = co_await target_.reader().ReplicatedEndsOf(std::move(names));
+  std::vector<RestoredPartition*> sought;
+  sought.reserve(lost.size());
+  for (const auto& [partition, why] : lost) sought.push_back(partition);
+  const auto check_end = [&](size_t i) { return CheckEnd(*sought[i], ends.at(sought[i]->copy.target)); };
+  const std::vector<absl::Status> checked_ends = co_await AskEachIndex(io_, sought.size(), kReadersAtOnce, check_end);
   std::vector<RecordCount> counts;
-  for (const auto& [partition, why] : lost) {
+  for (size_t i = 0; i < sought.size(); ++i) {
+    RestoredPartition* const partition = sought[i];
     const absl::StatusOr<Offset>& end = ends.at(partition->copy.target);
-    const absl::Status checked = co_await CheckEnd(*partition, end);
-    if (!checked.ok()) {
-      OnFailure(*partition, checked, why);
+    if (!checked_ends[i].ok()) {
+      OnFailure(*partition, checked_ends[i], lost.at(partition));
       continue;
     }
     const RestoreNote& note = partition->note;
@@ -112,11 +118,14 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
     counts.push_back({partition, *end});
   }
   co_await CountRestoredRecords(io_, source_, counts);
+  const auto check_count = [&](size_t i) { return CheckCount(counts[i]); };
+  const std::vector<absl::Status> checked_counts =
+      co_await AskEachIndex(io_, counts.size(), kReadersAtOnce, check_count);
   std::vector<RestoredPartition*> found;
-  for (const RecordCount& count : counts) {
+  for (size_t i = 0; i < counts.size(); ++i) {
+    const RecordCount& count = counts[i];
     RestoredPartition& partition = *count.partition;
-    const absl::Status checked = co_await CheckCount(count);
-    if (!checked.ok()) {
+    if (const absl::Status& checked = checked_counts[i]; !checked.ok()) {
       partition.Rewind({partition.start, partition.note.first});  // the count is not proved
       OnFailure(partition, checked, lost.at(&partition));
       continue;
