@@ -16,6 +16,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kGiveAwayPause{200};  // between two tries to hand partitions over
 constexpr std::chrono::seconds kLookAnyway{1};            // at all partitions, if nothing changes in the cluster
+// The target's metadata may change a thousand times a second. So a look at all partitions or topics is followed by this
+// pause for each of them.
+constexpr std::chrono::microseconds kPausePerLook{20};
 constexpr std::chrono::seconds kFindClusterAgain{1}, kRefreshPatience{60};
 
 SubscriptionConfig SubscriptionOfLink(const LinkConfig& config) {
@@ -197,7 +200,12 @@ asio::awaitable<void> Link::TendTarget() {
   auto place_at = std::chrono::steady_clock::time_point::min(), protect_at = place_at;
   while (!stopping()) {
     // At once: the next retention check of any replica may delete records.
-    if (std::chrono::steady_clock::now() >= protect_at && !FindUnprotected().empty()) {
+    std::chrono::nanoseconds pause = kLookAnyway;
+    if (const auto now = std::chrono::steady_clock::now(); now < protect_at) {
+      pause = protect_at - now;
+    } else if (FindUnprotected().empty()) {
+      protect_at = now + std::ssize(parts_.linked.topics()) * kPausePerLook;
+    } else {
       co_await ProtectCopies();
       protect_at = std::chrono::steady_clock::now() + kLookAnyway;
     }
@@ -210,7 +218,8 @@ asio::awaitable<void> Link::TendTarget() {
       place_at = std::chrono::steady_clock::now() + config_.intervals.refresh;
     }
     // GiveCopiesAway may have been called meanwhile.
-    co_await wake_.For(hands_over || !leadership_.given_away().empty() ? kGiveAwayPause : kLookAnyway);
+    if (hands_over || !leadership_.given_away().empty()) pause = kGiveAwayPause;
+    co_await wake_.For(pause);
   }
 }
 
@@ -241,10 +250,12 @@ asio::awaitable<absl::Status> Link::OnRefresh(const SourceUpdate& update) {
 }
 
 asio::awaitable<std::chrono::nanoseconds> Link::BetweenRefreshes() {
-  if (!leadership_.is_ending()) {
-    positions_.BeginWhereLeading();
-    ends_.AskLeaders();
-  }
+  if (leadership_.is_ending()) co_return kLookAnyway;
+  const auto now = std::chrono::steady_clock::now();
+  if (now < look_at_) co_return look_at_ - now;
+  look_at_ = now + std::ssize(partitions()) * kPausePerLook;
+  positions_.BeginWhereLeading();
+  ends_.AskLeaders();
   co_return kLookAnyway;
 }
 

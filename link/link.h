@@ -144,11 +144,12 @@ class Link final : private Subscription::Events {
   std::optional<GroupSync> groups_;
   std::optional<SettingsKeeper> settings_;
   FailureNotice source_failure_, target_failure_;
-  InterruptibleSleep wake_;      // of TendTarget
-  AppendTurn target_turn_;       // TopicPlacement takes one call at a time
-  absl::Status result_;          // of the run
-  bool is_placing_ = false;      // PlaceTopics or ProtectCopies has the turn
-  bool has_partitions_ = false;  // a refresh of the source has added them
+  std::chrono::steady_clock::time_point look_at_;  // at all partitions, not before
+  InterruptibleSleep wake_;                        // of TendTarget
+  AppendTurn target_turn_;                         // TopicPlacement takes one call at a time
+  absl::Status result_;                            // of the run
+  bool is_placing_ = false;                        // PlaceTopics or ProtectCopies has the turn
+  bool has_partitions_ = false;                    // a refresh of the source has added them
 };
 
 }  // namespace slipstream

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "fetcher/client/fetched_batches.h"
+#include "log/async_event.h"
 #include "log/log_offsets.h"
 #include "log/status.h"
 
@@ -26,6 +28,18 @@ absl::StatusOr<bool> NoteBatchAt(PartitionLog& log, Offset offset, std::optional
 }
 
 absl::Status NotLed() { return absl::AbortedError("this broker does not lead the partition any more"); }
+
+constexpr size_t kRestartsAtOnce = 1'000;  // they block the thread
+
+// REQUIRES: OffsetsForStartAnew is checkpointed.
+absl::Status EmptyLogAt(HostedPartition& partition, Offset offset) {
+  partition.recent.Clear();
+  SLIP_RETURN_IF_ERROR(partition.log.TruncateFullyAndStartAt(offset));
+  SLIP_RETURN_IF_ERROR(partition.log.epochs().Assign(partition.leader_epoch, offset));
+  partition.OnLogStart();
+  partition.OnReplicasChanged();
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -95,14 +109,17 @@ asio::awaitable<absl::Status> LinkedLogWriter::Append(HostedPartition& partition
   const TurnRelease release(partition.append_turn);
   if (partition.leaving) co_return NotLed();
   PartitionLog& log = partition.log;
+  // A log that has lost all its records keeps its start. With a lower one the loss would look like compaction.
+  const Offset begin = std::min(std::max(source_start, log.log_end_offset()), RecordBatchView(batches).base_offset());
+  if (IsEmpty(log) && begin != log.log_end_offset()) {
+    SLIP_CO_RETURN_IF_ERROR(co_await RestartAt(partition, begin));
+    if (partition.leaving) co_return NotLed();
+  }
   for (BatchWalker walker(batches); walker.Next();) {
     const ByteSpan batch = walker.batch().bytes();
     StampLeaderEpoch(batches.subspan(static_cast<size_t>(batch.data() - batches.data()), batch.size()),
                      partition.leader_epoch);
   }
-  // A log that has lost all its records keeps its start. With a lower one the loss would look like compaction.
-  const Offset begin = std::min(std::max(source_start, log.log_end_offset()), RecordBatchView(batches).base_offset());
-  if (IsEmpty(log) && begin != log.log_end_offset()) SLIP_CO_RETURN_IF_ERROR(RestartAt(partition, begin));
   const bool is_large = batches.size() >= kUncachedBytesMin;
   const WriteHint hint = is_large ? WriteHint::kUncached : WriteHint::kCached;
   SLIP_CO_RETURN_IF_ERROR(co_await log.AppendAsFollower(queue_, batches, hint));
@@ -116,17 +133,49 @@ asio::awaitable<absl::Status> LinkedLogWriter::BeginAt(HostedPartition& partitio
   co_await partition.append_turn.Take();
   const TurnRelease release(partition.append_turn);
   if (partition.leaving) co_return NotLed();
-  co_return RestartAt(partition, offset);
+  co_return co_await RestartAt(partition, offset);
 }
 
-absl::Status LinkedLogWriter::RestartAt(HostedPartition& partition, Offset offset) {
-  partition.recent.Clear();
-  SLIP_RETURN_IF_ERROR(logs_.WriteCheckpoints({OffsetsForStartAnew(partition.log, offset)}));
-  SLIP_RETURN_IF_ERROR(partition.log.TruncateFullyAndStartAt(offset));
-  SLIP_RETURN_IF_ERROR(partition.log.epochs().Assign(partition.leader_epoch, offset));
-  partition.OnLogStart();
-  partition.OnReplicasChanged();
-  return absl::OkStatus();
+struct LinkedLogWriter::Restarts {
+  struct One {
+    HostedPartition& partition;
+    Offset offset;
+    absl::Status result;
+  };
+  explicit Restarts(const asio::any_io_executor& executor) : ended(executor) {}
+
+  std::vector<One> all;
+  AsyncEvent ended;
+};
+
+asio::awaitable<absl::Status> LinkedLogWriter::RestartAt(HostedPartition& partition, Offset offset) {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  if (next_restarts_ == nullptr || next_restarts_->all.size() == kRestartsAtOnce)
+    next_restarts_ = std::make_shared<Restarts>(executor);
+  const std::shared_ptr<Restarts> restarts = next_restarts_;
+  const size_t place = restarts->all.size();
+  restarts->all.push_back({partition, offset, absl::OkStatus()});
+  if (place == 0) {
+    co_await LetOthersRun();
+    if (next_restarts_ == restarts) next_restarts_ = nullptr;
+    RestartAll(*restarts);
+    restarts->ended.NotifyAll();
+  } else {
+    co_await restarts->ended.Wait();
+  }
+  co_return restarts->all[place].result;
+}
+
+// Does not suspend, so that no other checkpoint of this thread comes between this one and the truncations.
+void LinkedLogWriter::RestartAll(Restarts& restarts) {
+  std::vector<LogOffsets> offsets;
+  for (const Restarts::One& one : restarts.all)
+    if (!one.partition.leaving) offsets.push_back(OffsetsForStartAnew(one.partition.log, one.offset));
+  const absl::Status written = logs_.WriteCheckpoints(offsets);
+  for (Restarts::One& one : restarts.all) {
+    one.result = one.partition.leaving ? NotLed() : written;
+    if (one.result.ok()) one.result = EmptyLogAt(one.partition, one.offset);
+  }
 }
 
 asio::awaitable<absl::Status> LinkedLogWriter::RaiseLogStart(HostedPartition& partition, Offset offset) {

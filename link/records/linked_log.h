@@ -60,10 +60,16 @@ class LinkedLogWriter {
   asio::awaitable<absl::Status> RaiseLogStart(HostedPartition& partition, Offset offset);
 
  private:
-  absl::Status RestartAt(HostedPartition& partition, Offset offset);
+  struct Restarts;
+
+  // Calls that begin together share one write of the checkpoint files, which have a line for each partition.
+  // REQUIRES: the caller has the partition's append turn.
+  asio::awaitable<absl::Status> RestartAt(HostedPartition& partition, Offset offset);
+  void RestartAll(Restarts& restarts);
 
   IoQueue& queue_;
   LogManager& logs_;
+  std::shared_ptr<Restarts> next_restarts_;  // nullptr: none waits
 };
 
 }  // namespace slipstream

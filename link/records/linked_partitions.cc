@@ -62,8 +62,10 @@ void LinkedPartitions::Stop(LinkedPartition& partition, MirrorState state, absl:
   if (!failback_ || state != MirrorState::kDiverged || !leadership_.IsCopying(partition.copy.target.topic)) return;
   const std::string& topic = partition.copy.target.topic;
   std::vector<LinkedPartition*> others;
-  for (const auto& [name, other] : partitions_)
-    if (other->copy.target.topic == topic && other.get() != &partition) others.push_back(other.get());
+  const std::string& from = partition.copy.source.topic;
+  for (auto each = partitions_.lower_bound({from, 0}); each != partitions_.end() && each->first.topic == from; ++each)
+    if (each->second->copy.target.topic == topic && each->second.get() != &partition)
+      others.push_back(each->second.get());
   if (partition.has_changed || std::ranges::any_of(others, &LinkedPartition::has_changed)) return;
   for (LinkedPartition* const other : others) {
     other->Detach();

@@ -27,13 +27,25 @@ void PositionFinder::BeginWhereLeading() {
                             !partition->is_appending && now >= partition->search_at;
     if (may_search && hosted != nullptr && leadership_.IsAloneInIsr(partition->copy.target)) {
       partition->is_searching = true;
-      tasks_.Spawn(FindPosition(*partition));
+      queued_.push_back(partition.get());
+      if (searchers_ == kReadersAtOnce) continue;
+      ++searchers_;
+      tasks_.Spawn(FindQueuedPositions());
     } else if (partition->copy.state() == MirrorState::kRunning && hosted == nullptr) {
       partition->SearchAgain(absl::UnavailableError("this broker does not lead the partition now"));
     } else if (records_.HasDeletedRecords(*partition)) {
       records_.StartAppending(*partition);
     }
   }
+}
+
+asio::awaitable<void> PositionFinder::FindQueuedPositions() {
+  while (!queued_.empty()) {
+    LinkedPartition& partition = *queued_.front();
+    queued_.pop_front();
+    co_await FindPosition(partition);
+  }
+  --searchers_;
 }
 
 asio::awaitable<void> PositionFinder::FindPosition(LinkedPartition& partition) {

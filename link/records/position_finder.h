@@ -1,6 +1,8 @@
 // Finds where each partition of a link continues, by comparing its log with the source's.
 #pragma once
 
+#include <deque>
+
 #include "fetcher/client/partition_reader.h"
 #include "link/link_config.h"
 #include "link/records/record_path.h"
@@ -30,6 +32,7 @@ class PositionFinder {
   asio::awaitable<absl::Status> CheckNothingIsLost(LinkedPartition& partition, Offset start);
 
  private:
+  asio::awaitable<void> FindQueuedPositions();
   asio::awaitable<void> FindPosition(LinkedPartition& partition);
   asio::awaitable<absl::Status> CompareLogs(LinkedPartition& partition);
   // Sets where the next fetch begins. `start`, `end`: of the source's log.
@@ -44,6 +47,8 @@ class PositionFinder {
   LinkedPartitions& partitions_;
   RecordPath& records_;
   TombstoneWatch& tombstones_;
+  std::deque<LinkedPartition*> queued_;  // they count as searching
+  size_t searchers_ = 0;                 // calls of FindQueuedPositions
 };
 
 }  // namespace slipstream

@@ -1,5 +1,6 @@
 #include "link/records/source_ends.h"
 
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -17,25 +18,31 @@ void SourceEnds::AskLeaders() {
   const auto now = std::chrono::steady_clock::now();
   if (now < ask_leaders_at_) return;
   ask_leaders_at_ = now + kAskLeaders;
+  std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   std::set<BrokerId> asked;
   for (const auto& [name, partition] : partitions_.all()) {
     const std::optional<PartitionLeader> leader = source_.LeaderOf(name);
-    if (!leader || partition->copy.needs_help() || !partition->copy.is_copied_here() ||
-        silent_leaders_.contains(leader->leader))
-      continue;
-    if (asked.insert(leader->leader).second) tasks_.Spawn(AskLeader(leader->leader, name));
+    if (!leader || silent_leaders_.contains(leader->leader)) continue;
+    std::vector<TopicPartition>& led = by_leader[leader->leader];
+    led.push_back(name);
+    if (!partition->copy.needs_help() && partition->copy.is_copied_here() && asked.insert(leader->leader).second)
+      std::swap(led.front(), led.back());
   }
+  for (const BrokerId broker : asked) tasks_.Spawn(AskLeader(broker, std::move(by_leader[broker])));
 }
 
-asio::awaitable<void> SourceEnds::AskLeader(BrokerId broker, TopicPartition about) {
+asio::awaitable<void> SourceEnds::AskLeader(BrokerId broker, std::vector<TopicPartition> led) {
   silent_leaders_.insert(broker);
-  const absl::StatusOr<Offset> end = co_await source_partitions_.EndOf(std::move(about));
+  const absl::StatusOr<Offset> end = co_await source_partitions_.EndOf(led.front());
   silent_leaders_.erase(broker);
   if (!end.ok()) co_return;
-  for (const auto& [name, partition] : partitions_.all()) {
+  const auto now = std::chrono::system_clock::now();
+  for (const TopicPartition& name : led) {
+    const auto found = partitions_.all().find(name);
     const std::optional<PartitionLeader> leader = source_.LeaderOf(name);
-    const bool is_fetched = !partition->copy.cursor.is_fetched() || partition->source_responds();
-    if (leader && leader->leader == broker && is_fetched) partition->heard_at = std::chrono::system_clock::now();
+    if (found == partitions_.all().end() || !leader || leader->leader != broker) continue;
+    LinkedPartition& partition = *found->second;
+    if (!partition.copy.cursor.is_fetched() || partition.source_responds()) partition.heard_at = now;
   }
 }
 

@@ -26,7 +26,8 @@ class SourceEnds {
   asio::awaitable<absl::Status> AskForEnds(std::vector<TopicPartition> names, bool producers_have_stopped);
 
  private:
-  asio::awaitable<void> AskLeader(BrokerId broker, TopicPartition about);
+  // Asks about the first of `led`, and notes in all of them that their leader has responded.
+  asio::awaitable<void> AskLeader(BrokerId broker, std::vector<TopicPartition> led);
 
   TaskGroup& tasks_;
   const ClusterMetadata& source_;

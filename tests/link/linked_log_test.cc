@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "log/task_group.h"
 #include "tests/broker/leader_fetch_fixture.h"
 
 namespace slipstream {
@@ -162,6 +163,23 @@ TEST_F(LinkedLogTest, FindsALastMarkerWhereNoRecordsAreLeft) {
   ASSERT_TRUE(last);
   EXPECT_TRUE(last->is_control);
   EXPECT_EQ(last->next_offset, Offset{8});
+}
+
+TEST_F(LinkedLogTest, LogsThatBeginTogetherShareOneCheckpoint) {
+  HostedTopic& topic = Create("many", 3);
+  topic.Find(1)->Leave();
+  const auto begin = [&](int32_t index) -> asio::awaitable<void> {
+    const Offset start{100 + index};
+    const absl::Status begun = co_await writer_.BeginAt(*topic.Find(index), start);
+    EXPECT_EQ(begun.ok(), index != 1) << begun;
+    if (index == 1) co_return;
+    EXPECT_EQ(topic.Find(0)->log.log_start_offset(), Offset{100});
+    EXPECT_EQ(topic.Find(1)->log.log_start_offset(), Offset{0});
+    EXPECT_EQ(topic.Find(2)->log.log_start_offset(), Offset{102});
+  };
+  TaskGroup all(io_);
+  for (int32_t index = 0; index < 3; ++index) all.Spawn(begin(index));
+  Await(all.WaitForAll());
 }
 
 TEST_F(LinkedLogTest, WritesNothingOnceAnotherBrokerLeads) {
