@@ -58,7 +58,7 @@ void FetchSession::Set(const TopicPartition& partition, const FetchPartitionData
       // The topic was deleted and created again (FS-06). The old one can be removed by its id only: by name the leader
       // would remove the new one too.
       if (with_topic_ids_ && !old_id.IsZero()) {
-        if (slot->known) forgotten_.push_back({partition, old_id});
+        if (slot->known) Forget(partition, old_id);
         slot->known = TakeBack(partition, data.topic_id);
       }
     }
@@ -70,16 +70,33 @@ void FetchSession::Set(const TopicPartition& partition, const FetchPartitionData
   MarkChanged(*slot);
 }
 
+void FetchSession::Forget(const TopicPartition& partition, Uuid topic_id) {
+  forgotten_.emplace(partition, topic_id);
+  if (!topic_id.IsZero()) forgotten_ids_.insert({topic_id, partition.partition});
+}
+
 // Cancels a removal that was not sent yet. If a request had the partition in both lists, the leader would remove it
 // (FS-25).
 bool FetchSession::TakeBack(const TopicPartition& partition, Uuid topic_id) {
-  return std::erase_if(forgotten_, [&](const Forgotten& forgotten) {
-           return forgotten.name == partition && (forgotten.topic_id == topic_id || !with_topic_ids_);
-         }) > 0;
+  const size_t before = forgotten_.size();
+  for (auto [each, end] = forgotten_.equal_range(partition); each != end;) {
+    if (with_topic_ids_ && each->second != topic_id) {
+      ++each;
+      continue;
+    }
+    forgotten_ids_.erase({each->second, partition.partition});
+    each = forgotten_.erase(each);
+  }
+  return forgotten_.size() < before;
 }
 
 void FetchSession::MarkChanged(Partition& partition) {
   if (std::exchange(partition.dirty, true)) return;
+  if (changed_.size() > 2 * partitions_.size()) {  // partitions come and go while no request is built
+    std::erase(changed_, nullptr);
+    for (size_t i = 0; i < changed_.size(); ++i) changed_[i]->changed_at = i;
+  }
+  partition.changed_at = changed_.size();
   changed_.push_back(&partition);
 }
 
@@ -87,8 +104,8 @@ void FetchSession::Remove(const TopicPartition& partition) {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return;
   Partition& removed = *found->second;
-  if (removed.known) forgotten_.push_back({removed.asked.partition, removed.data.topic_id});
-  if (removed.dirty) changed_.erase(std::find(changed_.begin(), changed_.end(), &removed));
+  if (removed.known) Forget(removed.asked.partition, removed.data.topic_id);
+  if (removed.dirty) changed_[removed.changed_at] = nullptr;
   if (removed.data.topic_id.IsZero()) --without_id_;
   by_id_.erase({removed.data.topic_id, removed.asked.partition.partition});
   order_.erase(removed.place);
@@ -96,8 +113,8 @@ void FetchSession::Remove(const TopicPartition& partition) {
 }
 
 void FetchSession::Build(FetchRequest& request, bool use_topic_ids) {
-  const bool forgotten_have_ids = std::none_of(forgotten_.begin(), forgotten_.end(),
-                                               [](const Forgotten& forgotten) { return forgotten.topic_id.IsZero(); });
+  const bool forgotten_have_ids =
+      std::ranges::none_of(forgotten_, [](const auto& forgotten) { return forgotten.second.IsZero(); });
   const bool with_ids = use_topic_ids && without_id_ == 0 && forgotten_have_ids;
   if (std::exchange(start_over_, false)) session_epoch_ = kInitialEpoch;
   // A session uses either ids or names, and the leader refuses a switch. So a switch starts a new session (FS-05).
@@ -114,20 +131,21 @@ void FetchSession::Build(FetchRequest& request, bool use_topic_ids) {
     BuildIncremental(request);
   }
   changed_.clear();
+  forgotten_.clear();
+  forgotten_ids_.clear();
 }
 
 void FetchSession::BuildFull(FetchRequest& request) {
-  forgotten_.clear();
   for (Partition* partition : order_) AppendTo(request, *partition);
   full_size_ = order_.size();
 }
 
 void FetchSession::BuildIncremental(FetchRequest& request) {
-  for (Partition* partition : changed_) AppendTo(request, *partition);
-  for (const Forgotten& forgotten : forgotten_)
-    TopicEntry(request.forgotten_topics_data, spare_forgotten_topics_, forgotten.name.topic, forgotten.topic_id)
-        .partitions.push_back(forgotten.name.partition);
-  forgotten_.clear();
+  for (Partition* partition : changed_)
+    if (partition != nullptr) AppendTo(request, *partition);
+  for (const auto& [name, topic_id] : forgotten_)
+    TopicEntry(request.forgotten_topics_data, spare_forgotten_topics_, name.topic, topic_id)
+        .partitions.push_back(name.partition);
 }
 
 void FetchSession::AppendTo(FetchRequest& request, Partition& partition) {
@@ -188,11 +206,8 @@ bool FetchSession::Matches(const FetchResponse& response) {
 
 // Returns true if the partition was removed after the request was built: the response may still name it.
 bool FetchSession::Forgot(const FetchableTopicResponse& topic, int32_t partition) const {
-  return std::any_of(forgotten_.begin(), forgotten_.end(), [&](const Forgotten& forgotten) {
-    const bool same_topic =
-        with_topic_ids_ ? forgotten.topic_id == topic.topic_id : forgotten.name.topic == topic.topic;
-    return same_topic && forgotten.name.partition == partition;
-  });
+  if (with_topic_ids_) return forgotten_ids_.contains(IdKey{topic.topic_id, partition});
+  return forgotten_.contains(TopicPartition{topic.topic, partition});
 }
 
 FetchSession::Partition* FetchSession::Find(const FetchableTopicResponse& topic, int32_t partition) const {

@@ -8,9 +8,11 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -47,6 +49,7 @@ class FetchSession {
   bool Idle() const { return partitions_.empty() && forgotten_.empty(); }
   bool WantsNone() const { return partitions_.empty(); }
   size_t forgotten() const { return forgotten_.size(); }  // removed partitions that the leader does not know of yet
+  bool Forgets(const TopicPartition& partition) const { return forgotten_.contains(partition); }  // it is one of them
   // Fills session id, epoch, topics and forgotten topics of `request`. From then on the session counts the request as
   // sent: send it, or call OnSendError. `use_topic_ids`: the broker has Fetch 13; ids are used if every partition has
   // one. A switch between ids and names starts a new session, since the leader would refuse it (FS-05).
@@ -82,15 +85,13 @@ class FetchSession {
     bool told = false;        // some request has named it since it was added: a response may do so too
     bool known = false;       // the leader has it in the session: a removal must be sent
     bool dirty = false;       // listed in changed_
+    size_t changed_at = 0;    // where
     uint64_t answered = 0;    // number of the last response that named it
     std::list<Partition*>::iterator place;
   };
-  struct Forgotten {
-    TopicPartition name;
-    Uuid topic_id;
-  };
   using IdKey = std::pair<Uuid, int32_t>;
 
+  void Forget(const TopicPartition& partition, Uuid topic_id);
   bool TakeBack(const TopicPartition& partition, Uuid topic_id);  // cancels a removal; true: there was one
   void MarkChanged(Partition& partition);
   void AppendTo(FetchRequest& request, Partition& partition);
@@ -102,10 +103,11 @@ class FetchSession {
 
   absl::flat_hash_map<TopicPartition, std::unique_ptr<Partition>> partitions_;
   absl::flat_hash_map<IdKey, Partition*> by_id_;
-  std::list<Partition*> order_;           // the order of a full request: see Set
-  std::vector<Partition*> changed_;       // since the last build; their `dirty` is set
-  std::vector<Forgotten> forgotten_;      // removed here, but still in the leader's session
-  std::vector<FetchTopic> spare_topics_;  // of earlier requests: their memory is reused
+  std::list<Partition*> order_;                    // the order of a full request: see Set
+  std::vector<Partition*> changed_;                // since the last build; their `dirty` is set. nullptr: removed
+  std::multimap<TopicPartition, Uuid> forgotten_;  // removed here, but still in the leader's session
+  absl::flat_hash_set<IdKey> forgotten_ids_;       // those of them that have a topic id
+  std::vector<FetchTopic> spare_topics_;           // of earlier requests: their memory is reused
   std::vector<ForgottenTopic> spare_forgotten_topics_;
   int32_t without_id_ = 0;  // partitions whose topic id is unknown
   int32_t session_id_ = 0;

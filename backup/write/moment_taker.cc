@@ -55,6 +55,7 @@ std::chrono::steady_clock::duration MomentTaker::failing_for() const {
 asio::awaitable<void> MomentTaker::AskWithRetries() {
   for (int failures = 1; !owner_.cancelled(); ++failures) {
     wants_moment_ = false;
+    source_.FetchNow();  // most records then arrive while the ends are asked for
     const uint64_t forks = copier_.totals().forks;
     absl::StatusOr<AskedMoment> asked = co_await asker_.Ask(/*accepts_part=*/failing_for() >= kPatienceWithPartition);
     if (owner_.cancelled()) break;
@@ -76,6 +77,7 @@ void MomentTaker::AddPending(AskedMoment asked) {
     is_whole = is_whole && each.end >= Offset{0};
   }
   pending_.Add(std::move(asked));
+  source_.FetchNow();
   if (is_whole) failing_since_ = std::nullopt;
 }
 

@@ -14,6 +14,9 @@
 namespace slipstream {
 namespace {
 
+// Only a moment needs the newest records, and MomentTaker asks for them.
+constexpr std::chrono::milliseconds kFetchInterval{250};
+
 ConsumerConfig ConsumerOfBackup(const BackupConfig& config) {
   return {.client = config.client,
           .mode = ReadMode::kExactBatches,
@@ -22,7 +25,8 @@ ConsumerConfig ConsumerOfBackup(const BackupConfig& config) {
           .response_bytes_min = 256 << 10,
           .response_bytes_max = 4 << 20,  // larger ones outgrow the processor's caches
           .far_response_bytes_max = 16 << 20,
-          .kept_bytes = config.spool_bytes};
+          .kept_bytes = config.spool_bytes,
+          .fetch_interval = kFetchInterval};
 }
 
 LeaderEpoch LastEpochOf(const PartitionTail& tail) {

@@ -34,6 +34,7 @@ class RecordIntake : private Consumer::Events {
   // Call it if something else than a response has changed the partition's tail.
   static void Seek(SourcePartition& partition);
 
+  void FetchNow() { consumer_.FetchNow(); }
   void Close() { consumer_.Close(); }
   asio::awaitable<void> WaitForEnd();
 

@@ -33,6 +33,9 @@ class SourceTopics final : private Subscription::Events {
   // only of new ones.
   asio::awaitable<absl::Status> AwaitRefresh(bool with_settings);
 
+  // Fetches the records that the source has now, without the pause between fetches.
+  void FetchNow() { intake_.FetchNow(); }
+
   const std::map<std::string, DescribedTopic>& topics() const { return topics_; }
   const SourcePartitions& partitions() const { return partitions_; }
   // Returns true if the source lists or hides a selected topic. Kafka's internal topics do not count.

@@ -3,8 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "fetcher/lane/lane_choice.h"
+
 namespace slipstream {
 namespace {
+
+// Fewer quiet partitions add less to the broker's work for a fetch than the fetch itself takes.
+constexpr size_t kQuietCursorsMin = 64;
+constexpr std::chrono::seconds kPauseAfterRefusal{30};  // a broker may limit the connections of a client
+constexpr std::chrono::seconds kPausedCursorsReturnWithin{5};
 
 // Keeps the channel until it has ended: its owner drops it when it closes it.
 asio::awaitable<void> RunChannel(std::shared_ptr<FetchChannel> channel) { co_await channel->Run(); }
@@ -12,12 +19,31 @@ asio::awaitable<void> RunChannel(std::shared_ptr<FetchChannel> channel) { co_awa
 }  // namespace
 
 BrokerChannels::BrokerChannels(Consumer& consumer, BrokerId broker)
-    : consumer_(consumer), broker_(broker), pause_(consumer.io_.get_executor()) {
-  Open();
+    : consumer_(consumer), broker_(broker), pause_(consumer.io_.get_executor(), *consumer.config_.clock) {
+  channels_.push_back(Open(FetchChannel::Role::kFirst));
 }
 
 bool BrokerChannels::Has(const FetchChannel* channel) const {
-  return std::ranges::find(channels_, channel, &std::shared_ptr<FetchChannel>::get) != channels_.end();
+  return channel != nullptr && (channel == idle_.get() || NumberOf(*channel) < channels_.size());
+}
+
+size_t BrokerChannels::NumberOf(const FetchChannel& channel) const {
+  const auto found = std::ranges::find(channels_, &channel, &std::shared_ptr<FetchChannel>::get);
+  return static_cast<size_t>(found - channels_.begin());
+}
+
+FetchChannel& BrokerChannels::Numbered(size_t number) const {
+  return number < channels_.size() && channels_[number]->is_open() ? *channels_[number] : first();
+}
+
+std::chrono::milliseconds BrokerChannels::WaitOf(const FetchChannel& channel) const {
+  const ConsumerConfig& config = consumer_.config_;
+  const std::chrono::milliseconds brief = TailWait(config.fetch_wait_max, config.fetch_bytes_min);
+  if (consumer_.Now() < awaits_paused_until_) return brief;
+  if (idle_ == nullptr || &channel != &first()) return config.fetch_wait_max;
+  // Over a long link, most records must still find a fetch that waits for them.
+  return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(2 * channel.round_trip()), brief,
+                    config.fetch_wait_max);
 }
 
 int32_t BrokerChannels::ResponseBytes(int32_t at_most) const {
@@ -27,9 +53,9 @@ int32_t BrokerChannels::ResponseBytes(int32_t at_most) const {
   return static_cast<int32_t>(std::min<int64_t>(std::max<int64_t>(share, config.response_bytes_min), at_most));
 }
 
-void BrokerChannels::Open() {
+std::shared_ptr<FetchChannel> BrokerChannels::Open(FetchChannel::Role role) {
   const ConsumerConfig& config = consumer_.config_;
-  const bool is_first = channels_.empty();
+  const bool is_first = role == FetchChannel::Role::kFirst;
   const int32_t bytes = ResponseBytes(config.response_bytes_max);
   // Only the first channel can be so fast that fresh memory for each response would slow it down.
   const int64_t kept_bytes = is_first ? config.kept_bytes / std::ssize(consumer_.metadata_.brokers) : 0;
@@ -37,10 +63,10 @@ void BrokerChannels::Open() {
       config.connect ? config.connect(broker_)
                      : ConnectForReading(consumer_.io_, config.client, consumer_.metadata_, broker_,
                                          static_cast<size_t>(kept_bytes / bytes + 1), &consumer_.names_rack_);
-  channels_.push_back(
-      std::make_shared<FetchChannel>(consumer_, *this, ReadConnection(std::move(endpoint), config.mode),
-                                     is_first ? FetchChannel::Role::kFirst : FetchChannel::Role::kAdded));
-  consumer_.tasks_.Spawn(RunChannel(channels_.back()));
+  auto channel =
+      std::make_shared<FetchChannel>(consumer_, *this, ReadConnection(std::move(endpoint), config.mode), role);
+  consumer_.tasks_.Spawn(RunChannel(channel));
+  return channel;
 }
 
 void BrokerChannels::OnResponse(const FetchChannel& channel, size_t bytes, std::chrono::nanoseconds waited) {
@@ -50,8 +76,34 @@ void BrokerChannels::OnResponse(const FetchChannel& channel, size_t bytes, std::
   if (!std::exchange(is_tended_, true)) consumer_.tasks_.Spawn(Tend(shared_from_this()));
 }
 
-void BrokerChannels::OnFailure(FetchChannel& channel) {
-  load_.is_refused = true;
+void BrokerChannels::OfferQuiet(const FetchChannel& channel) {
+  if (idle_ != nullptr) {
+    if (idle_->size() == 0 && channel.HasQuiet(1)) idle_->FetchNow();
+    return;
+  }
+  const bool may_open = !consumer_.config_.is_fixed_source && consumer_.Now() >= opens_idle_from_;
+  if (may_open && channel.HasQuiet(kQuietCursorsMin) && consumer_.metadata_.brokers.contains(broker_))
+    idle_ = Open(FetchChannel::Role::kIdle);
+}
+
+void BrokerChannels::FillIdle() {
+  for (const auto& channel : channels_) channel->TransferQuiet(*idle_);
+}
+
+void BrokerChannels::OnPause() { awaits_paused_until_ = consumer_.Now() + kPausedCursorsReturnWithin; }
+
+void BrokerChannels::FetchNow() {
+  for (const auto& channel : channels_) channel->FetchNow();
+  if (idle_ != nullptr) idle_->FetchNow();
+}
+
+void BrokerChannels::OnFailure(FetchChannel& channel, bool was_refused) {
+  if (&channel == idle_.get()) {
+    if (was_refused) opens_idle_from_ = consumer_.Now() + kPauseAfterRefusal;
+    idle_ = nullptr;
+  } else {
+    load_.is_refused = was_refused;
+  }
   for (Cursor* const cursor : channel.Cursors(/*only_behind=*/false)) channel.HandOver(*cursor, first());
   channel.Close();
   std::erase_if(channels_, [&](const auto& each) { return each.get() == &channel; });
@@ -70,7 +122,7 @@ void BrokerChannels::Spread() {
   load.round_trip = first().round_trip();
   load.brokers = consumer_.metadata_.brokers.size();
   for (const auto& channel : channels_) load.partitions += channel->behind();
-  const size_t width = width_.Decide(load, std::chrono::steady_clock::now());
+  const size_t width = width_.Decide(load, consumer_.Now());
   if (channels_.size() > 1) {
     std::vector<ConnectionLoad> loads;
     for (const auto& channel : channels_)
@@ -85,13 +137,14 @@ void BrokerChannels::Spread() {
   for (; channels_.size() > width; channels_.pop_back()) channels_.back()->Close();
   const bool may_open = first().is_open() && consumer_.metadata_.brokers.contains(broker_);
   for (size_t opened = 0; may_open && channels_.size() < width && opened < LinkWidth::kStepConnections; ++opened)
-    Open();
+    channels_.push_back(Open(FetchChannel::Role::kAdded));
 }
 
 void BrokerChannels::Close() {
   closed_ = true;
   pause_.Interrupt();
   for (const auto& channel : channels_) channel->Close();
+  if (idle_ != nullptr) idle_->Close();
 }
 
 }  // namespace slipstream

@@ -7,7 +7,7 @@ namespace slipstream {
 void Cursor::Seek(const Uuid& topic_id, Offset offset, LeaderEpoch last_epoch) {
   topic_id_ = topic_id;
   Advance(offset, last_epoch);
-  is_in_doubt_ = false;
+  is_in_doubt_ = is_served_ = false;
   withdrawn_at_ = std::nullopt;
   if (channel_ != nullptr)
     channel_->Restart(*this);
@@ -16,7 +16,7 @@ void Cursor::Seek(const Uuid& topic_id, Offset offset, LeaderEpoch last_epoch) {
 }
 
 void Cursor::Withdraw() {
-  if (channel_ != nullptr) channel_->Withdraw(*this);
+  if (channel_ != nullptr) channel_->Pause(*this);
 }
 
 Consumer::Consumer(asio::io_context& io, ConsumerConfig config, const ClusterMetadata& metadata, Events& events)
@@ -24,7 +24,7 @@ Consumer::Consumer(asio::io_context& io, ConsumerConfig config, const ClusterMet
       config_(std::move(config)),
       metadata_(metadata),
       events_(events),
-      own_rate_(config_.bytes_per_second, std::chrono::steady_clock::now()),
+      own_rate_(config_.bytes_per_second, Now()),
       rate_limit_(config_.shared_rate != nullptr ? *config_.shared_rate : own_rate_),
       names_rack_(config_.follows_rack),
       tasks_(io) {}
@@ -37,8 +37,9 @@ bool Consumer::Assign(Cursor& cursor) {
   BrokerChannels& channels = ChannelsTo(cursor.replica_ >= BrokerId{0} ? cursor.replica_ : leader->leader);
   if (channels.Has(cursor.channel_) && cursor.leader_epoch_ == leader->leader_epoch) return true;
   cursor.Withdraw();
-  cursor.leader_epoch_ = leader->leader_epoch;
-  channels.first().Add(cursor);
+  const bool has_same_leader = std::exchange(cursor.leader_epoch_, leader->leader_epoch) == leader->leader_epoch;
+  cursor.is_served_ = cursor.is_served_ && has_same_leader && leader->leader_epoch >= LeaderEpoch{0};
+  channels.Numbered(cursor.is_served_ ? cursor.channel_number_ : 0).Add(cursor);
   return true;
 }
 
@@ -51,6 +52,10 @@ BrokerChannels& Consumer::ChannelsTo(BrokerId broker) {
   }
   channels = std::make_shared<BrokerChannels>(*this, broker);
   return *channels;
+}
+
+void Consumer::FetchNow() {
+  for (const auto& [broker, channels] : channels_) channels->FetchNow();
 }
 
 void Consumer::Close() {

@@ -12,6 +12,7 @@
 
 #include "fetcher/client/cursor.h"
 #include "fetcher/client/read_connection.h"
+#include "log/clock.h"
 #include "log/task_group.h"
 #include "session/cluster_metadata.h"
 #include "throttle/byte_rate_limit.h"
@@ -37,6 +38,10 @@ struct ConsumerConfig {
   int64_t kept_bytes = 0;              // of responses that the command keeps; that much memory is reused
   int32_t fetch_bytes_min = 1;
   std::chrono::milliseconds fetch_wait_max{500};
+  // The least time from one fetch of a connection to its next, while none of its partitions is behind. See FetchNow.
+  std::chrono::milliseconds fetch_interval{0};
+  bool is_fixed_source = false;   // `connect` reaches a FixedSource: it needs no sparing, and has one connection
+  Clock* clock = &SystemClock();  // outlives the Consumer
   // Stands in for the brokers, such as in tests; nullptr: they are reached over the network.
   std::function<std::unique_ptr<LeaderEndpoint>(BrokerId)> connect;
 };
@@ -48,7 +53,7 @@ struct ResponseMemory {
   size_t asked_bytes = 0;
 };
 
-// Used on one thread. A partition is in one fetch at a time.
+// Used on one thread. A partition is in one fetch session at a time; the README says in which.
 class Consumer {
  public:
   // A callback may seek, withdraw and assign any cursor, but must destroy none.
@@ -75,6 +80,8 @@ class Consumer {
   // and changes nothing, if there is no leader.
   bool Assign(Cursor& cursor);
   void SetRate(int64_t bytes_per_second) { rate_limit_.SetRate(bytes_per_second); }
+  // Delivers the records that the brokers have now without waiting for `fetch_interval`.
+  void FetchNow();
 
   // Withdraws all cursors, and ends all connections. The command must then let WaitForRoom return.
   void Close();
@@ -85,6 +92,7 @@ class Consumer {
   friend class FetchChannel;
 
   BrokerChannels& ChannelsTo(BrokerId broker);
+  std::chrono::steady_clock::time_point Now() const { return config_.clock->Now(); }
 
   asio::io_context& io_;
   const ConsumerConfig config_;

@@ -4,6 +4,7 @@
 #include <absl/status/status.h>
 
 #include <chrono>
+#include <list>
 #include <optional>
 #include <utility>
 
@@ -15,6 +16,8 @@
 namespace slipstream {
 
 class FetchChannel;
+template <typename Partition>
+class ActivityOrder;
 
 // A command owns it, and must withdraw it, or close the Consumer, before it ends.
 class Cursor {
@@ -31,7 +34,7 @@ class Cursor {
     offset_ = offset;
     last_epoch_ = last_epoch;
   }
-  // Ends fetching until the next Consumer::Assign.
+  // Ends fetching until the next Consumer::Assign. Both are cheap, so a command may pause a partition this way.
   void Withdraw();
 
   const TopicPartition& partition() const { return partition_; }
@@ -44,6 +47,7 @@ class Cursor {
   void* owner = nullptr;  // for the command, to find its own state in a callback
 
  private:
+  friend class ActivityOrder<Cursor>;
   friend class Consumer;
   friend class FetchChannel;
 
@@ -55,10 +59,14 @@ class Cursor {
   BrokerId broker_;   // it was last fetched from; -1: none since Seek
   BrokerId replica_;  // that the leader has named for client.rack; -1: none
   std::optional<std::chrono::steady_clock::time_point> withdrawn_at_;
-  int32_t batch_bytes_ = 0;   // of the first batch in its last response
-  bool is_behind_ = false;    // the broker has more records, or has not responded yet; counted by its channel
-  bool is_checked_ = false;   // by its channel, before the next fetch
-  bool is_in_doubt_ = false;  // the topic may have been replaced unnoticed
+  std::chrono::steady_clock::time_point active_at;  // these two are ActivityOrder's
+  std::list<Cursor*>::iterator by_activity;
+  int32_t batch_bytes_ = 0;     // of the first batch in its last response
+  uint8_t channel_number_ = 0;  // among those to its broker, when it was withdrawn
+  bool is_served_ = false;      // by the leader of `leader_epoch_` since Seek, so that one has not lost its records
+  bool is_behind_ = false;      // the broker has more records, or has not responded yet; counted by its channel
+  bool is_checked_ = false;     // by its channel, before the next fetch
+  bool is_in_doubt_ = false;    // the topic may have been replaced unnoticed
 };
 
 struct ReadEvent {

@@ -24,6 +24,15 @@ constexpr int kRequestsBetweenDoubts = 5;
 constexpr int64_t kBatchesPerShareMin = 32;
 constexpr int64_t kShareBytesMin = 256 << 10;
 constexpr std::chrono::seconds kQuotaWindow{10};  // Kafka's default for measuring a quota
+// Kafka needs about this long for each partition of a session in each fetch. Fetching more often only keeps it busy.
+constexpr std::chrono::microseconds kIntervalPerCursor{5};
+constexpr std::chrono::milliseconds kIntervalMin{1}, kIntervalMax{100};
+// For the same reason a very large idle session has a longer poll. A record still ends it at once.
+constexpr std::chrono::microseconds kIdleWaitPerCursor{250};
+constexpr std::chrono::milliseconds kIdleWaitMax{2'000};
+constexpr std::chrono::seconds kKeepOpenInterval{30};
+constexpr int32_t kFinalEpoch = -1;              // of a fetch session
+constexpr int32_t kIdleResponseBytes = 1 << 20;  // a partition that has more goes to the first channel
 
 int32_t LargestResponseOf(const ConsumerConfig& config) {
   return std::max(config.response_bytes_max, config.far_response_bytes_max);
@@ -45,54 +54,15 @@ FetchChannel::FetchChannel(Consumer& consumer, BrokerChannels& siblings, ReadCon
       connection_(std::move(connection)),
       role_(role),
       work_(consumer.io_.get_executor()),
-      pause_(consumer.io_.get_executor()),
+      pause_(consumer.io_.get_executor(), *consumer.config_.clock),
+      pace_(consumer.io_.get_executor(), *consumer.config_.clock),
       requests_since_doubt_(kRequestsBetweenDoubts) {
   exchange_.landing = [this](const FetchableTopicResponse& topic, int32_t index) {
-    if (far_size_) far_size_->OnFirstBytes(std::chrono::steady_clock::now());
+    if (far_size_) far_size_->OnFirstBytes(consumer_.Now());
     const FetchSession::Asked* const asked = session_.Resolve(topic, index);
     const Cursor* const cursor = asked == nullptr ? nullptr : Find(asked->partition);
     return cursor == nullptr ? std::nullopt : events_.PlaceOfRecords(*cursor);
   };
-}
-
-void FetchChannel::Add(Cursor& cursor) {
-  SLIP_CHECK(cursor.channel_ == nullptr);
-  const TimePoint now = std::chrono::steady_clock::now();
-  if (cursors_.empty()) requested_at_ = now;
-  const BrokerId before = std::exchange(cursor.broker_, connection_.broker().broker_id());
-  const bool has_moved = before >= BrokerId{0} && before != cursor.broker_;
-  if (has_moved || now - cursor.withdrawn_at_.value_or(now) > kTimeToReplaceTopic) cursor.is_in_doubt_ = true;
-  cursor.channel_ = this;
-  cursors_.emplace(cursor.partition(), &cursor);
-  SetBehind(cursor, true);
-  Restart(cursor);
-  work_.NotifyAll();
-}
-
-void FetchChannel::Withdraw(Cursor& cursor) {
-  SLIP_CHECK(cursor.channel_ == this);
-  SetBehind(cursor, false);
-  cursor.channel_ = nullptr;
-  cursor.withdrawn_at_ = requested_at_;
-  cursors_.erase(cursor.partition());
-  session_.Remove(cursor.partition());
-}
-
-void FetchChannel::HandOver(Cursor& cursor, FetchChannel& other) {
-  Withdraw(cursor);
-  other.Add(cursor);
-}
-
-void FetchChannel::SetBehind(Cursor& cursor, bool is_behind) {
-  if (std::exchange(cursor.is_behind_, is_behind) != is_behind) behind_ = is_behind ? behind_ + 1 : behind_ - 1;
-}
-
-void FetchChannel::Restart(Cursor& cursor) {
-  cursor.is_checked_ = false;
-  has_unchecked_ = true;
-  // A response names a partition that is new in the session, but others only if they have changed.
-  if (session_.Wants(cursor.partition()) || session_.forgotten() > 0) session_.StartOver();
-  Request(cursor);
 }
 
 void FetchChannel::Request(const Cursor& cursor) {
@@ -113,44 +83,72 @@ int32_t FetchChannel::PartitionBytesOf(const Cursor& cursor) const {
 }
 
 int32_t FetchChannel::ResponseBytes() const {
-  return siblings_.ResponseBytes(far_size_ ? far_size_->bytes() : consumer_.config_.response_bytes_max);
+  const ConsumerConfig& config = consumer_.config_;
+  const int32_t bytes = siblings_.ResponseBytes(far_size_ ? far_size_->bytes() : config.response_bytes_max);
+  return role_ == Role::kIdle ? std::min(bytes, std::max(kIdleResponseBytes, config.fetch_bytes_min)) : bytes;
 }
 
-Cursor* FetchChannel::Find(const TopicPartition& partition) const {
-  const auto found = cursors_.find(partition);
-  return found == cursors_.end() ? nullptr : found->second;
+std::chrono::milliseconds FetchChannel::WaitMax() const {
+  const ConsumerConfig& config = consumer_.config_;
+  // The broker responds at once if it has records. Some limit the time for reading them by the wait.
+  if (behind_ > 0) return config.fetch_wait_max;
+  if (role_ != Role::kIdle) return siblings_.WaitOf(*this);
+  // Without topic ids a long poll must stay far below kTimeToReplaceTopic.
+  if (config.fetch_bytes_min > 1 || !session_.built_with_topic_ids()) return config.fetch_wait_max;
+  const auto by_size = std::chrono::ceil<std::chrono::milliseconds>(kIdleWaitPerCursor * std::ssize(cursors_));
+  return std::max(config.fetch_wait_max, std::min(by_size, kIdleWaitMax));
 }
 
-Cursor* FetchChannel::FindUnmoved(const TopicPartition& partition) const {
-  Cursor* const cursor = Find(partition);
-  return cursor != nullptr && cursor->is_checked_ ? cursor : nullptr;
+std::chrono::nanoseconds FetchChannel::IntervalAfter(const ResponseMemory& memory) const {
+  const ConsumerConfig& config = consumer_.config_;
+  const bool is_full = 2 * memory.record_bytes >= memory.asked_bytes;  // waiting would save no fetch
+  if (config.is_fixed_source || is_full) return {};
+  const auto by_size = std::min<std::chrono::nanoseconds>(kIntervalPerCursor * std::ssize(cursors_), kIntervalMax);
+  return std::max<std::chrono::nanoseconds>(config.fetch_interval, by_size);
 }
 
-std::vector<Cursor*> FetchChannel::Cursors(bool only_behind) const {
-  std::vector<Cursor*> cursors;
-  for (const auto& [partition, cursor] : cursors_)
-    if (cursor->is_behind_ || !only_behind) cursors.push_back(cursor);
-  std::ranges::sort(cursors, {}, &Cursor::partition);
-  return cursors;
+void FetchChannel::FetchNow() {
+  is_hurried_ = true;
+  pace_.Interrupt();
+  work_.NotifyAll();
 }
 
-void FetchChannel::DoubtAll() {
-  for (const auto& [partition, cursor] : cursors_) {
-    cursor->is_in_doubt_ = true;
-    cursor->is_checked_ = false;
+// All cursors may be idle for hours. Brokers and firewalls drop a connection that is unused for minutes, so a fetch of
+// nothing keeps it open for the next busy cursor. That fetch also ends the session.
+asio::awaitable<void> FetchChannel::WaitForCursors() {
+  if (!siblings_.has_idle()) {
+    co_await work_.Wait();
+    co_return;
   }
-  has_unchecked_ = true;
-  session_.StartOver();
+  const bool has_slept = co_await pace_.For(kKeepOpenInterval);
+  if (!has_slept || closed_ || !cursors_.empty()) co_return;
+  exchange_.request = FetchRequest();
+  exchange_.request.session_id = session_.session_id();
+  exchange_.request.session_epoch = kFinalEpoch;
+  session_ = FetchSession();
+  const absl::Status fetched = co_await connection_.Fetch(exchange_, /*by_id=*/false);
+  fetched.IgnoreError();  // the next fetch connects again
+}
+
+asio::awaitable<void> FetchChannel::WaitForPace() {
+  while (!closed_ && !is_hurried_ && behind_ == 0 && unchecked_.empty() && rejoining_.empty()) {
+    const std::chrono::nanoseconds wait = paced_until_ - consumer_.Now();
+    if (wait < kIntervalMin) co_return;
+    co_await pace_.For(wait);
+  }
 }
 
 asio::awaitable<void> FetchChannel::Run() {
-  if (role_ == Role::kAdded && !closed_) {
+  if (role_ != Role::kFirst && !closed_) {
     const absl::Status connected = co_await Connect();
     if (!connected.ok() && !closed_) ReportFailure(connected);
   }
   while (!closed_) {
+    if (paced_until_ > consumer_.Now()) co_await WaitForPace();
+    if (closed_) break;
+    if (role_ == Role::kIdle) siblings_.FillIdle();
     if (cursors_.empty()) {
-      co_await work_.Wait();
+      co_await WaitForCursors();
       continue;
     }
     co_await WaitForRate();
@@ -168,7 +166,7 @@ asio::awaitable<void> FetchChannel::Run() {
 // The rate may change meanwhile, so it looks again every second.
 asio::awaitable<void> FetchChannel::WaitForRate() {
   while (!closed_) {
-    const ByteRateLimit::Duration wait = consumer_.rate_limit_.Wait(std::chrono::steady_clock::now());
+    const ByteRateLimit::Duration wait = consumer_.rate_limit_.Wait(consumer_.Now());
     if (wait == ByteRateLimit::Duration::zero()) co_return;
     co_await pause_.For(std::min<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(wait),
                                                             std::chrono::seconds(1)));
@@ -176,7 +174,7 @@ asio::awaitable<void> FetchChannel::WaitForRate() {
 }
 
 void FetchChannel::DoubtAfterPause() {
-  const bool has_paused = std::chrono::steady_clock::now() - requested_at_ > kTimeToReplaceTopic;
+  const bool has_paused = consumer_.Now() - requested_at_ > kTimeToReplaceTopic;
   if (!has_paused || session_.built_with_topic_ids() || requests_since_doubt_ < kRequestsBetweenDoubts) return;
   requests_since_doubt_ = 0;
   DoubtAll();
@@ -198,14 +196,16 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   SLIP_CO_RETURN_IF_ERROR(co_await Connect());
   if (far_size_ && is_first) response_bytes = std::min(response_bytes, kFirstFarResponseBytes);
   DoubtAfterPause();
-  requested_at_ = std::chrono::steady_clock::now();
+  requested_at_ = consumer_.Now();
   requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);
-  const bool wants_ends = has_unchecked_;
-  while (has_unchecked_ && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors());
+  const bool wants_ends = !unchecked_.empty();
+  while (!unchecked_.empty() && !closed_) SLIP_CO_RETURN_IF_ERROR(co_await CheckCursors());
   if (cursors_.empty()) co_return absl::OkStatus();
   FetchRequest& request = exchange_.request;
   session_.Build(request, has_topic_ids_);
-  request.max_wait_ms = wants_ends ? 0 : static_cast<int32_t>(consumer_.config_.fetch_wait_max.count());
+  Rejoin();
+  request.max_wait_ms = wants_ends || !unchecked_.empty() ? 0 : static_cast<int32_t>(WaitMax().count());
+  is_hurried_ = false;
   request.min_bytes = consumer_.config_.fetch_bytes_min;
   request.max_bytes = static_cast<int32_t>(
       std::clamp<int64_t>(consumer_.rate_limit_.BytesNow(requested_at_), 1, limit_.Apply(response_bytes)));
@@ -221,6 +221,7 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
                                                                  KafkaErrorName(response.error_code))),
                              response.error_code);
   }
+  responded_at_ = consumer_.Now();
   DoubtAfterPause();  // the request may have reached a new topic
   ResponseMemory memory{.frame = std::move(exchange_.frame), .asked_bytes = static_cast<size_t>(response_bytes)};
   for (const FetchableTopicResponse& topic : response.responses)
@@ -228,6 +229,8 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   CountResponse(memory.record_bytes);
   std::vector<OffsetQuery> out_of_range = TakeResponse(memory);
   memory.frame.reset();
+  paced_until_ = requested_at_ + IntervalAfter(memory);
+  if (role_ != Role::kIdle && !closed_) siblings_.OfferQuiet(*this);
   if (out_of_range.empty()) NoteWithheld(memory.record_bytes);
   if (out_of_range.empty() || closed_) co_return absl::OkStatus();
   co_return co_await ReportOutOfRange(std::move(out_of_range));
@@ -235,21 +238,17 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
 
 asio::awaitable<absl::Status> FetchChannel::CheckCursors() {
   SLIP_CO_ASSIGN_OR_RETURN(const bool reports_divergence, co_await connection_.broker().SupportsTruncationOnFetch());
-  has_unchecked_ = false;
   std::vector<EpochQuery> queries;
-  std::vector<TopicPartition> unchecked;
-  for (const auto& [partition, cursor] : cursors_)
-    if (!cursor->is_checked_) unchecked.push_back(partition);
-  std::ranges::sort(unchecked);
-  for (const TopicPartition& partition : unchecked) {
+  for (const TopicPartition& partition : std::exchange(unchecked_, {})) {
     Cursor* const cursor = Find(partition);
     if (cursor == nullptr || cursor->is_checked_) continue;
     if (cursor->is_in_doubt_ && (!has_topic_ids_ || cursor->topic_id().IsZero()))
       events_.OnEvent(*cursor, {ReadEvent::Kind::kUnverified});
     if (cursor->channel_ != this) continue;
-    cursor->is_in_doubt_ = false;
+    if (std::exchange(cursor->is_in_doubt_, false)) cursor->is_served_ = false;
     cursor->is_checked_ = true;
-    if (!reports_divergence && cursor->last_epoch() >= LeaderEpoch{0} && cursor->replica_ < BrokerId{0})
+    if (!reports_divergence && !cursor->is_served_ && cursor->last_epoch() >= LeaderEpoch{0} &&
+        cursor->replica_ < BrokerId{0})
       queries.push_back({partition, cursor->leader_epoch_, cursor->last_epoch()});
   }
   if (queries.empty() || closed_) co_return absl::OkStatus();
@@ -271,13 +270,13 @@ void FetchChannel::TakeEpochEnd(Cursor& cursor, const EpochAnswer& answer) {
 }
 
 void FetchChannel::CountResponse(size_t record_bytes) {
-  const TimePoint now = std::chrono::steady_clock::now();
+  const TimePoint now = consumer_.Now();
   consumer_.rate_limit_.Take(static_cast<int64_t>(record_bytes), now);
   if (far_size_) far_size_->OnResponse(static_cast<int64_t>(record_bytes), now);
   const bool waited_for_link = behind_ > 0 && record_bytes > 0 && now >= throttled_until_;
   if (const int32_t throttle_time_ms = exchange_.response.throttle_time_ms; throttle_time_ms > 0)
     throttled_until_ = now + std::chrono::milliseconds(throttle_time_ms) + kQuotaWindow;
-  if (!closed_)
+  if (!closed_ && role_ != Role::kIdle)
     siblings_.OnResponse(*this, record_bytes, waited_for_link ? now - requested_at_ : TimePoint::duration());
 }
 
@@ -318,11 +317,20 @@ void FetchChannel::TakePartition(Cursor& cursor, const PartitionData& data, cons
       cursor.batch_bytes_ = ReadBigEndian<int32_t>(data.records.bytes, BatchField::kLength);
     const bool has_records = !data.records.bytes.empty();
     serves_behind_ = serves_behind_ || (has_records && cursor.is_behind_);
+    cursor.is_served_ = true;
+    const bool was_quiet = IsQuiet(cursor.active_at, consumer_.Now());
+    if (has_records) NoteRecords(cursor);
     events_.OnRecords(cursor, data, memory);
     if (cursor.channel_ != this) return;
-    SetBehind(cursor, cursor.offset() < ReadableEnd(data, consumer_.config_.mode == ReadMode::kCommittedRecords));
+    const Offset end = ReadableEnd(data, consumer_.config_.mode == ReadMode::kCommittedRecords);
+    SetBehind(cursor, cursor.offset() < end);
     serves_behind_ = serves_behind_ || (has_records && cursor.is_behind_);
-    Request(cursor);
+    if (session_.Wants(cursor.partition())) Request(cursor);  // else Rejoin does
+    const LaneEvidence seen{.lag = end.value - cursor.offset().value,
+                            .response_bytes = data.records.bytes.size(),
+                            .asked_bytes = exchange_.request.max_bytes,
+                            .is_sporadic = was_quiet};
+    if (role_ == Role::kIdle && LaneFor(LaneKind::kIdle, seen) != LaneKind::kIdle) Transfer(cursor, siblings_.first());
   }
 }
 
@@ -352,7 +360,7 @@ void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
   if (cursor.is_fetched()) {
     wants_pause_ = true;
     if (error == KafkaError::kPolicyViolation) NoteHeldBack(KafkaErrorName(error));
-    if (error == KafkaError::kUnknownServerError && held_back_.Add(std::chrono::steady_clock::now(), {}))
+    if (error == KafkaError::kUnknownServerError && held_back_.Add(consumer_.Now(), {}))
       events_.OnHeldBack(absl::StrCat(cursor.partition().ToString(), ": broker ", endpoint().ToString(), " responds ",
                                       KafkaErrorName(error), ", as when its tiered storage fails; trying again"));
   } else {
@@ -365,15 +373,20 @@ void FetchChannel::ReportError(Cursor& cursor, KafkaError error) {
 }
 
 void FetchChannel::ReportFailure(const absl::Status& why) {
+  // The first channel may have no fetch under way, and would take as long again to notice a silent broker.
+  const bool is_reported = role_ == Role::kFirst || (role_ == Role::kIdle && responded_at_);
+  const std::vector<Cursor*> cursors = Cursors(/*only_behind=*/false);
+  const FetchChannel* const holder = &siblings_.first();  // of the cursors, from here on
   session_.OnSendError();
   DoubtAll();
-  if (role_ == Role::kAdded) return siblings_.OnFailure(*this);
+  if (role_ != Role::kFirst) siblings_.OnFailure(*this, /*was_refused=*/!is_reported);
+  if (!is_reported) return;
   is_open_ = false;
   if (far_size_) far_size_->OnFailure();
   wants_pause_ = true;
   const ReadEvent event{ReadEvent::Kind::kInterrupted, Annotate(AsOutage(why), consumer_.config_.cluster)};
-  for (Cursor* const cursor : Cursors(/*only_behind=*/false)) {
-    if (cursor->channel_ != this) continue;  // a callback has withdrawn it
+  for (Cursor* const cursor : cursors) {
+    if (cursor->channel_ != holder) continue;  // a callback has withdrawn it
     if (cursor->replica_ >= BrokerId{0}) consumer_.names_rack_ = false;
     events_.OnEvent(*cursor, event);
   }
@@ -381,32 +394,33 @@ void FetchChannel::ReportFailure(const absl::Status& why) {
 }
 
 void FetchChannel::NoteHeldBack(absl::string_view how) {
-  const TimePoint now = std::chrono::steady_clock::now();
+  const TimePoint now = consumer_.Now();
   if (held_back_.Add(now, std::chrono::milliseconds(exchange_.response.throttle_time_ms)))
     events_.OnHeldBack(HeldBack::Line(endpoint().ToString(), how));
 }
 
 void FetchChannel::NoteWithheld(size_t record_bytes) {
   // Errors and quotas explain themselves, and cursors that have just moved were not asked for.
-  if (wants_pause_ || has_unchecked_ || exchange_.response.throttle_time_ms > 0) return;
-  if (consumer_.config_.connect) return;  // no broker: a restore point also responds while it still downloads
+  if (wants_pause_ || !unchecked_.empty() || exchange_.response.throttle_time_ms > 0) return;
+  if (consumer_.config_.is_fixed_source) return;  // a restore point also responds while it still downloads
   const bool is_withheld = limit_.OnResponse(exchange_.request.max_bytes, static_cast<int64_t>(record_bytes),
                                              behind_ > 0 && !serves_behind_);
-  if (!is_withheld || !withheld_.Add(std::chrono::steady_clock::now(), {})) return;
+  if (!is_withheld || !withheld_.Add(consumer_.Now(), {})) return;
   const Cursor& cursor = *Cursors(/*only_behind=*/true).front();
   events_.OnHeldBack(WithheldLine(endpoint().ToString(), cursor.partition(), cursor.offset()));
 }
 
 void FetchChannel::Close() {
   closed_ = true;
-  DoubtAll();
   for (const auto& [partition, cursor] : std::exchange(cursors_, {})) {
-    SetBehind(*cursor, false);
-    cursor->channel_ = nullptr;
+    cursor->is_in_doubt_ = true;
+    Erase(*cursor);
   }
+  unchecked_.clear();
   connection_.broker().Close();
   work_.NotifyAll();
   pause_.Interrupt();
+  pace_.Interrupt();
 }
 
 }  // namespace slipstream

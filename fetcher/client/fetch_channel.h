@@ -5,9 +5,11 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "fetcher/client/consumer.h"
+#include "fetcher/lane/activity_order.h"
 #include "fetcher/lane/held_back.h"
 #include "fetcher/lane/response_size.h"
 #include "fetcher/lane/withheld_records.h"
@@ -22,18 +24,23 @@ class FetchChannel {
   enum class Role {
     kFirst,
     kAdded,  // connects before it gets cursors, and ends at its first failure
+    kIdle,   // the same; it takes the quiet cursors of the others, and gives the first one those that become busy
   };
 
   // `siblings` outlives this, or closes it.
   FetchChannel(Consumer& consumer, BrokerChannels& siblings, ReadConnection connection, Role role);
 
   void Add(Cursor& cursor);
-  void Withdraw(Cursor& cursor);
+  void Pause(Cursor& cursor);    // withdraws it, perhaps only for a moment
   void Restart(Cursor& cursor);  // at another place
   const Endpoint& endpoint() const { return connection_.broker().endpoint(); }
 
   // Gives the cursor to another channel to the same broker. Its part of a response that is under way is dropped.
   void HandOver(Cursor& cursor, FetchChannel& other);
+  // Returns true if the last response showed at least this many cursors to be quiet.
+  bool HasQuiet(size_t count) const;
+  // Gives those cursors to the idle channel. REQUIRES: that one has no fetch under way.
+  void TransferQuiet(FetchChannel& idle);
   std::vector<Cursor*> Cursors(bool only_behind) const;  // sorted, so that every run has the same order
   size_t size() const { return cursors_.size(); }
   size_t behind() const { return behind_; }  // cursors
@@ -42,11 +49,22 @@ class FetchChannel {
 
   // Runs until Close.
   asio::awaitable<void> Run();
+  // Sends the next fetch without pacing.
+  void FetchNow();
   void Close();
 
  private:
   using TimePoint = std::chrono::steady_clock::time_point;
 
+  // These two keep the map, the count of those behind, and the order by activity.
+  void Insert(Cursor& cursor, bool is_behind);
+  void Erase(Cursor& cursor);
+  bool IsOrdered(const Cursor& cursor) const { return !cursor.is_behind_ && role_ != Role::kIdle; }
+  void Withdraw(Cursor& cursor);
+  // As HandOver, for a cursor that is checked and whose end is known. It stays so.
+  void Transfer(Cursor& cursor, FetchChannel& other);
+  void Rejoin();  // call it after each request is built
+  void NoteRecords(Cursor& cursor);
   Cursor* Find(const TopicPartition& partition) const;  // nullptr: it was withdrawn
   // Returns the cursor if it is still where the last request had it.
   Cursor* FindUnmoved(const TopicPartition& partition) const;
@@ -56,6 +74,11 @@ class FetchChannel {
   void SetBehind(Cursor& cursor, bool is_behind);
   void DoubtAll();
 
+  std::chrono::milliseconds WaitMax() const;
+  // Returns the least time from the request of this response to the next one.
+  std::chrono::nanoseconds IntervalAfter(const ResponseMemory& memory) const;
+  asio::awaitable<void> WaitForCursors();
+  asio::awaitable<void> WaitForPace();
   asio::awaitable<void> WaitForRate();
   asio::awaitable<absl::Status> Connect();
   asio::awaitable<absl::Status> FetchOnce(int32_t response_bytes);
@@ -81,17 +104,20 @@ class FetchChannel {
   std::optional<ResponseSize> far_size_;  // nullopt: the link is short, and responses have one size
   ResponseLimit limit_;
   AsyncEvent work_;
-  InterruptibleSleep pause_;
+  InterruptibleSleep pause_, pace_;  // work interrupts only the second
   FetchSession session_;
   FetchExchange exchange_;
   absl::flat_hash_map<TopicPartition, Cursor*> cursors_;
+  std::set<TopicPartition> unchecked_;     // the next response has to name these, without waiting for records
+  std::vector<TopicPartition> rejoining_;  // cursors that join the session once a request has taken them out
+  ActivityOrder<Cursor> by_activity_;      // see IsOrdered
   size_t behind_ = 0;
-  TimePoint requested_at_, throttled_until_;
+  TimePoint requested_at_, throttled_until_, paced_until_;
+  std::optional<TimePoint> responded_at_;
   int requests_since_doubt_ = 0;
   HeldBack held_back_, withheld_;  // the line about an error or a quota must not hide the one about empty responses
-  bool has_unchecked_ = false;     // cursors; the next response then has to name all, without waiting for records
   bool serves_behind_ = false;     // the last response has records of a cursor that is behind, or was
-  bool wants_pause_ = false;
+  bool wants_pause_ = false, is_hurried_ = false;
   bool is_open_ = false, has_topic_ids_ = false;
   bool closed_ = false;
 };

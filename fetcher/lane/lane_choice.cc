@@ -33,10 +33,13 @@ LaneLimits LimitsOf(LaneKind kind, const FetcherConfig& config) {
   if (kind == LaneKind::kBulk) return limits;
   limits.partition_max_bytes = std::min(limits.partition_max_bytes, kTailPartitionBytes);
   limits.response_max_bytes = limits.response_start_bytes;
-  // With replica.fetch.min.bytes above 1 the user wants fuller responses: keep the configured wait.
-  if (kind == LaneKind::kTail && config.replica_fetch_min_bytes <= 1)
-    limits.wait_max = std::min(limits.wait_max, kTailWaitMax);
+  if (kind == LaneKind::kTail) limits.wait_max = TailWait(limits.wait_max, config.replica_fetch_min_bytes);
   return limits;
+}
+
+std::chrono::milliseconds TailWait(std::chrono::milliseconds wait_max, int32_t fetch_bytes_min) {
+  // With a minimum above 1 the user wants fuller responses: keep the configured wait.
+  return fetch_bytes_min <= 1 ? std::min(wait_max, kTailWaitMax) : wait_max;
 }
 
 LaneKind LaneFor(LaneKind now, const LaneEvidence& seen) {
@@ -44,6 +47,7 @@ LaneKind LaneFor(LaneKind now, const LaneEvidence& seen) {
   const bool much = seen.response_bytes >= static_cast<uint64_t>(std::min(seen.asked_bytes, kTailPartitionBytes)) / 2;
   if (now == LaneKind::kBulk) return seen.lag > 0 || much ? LaneKind::kBulk : LaneKind::kTail;
   if (seen.lag > 0 && much) return LaneKind::kBulk;
+  if (seen.is_sporadic && seen.lag <= 0) return now;
   if (seen.response_bytes > 0) return LaneKind::kTail;
   // Behind, but without records: the response was full of other partitions, or the leader throttles it.
   return seen.lag > 0 && now == LaneKind::kIdle ? LaneKind::kBulk : now;

@@ -1,5 +1,6 @@
 // Decides which of a fetcher thread's lanes a partition belongs in, and how much each lane asks for. Pure.
-// docs/develop/architecture.md explains why there are three lanes.
+// docs/develop/architecture.md explains why there are three lanes. A Consumer has two, by the same rules: the idle one,
+// and one for the rest.
 #pragma once
 
 #include <chrono>
@@ -29,12 +30,17 @@ struct LaneLimits {
   std::chrono::milliseconds wait_max{0};
 };
 LaneLimits LimitsOf(LaneKind kind, const FetcherConfig& config);
+// Returns how long the leader may hold a fetch that other partitions may want to join. The arguments are the user's.
+std::chrono::milliseconds TailWait(std::chrono::milliseconds wait_max, int32_t fetch_bytes_min);
 
 // What a fetch response showed of a partition.
 struct LaneEvidence {
   int64_t lag = 0;              // offsets from the end of the response to the leader's high watermark
   uint64_t response_bytes = 0;  // of its records in the response
   int32_t asked_bytes = 0;      // the most that was asked for
+  // It was quiet before these records, so it changes lanes only if it is behind. Only a Consumer sets this: a replica's
+  // next fetch acknowledges the records, and must be a quick one.
+  bool is_sporadic = false;
 };
 LaneKind LaneFor(LaneKind now, const LaneEvidence& seen);
 

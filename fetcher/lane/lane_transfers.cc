@@ -5,10 +5,7 @@
 namespace slipstream {
 
 void LaneTransfers::Insert(std::unique_ptr<FollowedPartition> partition) {
-  if (kind_ == LaneKind::kTail) {
-    partition->active_at = clock_.Now();
-    partition->by_activity = by_activity_.insert(by_activity_.end(), partition.get());
-  }
+  if (kind_ == LaneKind::kTail) by_activity_.Insert(*partition, clock_.Now());
   partition->lane = kind_;
   PartitionProgress& progress = *partition->initial.progress;
   partitions_.Insert(std::move(partition));
@@ -18,16 +15,13 @@ void LaneTransfers::Insert(std::unique_ptr<FollowedPartition> partition) {
 std::unique_ptr<FollowedPartition> LaneTransfers::Extract(FollowedPartition& partition) {
   std::erase(leaving_, &partition);
   if (std::exchange(partition.is_acknowledging, false)) std::erase(acknowledging_, &partition);
-  if (kind_ == LaneKind::kTail) by_activity_.erase(partition.by_activity);
+  if (kind_ == LaneKind::kTail) by_activity_.Erase(partition);
   return partitions_.Extract(partition);
 }
 
 void LaneTransfers::ChooseLane(FollowedPartition& partition, const LaneEvidence& seen) {
   if (siblings_ == nullptr) return;
-  if (seen.response_bytes > 0 && kind_ == LaneKind::kTail) {
-    partition.active_at = clock_.Now();
-    by_activity_.splice(by_activity_.end(), by_activity_, partition.by_activity);
-  }
+  if (seen.response_bytes > 0 && kind_ == LaneKind::kTail) by_activity_.NoteRecords(partition, clock_.Now());
   const LaneKind to = LaneFor(kind_, seen);
   if (to == kind_) return;
   const bool would_wait =
@@ -63,20 +57,14 @@ void LaneTransfers::SendAcknowledgedToTail() {
 // ends.
 void LaneTransfers::SendQuietToIdle() {
   if (siblings_->IdleIsFetching()) return;
-  const TimePoint now = clock_.Now();
-  for (FollowedPartition* partition : by_activity_) {
-    if (now - partition->active_at < kQuietAfter) break;
-    if (MayLeave(*partition)) Leave(*partition, LaneKind::kIdle);
-  }
+  by_activity_.VisitQuiet(clock_.Now(), [this](FollowedPartition& partition) {
+    if (MayLeave(partition)) Leave(partition, LaneKind::kIdle);
+    return true;
+  });
 }
 
 bool LaneTransfers::HasQuietPartitions() const {
-  const TimePoint quiet_since = clock_.Now() - kQuietAfter;
-  for (const FollowedPartition* partition : by_activity_) {
-    if (partition->active_at > quiet_since) return false;
-    if (MayLeave(*partition)) return true;
-  }
-  return false;
+  return !by_activity_.VisitQuiet(clock_.Now(), [this](const FollowedPartition& each) { return !MayLeave(each); });
 }
 
 bool LaneTransfers::MayLeave(const FollowedPartition& partition) const {

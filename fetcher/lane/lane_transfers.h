@@ -2,10 +2,10 @@
 // the old lane first excludes it from fetch requests, and transfers it once its records are written.
 #pragma once
 
-#include <list>
 #include <memory>
 #include <vector>
 
+#include "fetcher/lane/activity_order.h"
 #include "fetcher/lane/lane_partitions.h"
 #include "fetcher/lane/sibling_lanes.h"
 
@@ -60,7 +60,7 @@ class LaneTransfers {
   const bool is_replica_;
   SiblingLanes* const siblings_;
   LanePartitions& partitions_;
-  std::list<FollowedPartition*> by_activity_;  // all partitions of a tail lane, the longest without records first
+  ActivityOrder<FollowedPartition> by_activity_;  // all partitions of a tail lane
   std::vector<FollowedPartition*> leaving_;
   std::vector<FollowedPartition*> awakened_;       // by the response that is being processed
   std::vector<FollowedPartition*> acknowledging_;  // by the one before it

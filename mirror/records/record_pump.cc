@@ -36,6 +36,7 @@ size_t JoinThreadsOf(const MirrorConfig& config) {
 ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, const RecordPump::Clusters& clusters) {
   ConsumerConfig consumer = SourceConsumerOf(config, ReadMode::kCommittedRecords);
   consumer.shared_rate = clusters.rate;
+  consumer.is_fixed_source = clusters.fixed_source != nullptr;
   if (FixedSource* const fixed_source = clusters.fixed_source)
     consumer.connect = [fixed_source, &io](BrokerId) { return fixed_source->Connect(io); };
   return consumer;

@@ -70,6 +70,23 @@ class FetchSessionTest : public ::testing::Test {
 };
 
 // What happened: with small answers and no session the first partition had all of them until it had caught up.
+TEST_F(FetchSessionTest, PartitionsThatComeAndGoAreSentAsTheyEnd) {
+  for (const int32_t partition : {0, 1, 2}) session_.Set(Name(0, partition), At(0, 1));
+  Build();
+  ASSERT_EQ(session_.OnResponse(Answer(7, {{0, 0}, {0, 1}, {0, 2}})), Verdict::kUse);
+  session_.Set(Name(0, 0), At(0, 2));
+  for (int offset = 0; offset < 20; ++offset) {
+    session_.Remove(Name(0, 1));
+    EXPECT_TRUE(session_.Forgets(Name(0, 1)));
+    session_.Set(Name(0, 1), At(0, offset));
+    EXPECT_FALSE(session_.Forgets(Name(0, 1)));
+  }
+  session_.Remove(Name(0, 0));
+  const FetchRequest request = Build();
+  EXPECT_THAT(Sent(request), ElementsAre("topic0-1@19"));
+  EXPECT_THAT(Forgotten(request), ElementsAre("topic0-0/1"));
+}
+
 TEST_F(FetchSessionTest, Rel26_WithoutASessionWhatMovedOnGoesBehindTheOthers) {
   session_.Set(Name(0, 0), At(0, 0));
   session_.Set(Name(1, 1), At(1, 0));

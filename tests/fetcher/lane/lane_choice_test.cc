@@ -43,6 +43,13 @@ TEST(LaneFor, DecisionTable) {
   }
 }
 
+TEST(LaneFor, SporadicRecordsLeaveAPartitionIdleUnlessItIsBehind) {
+  LaneEvidence seen{.response_bytes = 100, .asked_bytes = 1 << 20, .is_sporadic = true};
+  EXPECT_EQ(LaneFor(LaneKind::kIdle, seen), LaneKind::kIdle);
+  seen.lag = 1;
+  EXPECT_EQ(LaneFor(LaneKind::kIdle, seen), LaneKind::kTail);
+}
+
 TEST(LimitsOf, OnlyBulkAsksForAllThatIsConfigured) {
   const FetcherConfig config;
   const LaneLimits bulk = LimitsOf(LaneKind::kBulk, config);
