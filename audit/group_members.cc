@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "log/status.h"
+#include "session/admin/ask_at_once.h"
 #include "session/admin/request_parts.h"
 #include "session/wire/messages/describe_groups.h"
 
@@ -21,8 +22,8 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(Adm
   const GroupsOfCluster unknown = co_await cluster.ListGroups(lacks_state);
   SLIP_CO_RETURN_IF_ERROR(unknown.incomplete);
   if (unknown.ids.empty()) co_return with_members;
-  const std::vector<BrokerId> brokers = cluster.LiveBrokers();
-  for (const BrokerId broker : brokers) {  // before Kafka 2.6 the list has no states
+  const auto describe =
+      [&](BrokerId broker) -> asio::awaitable<absl::Status> {  // before Kafka 2.6 the list has no states
     SLIP_CO_ASSIGN_OR_RETURN(std::vector<std::string> ids, co_await cluster.ListGroups(broker, lacks_state));
     std::vector<std::vector<std::string>> parts = DivideAmongRequests(std::move(ids));
     for (std::vector<std::string>& some : parts) {
@@ -36,7 +37,9 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(Adm
           SLIP_CO_RETURN_IF_ERROR(cluster.GroupRefusal(group.group_id, "describing a group", group.error_code));
       }
     }
-  }
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await AskAtOnce(cluster.io(), cluster.LiveBrokers(), describe));
   co_return with_members;
 }
 

@@ -14,6 +14,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kTranslateAgain{500};
+constexpr size_t kTranslatedAtOnce = 32;  // each may hold a response of 4 MiB
 
 }  // namespace
 
@@ -57,18 +58,25 @@ asio::awaitable<OffsetTranslator::Places> OffsetTranslator::Translate(Offsets of
     if (tries % kTriesWithOneBroker == 0)
       for (ClusterClient* const cluster : {&source_, &target_}) cluster->TurnToAnother();
     const absl::Status read = co_await ReadNotes();
-    for (const auto& [name, offset] : offsets) {
-      absl::StatusOr<TargetPlace>& place = places[name];
-      limit.expires_at(std::max(give_up_at, std::chrono::steady_clock::now() + kSearchMin));
-      limit.async_wait(give_up);
-      if (read.ok())
-        place = co_await PlaceOf(name, offset);
-      else
-        place = read;
-      limit.cancel();
-      if (absl::IsCancelled(place.status()))
-        place = absl::DeadlineExceededError("the records were not read within --timeout; tiered storage may be slow");
-    }
+    auto next = offsets.begin();
+    const auto translate_some = [&]() -> asio::awaitable<void> {
+      while (next != offsets.end()) {
+        const auto each = next++;
+        absl::StatusOr<TargetPlace>& place = places[each->first];
+        limit.expires_at(std::max(give_up_at, std::chrono::steady_clock::now() + kSearchMin));
+        limit.async_wait(give_up);
+        if (read.ok())
+          place = co_await PlaceOf(each->first, each->second);
+        else
+          place = read;
+        if (absl::IsCancelled(place.status()))
+          place = absl::DeadlineExceededError("the records were not read within --timeout; tiered storage may be slow");
+      }
+    };
+    TaskGroup searches(target_groups_.io());
+    for (size_t i = 0; i < kTranslatedAtOnce; ++i) searches.Spawn(translate_some());
+    co_await searches.WaitForAll();
+    limit.cancel();
     std::erase_if(offsets, [&](const auto& each) { return !IsRetriable(places.at(each.first).status()); });
     if (offsets.empty() || std::chrono::steady_clock::now() >= give_up_at) co_return places;
     co_await pause_.For(kTranslateAgain);

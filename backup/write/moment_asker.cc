@@ -64,7 +64,7 @@ asio::awaitable<absl::Status> MomentAsker::AskGroups(Moment& moment) {
   absl::StatusOr<TopicPatterns> wanted = TopicPatterns::Parse(config_.groups);
   if (!wanted.ok()) co_return wanted.status();
   absl::StatusOr<OffsetsByGroup> groups = co_await source_.describer().Groups(*wanted, std::move(known));
-  if (groups.ok()) groups_ = *groups;
+  if (groups.ok()) groups_ = std::move(groups.value());
   moment.source.groups = groups_;
   moment.summary.groups_are_old = !groups.ok();
   co_return groups.status();

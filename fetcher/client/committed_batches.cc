@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <utility>
+#include <algorithm>
 
 #include "log/status.h"
 
@@ -21,8 +21,9 @@ asio::awaitable<absl::StatusOr<const CommittedBatch*>> CommittedBatches::Next() 
     }
     if (walker_) SLIP_CO_RETURN_IF_ERROR(Annotate(CheckFetched(records_, *walker_), partition_.ToString()));
     if (walker_ && !has_found_any_) co_return nullptr;
-    const absl::StatusOr<const PartitionData*> data =
-        co_await reader_.Read(partition_, at_, exchange_, std::exchange(bytes_, kReadBytes));
+    const int32_t bytes = BytesOfNextResponse();
+    read_from_ = at_;
+    const absl::StatusOr<const PartitionData*> data = co_await reader_.Read(partition_, at_, exchange_, bytes);
     if (!data.ok()) co_return data.status();
     stable_end_ = (*data)->last_stable_offset;
     aborted_.emplace(**data);
@@ -30,6 +31,15 @@ asio::awaitable<absl::StatusOr<const CommittedBatch*>> CommittedBatches::Next() 
     walker_.emplace(records_);
     has_found_any_ = false;
   }
+}
+
+int32_t CommittedBatches::BytesOfNextResponse() const {
+  if (!walker_) return first_bytes_;
+  if (!expected_end_ || at_ >= *expected_end_ || at_ <= read_from_) return kReadBytes;
+  constexpr double kReserve = 1.125, kBytesMin = 4'096;
+  const double per_offset = static_cast<double>(records_.size()) / static_cast<double>(at_ - read_from_);
+  const double bytes = kReserve * per_offset * static_cast<double>(*expected_end_ - at_);
+  return static_cast<int32_t>(std::clamp<double>(bytes, kBytesMin, kReadBytes));
 }
 
 absl::Status CommittedBatches::VisitRecords(const std::function<void(const Record&)>& visit) {

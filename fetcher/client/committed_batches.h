@@ -25,8 +25,10 @@ class CommittedBatches {
  public:
   // `reader` outlives this. `first_bytes`: the size of the first response.
   CommittedBatches(PartitionReader& reader, TopicPartition partition, Offset start, int32_t first_bytes = kReadBytes)
-      : reader_(reader), partition_(std::move(partition)), start_(start), at_(start), bytes_(first_bytes) {}
+      : reader_(reader), partition_(std::move(partition)), start_(start), at_(start), first_bytes_(first_bytes) {}
 
+  // Asks for about as many bytes as lie before `end`, judging by the last response. Later batches can still be read.
+  void ExpectEndAt(Offset end) { expected_end_ = end; }
   // Returns the next batch, which is valid until the next call; the first one may begin below `start`. nullptr: the log
   // has no more batches, or an open transaction hides the rest. Errors are those of PartitionReader, or kDataLoss and
   // kUnimplemented for batches that cannot be read.
@@ -40,11 +42,15 @@ class CommittedBatches {
   absl::Status CheckNoneIsOpenBelow(Offset end) const;
 
  private:
+  int32_t BytesOfNextResponse() const;
+
   PartitionReader& reader_;
   const TopicPartition partition_;
   const Offset start_;
-  Offset at_;      // after the present batch
-  int32_t bytes_;  // of the next response
+  Offset at_;  // after the present batch
+  const int32_t first_bytes_;
+  Offset read_from_;  // of the last response
+  std::optional<Offset> expected_end_;
   FetchExchange exchange_;
   ByteSpan records_;                   // of the last response
   std::optional<BatchWalker> walker_;  // over them; nullopt: there was none yet

@@ -1,11 +1,12 @@
 // What the target has said about the selected groups, and what that shows about who commits there. Plain data.
 #pragma once
 
-#include <map>
+#include <cstdint>
 #include <vector>
 
 #include "log/offset.h"
 #include "log/topic_partition.h"
+#include "mirror/groups/by_partition.h"
 #include "session/wire/messages/offset_fetch.h"
 
 namespace slipstream {
@@ -16,12 +17,13 @@ struct GroupAtTarget {
     bool has_leader_epoch = false;  // consumers commit one, and mirrors do not
     bool has_changed = false;       // since this run saw or wrote another
   };
-  std::map<TopicPartition, Committed> offsets;  // by the target's names
+  ByPartition<Committed> offsets;  // by the target's names
   bool has_members = false;
+  uint64_t written_in_look = 0;  // the looks that had begun when the last commit ended; the maximum during a commit
 
   void TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics);  // all that it has there now
   void NoteWritten(const TopicPartition& partition, Offset offset) { offsets[partition] = {offset}; }
-  const Committed* Find(const TopicPartition& partition) const;  // nullptr: it has none
+  const Committed* Find(const TopicPartition& partition) const { return offsets.Find(partition); }  // nullptr: none
 };
 
 }  // namespace slipstream

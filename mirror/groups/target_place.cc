@@ -1,7 +1,9 @@
 #include "mirror/groups/target_place.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
+#include <vector>
 
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/record_fingerprint.h"
@@ -11,6 +13,9 @@
 namespace slipstream {
 namespace {
 
+constexpr int64_t kConsumedOffsetsMax = 1'000'000;  // beyond them, comparing records is much cheaper than counting
+constexpr int64_t kGuessedRecordBytes = 128;        // for the size of the first response
+
 // Returns how many records a mirror copies from `start` to `end`; nullopt: some may be gone.
 asio::awaitable<absl::StatusOr<std::optional<int64_t>>> CountRecords(PartitionReader& reader, TopicPartition partition,
                                                                      Offset start, Offset end) {
@@ -19,7 +24,10 @@ asio::awaitable<absl::StatusOr<std::optional<int64_t>>> CountRecords(PartitionRe
     if (log_start > start) co_return std::nullopt;
   }
   int64_t count = 0;
-  CommittedBatches batches(reader, std::move(partition), start);
+  const int64_t guessed_records = std::clamp<int64_t>(end - start, 8, kFirstReadBytes / kGuessedRecordBytes);
+  CommittedBatches batches(reader, std::move(partition), start,
+                           static_cast<int32_t>(guessed_records * kGuessedRecordBytes));
+  batches.ExpectEndAt(end);
   for (Offset at = start; at < end;) {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
     if (next == nullptr) co_return std::nullopt;
@@ -48,6 +56,38 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> CountToTarget(PartitionRe
   // Else some are there twice.
   if (!*after || **before + **after != around.after.target - around.before->target) co_return std::nullopt;
   co_return around.before->target + **before;
+}
+
+// Returns the places from which a count to `offset` may begin: the exact ones first, and of those the nearest.
+std::vector<LastPlace> ChooseCountStarts(const PlaceSearch& search, Offset offset, const NotedPlace& noted) {
+  std::vector<LastPlace> starts;
+  const auto distance = [offset](Offset from) { return std::abs(offset - from); };
+  if (const std::optional<LastPlace>& last = search.last;
+      last && last->source <= offset && offset <= last->counts_to && distance(last->source) <= kConsumedOffsetsMax)
+    starts.push_back(*last);
+  if (search.unbroken_from && noted.before && noted.highest >= *search.unbroken_from)
+    for (const OffsetPair& pair : {*noted.before, noted.after})
+      if (pair.target >= *search.unbroken_from && distance(pair.source) <= search.counted_offsets_max)
+        starts.push_back({pair.source, pair.target, pair.target, kCountsToEnd});
+  std::ranges::sort(starts, {}, [&](const LastPlace& start) {
+    return std::pair(start.highest != start.target, distance(start.source));
+  });
+  return starts;
+}
+
+// Counts forwards or backwards. nullopt: the source lacks records by now, or the copy may have jumped on the way.
+asio::awaitable<absl::StatusOr<std::optional<TargetPlace>>> CountFrom(const PlaceSearch& search, LastPlace start,
+                                                                      Offset offset, NotedPlace noted) {
+  const Offset from = std::min(start.source, offset), to = std::max(start.source, offset);
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<int64_t> count,
+                           co_await CountRecords(search.source, search.at_source, from, to));
+  if (!count) co_return std::nullopt;
+  const bool is_backwards = offset < start.source;
+  const int64_t moved = is_backwards ? -*count : *count;
+  const Offset lowest = std::max(start.target + moved, noted.lowest);
+  const Offset highest = std::min(start.highest + moved, noted.highest);
+  if (lowest > highest || (is_backwards && lowest < *search.unbroken_from)) co_return std::nullopt;
+  co_return TargetPlace{lowest, lowest == highest, start.counts_to, highest};
 }
 
 constexpr int64_t kSearchedMax = 100'000;  // offsets of each log
@@ -91,6 +131,15 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindFirstEqual(PartitionR
 
 }  // namespace
 
+std::optional<Offset> UnbrokenFrom(const PositionNote& note) {
+  const ProducerStamp& producer = note.producer;
+  if (producer.producer_id < 0 || producer.base_sequence < 0) return std::nullopt;
+  const Offset epoch_start = note.next.target + -int64_t{producer.base_sequence};  // later once sequences have wrapped
+  // A pair at the start of the epoch may be from before the jump, unless the copy began with that epoch.
+  const bool is_first = epoch_start == Offset{0} && producer.producer_epoch == 0 && note.chosen != ChosenPlace::kResume;
+  return is_first ? epoch_start : epoch_start + 1;
+}
+
 asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindNextRecord(PartitionReader& source, TopicPartition from,
                                                                       Offset offset, PartitionReader& target,
                                                                       TopicPartition to, NotedPlace around) {
@@ -109,10 +158,20 @@ asio::awaitable<absl::StatusOr<std::optional<Offset>>> FindNextRecord(PartitionR
 asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,
                                                              std::optional<NotedPlace> noted) {
   if (noted && noted->lowest == noted->highest) co_return TargetPlace{noted->lowest, true};
-  if (noted && noted->before && noted->after.source - noted->before->source <= search.counted_offsets_max) {
+  std::vector<LastPlace> starts;
+  if (noted) starts = ChooseCountStarts(search, offset, *noted);
+  for (const LastPlace& start : starts) {
+    SLIP_CO_ASSIGN_OR_RETURN(const std::optional<TargetPlace> counted,
+                             co_await CountFrom(search, start, offset, *noted));
+    if (counted) co_return *counted;
+  }
+  const bool has_counted =
+      noted && noted->before && search.unbroken_from && noted->before->target >= *search.unbroken_from;
+  if (noted && noted->before && !has_counted &&
+      noted->after.source - noted->before->source <= search.counted_offsets_max) {
     SLIP_CO_ASSIGN_OR_RETURN(const std::optional<Offset> counted,
                              co_await CountToTarget(search.source, search.at_source, offset, *noted));
-    if (counted) co_return TargetPlace{*counted, true};
+    if (counted) co_return TargetPlace{*counted, true, noted->after.source};
   }
   const absl::StatusOr<Offset> found =
       co_await FindTargetOffset(search.source, search.at_source, offset, search.target, search.at_target,

@@ -4,6 +4,8 @@
 
 #include <absl/status/statusor.h>
 
+#include <cstdint>
+#include <limits>
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
@@ -11,17 +13,34 @@
 
 namespace slipstream {
 
+inline constexpr Offset kCountsToEnd{std::numeric_limits<int64_t>::max()};
+
+// Where an earlier offset of the same group lies.
+struct LastPlace {
+  Offset source, target;
+  Offset highest;        // equals `target` if that is exact
+  Offset counts_to{-1};  // each record from `source` to this offset of the source was copied exactly once
+};
+
 struct PlaceSearch {
   PartitionReader& source;
   PartitionReader& target;
   TopicPartition at_source, at_target;
-  int64_t counted_offsets_max = 0;  // between two pairs
+  int64_t counted_offsets_max = 0;  // from a pair
+  // The copy has not jumped since this offset of the target, so a count from one pair needs no check by the next one.
+  std::optional<Offset> unbroken_from = std::nullopt;
+  std::optional<LastPlace> last = std::nullopt;
 };
 
 struct TargetPlace {
   Offset offset;
   bool is_exact = false;  // otherwise a consumer may read records again from there, but skips none
+  Offset counts_to{-1};   // as in LastPlace, if the search has shown it
+  std::optional<Offset> highest = std::nullopt;  // of a place that is not exact; nullopt: as the note says
 };
+
+// Returns PlaceSearch::unbroken_from for the pairs of this note. Each jump begins a new epoch of the producer.
+std::optional<Offset> UnbrokenFrom(const PositionNote& note);
 
 // `noted`: what the partition's note says about `offset`; nullopt: it has none. `search` outlives the call.
 asio::awaitable<absl::StatusOr<TargetPlace>> FindTargetPlace(const PlaceSearch& search, Offset offset,

@@ -182,10 +182,11 @@ void MirrorAudit::TakeKnownPlaces(const std::vector<OpenPlace>& open, AuditFacts
   for (const OpenPlace& place : open) {
     const auto group = groups.find(place.group->name);
     if (group == groups.end()) continue;
-    const auto carried = group->second.offsets.find({place.topic->name, place.offset->partition.partition});
+    const MirroredGroup::Carried* const carried =
+        group->second.offsets.Find({place.topic->name, place.offset->partition.partition});
     CopyBounds& bounds = place.offset->place;
-    if (carried != group->second.offsets.end() && carried->second.source == place.source)
-      bounds.highest = std::clamp(carried->second.highest, bounds.lowest, bounds.highest);
+    if (carried != nullptr && carried->source == place.source)
+      bounds.highest = std::clamp(carried->highest, bounds.lowest, bounds.highest);
   }
   for (GroupFacts& group : facts.groups)
     if (const auto found = groups.find(group.name); found != groups.end() && found->second.state == GroupState::kFailed)

@@ -65,7 +65,7 @@ asio::awaitable<absl::Status> RestoreTarget::Persist(const Step& step) {
 }
 
 asio::awaitable<absl::StatusOr<KafkaError>> RestoreTarget::CommitOffsets(std::string group, std::vector<Commit> commits,
-                                                                         bool keep) {
+                                                                         bool keep, bool only_once) {
   KafkaError first = KafkaError::kNone;
   for (auto commit = commits.begin(); commit != commits.end();) {
     std::vector<OffsetCommitTopic> offsets;
@@ -86,7 +86,8 @@ asio::awaitable<absl::StatusOr<KafkaError>> RestoreTarget::CommitOffsets(std::st
       }
       co_return absl::OkStatus();
     };
-    SLIP_CO_RETURN_IF_ERROR(co_await Persist(send));
+    asio::awaitable<absl::Status> sent = only_once ? send() : Persist(send);
+    SLIP_CO_RETURN_IF_ERROR(co_await std::move(sent));
   }
   co_return first;
 }

@@ -38,7 +38,9 @@ class RestoreTarget {
   // Runs `step` until its result is not retriable, with fresh metadata. Tells the user if that takes 5 seconds.
   asio::awaitable<absl::Status> Persist(const Step& step);
   // Commits these offsets of a group, and waits for its coordinator. Returns the first error code that stays.
-  asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits, bool keep);
+  // With `only_once` it returns a retriable error instead of waiting. Only such calls may overlap.
+  asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits, bool keep,
+                                                            bool only_once = false);
 
   const Notes& notes() const { return notes_; }  // as Open has read them
   // Forgets the notes of topics that have no record left, so that a restore begins again there. Returns the topics

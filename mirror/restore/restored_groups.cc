@@ -3,15 +3,20 @@
 #include <absl/strings/str_cat.h>
 
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "audit/group_members.h"
 #include "log/status.h"
 #include "mirror/groups/group_rules.h"
 #include "mirror/restore/record_restore.h"
+#include "session/admin/ask_at_once.h"
+#include "session/admin/request_parts.h"
 
 namespace slipstream {
 namespace {
+
+constexpr size_t kRestoredGroupsAtOnce = 2'500;
 
 struct GroupCommits {
   std::vector<RestoreTarget::Commit> commits;
@@ -45,6 +50,24 @@ void NoteGroupAsSet(const std::string& group, RestoredPartition& partition) {
   partition.is_note_stored = false;
 }
 
+asio::awaitable<absl::StatusOr<KafkaError>> TryToCommitGroup(RestoreTarget& target, const std::string& group,
+                                                             std::vector<RestoreTarget::Commit>& commits) {
+  SLIP_CO_ASSIGN_OR_RETURN(const KafkaError error,
+                           co_await target.CommitOffsets(group, commits, /*keep=*/false, /*only_once=*/true));
+  if (error != KafkaError::kOffsetMetadataTooLarge) co_return error;
+  for (RestoreTarget::Commit& commit : commits) commit.metadata.clear();
+  co_return co_await target.CommitOffsets(group, commits, /*keep=*/false, /*only_once=*/true);
+}
+
+void ReportRefusedGroup(const RestoreTarget& target, const std::string& group,
+                        const absl::StatusOr<KafkaError>& error) {
+  const std::string why = !error.ok()                ? std::string(error.status().message())
+                          : IsForMembersOnly(*error) ? "it has members now; stop them, and run this again"
+                                                     : absl::StrCat("the target responds ", KafkaErrorName(*error));
+  target.notice()({.severity = NoticeSeverity::kError,
+                   .text = absl::StrCat("the offsets of group ", group, " are not restored: ", why)});
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(RestoreTarget& target,
@@ -61,25 +84,33 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> FindGroupsWithMembers(Res
 asio::awaitable<absl::StatusOr<RestoredGroups>> RestoreGroups(RestoreTarget& target, RestoredPartitions& partitions) {
   RestoredGroups result;
   std::map<std::string, GroupCommits> groups = CommitsByGroup(partitions);
-  for (auto& [group, of_group] : groups) {
-    absl::StatusOr<KafkaError> error = co_await target.CommitOffsets(group, of_group.commits, /*keep=*/false);
-    if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge) {
-      for (RestoreTarget::Commit& commit : of_group.commits) commit.metadata.clear();
-      error = co_await target.CommitOffsets(group, of_group.commits, /*keep=*/false);
-    }
+  const auto restore = [&](const std::string& group) -> asio::awaitable<absl::Status> {
+    GroupCommits& of_group = groups.at(group);
+    const absl::StatusOr<KafkaError> error = co_await TryToCommitGroup(target, group, of_group.commits);
+    if (IsRetriable(error.status())) co_return error.status();
     if (error.ok() && *error == KafkaError::kNone) {
       ++result.set;
       for (RestoredPartition* const partition : of_group.partitions) NoteGroupAsSet(group, *partition);
-      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target, partitions));  // its consumers may start at once
-      continue;
+    } else {
+      ++result.refused;
+      ReportRefusedGroup(target, group, error);
     }
-    ++result.refused;
-    const std::string why = !error.ok()                ? std::string(error.status().message())
-                            : IsForMembersOnly(*error) ? "it has members now; stop them, and run this again"
-                                                       : absl::StrCat("the target responds ", KafkaErrorName(*error));
-    target.notice()({.severity = NoticeSeverity::kError,
-                     .text = absl::StrCat("the offsets of group ", group, " are not restored: ", why)});
-  }
+    groups.erase(group);
+    co_return absl::OkStatus();
+  };
+  const RestoreTarget::Step restore_all = [&]() -> asio::awaitable<absl::Status> {
+    std::vector<std::string> left;
+    for (const auto& [group, of_group] : groups) left.push_back(group);
+    std::vector<std::vector<std::string>> parts = DivideAmongRequests(std::move(left), kRestoredGroupsAtOnce);
+    absl::Status unavailable;
+    for (std::vector<std::string>& some : parts) {
+      const absl::Status restored = co_await AskAtOnce(target.admin().io(), std::move(some), restore);
+      unavailable.Update(restored);
+      SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target, partitions));  // their consumers may start at once
+    }
+    co_return unavailable;
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target.Persist(restore_all));
   co_return result;
 }
 

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::chrono::seconds kInterval{1};
 constexpr std::chrono::milliseconds kCreationPause{200};  // until the metadata has a new topic
+constexpr size_t kCheckpointBatchBytes = 256 << 10;       // far below the default of max.message.bytes
 constexpr int16_t kVersion = 0;                           // of both records' values
 
 // Strings have two bytes of length in front.
@@ -62,10 +63,10 @@ MirrorMakerTopics::MirrorMakerTopics(TaskGroup& owner, const MirrorConfig& confi
 
 void MirrorMakerTopics::Add(Checkpoint checkpoint) {
   if (!config_.mirror_maker.checkpoints) return;
-  Checkpoint& newest = newest_[{checkpoint.group, checkpoint.partition}];
-  if (newest == checkpoint) return;
-  newest = checkpoint;
-  unwritten_.push_back(std::move(checkpoint));
+  Newest& newest = newest_[checkpoint.group][checkpoint.partition];
+  if (newest.source == checkpoint.source && newest.target == checkpoint.target) return;
+  if (newest.is_written) unwritten_.push_back({std::move(checkpoint.group), std::move(checkpoint.partition)});
+  newest = {checkpoint.source, checkpoint.target, false};
 }
 
 asio::awaitable<void> MirrorMakerTopics::Run() {
@@ -85,16 +86,32 @@ asio::awaitable<absl::Status> MirrorMakerTopics::WriteAll() {
     heartbeat.push_back(EncodeHeartbeat(source, config_.mirror_maker.target, std::chrono::system_clock::now()));
     SLIP_CO_RETURN_IF_ERROR(co_await Write(config_.names.prefix() + kHeartbeatsTopic, std::move(heartbeat)));
   }
-  while (!unwritten_.empty()) {
-    const auto end = unwritten_.begin() + static_cast<std::ptrdiff_t>(std::min(unwritten_.size(), kRecordsMax));
-    const std::ptrdiff_t count = end - unwritten_.begin();
-    Records records;
-    for (auto checkpoint = unwritten_.begin(); checkpoint != end; ++checkpoint)
-      records.push_back(EncodeCheckpoint(*checkpoint));
-    SLIP_CO_RETURN_IF_ERROR(co_await Write(config_.mirror_maker.checkpoint_topic, std::move(records)));
-    unwritten_.erase(unwritten_.begin(), unwritten_.begin() + count);  // there may be more behind them by now
+  // Not until none is left: with many groups new ones never stop coming, and the heartbeats must go on.
+  for (size_t left = unwritten_.size(); left > 0;) {
+    SLIP_CO_ASSIGN_OR_RETURN(const size_t written, co_await WriteCheckpoints());
+    left -= std::min(left, written);
   }
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<size_t>> MirrorMakerTopics::WriteCheckpoints() {
+  std::vector<Checkpoint> checkpoints;
+  Records records;
+  size_t bytes = 0;
+  for (auto key = unwritten_.begin(); key != unwritten_.end() && bytes < kCheckpointBatchBytes; ++key) {
+    const Newest& newest = newest_[key->group][key->partition];
+    checkpoints.push_back({key->group, key->partition, newest.source, newest.target});
+    records.push_back(EncodeCheckpoint(checkpoints.back()));
+    bytes += records.back().key.size() + records.back().value.size();
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await Write(config_.mirror_maker.checkpoint_topic, std::move(records)));
+  for (const Checkpoint& written : checkpoints) {
+    Newest& newest = newest_[written.group][written.partition];
+    newest.is_written = newest.source == written.source && newest.target == written.target;
+    if (!newest.is_written) unwritten_.push_back({written.group, written.partition});
+    unwritten_.pop_front();
+  }
+  co_return checkpoints.size();
 }
 
 asio::awaitable<absl::Status> MirrorMakerTopics::Write(std::string topic, Records records) {

@@ -7,6 +7,7 @@
 #include <absl/status/status.h>
 
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -16,6 +17,7 @@
 #include "log/task_group.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
+#include "mirror/groups/by_partition.h"
 #include "mirror/mirror_config.h"
 #include "session/admin/admin.h"
 #include "session/cluster_metadata.h"
@@ -50,7 +52,17 @@ class MirrorMakerTopics {
 
  private:
   using Records = std::vector<MirrorMakerRecord>;
-  static constexpr size_t kRecordsMax = 1'000;  // per batch, which stays far below every broker's max.message.bytes
+  struct Newest {
+    Offset source{-1}, target{-1};
+    bool is_written = true;
+  };
+  struct Key {
+    std::string group;
+    TopicPartition partition;
+  };
+
+  // Writes one batch, and returns its number of checkpoints. One that changes meanwhile is written again.
+  asio::awaitable<absl::StatusOr<size_t>> WriteCheckpoints();
   asio::awaitable<absl::Status> WriteAll();
   // Creates the topic if it is missing.
   asio::awaitable<absl::Status> Write(std::string topic, Records records);
@@ -62,8 +74,8 @@ class MirrorMakerTopics {
   const std::function<void()> refresh_;
   Admin admin_;
   InterruptibleSleep pause_;
-  std::map<std::pair<std::string, TopicPartition>, Checkpoint> newest_;  // by group and partition
-  std::vector<Checkpoint> unwritten_;
+  std::map<std::string, ByPartition<Newest>> newest_;  // by group
+  std::deque<Key> unwritten_;                          // each one once
   FailureNotice failure_;
 };
 

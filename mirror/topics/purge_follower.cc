@@ -8,6 +8,7 @@
 
 #include "log/status.h"
 #include "mirror/topics/topic_sync.h"
+#include "session/admin/ask_at_once.h"
 
 namespace slipstream {
 namespace {
@@ -41,8 +42,13 @@ asio::awaitable<void> PurgeFollower::Run() {
 
 asio::awaitable<void> PurgeFollower::Follow() {
   std::vector<TopicPartition> names;
-  for (const auto& [name, partition] : partitions_)
-    if (config_.purged.Matches(name.topic).value_or(false) && partition->is_copied_here()) names.push_back(name);
+  const std::string* topic = nullptr;
+  bool is_purged = false;
+  for (const auto& [name, partition] : partitions_) {
+    if (topic == nullptr || *topic != name.topic) is_purged = config_.purged.Matches(name.topic).value_or(false);
+    topic = &name.topic;
+    if (is_purged && partition->is_copied_here()) names.push_back(name);
+  }
   if (names.empty()) co_return;
   const PartitionReader::Offsets source_starts = co_await source_.StartsOf(std::move(names));
   Starts starts = Plan(source_starts);
@@ -102,8 +108,8 @@ asio::awaitable<absl::Status> PurgeFollower::SpareGroups(Starts& starts, Holds& 
     holds[absl::StrCat("group ", group, why)].insert(topic);
     held.insert(topic);
   };
-  for (const std::string& topic : topics)
-    for (const std::string& group : groups_.MovedGroups(topic)) hold(topic, group, " has moved to the target");
+  for (const auto& [topic, moved] : groups_.MovedGroups(topics))
+    for (const std::string& group : moved) hold(topic, group, " has moved to the target");
   for (const auto& [name, group] : groups_.groups()) {
     if (group.state != GroupState::kFailed) continue;
     // A group whose offsets the source does not show may read any topic.
@@ -128,33 +134,26 @@ void PurgeFollower::Report(const Holds& holds) {
 }
 
 asio::awaitable<absl::Status> PurgeFollower::Delete(Starts planned, PartitionReader::Offsets source_starts) {
-  absl::Status result;
-  while (!planned.empty() && !tasks_.cancelled()) {
-    const Starts allowed = Plan(source_starts);  // a partition may have stopped, or begun again, meanwhile
-    std::optional<BrokerId> broker;
-    std::map<TopicPartition, Offset> starts;
-    std::erase_if(planned, [&](const auto& each) {
-      if (!allowed.contains(each.first) || allowed.at(each.first) == Offset{0}) return true;
-      const TopicPartition& target = partitions_.at(each.first)->target;
-      const std::optional<PartitionLeader> leader = target_.metadata().LeaderOf(target);
-      if (!leader) return true;
-      if (broker && *broker != leader->leader) return false;
-      broker = leader->leader;
-      starts[target] = std::min(each.second, allowed.at(each.first));
-      return true;
-    });
-    if (!broker) break;
-    const absl::StatusOr<std::vector<RefusedPartition>> refusals =
-        co_await target_.DeleteRecords(*broker, std::move(starts));
-    result.Update(refusals.status());
-    if (!refusals.ok()) continue;
-    for (const RefusedPartition& refused : *refusals)
-      if (!IsRetriable(refused.error))
-        result.Update(absl::FailedPreconditionError(
-            absl::StrCat("the target responds ", KafkaErrorName(refused.error), " for topic ", refused.partition.topic,
-                         "; it needs cleanup.policy=delete, and the mirror's user the permission DELETE")));
+  const Starts allowed = Plan(source_starts);  // a partition may have stopped, or begun again, meanwhile
+  std::map<BrokerId, std::map<TopicPartition, Offset>> starts;
+  for (const auto& [name, start] : planned) {
+    if (!allowed.contains(name) || allowed.at(name) == Offset{0}) continue;
+    const TopicPartition& target = partitions_.at(name)->target;
+    if (const std::optional<PartitionLeader> leader = target_.metadata().LeaderOf(target))
+      starts[leader->leader][target] = std::min(start, allowed.at(name));
   }
-  co_return result;
+  const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(const auto refusals, co_await target_.DeleteRecords(broker, std::move(starts.at(broker))));
+    for (const RefusedPartition& refused : refusals)
+      if (!IsRetriable(refused.error))
+        co_return absl::FailedPreconditionError(
+            absl::StrCat("the target responds ", KafkaErrorName(refused.error), " for topic ", refused.partition.topic,
+                         "; it needs cleanup.policy=delete, and the mirror's user the permission DELETE"));
+    co_return absl::OkStatus();
+  };
+  std::vector<BrokerId> brokers;
+  for (const auto& [broker, of_broker] : starts) brokers.push_back(broker);
+  co_return co_await AskAtOnce(tasks_.io(), std::move(brokers), ask);
 }
 
 }  // namespace slipstream

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -23,8 +24,7 @@ Admin::Admin(asio::io_context& io, ClientConfig config, const ClusterMetadata& m
       timeout_ms_(static_cast<int32_t>(config.request_timeout.count())),
       any_broker_(std::move(any_broker)),
       brokers_(io, std::move(config), metadata),
-      coordinator_calls_(io, [this](std::set<std::string> groups) { return FindCoordinators(std::move(groups)); }),
-      offset_calls_(io, [this](std::set<std::string> groups) { return ReadOffsetsOf(std::move(groups)); }) {}
+      coordinator_calls_(io, [this](std::set<std::string> groups) { return FindCoordinators(std::move(groups)); }) {}
 
 Admin::Admin(TaskGroup& owner, ClientConfig config, const ClusterMetadata& metadata, std::string cluster)
     : Admin(owner.io(), std::move(config), metadata, std::move(cluster)) {
@@ -44,8 +44,12 @@ Admin::Result<std::shared_ptr<Connection>> Admin::AnyBroker() {
   if (any_broker_) co_return co_await any_broker_();
   absl::StatusOr<std::shared_ptr<Connection>> any =
       absl::UnavailableError(absl::StrCat("the ", cluster_, " has no brokers"));
-  const std::vector<BrokerId> brokers = LiveBrokers();
-  for (size_t i = 0; i < brokers.size() && !any.ok(); ++i) any = co_await brokers_.To(brokers[i]);
+  std::vector<BrokerId> brokers = LiveBrokers();
+  std::ranges::rotate(brokers, std::ranges::find(brokers, first_choice_));
+  for (size_t i = 0; i < brokers.size() && !any.ok(); ++i) {
+    any = co_await brokers_.To(brokers[i]);
+    if (any.ok()) first_choice_ = brokers[i];
+  }
   co_return any;
 }
 

@@ -83,6 +83,7 @@ class Admin {
   // calls must not overlap with those of `client`.
   Admin(asio::io_context& io, ClientConfig config, ClusterClient& client, std::string cluster);
 
+  asio::io_context& io() const { return io_; }
   const ClusterMetadata& metadata() const { return metadata_; }
   std::vector<BrokerId> LiveBrokers() const;
   Result<std::shared_ptr<Connection>> ConnectTo(BrokerId broker) { return brokers_.To(broker); }
@@ -117,7 +118,8 @@ class Admin {
   Result<std::vector<absl::Status>> CreateAcls(std::vector<AclCreation> acls);
 
   // --- groups (admin_groups.cc)
-  // Calls of CoordinatorOf and ReadOffsets that begin together share their requests.
+  // Calls of CoordinatorOf and ReadOffsets that begin together share their requests. None waits for the coordinator of
+  // another group.
   Result<std::shared_ptr<Connection>> CoordinatorOf(std::string group);
   void ForgetCoordinator(const std::string& group) { coordinators_.erase(group); }
   // Returns what a coordinator's error code means, and forgets a coordinator that has moved. `what` was refused.
@@ -129,8 +131,14 @@ class Admin {
   // Reads the offsets of all wanted groups. No broker lists a group whose coordinator is changing, so the `known` ones
   // are also asked for by name.
   asio::awaitable<GroupsWithOffsets> ReadGroups(const GroupFilter& is_wanted, std::set<std::string> known);
+  // The three steps of ReadGroups, for a caller that goes on with the groups of each broker at once.
+  asio::awaitable<absl::Status> ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
+                                             std::vector<FetchedOffsetsOfGroup>& groups);
+  absl::Status CheckCoordinators() const;
+  asio::awaitable<GroupsWithOffsets> ReadUnlistedGroups(const GroupFilter& is_wanted, std::set<std::string> groups);
   Result<std::vector<FetchedOffsetsOfTopic>> ReadOffsets(std::string group);
-  // `keep`: asks for ten years instead of offsets.retention.minutes.
+  // `keep`: asks for ten years instead of offsets.retention.minutes. Without it, many calls that overlap are spread
+  // over several connections, and keep no order.
   Result<std::vector<RefusedPartition>> CommitOffsets(std::string group, std::vector<OffsetCommitTopic> offsets,
                                                       bool keep = false);
   // Commits offsets whose metadata must last for ten years. Each topic is stored whole or not at all, and one that is
@@ -168,11 +176,11 @@ class Admin {
   absl::Status Refusal(absl::string_view what, KafkaError error, const std::optional<std::string>& why = {}) const;
   Result<int16_t> DefaultReplicationFactor();
   Result<std::vector<AlterConfigsResourceResponse>> ReplaceSettings(SettingChanges changes, bool only_check);
-  asio::awaitable<absl::Status> ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
-                                             std::vector<FetchedOffsetsOfGroup>& groups);
-  absl::Status CheckCoordinators() const;
   asio::awaitable<Coordinators::Results> FindCoordinators(std::set<std::string> groups);
-  asio::awaitable<OffsetsOfGroups::Results> ReadOffsetsOf(std::set<std::string> groups);
+  Result<BrokerId> FindCoordinator(const std::string& group);
+  asio::awaitable<OffsetsOfGroups::Results> ReadOffsetsAt(BrokerId coordinator, std::set<std::string> groups);
+  // Returns the connection that the next commit takes, and counts it there.
+  size_t TakeCommitLane(BrokerId coordinator, bool keeps_order);
 
   asio::io_context& io_;
   const ClusterMetadata& metadata_;
@@ -182,7 +190,9 @@ class Admin {
   BrokerConnections brokers_;
   std::map<std::string, BrokerId> coordinators_;  // by group
   Coordinators coordinator_calls_;
-  OffsetsOfGroups offset_calls_;
+  std::map<BrokerId, OffsetsOfGroups> offset_calls_;
+  std::map<BrokerId, std::vector<size_t>> commits_;  // under way, on each connection
+  BrokerId first_choice_;                            // of AnyBroker: the last one that has responded
   std::chrono::steady_clock::time_point quota_returns_at_;
   std::optional<TaskGroup> group_;  // a child of the owner
 };

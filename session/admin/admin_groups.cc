@@ -17,6 +17,8 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kGroupsPerRequest = 200;
+// Kafka handles one request of a connection at a time, and a commit waits some milliseconds for its batch and replicas.
+constexpr size_t kCommitsPerConnection = 64, kCommitConnectionsMax = 24;
 constexpr int16_t kOffsetFetchOfSeveralGroups = 8;  // Kafka 3.0
 constexpr int16_t kFindSeveralCoordinators = 4;     // Kafka 3.0
 constexpr int16_t kOffsetCommitWithRetention = 4;   // the last version that has it
@@ -64,11 +66,6 @@ asio::awaitable<absl::Status> LookUpCoordinators(asio::io_context& io, Connectio
   co_return co_await AskAtOnce(io, DivideAmongRequests(std::move(groups), per_request), ask);
 }
 
-// Keeps a retriable error over any other, so that the caller retries.
-void KeepIncomplete(const absl::Status& result, absl::Status& incomplete) {
-  if (!result.ok() && !IsRetriable(incomplete)) incomplete = result;
-}
-
 }  // namespace
 
 asio::awaitable<Admin::Coordinators::Results> Admin::FindCoordinators(std::set<std::string> groups) {
@@ -100,13 +97,13 @@ asio::awaitable<Admin::Coordinators::Results> Admin::FindCoordinators(std::set<s
   co_return results;
 }
 
+Admin::Result<BrokerId> Admin::FindCoordinator(const std::string& group) {
+  if (const auto known = coordinators_.find(group); known != coordinators_.end()) co_return known->second;
+  co_return co_await coordinator_calls_.Ask(group);
+}
+
 Admin::Result<std::shared_ptr<Connection>> Admin::CoordinatorOf(std::string group) {
-  BrokerId broker;
-  if (coordinators_.contains(group)) {
-    broker = coordinators_.at(group);
-  } else {
-    SLIP_CO_ASSIGN_OR_RETURN(broker, co_await coordinator_calls_.Ask(group));
-  }
+  SLIP_CO_ASSIGN_OR_RETURN(const BrokerId broker, co_await FindCoordinator(group));
   absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await brokers_.To(broker);
   if (!coordinator.ok()) ForgetCoordinator(group);
   co_return coordinator;
@@ -146,14 +143,16 @@ asio::awaitable<GroupsOfCluster> Admin::ListGroups(const GroupFilter& is_wanted)
 // Any broker checks the permission first, and then says that it is not the group's coordinator, or that we are no
 // member. To look the coordinator up would create the topic of offsets in a new cluster.
 Admin::Result<std::vector<std::string>> Admin::FindForbiddenGroups(std::vector<std::string> groups, bool describe) {
-  std::vector<std::string> forbidden;
-  for (const std::string& group : groups) {
+  if (groups.empty()) co_return groups;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> broker, co_await AnyBroker());
+  std::set<std::string> forbidden;
+  const auto ask = [&](const std::string& group) -> asio::awaitable<absl::Status> {
     KafkaError error = KafkaError::kNone;
     if (describe) {
       DescribeGroupsRequest request;
       request.groups.push_back(group);
       DescribeGroupsResponse response;
-      SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
+      SLIP_CO_RETURN_IF_ERROR(co_await broker->Call(request, response));
       if (!response.groups.empty()) error = response.groups.front().error_code;
     } else {
       HeartbeatRequest request;
@@ -161,12 +160,15 @@ Admin::Result<std::vector<std::string>> Admin::FindForbiddenGroups(std::vector<s
       request.generation_id = -1;
       request.member_id = "slipstream-doctor";
       HeartbeatResponse response;
-      SLIP_CO_RETURN_IF_ERROR(co_await CallVia(AnyBroker(), request, response));
+      SLIP_CO_RETURN_IF_ERROR(co_await broker->Call(request, response));
       error = response.error_code;
     }
-    if (error == KafkaError::kGroupAuthorizationFailed) forbidden.push_back(group);
-  }
-  co_return forbidden;
+    if (error == KafkaError::kGroupAuthorizationFailed) forbidden.insert(group);
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await AskAtOnce(io_, groups, ask));
+  std::erase_if(groups, [&](const std::string& group) { return !forbidden.contains(group); });
+  co_return groups;
 }
 
 asio::awaitable<absl::Status> Admin::ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
@@ -199,62 +201,84 @@ asio::awaitable<GroupsWithOffsets> Admin::ReadGroups(const GroupFilter& is_wante
   KeepIncomplete(CheckCoordinators(), found.incomplete);
   if (IsRetriable(found.incomplete)) co_return found;
   for (const FetchedOffsetsOfGroup& group : found.groups) known.erase(group.group_id);
-  std::erase_if(known, [&](const std::string& group) { return !is_wanted({.group_id = group}).value_or(false); });
-  OffsetsOfGroups::Results unlisted = co_await ReadOffsetsOf(std::move(known));
-  for (auto& [group, offsets] : unlisted) {
-    if (IsRetriable(offsets.status()) || absl::IsCancelled(offsets.status()))
-      KeepIncomplete(offsets.status(), found.incomplete);
-    if (offsets.ok() && !offsets->empty()) found.groups.push_back({group, *std::move(offsets)});
-  }
+  GroupsWithOffsets unlisted = co_await ReadUnlistedGroups(is_wanted, std::move(known));
+  KeepIncomplete(unlisted.incomplete, found.incomplete);
+  std::ranges::move(unlisted.groups, std::back_inserter(found.groups));
   co_return found;
 }
 
-asio::awaitable<Admin::OffsetsOfGroups::Results> Admin::ReadOffsetsOf(std::set<std::string> groups) {
-  OffsetsOfGroups::Results results;
-  std::map<BrokerId, std::vector<std::string>> by_broker;
-  std::vector<BrokerId> brokers;
-  const Coordinators::Results coordinators = co_await FindCoordinators(std::move(groups));
-  for (const auto& [group, coordinator] : coordinators) {
-    if (coordinator.ok())
-      by_broker[*coordinator].push_back(group);
-    else
-      results.emplace(group, coordinator.status());
-  }
-  for (const auto& [broker, ids] : by_broker) brokers.push_back(broker);
-  const auto ask = [&](BrokerId broker) -> asio::awaitable<absl::Status> {
-    const std::vector<std::string>& ids = by_broker.at(broker);
-    const absl::StatusOr<std::shared_ptr<Connection>> coordinator = co_await brokers_.To(broker);
-    absl::Status failure = coordinator.status();
-    std::vector<FetchedOffsetsOfGroup> fetched;
-    if (coordinator.ok())
-      failure = Annotate(co_await FetchCommittedOffsets(io_, **coordinator, ids, fetched), cluster_);
-    for (FetchedOffsetsOfGroup& group : fetched) {
-      const std::string& id = group.group_id;
-      if (group.error_code == KafkaError::kNone)
-        results.emplace(id, std::move(group.topics));
-      else
-        results.emplace(id, GroupRefusal(id, absl::StrCat("reading group ", id), group.error_code));
-    }
-    for (const std::string& id : ids) {
-      if (!coordinator.ok()) ForgetCoordinator(id);
-      if (results.contains(id)) continue;
-      results.emplace(
-          id, failure.ok() ? absl::UnavailableError(absl::StrCat("the ", cluster_, " sends no offsets of group ", id))
-                           : failure);
-    }
+asio::awaitable<GroupsWithOffsets> Admin::ReadUnlistedGroups(const GroupFilter& is_wanted,
+                                                             std::set<std::string> groups) {
+  std::vector<std::string> wanted;
+  for (const std::string& group : groups)
+    if (is_wanted({.group_id = group}).value_or(false)) wanted.push_back(group);
+  GroupsWithOffsets found;
+  const auto ask = [&](const std::string& group) -> asio::awaitable<absl::Status> {
+    absl::StatusOr<std::vector<FetchedOffsetsOfTopic>> offsets = co_await ReadOffsets(group);
+    if (IsRetriable(offsets.status()) || absl::IsCancelled(offsets.status()))
+      KeepIncomplete(offsets.status(), found.incomplete);
+    if (offsets.ok() && !offsets->empty()) found.groups.push_back({group, *std::move(offsets)});
     co_return absl::OkStatus();
   };
-  (void)co_await AskAtOnce(io_, std::move(brokers), ask);
+  (void)co_await AskAtOnce(io_, std::move(wanted), ask);
+  std::ranges::sort(found.groups, {}, &FetchedOffsetsOfGroup::group_id);
+  co_return found;
+}
+
+asio::awaitable<Admin::OffsetsOfGroups::Results> Admin::ReadOffsetsAt(BrokerId coordinator,
+                                                                      std::set<std::string> groups) {
+  const absl::StatusOr<std::shared_ptr<Connection>> broker = co_await brokers_.To(coordinator);
+  absl::Status failure = broker.status();
+  std::vector<FetchedOffsetsOfGroup> fetched;
+  std::vector<std::string> ids(groups.begin(), groups.end());
+  if (broker.ok()) failure = Annotate(co_await FetchCommittedOffsets(io_, **broker, std::move(ids), fetched), cluster_);
+  OffsetsOfGroups::Results results;
+  for (FetchedOffsetsOfGroup& group : fetched) {
+    const std::string& id = group.group_id;
+    if (group.error_code == KafkaError::kNone)
+      results.emplace(id, std::move(group.topics));
+    else
+      results.emplace(id, GroupRefusal(id, absl::StrCat("reading group ", id), group.error_code));
+  }
+  for (const std::string& id : groups) {
+    if (!broker.ok()) ForgetCoordinator(id);
+    if (results.contains(id)) continue;
+    results.emplace(id, failure.ok()
+                            ? absl::UnavailableError(absl::StrCat("the ", cluster_, " sends no offsets of group ", id))
+                            : failure);
+  }
   co_return results;
 }
 
 Admin::Result<std::vector<FetchedOffsetsOfTopic>> Admin::ReadOffsets(std::string group) {
-  return offset_calls_.Ask(std::move(group));
+  SLIP_CO_ASSIGN_OR_RETURN(const BrokerId broker, co_await FindCoordinator(group));
+  OffsetsOfGroups& calls =
+      offset_calls_.try_emplace(broker, io_, std::bind_front(&Admin::ReadOffsetsAt, this, broker)).first->second;
+  co_return co_await calls.Ask(std::move(group));
+}
+
+size_t Admin::TakeCommitLane(BrokerId coordinator, bool keeps_order) {
+  std::vector<size_t>& lanes = commits_[coordinator];
+  lanes.resize(kCommitConnectionsMax);
+  auto lane =
+      std::ranges::find_if(lanes, [&](size_t commits) { return keeps_order || commits < kCommitsPerConnection; });
+  if (lane == lanes.end()) lane = std::ranges::min_element(lanes);
+  ++*lane;
+  return static_cast<size_t>(lane - lanes.begin());
 }
 
 Admin::Result<std::vector<RefusedPartition>> Admin::CommitOffsets(std::string group,
                                                                   std::vector<OffsetCommitTopic> offsets, bool keep) {
-  SLIP_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Connection> coordinator, co_await CoordinatorOf(group));
+  SLIP_CO_ASSIGN_OR_RETURN(const BrokerId broker, co_await FindCoordinator(group));
+  const size_t lane = TakeCommitLane(broker, /*keeps_order=*/keep);
+  absl::StatusOr<std::shared_ptr<Connection>> opened = co_await brokers_.To(broker, lane);
+  if (!opened.ok() && lane > 0) opened = co_await brokers_.To(broker);  // the broker may limit connections
+  if (!opened.ok()) {
+    --commits_[broker][lane];
+    ForgetCoordinator(group);
+    co_return opened.status();
+  }
+  const std::shared_ptr<Connection>& coordinator = *opened;
   OffsetCommitRequest request;
   request.group_id = std::move(group);
   request.topics = std::move(offsets);
@@ -269,6 +293,7 @@ Admin::Result<std::vector<RefusedPartition>> Admin::CommitOffsets(std::string gr
   BufferPool frames{1};
   ReceivedFrame frame;
   const absl::Status called = co_await coordinator->Call(request, response, frames, frame, version);
+  --commits_[broker][lane];
   if (!called.ok()) co_return Annotate(called, cluster_);
   std::vector<RefusedPartition> refused;
   for (const CommittedOffsetsOfTopic& topic : response.topics)

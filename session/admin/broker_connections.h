@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "log/trouble.h"
 #include "session/cluster_metadata.h"
@@ -15,6 +16,11 @@ namespace slipstream {
 // Returns true if another try may succeed without anybody's help: a broker is gone for now, or a leader moves.
 inline bool IsRetriable(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
+// Keeps a retriable error over any other, so that the caller retries.
+inline void KeepIncomplete(const absl::Status& result, absl::Status& incomplete) {
+  if (!result.ok() && !IsRetriable(incomplete)) incomplete = result;
 }
 
 // Returns a connection's error. Another broker or cluster at the address is an outage: fresh metadata may end it.
@@ -29,12 +35,13 @@ class BrokerConnections {
   BrokerConnections(asio::io_context& io, ClientConfig config, const ClusterMetadata& metadata)
       : io_(io), config_(std::move(config)), metadata_(metadata) {}
 
-  asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> To(BrokerId broker) {
+  // Each `lane` has its own connection.
+  asio::awaitable<absl::StatusOr<std::shared_ptr<Connection>>> To(BrokerId broker, size_t lane = 0) {
     if (closed_) co_return absl::CancelledError("closed");
     const auto found = metadata_.brokers.find(broker);
     if (found == metadata_.brokers.end())
       co_return absl::UnavailableError(absl::StrCat("broker ", broker.value, " is not alive"));
-    ReopeningConnection& connection = connections_.try_emplace(broker, io_, config_).first->second;
+    ReopeningConnection& connection = connections_.try_emplace(std::pair(broker, lane), io_, config_).first->second;
     const auto opened = co_await connection.To(found->second, metadata_.cluster_id, broker);
     if (!opened.ok()) co_return AsOutage(opened.status());
     co_return opened;
@@ -48,7 +55,7 @@ class BrokerConnections {
   asio::io_context& io_;
   ClientConfig config_;
   const ClusterMetadata& metadata_;
-  std::map<BrokerId, ReopeningConnection> connections_;
+  std::map<std::pair<BrokerId, size_t>, ReopeningConnection> connections_;
   bool closed_ = false;
 };
 

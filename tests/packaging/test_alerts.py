@@ -37,7 +37,7 @@ def names_of(enum, path):
 TROUBLES = [*names_of("TroubleKind", "log/trouble.cc"), NEW]
 STATES = sorted({*names_of("MirrorState", "mirror/mirrored_partition.h"), *names_of("PartitionState", "fetcher/partition_snapshot.h"),
                  "leading", "promoting", "promoted", NEW})
-GROUP_STATES = [*names_of("GroupState", "mirror/groups/group_sync.h"), NEW]
+GROUP_STATES = [*names_of("GroupState", "mirror/groups/mirrored_group.h"), NEW]
 
 
 def cases():
