@@ -13,6 +13,7 @@ from proxy import Proxy
 
 class TwoLeadersTestCase(ProgramTestCase):
     source_flags = ()
+    proxy_type = Proxy
 
     def setUp(self):
         self.source, self.target = self.lead("source", *self.source_flags), self.lead("target")
@@ -20,7 +21,7 @@ class TwoLeadersTestCase(ProgramTestCase):
 
     def lead(self, name, *flags):
         """Returns a client that bypasses the proxy. It also has `proxy`, `run` and `log_dir`."""
-        proxy, log_dir = Proxy(), self.work / self._testMethodName / name
+        proxy, log_dir = self.proxy_type(), self.work / self._testMethodName / name
         self.addCleanup(proxy.close)
         self.addCleanup(lambda: self.assertEqual(proxy.mistakes, []))
         run = self.start("lead", "--log-dir", log_dir, "--listen", "127.0.0.1:0", "--advertise", proxy.address, *flags)
