@@ -101,13 +101,17 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, c
   SLIP_RETURN_IF_ERROR(catalog.ForEachObject([&](const DataObject& object) {
     const bool reads = !is_read || is_read(object);
     std::optional<PlannedRange> before;
+    PlannedRange first;  // of its download
     for (const StoredRange& stored : object.ranges) {
       const auto found = chosen.find(stored.partition);
       if (found == chosen.end()) continue;
       const std::optional<PlannedRange> range = found->second.Reach(stored, plan.objects.size());
       if (!range || !reads) continue;
       found->second.planned->ranges.Add(*range);
-      plan.requests += before && SharesRequest(*before, *range) ? 0 : 1;
+      if (!before || !SharesDownload(first, *before, *range)) {
+        first = *range;
+        plan.requests += RequestsForDownload(range->size);
+      }
       before = range;
     }
     if (before) plan.objects.push_back({object.name, before->position + before->size});

@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds kPauseAtEnd{50};
 class RestorePointSource::Leader final : public LeaderEndpoint {
  public:
   Leader(asio::io_context& io, RestorePointSource& source)
-      : source_(source), reader_(source.store_, source.plan_, source.ledger_), pause_(io.get_executor()) {}
+      : source_(source), reader_(source.downloads_, source.ledger_), pause_(io.get_executor()) {}
 
   BrokerId broker_id() const override { return kOnlyBroker; }
   const Endpoint& endpoint() const override { return source_.metadata_.brokers.at(kOnlyBroker); }
@@ -103,7 +103,7 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
 };
 
 RestorePointSource::RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger)
-    : store_(store), plan_(plan), ledger_(ledger) {
+    : downloads_(std::make_shared<ObjectDownloads>(store, plan)), plan_(plan), ledger_(ledger) {
   metadata_.brokers[kOnlyBroker] = {};
   for (const auto& [name, partition] : plan.partitions) {
     if (IsInternalTopic(name.topic)) continue;

@@ -6,13 +6,14 @@
 #include <mutex>
 #include <set>
 
+#include "backup/read/object_downloads.h"
 #include "backup/read/transaction_ledger.h"
 #include "backup/restore_plan.h"
 #include "fetcher/client/fixed_source.h"
 
 namespace slipstream {
 
-// Has the plan's partitions, without Kafka's internal topics. Each connection downloads on threads of its own.
+// Has the plan's partitions, without Kafka's internal topics. Its endpoints share their downloads.
 class RestorePointSource final : public FixedSource {
  public:
   // All outlive this.
@@ -27,7 +28,7 @@ class RestorePointSource final : public FixedSource {
  private:
   class Leader;
 
-  ObjectStore& store_;
+  const std::shared_ptr<ObjectDownloads> downloads_;
   const RestorePlan& plan_;
   const TransactionLedger& ledger_;
   ClusterMetadata metadata_;

@@ -1,5 +1,6 @@
 #include "backup/read/committed_reader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "log/status.h"
@@ -7,7 +8,6 @@
 namespace slipstream {
 namespace {
 
-constexpr uint64_t kCommittedDownloadBytes = 48 << 20;
 // Most transactions end within this many bytes of the next objects. For the others a partition is read ahead by itself.
 constexpr uint64_t kOutcomeWindowBytes = 24 << 20, kOutcomeDownloadBytes = 8 << 20;
 constexpr size_t kOutcomeRangesAtOnce = 64;
@@ -69,7 +69,9 @@ absl::Status CommittedReader::Read(std::span<WantedRecords> wanted, size_t bytes
   }
   if (collected.ok()) return collected;
   for (auto& [name, partition] : partitions_) partition.next = Offset{-1};
-  downloads_.reset();
+  ranges_.reset();
+  ahead_.clear();
+  ahead_bytes_ = 0;
   return collected;
 }
 
@@ -83,7 +85,7 @@ void CommittedReader::BeginDownloads() {
   }
   ahead_.clear();
   ahead_bytes_ = 0;
-  downloads_.emplace(store_, plan_, std::move(ranges), kCommittedDownloadBytes);
+  ranges_.emplace(downloads_, std::move(ranges));
 }
 
 absl::Status CommittedReader::Collect(size_t bytes_max, std::chrono::milliseconds wait_max) {
@@ -97,6 +99,7 @@ absl::Status CommittedReader::Collect(size_t bytes_max, std::chrono::millisecond
     Partition& partition = Of(*read.range.partition);
     if (partition.wanted == nullptr || partition.next < Offset{0} || !partition.damage.ok()) {
       partition.next = Offset{-1};
+      ranges_->LeaveOut(read.range);  // another reader may have the partition now
     } else {
       // The markers in a hole are not delivered. So a reader must learn again which transactions are aborted.
       const bool is_hole = !read.damage.ok() || FollowsGap(read.range, partition.planned.mark, partition.next);
@@ -113,8 +116,8 @@ absl::Status CommittedReader::Collect(size_t bytes_max, std::chrono::millisecond
 }
 
 absl::StatusOr<bool> CommittedReader::DownloadNext() {
-  if (!downloads_) return false;
-  SLIP_ASSIGN_OR_RETURN(std::optional<RangeReader::Read> read, downloads_->Next());
+  if (!ranges_) return false;
+  SLIP_ASSIGN_OR_RETURN(std::optional<RangeReader::Read> read, ranges_->Next());
   if (!read) return false;
   Partition& partition = Of(*read->range.partition);
   // Damage counts only when its range is needed, which then meets it again.
@@ -144,13 +147,14 @@ absl::Status CommittedReader::Deliver(const RangeReader::Read& read, Partition& 
 absl::Status CommittedReader::FindOutcomes(const PlannedRange& range, Partition& partition) {
   TransactionOutcomes& outcomes = partition.outcomes;
   bool has_more = outcomes.taken() > partition.next_range;  // else earlier ranges were skipped, whose markers count too
-  while (has_more && !outcomes.KnowsAllBelow(range.end) && ahead_bytes_ < kOutcomeWindowBytes) {
+  const uint64_t window_bytes = kOutcomeWindowBytes / std::max<size_t>(downloads_->readers(), 1);
+  while (has_more && !outcomes.KnowsAllBelow(range.end) && ahead_bytes_ < window_bytes) {
     SLIP_ASSIGN_OR_RETURN(has_more, DownloadNext());
   }
   while (!outcomes.KnowsAllBelow(range.end)) {
     const RangeList::Cursor some = partition.planned.ranges.From(outcomes.taken(), kOutcomeRangesAtOnce);
     if (some.at_end()) return absl::DataLossError("a transaction has no marker");
-    RangeReader alone(store_, plan_, {some}, kOutcomeDownloadBytes);
+    RangeReader alone(downloads_->store(), plan_, {some}, kOutcomeDownloadBytes);
     while (!outcomes.KnowsAllBelow(range.end)) {
       SLIP_ASSIGN_OR_RETURN(const std::optional<RangeReader::Read> read, alone.Next());
       if (!read) break;

@@ -1,7 +1,7 @@
 // Reads the partitions of a restore point from any offsets on, with the outcomes of their transactions.
 //
 // The partitions advance together, object by object, so each object is downloaded once. If a caller asks for other
-// offsets than the next ones, the downloads begin again at the oldest wanted range.
+// offsets than the next ones, reading begins again at the oldest wanted range, with the downloads that still exist.
 #pragma once
 
 #include <absl/container/node_hash_map.h>
@@ -9,8 +9,10 @@
 
 #include <chrono>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "backup/read/range_reader.h"
@@ -22,7 +24,7 @@ struct WantedRecords {
   TopicPartition partition;
   Offset from;
 
-  // The result.
+  // The result. `aborted` decides how a transaction ends. Its marker may say otherwise.
   std::vector<ByteSpan> batches = {};  // whole ones, valid until the next Read. The first may begin below `from`
   std::vector<AbortedTransaction> aborted = {};
   Offset next = {};  // after them
@@ -34,9 +36,12 @@ struct WantedRecords {
 // Used by one thread at a time. Blocks.
 class CommittedReader {
  public:
+  // Readers on other threads may use the same downloads. `ledger` outlives this.
+  CommittedReader(std::shared_ptr<ObjectDownloads> downloads, const TransactionLedger& ledger)
+      : downloads_(std::move(downloads)), plan_(downloads_->plan()), ledger_(ledger) {}
   // All outlive this.
   CommittedReader(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger)
-      : store_(store), plan_(plan), ledger_(ledger) {}
+      : CommittedReader(std::make_shared<ObjectDownloads>(store, plan), ledger) {}
 
   // Reads about `bytes_max` of these partitions. It returns less after `wait_max`, but reads at least one range.
   // Errors are those of the store; call it again after one that may pass. REQUIRES: the plan has the partitions.
@@ -61,14 +66,14 @@ class CommittedReader {
   absl::Status FindOutcomes(const PlannedRange& range, Partition& partition);
   absl::Status TakeOutcomes(const RangeReader::Read& read, Partition& partition) const;
 
-  ObjectStore& store_;
+  const std::shared_ptr<ObjectDownloads> downloads_;
   const RestorePlan& plan_;
   const TransactionLedger& ledger_;
   absl::node_hash_map<TopicPartition, Partition> partitions_;
-  std::optional<RangeReader> downloads_;
+  std::optional<RangeReader> ranges_;
   std::deque<RangeReader::Read> ahead_;  // downloaded, and not delivered yet
   uint64_t ahead_bytes_ = 0;
-  std::vector<BufferPool::Buffer> delivered_;  // by the last Read
+  std::vector<std::shared_ptr<const void>> delivered_;  // by the last Read
 };
 
 }  // namespace slipstream

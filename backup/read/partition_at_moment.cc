@@ -30,27 +30,31 @@ std::vector<std::byte> PartitionAtMoment::PassHole(const PlannedRange& range, bo
 }
 
 absl::StatusOr<ByteSpan> PartitionAtMoment::Take(std::span<std::byte> bytes, Offset range_end) {
+  return Walk(bytes, range_end, bytes);
+}
+
+absl::StatusOr<ByteSpan> PartitionAtMoment::Walk(ByteSpan bytes, Offset range_end, std::span<std::byte> writable) {
   size_t first = 0, end = 0;
   BatchWalker walker(bytes);
   while (walker.Next()) {
     const RecordBatchView batch = walker.batch();
-    if (batch.base_offset() >= range_end) return ByteSpan(bytes).subspan(first, end - first);
+    if (batch.base_offset() >= range_end) return bytes.subspan(first, end - first);
     end = walker.valid_bytes();
     if (batch.last_offset() < mark_.start) {
       first = end;
       continue;
     }
     if (batch.is_transactional())
-      SLIP_RETURN_IF_ERROR(TakeTransactional(batch, bytes.subspan(walker.position().value, batch.bytes().size())));
+      SLIP_RETURN_IF_ERROR(TakeTransactional(batch, writable.empty() ? writable : writable.subspan(walker.position().value)));
     end_ = batch.next_offset();
     leader_epoch_ = batch.partition_leader_epoch();
   }
   SLIP_RETURN_IF_ERROR(walker.status());
   if (end != bytes.size()) return absl::DataLossError("a stored range ends within a batch");
-  return ByteSpan(bytes).subspan(first);
+  return bytes.subspan(first);
 }
 
-absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, std::span<std::byte> bytes) {
+absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, std::span<std::byte> writable) {
   has_transactions_ = true;
   Producer& producer = producers_[batch.producer_id()];
   if (!batch.is_control()) {
@@ -74,10 +78,10 @@ absl::Status PartitionAtMoment::TakeTransactional(const RecordBatchView& batch, 
                                  .producer_id = batch.producer_id(),
                                  .producer_epoch = batch.producer_epoch()},
                                 ControlType::kAbort, marker->coordinator_epoch, batch.max_timestamp());
-  if (abort.size() != bytes.size()) return absl::DataLossError("a transaction marker has an unknown form");
+  if (abort.size() != batch.bytes().size()) return absl::DataLossError("a transaction marker has an unknown form");
   own_markers_.push_back(batch.base_offset());
   ++aborted_;
-  std::ranges::copy(abort, bytes.begin());
+  if (!writable.empty()) std::ranges::copy(abort, writable.begin());
   return absl::OkStatus();
 }
 

@@ -30,6 +30,8 @@ class PartitionAtMoment {
   // Takes the bytes of the next range, and returns the batches of the moment among them. A commit marker that came too
   // late becomes an abort marker, in place. kDataLoss: they are no whole batches.
   absl::StatusOr<ByteSpan> Take(std::span<std::byte> bytes, Offset range_end);
+  // The same, but it changes no byte. Only IsOwnMarker then tells that a commit marker counts as an abort marker.
+  absl::StatusOr<ByteSpan> TakeUnchanged(ByteSpan bytes, Offset range_end) { return Walk(bytes, range_end, {}); }
   // Returns the markers that end the transactions which are still open after the last range.
   std::vector<std::byte> Finish();
 
@@ -49,7 +51,9 @@ class PartitionAtMoment {
   };
   // Appends a marker at end(), which ends the producer's open transaction. `commit`: nullptr aborts it.
   void AddMarker(int64_t id, Producer& producer, const Decision* commit, std::vector<std::byte>& markers);
-  absl::Status TakeTransactional(const RecordBatchView& batch, std::span<std::byte> bytes);
+  // `writable`: the same bytes, or empty.
+  absl::StatusOr<ByteSpan> Walk(ByteSpan bytes, Offset range_end, std::span<std::byte> writable);
+  absl::Status TakeTransactional(const RecordBatchView& batch, std::span<std::byte> writable);
 
   const TopicPartition& partition_;
   const PartitionMark& mark_;

@@ -9,14 +9,17 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kRangesPerBlock = 128;
-constexpr uint64_t kSkippedBytesMax = 256 << 10;
+constexpr uint64_t kSkippedBytesMax = 256 << 10, kRequestedBytesMax = 4 << 20;
 
 }  // namespace
 
-bool SharesRequest(const PlannedRange& range, const PlannedRange& next) {
-  const uint64_t end = range.position + range.size;
-  return next.object == range.object && next.position >= end && next.position <= end + kSkippedBytesMax;
+bool SharesDownload(const PlannedRange& first, const PlannedRange& last, const PlannedRange& next) {
+  const uint64_t end = last.position + last.size;
+  return next.object == last.object && next.position >= end && next.position <= end + kSkippedBytesMax &&
+         next.position + next.size - first.position <= kRequestedBytesMax;
 }
+
+uint64_t RequestsForDownload(uint64_t size) { return (std::max<uint64_t>(size, 1) - 1) / kRequestedBytesMax + 1; }
 
 void RangeList::Add(const PlannedRange& range) {
   if (size_++ % kRangesPerBlock == 0) {

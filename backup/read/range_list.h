@@ -20,8 +20,11 @@ struct PlannedRange {
   size_t number = 0;  // among the ranges of its partition
 };
 
-// Returns true if one request downloads both ranges, since reading the bytes between them takes less than another one.
-bool SharesRequest(const PlannedRange& range, const PlannedRange& next);
+// Returns true if the download from `first` to `last` also takes `next`. Reading a few unwanted bytes takes less time
+// than another request.
+bool SharesDownload(const PlannedRange& first, const PlannedRange& last, const PlannedRange& next);
+// A request carries 4 MiB at most. So the download of a larger range has several, which run at the same time.
+uint64_t RequestsForDownload(uint64_t size);
 
 class RangeList {
  public:

@@ -1,66 +1,64 @@
-// Downloads ranges of a plan in the order of their objects, several requests ahead, and checks their CRCs.
+// Reads ranges of a plan in the order of their objects, several downloads ahead, and checks their CRCs.
 #pragma once
 
+#include <absl/container/flat_hash_set.h>
 #include <absl/status/statusor.h>
 
 #include <deque>
-#include <future>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
-#include "backup/restore_plan.h"
-#include "log/io/aligned_buffer.h"
+#include "backup/read/object_downloads.h"
 
 namespace slipstream {
 
-// Used on one thread. Blocks.
+// Used by one thread at a time. Blocks.
 class RangeReader {
  public:
   struct Read {
     PlannedRange range;
-    std::span<std::byte> bytes;
-    BufferPool::Buffer memory;  // keeps `bytes`
-    uint64_t memory_bytes = 0;  // its share of `memory`, with the unwanted bytes before it
-    absl::Status damage;        // names an object that is missing or damaged; `bytes` is empty then
+    std::span<std::byte> bytes;          // read-only if the downloads are shared
+    std::shared_ptr<const void> memory;  // keeps `bytes`; the downloads must outlive it
+    uint64_t memory_bytes = 0;           // its share of `memory`, with the unwanted bytes before it
+    absl::Status damage;                 // names an object that is missing or damaged; `bytes` is empty then
   };
-  static constexpr uint64_t kAheadBytes = 96 << 20;
 
-  // `ranges`: of different partitions. `ahead_bytes`: of all downloads together. `store` and `plan` outlive this.
+  // `ranges`: of different partitions.
+  RangeReader(std::shared_ptr<ObjectDownloads> downloads, std::vector<RangeList::Cursor> ranges);
+  // Makes downloads of its own, which take up to `ahead_bytes`. `store` and `plan` outlive this.
   RangeReader(ObjectStore& store, const RestorePlan& plan, std::vector<RangeList::Cursor> ranges,
-              uint64_t ahead_bytes = kAheadBytes);
+              uint64_t ahead_bytes = ObjectDownloads::kBytesMax);
+  ~RangeReader();
+  RangeReader(const RangeReader&) = delete;
+  RangeReader& operator=(const RangeReader&) = delete;
 
   // Returns the next range; nullopt: there is none. Errors are those of the store, and no call may follow one.
   absl::StatusOr<std::optional<Read>> Next();
+  // Plans no further download for the partition of this range. Next still returns what is planned already.
+  void LeaveOut(const PlannedRange& range) { left_out_.insert(range.partition); }
 
  private:
-  // Neighbouring ranges of one object.
-  struct Request {
+  struct Part {
     std::vector<PlannedRange> ranges;
-    uint64_t position = 0, size = 0;
-  };
-  struct Download {
-    Request request;
-    BufferPool::Buffer buffer;
-    std::future<absl::Status> ended;  // its destructor waits, so it is destroyed before the buffer
-    absl::Status result = {};
+    std::shared_ptr<const ObjectDownloads::Download> download;
+    uint64_t started_bytes = 0;
     size_t returned_ranges = 0;
     uint64_t returned_bytes = 0;
   };
-  Request TakeRequest();  // without ranges if none is left
-  void StartDownloads();
-  // Returns kDataLoss if the range is missing, or is wrong also when it is read again. `downloaded`: of its request.
-  absl::Status Check(const PlannedRange& range, std::span<std::byte> bytes, const absl::Status& downloaded);
+  void FillNext();
+  void TakeDownloads();
+  // Fills in the bytes. Returns kDataLoss if the range is missing, or is wrong also when it is read again.
+  absl::Status Check(Read& read, const ObjectDownloads::Download& download) const;
 
-  ObjectStore& store_;
-  const RestorePlan& plan_;
+  const std::shared_ptr<ObjectDownloads> downloads_;
   std::vector<RangeList::Cursor> cursors_;
   std::vector<RangeList::Cursor*> unread_;  // a heap, with the next range first
-  const uint64_t ahead_bytes_;
-  Request next_;  // to start
-  BufferPool buffers_;
-  std::deque<Download> downloads_;
-  uint64_t download_bytes_ = 0;
+  absl::flat_hash_set<const TopicPartition*> left_out_;
+  std::vector<PlannedRange> next_;  // they may share a download; empty: all ranges have one
+  std::deque<Part> parts_;
+  uint64_t started_bytes_ = 0;  // of these
 };
 
 }  // namespace slipstream

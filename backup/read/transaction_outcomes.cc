@@ -9,14 +9,14 @@ namespace slipstream {
 
 absl::Status TransactionOutcomes::Take(const RangeReader::Read& read) {
   SLIP_RETURN_IF_ERROR(TakeBatches(at_moment_.PassHole(read.range, /*is_lost=*/!read.damage.ok())));
-  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_moment_.Take(read.bytes, read.range.end));
-  SLIP_RETURN_IF_ERROR(TakeBatches(batches));
+  SLIP_ASSIGN_OR_RETURN(const ByteSpan batches, at_moment_.TakeUnchanged(read.bytes, read.range.end));
+  SLIP_RETURN_IF_ERROR(TakeBatches(batches, /*are_stored=*/true));
   taken_to_ = read.range.end;
   if (++taken_ < planned_.ranges.size()) return absl::OkStatus();
   return TakeBatches(at_moment_.Finish());
 }
 
-absl::Status TransactionOutcomes::TakeBatches(ByteSpan batches) {
+absl::Status TransactionOutcomes::TakeBatches(ByteSpan batches, bool are_stored) {
   if (!at_moment_.has_transactions()) return absl::OkStatus();
   for (BatchWalker walker(batches); walker.Next();) {
     const RecordBatchView batch = walker.batch();
@@ -29,7 +29,7 @@ absl::Status TransactionOutcomes::TakeBatches(ByteSpan batches) {
     const auto open = open_.find(batch.producer_id());
     if (open == open_.end()) continue;
     // Compaction empties a marker only after it has removed the records of an aborted transaction.
-    if (marker && marker->type != ControlType::kCommit)
+    if (marker && (marker->type != ControlType::kCommit || (are_stored && at_moment_.IsOwnMarker(batch.base_offset()))))
       aborted_.push_back({{open->first, open->second}, batch.base_offset()});
     open_.erase(open);
   }

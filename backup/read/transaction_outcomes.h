@@ -32,7 +32,7 @@ class TransactionOutcomes {
     AbortedTransaction transaction;
     Offset marker;
   };
-  absl::Status TakeBatches(ByteSpan batches);
+  absl::Status TakeBatches(ByteSpan batches, bool are_stored = false);
 
   const PlannedPartition& planned_;
   PartitionAtMoment at_moment_;

@@ -92,7 +92,8 @@ std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& parti
   for (const auto& [name, partition] : plan_.partitions) {
     if (name.topic != kTransactionsTopic && !std::ranges::binary_search(partitions, name)) continue;
     bytes += partition.ranges.bytes();
-    requests += partition.ranges.size();
+    for (RangeList::Cursor each = partition.ranges.From(size_t{0}); !each.at_end(); each.Advance())
+      requests += RequestsForDownload(each.range().size);
   }
   return absl::StrCat(name(), " at ", FormatMomentTime(plan_.summary.time), ": ",
                       reads_records_ ? "downloading " : "comparing names, sizes and offsets; --records would download ",
