@@ -16,7 +16,7 @@ namespace {
 
 using Steady = std::chrono::steady_clock;
 
-constexpr size_t kStoreThreads = 8;
+constexpr size_t kStoreThreads = 8;  // the uploader adds more
 constexpr std::chrono::milliseconds kLookAtMoments{10}, kLookAtTroubles{1000};
 constexpr std::chrono::seconds kQuietTrouble{5};  // elections take less, and are not worth a line
 // A container has ten seconds to end.
@@ -33,10 +33,11 @@ constexpr int kFinalAuditsMax = 3;
 struct Backup::Parts {
   Parts(Backup& backup, Catalog opened)
       : catalog(std::move(opened)),
-        uploader(backup.io_, backup.pool_.get(), catalog,
+        uploader(backup.io_, backup.pool_, catalog,
                  {.cluster_id = backup.source_.metadata().cluster_id,
                   .writer = DescribeThisWriter(catalog.head(), backup.config_)},
-                 /*outlasts_store=*/!backup.until_caught_up_, [&backup] { backup.watch_sleep_.Interrupt(); }),
+                 backup.config_.spool_bytes, /*outlasts_store=*/!backup.until_caught_up_,
+                 [&backup] { backup.watch_sleep_.Interrupt(); }),
         spool(uploader, backup.config_.spool_bytes, catalog.head().header.last_branch),
         copier(spool, backup.reporter_, backup.store_),
         source(backup.source_tasks_, backup.config_, backup.source_, catalog.head(),
@@ -195,7 +196,8 @@ asio::awaitable<absl::Status> Backup::Watch() {
   co_return absl::OkStatus();
 }
 
-void Backup::ReportTroubles() {
+bool Backup::ReportTroubledPartitions() {
+  if (troubles_ended_ == parts_->source.troubles()) return false;
   bool any_has_trouble = false;
   for (const auto& [name, partition] : partitions()) {
     const absl::Status& trouble = partition->trouble;
@@ -209,6 +211,12 @@ void Backup::ReportTroubles() {
     if (trouble.ok() && std::exchange(partition->trouble_is_reported, false))
       reporter_.Report(name, {NoticeKind::kLeader, NoticeSeverity::kInfo, "backed up again"});
   }
+  if (!any_has_trouble) troubles_ended_ = parts_->source.troubles();
+  return any_has_trouble;
+}
+
+void Backup::ReportTroubles() {
+  const bool any_has_trouble = ReportTroubledPartitions();
   const MomentTaker& moments = parts_->moments;
   const bool is_failing = moments.failing_for().count() > 0;
   partitions_explain_ = is_failing && (partitions_explain_ || any_has_trouble);

@@ -60,6 +60,7 @@ class Backup {
   asio::awaitable<void> NameShareGroups();
   asio::awaitable<absl::Status> Watch();
   void ReportTroubles();
+  bool ReportTroubledPartitions();  // returns true if there is one
   std::optional<absl::Status> OutcomeOfCatchUp();
   asio::awaitable<std::optional<absl::Status>> Prove();
   void ReportLostEntry(const absl::Status& why);
@@ -91,6 +92,7 @@ class Backup {
   size_t moments_held_ = 0;
   int failed_audits_ = 0;
   uint64_t lost_ranges_ = 0;
+  uint64_t troubles_ended_ = 0;                                    // SourceTopics::troubles when no partition had one
   absl::Status recheck_;                                           // why it has not read all objects
   int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing

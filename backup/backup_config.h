@@ -8,6 +8,7 @@
 
 #include "fetcher/topic_patterns.h"
 #include "log/status.h"
+#include "log/thread_load.h"
 #include "session/client_config.h"
 #include "session/endpoint.h"
 #include "throttle/byte_rate_limit.h"
@@ -23,7 +24,8 @@ struct BackupConfig {
   std::chrono::milliseconds keep{-1};          // how long a moment can be restored; -1: for ever
   int64_t spool_bytes = 96 << 20;              // memory for records that the store does not have yet
   int64_t bytes_per_second = kUnlimitedRate;
-  bool rechecks = false;        // reads the stored records at the start, to find changed bytes
+  int32_t threads = kThreadsAsNeeded;  // that fetch
+  bool rechecks = false;               // reads the stored records at the start, to find changed bytes
   bool accepts_gaps = false;    // a run that has caught up does not fail for records that the source deleted first
   bool is_only_writer = false;  // the user's promise, for stores that cannot refuse a second writer
 };

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "backup/format/json_forms.h"
+#include "backup/format/json_members.h"
 #include "backup/format/range_text.h"
 #include "log/compression.h"
 #include "log/fast_compression.h"
@@ -50,8 +51,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionTail, topic_id, lineage, start, end,
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupWriter, first_entry, id, host, pid, interval_ms, keep_ms)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupEvent, time, entry, text)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EntryHeader, number, time, cluster_id, writer, ends_run, last_branch)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CatalogEntry, header, first, objects, moments, events, tails, moment, topics, groups,
-                                   marks)
+// Without tails and marks, which are written and read partition by partition.
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CatalogEntry, header, first, objects, moments, events, moment, topics, groups)
 
 namespace {
 
@@ -87,7 +88,46 @@ absl::Status CheckDataObject(const DataObject& object) {
   return absl::OkStatus();
 }
 
-// Throws if the JSON has another form.
+template <class Value>
+void AppendPartitions(const char* name, const Changes<TopicPartition, Value>& changes, std::string& text) {
+  absl::StrAppend(&text, ",\"", name, "\":{");
+  const char* comma = "";
+  for (const auto& [partition, value] : changes)
+    absl::StrAppend(&text, std::exchange(comma, ","), JsonText(partition), ":", JsonText(value));
+  text += '}';
+}
+
+// These throw if the JSON has another form.
+template <class Value>
+void ReadPartitions(absl::string_view text, Changes<TopicPartition, Value>& changes) {
+  const std::optional<std::vector<JsonMember>> members = SplitJsonObject(text);
+  if (!members) nlohmann::json::parse(text).get_to(changes);
+  for (size_t i = 0; members && i < members->size(); ++i) {
+    const auto& [name, value] = (*members)[i];
+    nlohmann::json::parse(value).get_to(changes[ValueOrThrow(ParsePartitionDirectoryName(name))]);
+  }
+}
+
+// Leaves tails and marks as strings with their text.
+nlohmann::json ParseEntry(absl::string_view text, EntryDetail detail) {
+  const auto is_per_partition = [](absl::string_view name) { return name == "tails" || name == "marks"; };
+  const std::optional<std::vector<JsonMember>> members = SplitJsonObject(text);
+  nlohmann::json json = members ? nlohmann::json::object() : nlohmann::json::parse(text);
+  if (!members) {
+    for (const auto& member : json.items())
+      if (is_per_partition(member.key())) member.value() = JsonText(member.value());
+    return json;
+  }
+  for (const auto& [name, value] : *members) {
+    nlohmann::json& member = json[std::string(name)];
+    if (detail != EntryDetail::kAll && (is_per_partition(name) || name == "topics" || name == "groups"))
+      member = nlohmann::json::object();
+    else
+      member = is_per_partition(name) ? nlohmann::json(std::string(value)) : nlohmann::json::parse(value);
+  }
+  return json;
+}
+
 CatalogEntry EntryOfJson(nlohmann::json& json, std::vector<std::vector<StoredRange>>& lists, EntryDetail detail) {
   if (detail != EntryDetail::kAll)
     for (const char* changes : {"tails", "topics", "groups", "marks"}) json.at(changes).clear();
@@ -98,6 +138,9 @@ CatalogEntry EntryOfJson(nlohmann::json& json, std::vector<std::vector<StoredRan
       list_of_object[i] = std::exchange(ranges, nlohmann::json::array()).get<size_t>();
   auto entry = json.get<CatalogEntry>();
   for (const auto& [object, list] : list_of_object) entry.objects[object].ranges = std::move(lists.at(list));
+  if (detail != EntryDetail::kAll) return entry;
+  ReadPartitions(json.at("tails").get_ref<const std::string&>(), entry.tails);
+  ReadPartitions(json.at("marks").get_ref<const std::string&>(), entry.marks);
   return entry;
 }
 
@@ -132,7 +175,12 @@ void CatalogHead::AddAll(CatalogEntry& state) const {
 std::string EncodeEntry(const CatalogEntry& entry) {
   nlohmann::json json = entry;
   json["format"] = kBackupFormat;
-  return std::string(AsText(Compress(Compression::kGzip, AsBytes(JsonText(json)))));
+  std::string text = JsonText(json);
+  text.pop_back();  // its closing brace
+  AppendPartitions("marks", entry.marks, text);
+  AppendPartitions("tails", entry.tails, text);
+  text += '}';
+  return std::string(AsText(Compress(Compression::kGzip, AsBytes(text))));
 }
 
 absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes, EntryDetail detail) {
@@ -142,7 +190,7 @@ absl::StatusOr<CatalogEntry> DecodeEntry(absl::string_view bytes, EntryDetail de
   EntryText text = TakeRangeLists(AsText(plain), detail);
   CatalogEntry entry;
   try {
-    nlohmann::json json = nlohmann::json::parse(text.json);
+    nlohmann::json json = ParseEntry(text.json, detail);
     if (json.at("format") != kBackupFormat)
       return absl::FailedPreconditionError(
           absl::StrCat("it has format ", JsonText(json["format"]), ", which needs a newer slipstream"));

@@ -38,9 +38,11 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
   asio::awaitable<absl::Status> Fetch(FetchExchange& exchange, int16_t /*version_max*/) override {
     const FetchRequest& request = exchange.request;
     wanted_.clear();
-    for (const FetchTopic& topic : request.topics)
+    for (const FetchTopic& topic : request.topics) {
+      const std::string& name = source_.names_.at(topic.topic_id);
       for (const FetchPartition& partition : topic.partitions)
-        wanted_.push_back({{source_.names_.at(topic.topic_id), partition.partition}, partition.fetch_offset});
+        wanted_.push_back({{name, partition.partition}, partition.fetch_offset});
+    }
     const std::chrono::milliseconds wait_max(request.max_wait_ms);
     const std::function<absl::Status()> work = [&] {
       return reader_.Read(wanted_, static_cast<size_t>(request.max_bytes), wait_max);
@@ -53,7 +55,8 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
     }
     if (absl::IsUnavailable(read)) co_return read;
     if (!read.ok())
-      for (WantedRecords& each : wanted_) each = {each.partition, each.from, {}, {}, each.from, false, read};
+      for (WantedRecords& each : wanted_)
+        each = {each.partition, each.from, {}, {}, each.from, false, read, false, each.end};
     const auto has_ended = [](const WantedRecords& each) {
       return each.batches.empty() && (each.is_at_end || !each.damage.ok());
     };
@@ -85,8 +88,7 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
         data.records.bytes = ByteSpan(begin, end);
         data.aborted_transactions = std::move(each->aborted);
         data.last_stable_offset = data.high_watermark =
-            each->is_at_end ? each->next
-                            : std::max(source_.plan_.partitions.at(each->partition).mark.end, each->next + 1);
+            each->is_at_end ? each->next : std::max(each->end, each->next + 1);
         if (each->damage.ok() || !each->batches.empty()) continue;
         const std::lock_guard lock(source_.mutex_);
         source_.failures_.try_emplace(each->partition, each->damage);

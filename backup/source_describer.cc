@@ -48,16 +48,19 @@ asio::awaitable<absl::StatusOr<SourceDescriber::SettingsByTopic>> SourceDescribe
 asio::awaitable<void> SourceDescriber::AddReplicasAndAcls(std::map<std::string, DescribedTopic>& topics) {
   const auto replicas = co_await ReadReplicaCounts(admin_);
   const auto resources = co_await admin_.DescribeTopicAcls();
+  std::map<std::string, std::set<TopicAcl>> acls;
+  for (size_t i = 0; resources.ok() && i < resources->size(); ++i) {
+    const DescribeAclsResource& resource = (*resources)[i];
+    // The topics that it applies to follow each other.
+    auto topic = resource.resource_name == "*" ? topics.begin() : topics.lower_bound(resource.resource_name);
+    for (; topic != topics.end() && AppliesToTopic(resource, topic->first); ++topic)
+      for (const AclDescription& acl : resource.acls)
+        acls[topic->first].insert(
+            {acl.principal, acl.host, static_cast<int8_t>(acl.operation), static_cast<int8_t>(acl.permission_type)});
+  }
   for (auto& [name, topic] : topics) {
     if (replicas.ok() && replicas->contains(name)) topic.replicas = replicas->at(name);
-    if (!resources.ok()) continue;
-    std::set<TopicAcl> acls;
-    for (const DescribeAclsResource& resource : *resources)
-      if (AppliesToTopic(resource, name))
-        for (const AclDescription& acl : resource.acls)
-          acls.insert(
-              {acl.principal, acl.host, static_cast<int8_t>(acl.operation), static_cast<int8_t>(acl.permission_type)});
-    topic.acls.emplace(acls.begin(), acls.end());
+    if (resources.ok()) topic.acls.emplace(acls[name].begin(), acls[name].end());
   }
 }
 

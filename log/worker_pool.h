@@ -4,6 +4,7 @@
 
 #include <boost/asio/thread_pool.hpp>
 
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -22,6 +23,15 @@ class WorkerPool {
   ~WorkerPool() { pool_.stop(); }  // drops work that has not begun
 
   boost::asio::thread_pool& get() { return pool_; }
+  size_t size() const { return threads_.size(); }
+  // Adds a thread, unless the system refuses it. REQUIRES: called on the owner's thread, before Join.
+  void Grow() {
+    try {
+      threads_.emplace_back([this] { pool_.attach(); });
+    } catch (const std::system_error&) {
+      return;
+    }
+  }
   // Waits until all work is done. Call it once at most.
   void Join() {
     pool_.get_executor().on_work_finished();  // the pool counts itself as work

@@ -63,6 +63,7 @@ absl::Status CommittedReader::Read(std::span<WantedRecords> wanted, size_t bytes
     Partition& partition = Of(each.partition);
     partition.wanted = nullptr;
     each.damage = partition.damage;
+    each.end = partition.planned.mark.end;
     each.is_at_end = each.damage.ok() && partition.next_range == partition.planned.ranges.size();
     if (!each.batches.empty())
       each.aborted = partition.outcomes.AbortedWithin(RecordBatchView(each.batches.front()).base_offset(), each.next);

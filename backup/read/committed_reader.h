@@ -31,6 +31,7 @@ struct WantedRecords {
   bool is_at_end = false;
   absl::Status damage = {};  // why no records follow
   bool has_passed_hole = false;
+  Offset end = {};  // of the partition at the restore point
 };
 
 // Used by one thread at a time. Blocks.

@@ -45,7 +45,8 @@ absl::StatusOr<ByteSpan> PartitionAtMoment::Walk(ByteSpan bytes, Offset range_en
       continue;
     }
     if (batch.is_transactional())
-      SLIP_RETURN_IF_ERROR(TakeTransactional(batch, writable.empty() ? writable : writable.subspan(walker.position().value)));
+      SLIP_RETURN_IF_ERROR(
+          TakeTransactional(batch, writable.empty() ? writable : writable.subspan(walker.position().value)));
     end_ = batch.next_offset();
     leader_epoch_ = batch.partition_leader_epoch();
   }

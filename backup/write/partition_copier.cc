@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "backup/write/tail_changes.h"
+#include "backup/write/thread_endpoint.h"
 #include "fetcher/client/fetched_batches.h"
 #include "fetcher/client/key_marks.h"
 #include "log/status.h"
@@ -71,7 +72,7 @@ absl::Status PartitionCopier::Append(SourcePartition& partition, ByteSpan batche
   if (batches.empty()) return absl::OkStatus();
 
   const Offset from = partition.tail.end;
-  const absl::StatusOr<AppendedBatches> appended = AppendToTail(partition.tail, batches);
+  const absl::StatusOr<AppendedBatches> appended = AppendToTail(partition.tail, batches, HasValidCrcs(frame));
   if (absl::IsOutOfRange(appended.status()) && partition.tail.bytes > 0) {
     CopyAgain(partition, NoticeSeverity::kWarning, kOtherRecords);
     return absl::OkStatus();

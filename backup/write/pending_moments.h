@@ -44,6 +44,7 @@ class PendingMoments {
 
  private:
   std::deque<AskedMoment> moments_;
+  size_t holder_ = 0;  // where in the oldest moment a partition has last held it up
 };
 
 }  // namespace slipstream

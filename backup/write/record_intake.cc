@@ -60,7 +60,10 @@ RecordIntake::RecordIntake(asio::io_context& io, const BackupConfig& config, con
                            std::function<void()> on_trouble)
     : sinks_(sinks),
       on_trouble_(std::move(on_trouble)),
-      consumer_(io, ConsumerOfBackup(config), source, *this),
+      consumers_(io, ConsumerOfBackup(config), config.threads, source,
+                 {.events = *this,
+                  .assign_again = [this](SourcePartition& partition) { AssignAgain(partition); },
+                  .warn = [this](const std::string& line) { Warn(line); }}),
       reads_(io) {}
 
 void RecordIntake::Assign(SourcePartition& partition) {
@@ -69,7 +72,12 @@ void RecordIntake::Assign(SourcePartition& partition) {
     partition.DoubtLeader();
     Seek(partition);
   }
-  consumer_.Assign(partition.cursor);
+  consumers_.Assign(partition);
+}
+
+void RecordIntake::AssignAgain(SourcePartition& partition) {
+  Assign(partition);
+  if (!partition.cursor.is_fetched()) on_trouble_();
 }
 
 void RecordIntake::Seek(SourcePartition& partition) {
@@ -89,6 +97,7 @@ void RecordIntake::OnRecords(Cursor& cursor, const PartitionData& data, const Re
   const absl::Status taken = sinks_.copier.OnFetched(partition, data, is_full ? memory.frame : nullptr,
                                                      std::max(memory.record_bytes, memory.asked_bytes));
   if (!taken.ok()) return Fail(partition, taken);
+  consumers_.NoteFetched(partition, data.records.bytes.size(), is_full);
   switch (partition.step) {
     case CopyStep::kCopying:
       partition.trouble = absl::OkStatus();
@@ -119,7 +128,7 @@ void RecordIntake::OnEvent(Cursor& cursor, const ReadEvent& event) {
   Seek(partition);
 }
 
-void RecordIntake::OnHeldBack(const std::string& line) {
+void RecordIntake::Warn(const std::string& line) {
   sinks_.reporter.Report({.kind = NoticeKind::kLeader, .severity = NoticeSeverity::kWarning, .text = line});
 }
 
@@ -147,12 +156,12 @@ asio::awaitable<void> RecordIntake::ReadLastRecords() {
     }
     sinks_.copier.OnLastRecord(*partition, records[{partition->tail.lineage.branch, partition->tail.end}]);
     Seek(*partition);
-    if (!consumer_.Assign(partition->cursor)) on_trouble_();
+    if (!consumers_.Assign(*partition)) on_trouble_();
   }
 }
 
 asio::awaitable<void> RecordIntake::WaitForEnd() {
-  co_await consumer_.WaitForEnd();
+  co_await consumers_.WaitForEnd();
   co_await reads_.WaitForAll();
 }
 

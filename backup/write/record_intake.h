@@ -1,4 +1,4 @@
-// Brings the batches of a Consumer to the spool, and moves each cursor to where its partition's next step begins.
+// Brings the batches of the Consumers to the spool, and moves each cursor to where its partition's next step begins.
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "backup/backup_config.h"
+#include "backup/write/fetch_threads.h"
 #include "backup/write/partition_copier.h"
 #include "fetcher/client/consumer.h"
 
@@ -34,23 +35,25 @@ class RecordIntake : private Consumer::Events {
   // Call it if something else than a response has changed the partition's tail.
   static void Seek(SourcePartition& partition);
 
-  void FetchNow() { consumer_.FetchNow(); }
-  void Close() { consumer_.Close(); }
+  void FetchNow() { consumers_.FetchNow(); }
+  void Close() { consumers_.Close(); }
   asio::awaitable<void> WaitForEnd();
 
  private:
   void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
   void OnEvent(Cursor& cursor, const ReadEvent& event) override;
   void OnMetadataNeeded() override { on_trouble_(); }
-  void OnHeldBack(const std::string& line) override;
+  void OnHeldBack(const std::string& line) override { Warn(line); }
   asio::awaitable<void> WaitForRoom(size_t bytes) override { return sinks_.spool.BeginResponse(bytes); }
   void OnResponseEnd(size_t bytes) override { sinks_.spool.EndResponse(bytes); }
+  void AssignAgain(SourcePartition& partition);
+  void Warn(const std::string& line);
   void Fail(SourcePartition& partition, const absl::Status& why);
   asio::awaitable<void> ReadLastRecords();
 
   const Sinks sinks_;
   const std::function<void()> on_trouble_;
-  Consumer consumer_;
+  FetchThreads consumers_;
   std::vector<std::shared_ptr<SourcePartition>> unread_;  // they wait for ReadLastRecords
   TaskGroup reads_;
 };

@@ -45,6 +45,7 @@ struct SourcePartition : std::enable_shared_from_this<SourcePartition> {
   std::chrono::milliseconds delete_retention{0};
 
   Cursor cursor;
+  std::optional<uint8_t> thread;          // that fetches it: see FetchThreads
   std::optional<LastRecord> last_record;  // with kComparingLastRecord
   bool has_rebuilt_batches = false;       // the source has sent the last record in another batch
   BrokerId leader;

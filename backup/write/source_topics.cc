@@ -46,7 +46,11 @@ SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscri
       spool_(sinks.spool),
       reporter_(sinks.reporter),
       describer_(owner.io(), config.client, source.metadata()),
-      intake_(owner.io(), config, source.metadata(), sinks, [this] { source_.RefreshSoon(); }),
+      intake_(owner.io(), config, source.metadata(), sinks,
+              [this] {
+                ++troubles_;
+                source_.RefreshSoon();
+              }),
       offsets_(tasks_, config.client, source.metadata(), "source") {
   tasks_.CloseOnCancel(describer_);
   tasks_.CloseOnCancel(intake_);
@@ -101,6 +105,7 @@ asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update
   if (absl::IsFailedPrecondition(refreshed)) {  // another cluster responds
     for (const auto& [name, partition] : partitions_) {
       if (partition->cursor.is_fetched() || partition->trouble == refreshed) continue;
+      ++troubles_;
       partition->NoteTrouble(refreshed);
       partition->trouble_is_reported = false;
     }
@@ -234,6 +239,7 @@ void SourceTopics::Assign(SourcePartition& partition) {
     if (partition.cursor.is_fetched()) return;  // its leader still responds, so the metadata is behind
     source_.RefreshSoon();
     if (absl::IsPermissionDenied(partition.trouble)) return;  // the first reason stays
+    ++troubles_;
     partition.NoteTrouble(
         source_.FateOf(topic) == TopicFate::kForbidden
             ? source_.Forbidden(topic)

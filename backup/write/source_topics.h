@@ -45,6 +45,7 @@ class SourceTopics final : private Subscription::Events {
   // epoch.
   uint64_t changes() const { return changes_; }
   uint64_t elections() const { return elections_; }
+  uint64_t troubles() const { return troubles_; }  // grows whenever a partition may have got trouble
   // Returns kOutOfRange if a topic was deleted while this run still lacked some of its records.
   const absl::Status& loss() const { return loss_; }
   SourceDescriber& describer() { return describer_; }
@@ -71,7 +72,7 @@ class SourceTopics final : private Subscription::Events {
   std::set<std::string> unreadable_;  // internal topics
   RecordIntake intake_;
   PartitionReader offsets_;
-  uint64_t changes_ = 0, elections_ = 0, deletions_ = 0;
+  uint64_t changes_ = 0, elections_ = 0, deletions_ = 0, troubles_ = 0;
   absl::Status loss_;
   bool wants_settings_ = false;
 };

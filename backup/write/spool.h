@@ -4,7 +4,6 @@
 
 #include <absl/container/flat_hash_set.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -21,8 +20,6 @@ class Spool {
   Spool(Uploader& uploader, int64_t bytes_max, BranchId last_branch)
       : uploader_(uploader), bytes_max_(static_cast<size_t>(bytes_max)), last_branch_(last_branch) {}
 
-  // One parcel fills while five are uploaded: a single connection to an object store carries about 100 MB/s.
-  size_t parcel_bytes() const { return std::min<size_t>(bytes_max_ / 6, 64 << 20); }
   size_t memory_bytes() const { return uploader_.memory_bytes() + open_.memory_bytes(); }
   BranchId last_branch() const { return last_branch_; }
   BranchId NewBranch() { return ++last_branch_; }
@@ -62,12 +59,7 @@ class Spool {
   }
 
   // Seals a full parcel, and waits until a response of this size fits in. The caller then calls EndResponse.
-  asio::awaitable<void> BeginResponse(size_t bytes) {
-    if (open_.memory_bytes() >= parcel_bytes()) Seal();
-    while (uploader_.failure().ok() && uploader_.memory_bytes() > 0 && memory_bytes() + awaited_ + bytes > bytes_max_)
-      co_await uploader_.WaitForProgress();
-    awaited_ += bytes;
-  }
+  asio::awaitable<void> BeginResponse(size_t bytes);
   void EndResponse(size_t bytes) { awaited_ -= bytes; }
 
  private:

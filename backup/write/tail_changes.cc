@@ -12,8 +12,8 @@ namespace {
 // If the partition has really grown that much, all copies together take a third more than the last one.
 constexpr int64_t kGrowthBeforeNewCopy = 4, kFirstCopyBytesMin = 64 << 20;
 
-absl::Status CheckFetchedBatch(const RecordBatchView& batch, Offset end, bool may_begin_earlier) {
-  if (!batch.CrcValid() || batch.last_offset_delta() < 0 || batch.base_offset() < Offset{0})
+absl::Status CheckFetchedBatch(const RecordBatchView& batch, Offset end, bool may_begin_earlier, bool has_valid_crc) {
+  if (!(has_valid_crc || batch.CrcValid()) || batch.last_offset_delta() < 0 || batch.base_offset() < Offset{0})
     return absl::DataLossError(absl::StrCat("the leader sends a corrupt batch at offset ", end.value));
   if ((may_begin_earlier ? batch.last_offset() : batch.base_offset()) < end)
     return absl::OutOfRangeError(absl::StrCat("the leader's batch at offset ", end.value, " begins earlier"));
@@ -22,7 +22,7 @@ absl::Status CheckFetchedBatch(const RecordBatchView& batch, Offset end, bool ma
 
 }  // namespace
 
-absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batches) {
+absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batches, bool has_valid_crcs) {
   AppendedBatches appended;
   const size_t epochs_before = tail.epochs.size();
   std::optional<RecordBatchView> last;
@@ -32,7 +32,7 @@ absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batch
     const RecordBatchView batch = walker.batch();
     const Offset end = last ? last->next_offset() : tail.end;
     // A log start offset may lie within a batch.
-    checked = CheckFetchedBatch(batch, end, /*may_begin_earlier=*/tail.epochs.empty());
+    checked = CheckFetchedBatch(batch, end, /*may_begin_earlier=*/tail.epochs.empty(), has_valid_crcs);
     if (!checked.ok() && last) checked = absl::DataLossError(checked.message());
     if (tail.epochs.empty() || tail.epochs.back().epoch != batch.partition_leader_epoch())
       tail.epochs.push_back({batch.partition_leader_epoch(), batch.base_offset()});

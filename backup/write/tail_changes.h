@@ -19,7 +19,8 @@ struct AppendedBatches {
 
 // Checks the batches and moves the tail behind them. After an error the tail is unchanged. kDataLoss: a batch is
 // corrupt. kOutOfRange: the first one overlaps stored ones, so it belongs to another history.
-absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batches);
+// `has_valid_crcs`: the caller has checked those.
+absl::StatusOr<AppendedBatches> AppendToTail(PartitionTail& tail, ByteSpan batches, bool has_valid_crcs = false);
 
 // Returns true if `batch`, which the leader sent for tail.last_batch, proves that it has another log.
 bool ContradictsTail(const PartitionTail& tail, const RecordBatchView& batch, bool is_compacted);

@@ -13,6 +13,8 @@ namespace {
 constexpr std::chrono::milliseconds kHeartbeatMin{2'000}, kHeartbeatMax{20'000};
 // A backup that is killed while it catches up fetches about this much again.
 constexpr uint64_t kUnnamedBytesMax = 256 << 20;
+constexpr size_t kStoreThreadsMax = 33;  // one is for the entries
+constexpr std::chrono::milliseconds kLatencyOfFarStore{25};
 
 // Fills in what `stored` says about the bytes, and stores them.
 absl::Status StoreObject(ObjectStore& store, const SpooledObject& spooled, DataObject& stored) {
@@ -43,7 +45,7 @@ std::chrono::milliseconds HeartbeatOf(const BackupWriter& writer) {
   return std::clamp(2 * std::chrono::milliseconds(writer.interval_ms), kHeartbeatMin, kHeartbeatMax);
 }
 
-Uploader::Uploader(asio::io_context& io, asio::thread_pool& pool, Catalog& catalog, EntryHeader header,
+Uploader::Uploader(asio::io_context& io, WorkerPool& pool, Catalog& catalog, EntryHeader header, int64_t spool_bytes,
                    bool outlasts_store, std::function<void()> on_change)
     : pool_(pool),
       catalog_(catalog),
@@ -52,12 +54,19 @@ Uploader::Uploader(asio::io_context& io, asio::thread_pool& pool, Catalog& catal
       on_change_(std::move(on_change)),
       uploads_(io),
       sleep_(io.get_executor()),
-      progress_(io.get_executor()) {
+      progress_(io.get_executor()),
+      parcel_size_(static_cast<size_t>(spool_bytes)) {
   header_.last_branch = catalog.head().header.last_branch;
   newest_moment_ = catalog.head().moment;
 }
 
-asio::awaitable<absl::Status> Uploader::Begin() { return StoreEntry(0); }
+asio::awaitable<absl::Status> Uploader::Begin() {
+  const auto began_at = std::chrono::steady_clock::now();
+  const absl::Status stored = co_await StoreEntry(0);
+  const bool has_latency = std::chrono::steady_clock::now() - began_at >= kLatencyOfFarStore;
+  if (has_latency && catalog_.store().location().starts_with("s3://")) parcel_size_.OnSlowStore();
+  co_return stored;
+}
 
 void Uploader::Send(Parcel parcel) {
   const auto sent = std::make_shared<SentParcel>(SentParcel{.parcel = std::move(parcel), .objects = {}});
@@ -69,6 +78,8 @@ void Uploader::Send(Parcel parcel) {
   ++parcels_sent_;
   for (size_t i = 0; i < objects.size(); ++i) {
     sent->objects[i].name = DataObjectName(header_.writer.id, static_cast<uint64_t>(objects_named_++));
+    const bool is_full = sent->parcel.memory_bytes() >= parcel_size_.bytes();
+    if (++uploads_running_ >= pool_.size() && is_full && pool_.size() < kStoreThreadsMax) pool_.Grow();
     uploads_.Spawn(Upload(sent, i, std::move(objects[i])));
   }
   sleep_.Interrupt();
@@ -82,7 +93,7 @@ asio::awaitable<void> Uploader::NameAll() {
 
 asio::awaitable<absl::Status> Uploader::Call(std::function<absl::Status()> work) {
   for (;;) {
-    const absl::Status done = co_await OnPool(pool_, work);
+    const absl::Status done = co_await OnPool(pool_.get(), work);
     if (!absl::IsUnavailable(done) || !outlasts_store_ || !failure_.ok()) co_return done;
   }
 }
@@ -92,8 +103,10 @@ asio::awaitable<void> Uploader::Upload(std::shared_ptr<SentParcel> sent, size_t 
     return StoreObject(catalog_.store(), object, sent->objects[number]);
   };
   const absl::Status stored = co_await Call(store);
+  --uploads_running_;
   if (!stored.ok()) co_return Fail(stored);
   if (--sent->uploads_left > 0) co_return;
+  parcel_size_.OnStored(sent->parcel.memory_bytes(), std::chrono::steady_clock::now() - sent->sent_at, memory_bytes_);
   memory_bytes_ -= sent->parcel.memory_bytes();
   sent->parcel.FreeMemory();
   progress_.NotifyAll();

@@ -3,8 +3,6 @@
 
 #include <absl/status/status.h>
 
-#include <boost/asio/thread_pool.hpp>
-
 #include <chrono>
 #include <deque>
 #include <functional>
@@ -15,8 +13,10 @@
 
 #include "backup/catalog.h"
 #include "backup/write/parcel.h"
+#include "backup/write/parcel_size.h"
 #include "log/async_event.h"
 #include "log/task_group.h"
+#include "log/worker_pool.h"
 
 namespace slipstream {
 
@@ -28,8 +28,9 @@ class Uploader {
  public:
   // `header`: cluster and writer, for all entries. `outlasts_store`: a store that does not respond is no failure.
   // `on_change` is called when an entry is stored, and at a failure. `catalog` and `pool` outlive this.
-  Uploader(asio::io_context& io, asio::thread_pool& pool, Catalog& catalog, EntryHeader header, bool outlasts_store,
-           std::function<void()> on_change);
+  // The pool grows while uploads wait for its threads.
+  Uploader(asio::io_context& io, WorkerPool& pool, Catalog& catalog, EntryHeader header, int64_t spool_bytes,
+           bool outlasts_store, std::function<void()> on_change);
 
   // Stores an empty entry. From then on the writer before cannot store one any more.
   asio::awaitable<absl::Status> Begin();
@@ -47,6 +48,7 @@ class Uploader {
 
   // Waits until a parcel has left the memory, or a failure has ended all work.
   asio::awaitable<void> WaitForProgress() { return progress_.Wait(); }
+  ParcelSize& parcel_size() { return parcel_size_; }
   size_t memory_bytes() const { return memory_bytes_; }
   std::chrono::nanoseconds stalled_for() const;  // since an entry was due that the store has not taken
   const absl::Status& failure() const { return failure_; }
@@ -59,6 +61,7 @@ class Uploader {
     Parcel parcel;
     std::vector<DataObject> objects;
     size_t uploads_left = 0;
+    std::chrono::steady_clock::time_point sent_at = std::chrono::steady_clock::now();
   };
 
   asio::awaitable<void> Upload(std::shared_ptr<SentParcel> sent, size_t number, SpooledObject object);
@@ -69,7 +72,7 @@ class Uploader {
   asio::awaitable<absl::Status> CheckAndAppend(const CatalogEntry& entry);
   void Fail(const absl::Status& why);
 
-  asio::thread_pool& pool_;
+  WorkerPool& pool_;
   Catalog& catalog_;
   EntryHeader header_;
   const bool outlasts_store_;
@@ -78,7 +81,8 @@ class Uploader {
   TaskGroup uploads_;
   InterruptibleSleep sleep_;
   AsyncEvent progress_;
-  size_t memory_bytes_ = 0;
+  ParcelSize parcel_size_;
+  size_t memory_bytes_ = 0, uploads_running_ = 0;
   size_t parcels_sent_ = 0, parcels_named_ = 0, parcels_awaited_ = 0;
   int64_t objects_named_ = 0, moments_stored_ = 0;
   std::chrono::steady_clock::time_point heartbeat_at_;

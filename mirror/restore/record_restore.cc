@@ -13,6 +13,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kRestoreTick{20};
+constexpr std::chrono::microseconds kRestoreTickPerPartition{5};  // a tick looks at each one
 constexpr std::chrono::milliseconds kRestoreRefreshPause{100};
 constexpr std::chrono::seconds kRestoreNoteInterval{5};
 
@@ -90,7 +91,7 @@ asio::awaitable<absl::Status> RecordRestore::Write(const std::function<void()>& 
       refresh_from = std::chrono::steady_clock::now() + kRestoreRefreshPause;
     }
     on_progress();
-    co_await pause_.For(kRestoreTick);
+    co_await pause_.For(kRestoreTick + kRestoreTickPerPartition * std::ssize(partitions_));
   }
   co_return absl::OkStatus();
 }

@@ -43,6 +43,18 @@ class BackupCommandsTest(LeaderBackupTestCase):
             self.assertEqual(content[position:position + size], read_log(self.home / "source" / partition))
             self.assertIn(partition, [each[0] for each in json.loads(content.splitlines()[-1])["ranges"]])
 
+    def test_any_number_of_threads_stores_the_same_logs(self):
+        self.leader.terminate()
+        self.lead("generated", "--generate", "wide:7:3MB")
+        for threads in (1, 4):
+            with self.subTest(threads=threads):
+                self.location = self.home / f"with {threads}"
+                self.back_up("--threads", threads, "--spool", "8MiB")
+                self.back_up("--threads", 5 - threads)  # compares the last batches
+                self.restore()
+                for partition in range(7):
+                    self.assertTrue(read_log(self.restored / f"wide-{partition}") == read_log(self.home / "generated" / f"wide-{partition}"))
+
     def test_a_part_can_be_restored(self):
         self.leader.terminate()
         self.lead("generated", "--generate", "wide:3:100KB", "--generate", "other:1:1KB")

@@ -7,6 +7,7 @@
 
 #include "log/machine_limits.h"
 #include "log/status.h"
+#include "settings/copy_threads.h"
 #include "settings/follow_settings.h"
 #include "settings/paths.h"
 #include "settings/security_properties.h"
@@ -85,8 +86,10 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
   AddKeepProperty(table, backup.keep);
   table
       .AddBytes({"spool.bytes", {8 << 20, int64_t{16} << 30}},
-                "memory for records that the store does not have yet; a sixth of it is one object", backup.spool_bytes)
+                "memory for records that the store does not have yet; an object takes a sixth of it at most",
+                backup.spool_bytes)
       .Flag("--spool");
+  AddThreadsProperty(table, backup.threads);
   AddThrottleProperty(table, backup.bytes_per_second);
   table
       .AddBool("only.writer", "promise that no other backup writes there; needed for stores that ignore If-None-Match",

@@ -1,0 +1,84 @@
+// The Consumers of a backup, one for each thread that fetches. The first thread is the backup's own.
+//
+// All Consumers run on the backup's thread, so cursors, tails and moments need no lock. Only their connections run on
+// the other threads: see thread_endpoint.h.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "backup/write/source_partition.h"
+#include "fetcher/client/consumer.h"
+#include "log/io_thread.h"
+#include "log/thread_load.h"
+
+namespace slipstream {
+
+struct FetchThreadLoad {
+  double share = 0;       // of a core
+  size_t partitions = 0;  // that have had records lately, or are behind
+};
+struct FetchTransfer {
+  size_t from = 0, to = 0;  // threads; `to` may be the next new one
+  size_t partitions = 0;
+  bool operator==(const FetchTransfer&) const = default;
+};
+// Returns how to relieve a thread that is the limit of the backup. nullopt: none is, or nothing would help.
+std::optional<FetchTransfer> PlanFetchTransfer(std::span<const FetchThreadLoad> loads, size_t threads_max);
+
+// Used on the backup's thread.
+class FetchThreads {
+ public:
+  struct Owner {
+    Consumer::Events& events;
+    std::function<void(SourcePartition&)> assign_again;  // it was withdrawn, and has another thread now
+    std::function<void(const std::string&)> warn;
+  };
+
+  // `consumer`: for all threads together. `threads`: copy.threads. `source` and the events outlive this.
+  FetchThreads(asio::io_context& io, ConsumerConfig consumer, int32_t threads, const ClusterMetadata& source,
+               Owner owner);
+
+  bool Assign(SourcePartition& partition);  // as Consumer::Assign
+  // Call it for each partition of a response. A full response starts the measuring of the threads.
+  void NoteFetched(SourcePartition& partition, size_t bytes, bool is_full);
+  void FetchNow();
+  void Close();
+  asio::awaitable<void> WaitForEnd();
+
+ private:
+  struct Thread {
+    std::optional<ThreadLoad> load;       // used on that thread
+    std::shared_ptr<IoThread> other;      // nullptr: the backup's own
+    std::map<BrokerId, Endpoint> opened;  // where it has a first connection
+    std::optional<Consumer> consumer;
+  };
+  struct BusyPartition {
+    std::shared_ptr<SourcePartition> partition;
+    size_t bytes = 0;  // since the last measurement
+  };
+
+  bool AddThread();
+  asio::awaitable<void> Tend();
+  void Transfer(const FetchTransfer& transfer);
+
+  asio::io_context& io_;
+  ConsumerConfig config_;
+  const ClusterMetadata& source_;
+  const Owner owner_;
+  size_t threads_at_start_, threads_max_;
+  std::deque<Thread> threads_;
+  size_t assigned_ = 0;
+  absl::flat_hash_map<const SourcePartition*, BusyPartition> busy_;
+  bool is_tended_ = false, has_full_response_ = false;
+  TaskGroup tasks_;
+};
+
+}  // namespace slipstream
