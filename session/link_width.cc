@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "log/machine_limits.h"
 
@@ -21,6 +22,14 @@ constexpr int kSlowStartRoundTrips = 6;  // in which a new connection carries li
 constexpr std::chrono::seconds kEmptyWindowMax{5};
 constexpr std::chrono::seconds kUnusedMax{10};
 constexpr std::chrono::seconds kPauseAfterRefusal{60};
+constexpr std::chrono::seconds kSampleTimeMin{2};
+constexpr int kSampleRoundTrips = 16;
+constexpr int kSamplesKept = 4;
+// A trial doubles the connections. The rate under packet loss varies much, so a part of that gain is enough.
+constexpr double kTrialGainMin = 1.25;
+constexpr std::chrono::seconds kPauseAfterTrial{15};  // doubles with each failed one
+constexpr int kTrialPauseDoublingsMax = 6;
+constexpr double kSlowResponseBytesMin = 256 << 10;
 
 }  // namespace
 
@@ -37,6 +46,7 @@ size_t LinkWidth::Decide(const LinkLoad& load, TimePoint now) {
   Measure(load, now);
   if (load.is_refused && is_widened()) {
     widens_from_ = now + kPauseAfterRefusal;
+    trial_.reset();
     Become(connections_ - std::min(connections_, kStepConnections), now + kStepPause);
   }
   const bool is_long = IsLong(load.round_trip);
@@ -52,15 +62,57 @@ size_t LinkWidth::Decide(const LinkLoad& load, TimePoint now) {
                                   static_cast<size_t>(rate / kConnectionRateMin)});
   if (is_long && is_limit_ && useful > connections_ && now >= widens_from_) {
     needed_at_ = now;
+    trial_.reset();
     Become(useful, now + kStepPause);
   } else if (now - needed_at_ >= kUnusedMax) {
     needed_at_ = now;
+    trial_.reset();
     Become(needed, now);
+  } else if (is_long && load.trial_rate_min > 0) {
+    TryMore(load, now);
   }
   return connections_;
 }
 
+void LinkWidth::TryMore(const LinkLoad& load, TimePoint now) {
+  if (trial_ && connections_ < trial_->wanted)
+    return Become(std::min(trial_->wanted, connections_ + kStepConnections), now + kStepPause);
+  const std::chrono::duration<double> waited = sample_.waited;
+  if (waited < sample_time_ * connections_) return;
+  // Bytes and waiting count together, when a response ends. So their ratio is true even for few responses.
+  const double rate = static_cast<double>(sample_.bytes * connections_) / waited.count();
+  if (const std::optional<Trial> ended = std::exchange(trial_, std::nullopt)) {
+    const double added = static_cast<double>(ended->wanted) / static_cast<double>(ended->before) - 1;
+    if (rate < ended->rate_before * (1 + (kTrialGainMin - 1) * added)) {
+      tries_from_ = now + kPauseAfterTrial * (1 << std::min(failed_trials_++, kTrialPauseDoublingsMax));
+      return Become(ended->before, now + kStepPause);
+    }
+    failed_trials_ = 0;
+  }
+  const size_t wanted =
+      std::min({load.partitions, ConnectionsMax(load.brokers), connections_ + std::max(connections_, kStepConnections),
+                static_cast<size_t>(rate / load.trial_rate_min)});
+  if (!is_limit_ || wanted <= connections_ || now < std::max(tries_from_, widens_from_)) return;
+  trial_ = Trial{connections_, wanted, rate};
+  needed_at_ = now;
+  Become(std::min(wanted, connections_ + kStepConnections), now + kStepPause);
+}
+
+int32_t LinkWidth::FitResponse(int32_t at_most) const {
+  if (rate_per_connection_ <= 0 || rate_per_connection_ >= 2 * kConnectionRateMin) return at_most;
+  const double fitting = std::max(rate_per_connection_ * sample_time_.count(), kSlowResponseBytesMin);
+  return static_cast<int32_t>(std::min<double>(fitting, at_most));
+}
+
 void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
+  sample_time_ = std::max<std::chrono::nanoseconds>(kSampleTimeMin, kSampleRoundTrips * load.round_trip);
+  // A response that began before the last change says nothing about the present connections.
+  if (load.waited.count() > 0 && now - sample_.began >= sample_time_) {
+    if (sample_.waited > kSamplesKept * sample_time_ * connections_)
+      sample_ = {sample_.began, sample_.bytes / 2, sample_.waited / 2};
+    sample_.bytes += load.bytes;
+    sample_.waited += load.waited;
+  }
   if (!window_) window_ = Window{.began = now - load.waited};
   window_->bytes += load.bytes;
   window_->waited += load.waited;
@@ -77,7 +129,8 @@ void LinkWidth::Measure(const LinkLoad& load, TimePoint now) {
 }
 
 void LinkWidth::Become(size_t connections, TimePoint next_step_at) {
-  connections_ = std::max(connections, connections_min_);
+  connections = std::max(connections, connections_min_);
+  if (std::exchange(connections_, connections) != connections) sample_ = {.began = next_step_at};
   next_step_at_ = next_step_at;
 }
 

@@ -1,7 +1,8 @@
 // Decides how many connections a client has to one broker. Pure: times are arguments.
 //
 // A connection carries one socket buffer per round trip, and Kafka's brokers have buffers of 100 KB by default: 2 to 6
-// MB/s at 80 ms. A client cannot change them, but each further connection gets its own.
+// MB/s at 80 ms. A client cannot change them, but each further connection gets its own. Packet loss
+// limits each connection by itself too.
 #pragma once
 
 #include <chrono>
@@ -23,6 +24,9 @@ struct LinkLoad {
   // disk or a quota does not count.
   std::chrono::nanoseconds waited{};
   bool is_refused = false;  // an added connection has failed, while the first ones work
+  // Slow connections may have packet loss, or share a thin link. A client that fits its requests to their rate may try
+  // more of them, if each then gets this many bytes per second even from a thin link. 0: it tries none.
+  double trial_rate_min = 0;
 };
 
 class LinkWidth {
@@ -45,6 +49,8 @@ class LinkWidth {
   size_t Decide(const LinkLoad& load, TimePoint now);
   size_t connections() const { return connections_; }
   bool is_widened() const { return connections_ > connections_min_; }
+  // Returns how much one response may hold, so that a slow connection ends it within seconds.
+  int32_t FitResponse(int32_t at_most) const;
 
  private:
   struct Window {
@@ -53,7 +59,14 @@ class LinkWidth {
     std::chrono::nanoseconds waited{};
   };
 
+  // More connections, which stay if the rate grows.
+  struct Trial {
+    size_t before = 0, wanted = 0;  // connections
+    double rate_before = 0;         // of all
+  };
+
   void Measure(const LinkLoad& load, TimePoint now);
+  void TryMore(const LinkLoad& load, TimePoint now);
   void Become(size_t connections, TimePoint next_step_at);
 
   size_t connections_min_, connections_;
@@ -62,6 +75,11 @@ class LinkWidth {
   double rate_per_connection_ = 0;  // when the link was last the limit
   bool is_limit_ = false;           // in the last whole window
   TimePoint next_step_at_, widens_from_, needed_at_;
+  std::chrono::duration<double> sample_time_{};  // that a connection needs to show its rate
+  Window sample_;                                // of the present connections, while they waited for the link
+  std::optional<Trial> trial_;
+  TimePoint tries_from_;
+  int failed_trials_ = 0;  // in a row
 };
 
 struct ConnectionLoad {

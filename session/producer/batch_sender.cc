@@ -30,6 +30,12 @@ bool MayBeForgotten(Timestamp last_record) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now - kProducerKept).count() > last_record.value;
 }
 
+BrokerId LeaderIn(const TopicMetadata* topic, int32_t partition) {
+  if (topic == nullptr) return BrokerId{-1};
+  const auto found = topic->partitions.find(partition);
+  return found == topic->partitions.end() ? BrokerId{-1} : found->second.leader;
+}
+
 }  // namespace
 
 BatchSender::BatchSender(asio::io_context& io, ClientConfig client, BatchSenderConfig config, Events& events)
@@ -127,7 +133,10 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
     std::shared_ptr<Link>& link = links_[id];
     if (link != nullptr && link->connections.front()->endpoint == endpoint) continue;
     if (link != nullptr) {
-      for (const std::shared_ptr<Broker>& broker : std::exchange(link->connections, {})) broker->Close();
+      for (const std::shared_ptr<Broker>& broker : std::exchange(link->connections, {})) {
+        broker->has_moved = true;
+        broker->Close();
+      }
       link->pause.Interrupt();
     }
     link = std::make_shared<Link>(io_, config_.connections_per_broker);
@@ -135,14 +144,15 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   }
   for (auto& [name, topic] : topics_) {
     const auto found = metadata.topics.find(name);
-    if (found != metadata.topics.end()) topic->id = found->second.topic_id;
+    topic->metadata = found == metadata.topics.end() ? nullptr : &found->second;
+    if (topic->metadata != nullptr) topic->id = topic->metadata->topic_id;
   }
   bool without_leader = false;
   // Sorted, so that a partition gets the same connection in every run.
   std::map<TopicPartition, std::shared_ptr<Partition>> moving;
   for (const auto& [name, partition] : partitions_)
-    if (const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
-        !leader || !IsConnectedTo(leader->leader, *partition))
+    if (const Broker* const used = partition->connection().get();
+        used == nullptr || used->has_moved || used->id != LeaderIn(partition->topic->metadata, name.partition))
       moving.emplace(name, partition);
   for (const auto& [name, partition] : moving) {
     const std::optional<PartitionLeader> leader = metadata.LeaderOf(name);
@@ -167,11 +177,6 @@ void BatchSender::UpdateMetadata(const ClusterMetadata& metadata) {
   if (without_leader) NeedMetadata();
 }
 
-bool BatchSender::IsConnectedTo(BrokerId leader, const Partition& partition) const {
-  const auto link = links_.find(leader);
-  return link != links_.end() && std::ranges::count(link->second->connections, partition.connection()) > 0;
-}
-
 std::shared_ptr<BatchSender::Broker> BatchSender::NextConnection(Link& link) const {
   return link.connections[link.assigned++ % config_.connections_per_broker];
 }
@@ -194,6 +199,9 @@ asio::awaitable<void> BatchSender::AwaitResponses(std::chrono::milliseconds at_m
 }
 
 void* BatchSender::Owner(const Partition& partition) { return partition.owner; }
+BrokerId BatchSender::Leader(const Partition& partition) {
+  return partition.leader == nullptr ? BrokerId{-1} : partition.leader->id;
+}
 size_t BatchSender::Unfinished(const Partition& partition) { return partition.batches.size(); }
 size_t BatchSender::InFlight(const Partition& partition) {
   return partition.in_flight + partition.in_flight_taken_back;

@@ -105,8 +105,11 @@ class BatchSender {
   asio::awaitable<void> AwaitResponses(std::chrono::milliseconds at_most);
 
   uint64_t request_bytes_max() const { return request_size_.bytes(std::chrono::steady_clock::now()); }
+  // Returns the round trip of a long link; 0: it is short, or no response has come. REQUIRES: adapts_to_link.
+  std::chrono::nanoseconds RoundTripTo(BrokerId broker) const;
 
   static void* Owner(const Partition& partition);
+  static BrokerId Leader(const Partition& partition);                  // -1: none
   static size_t Unfinished(const Partition& partition);                // batches queued or in flight
   static size_t InFlight(const Partition& partition);                  // batches in flight, also those taken back
   static const ProducerStamp& Producer(const Partition& partition);    // with the sequence of the next batch
@@ -121,7 +124,6 @@ class BatchSender {
   struct Link;    // all connections to a broker
   struct Request;
 
-  bool IsConnectedTo(BrokerId leader, const Partition& partition) const;
   std::shared_ptr<Broker> NextConnection(Link& link) const;  // of those that are always there, in turn
   const std::shared_ptr<Broker>& AddConnection(Link& link, BrokerId id, const Endpoint& endpoint);
   void MarkReady(const std::shared_ptr<Partition>& partition);

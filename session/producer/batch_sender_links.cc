@@ -16,11 +16,18 @@ namespace {
 // Bytes in flight cannot change their connection, and count against request.timeout.ms. So a connection takes no more
 // than it carries in this time and two round trips.
 constexpr std::chrono::milliseconds kQueueTime{400};
+// Two requests of 1 MB then arrive within request.timeout.ms.
+constexpr double kProduceTrialRateMin = 72 << 10;
 
 }  // namespace
 
 bool BatchSender::IsFar(const Broker& broker) const {
   return config_.adapts_to_link && broker.connection != nullptr && LinkWidth::IsLong(broker.connection->round_trip());
+}
+
+std::chrono::nanoseconds BatchSender::RoundTripTo(BrokerId broker) const {
+  const auto link = links_.find(broker);
+  return link == links_.end() ? std::chrono::nanoseconds() : link->second->load.round_trip;
 }
 
 uint64_t BatchSender::BytesForRequest(const Broker& broker) const {
@@ -64,6 +71,7 @@ void BatchSender::Spread(Link& link) {
   std::vector<std::shared_ptr<Broker>>& connections = link.connections;
   LinkLoad load = std::exchange(link.load, {.round_trip = link.load.round_trip});
   load.brokers = links_.size();
+  load.trial_rate_min = kProduceTrialRateMin;
   load.is_refused = load.is_refused && connections.front()->is_open();  // else the broker is down
   for (const auto& each : connections) load.partitions += each->busy.size();
   const size_t width = link.width.Decide(load, std::chrono::steady_clock::now());

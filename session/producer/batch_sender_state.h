@@ -13,14 +13,16 @@
 
 #include "session/link_width.h"
 #include "session/producer/batch_sender.h"
+#include "session/producer/lean_queue.h"
 
 namespace slipstream {
 
 struct BatchSender::Topic {
   std::string name;
-  Uuid id;                  // zero: unknown; requests then use names
-  uint64_t in_request = 0;  // the last request that named it,
-  size_t at = 0;            // and its place there
+  Uuid id;                                  // zero: unknown; requests then use names
+  uint64_t in_request = 0;                  // the last request that named it,
+  size_t at = 0;                            // and its place there
+  const TopicMetadata* metadata = nullptr;  // only within UpdateMetadata; nullptr: the cluster lacks it
 };
 
 struct BatchSender::Broker {
@@ -49,6 +51,7 @@ struct BatchSender::Broker {
   bool pump_scheduled = false;
   bool is_added = false;    // for a long link; it is retired at its first failure
   bool is_retired = false;  // it gets no more batches
+  bool has_moved = false;   // the broker has another address now
 
   absl::flat_hash_set<Partition*> busy;  // those with batches that use it, or will
   uint64_t confirmed_bytes = 0;
@@ -82,7 +85,7 @@ struct BatchSender::Partition : std::enable_shared_from_this<Partition> {
   std::shared_ptr<Topic> topic;
   void* owner = nullptr;
   ProducerStamp producer;  // of the next batch
-  std::deque<Batch> batches;
+  LeanQueue<Batch> batches;
   uint64_t first_number = 0;  // of batches.front()
   size_t next = 0;            // index of the first one that may be sent; those before it are in flight or appended
   size_t in_flight = 0;

@@ -24,7 +24,8 @@ class LinkWidthTest : public ::testing::Test {
                      .partitions = is_behind || is_held_back_ ? partitions_ : 0,
                      .bytes = static_cast<uint64_t>(std::min(offered, capacity) * step.count()),
                      .waited = LinkWidth::kStepPause * static_cast<int64_t>(is_behind ? used : 0),
-                     .is_refused = before > accepted_},
+                     .is_refused = before > accepted_,
+                     .trial_rate_min = trial_rate_min_},
                     now_);
       EXPECT_LE(width_.connections(), before + LinkWidth::kStepConnections);
       changes_ += width_.connections() == before ? 0 : 1;
@@ -34,7 +35,7 @@ class LinkWidthTest : public ::testing::Test {
 
   LinkWidth width_;
   std::chrono::nanoseconds round_trip_ = std::chrono::milliseconds(80);
-  double per_connection_ = 5e6, bandwidth_ = 1e12;
+  double per_connection_ = 5e6, bandwidth_ = 1e12, trial_rate_min_ = 0;
   size_t partitions_ = 100, brokers_ = 1, accepted_ = 1000;
   bool is_held_back_ = false;
   int changes_ = 0;
@@ -65,6 +66,38 @@ TEST_F(LinkWidthTest, BrokersShareTheBound) {
 TEST_F(LinkWidthTest, AThinLinkIsNotSplitUntilRequestsTimeOut) {
   bandwidth_ = 800e3;
   EXPECT_EQ(After(std::chrono::minutes(1)), 3u);
+}
+
+TEST_F(LinkWidthTest, UnderPacketLossTrialsAddConnections) {
+  per_connection_ = 150e3;
+  EXPECT_EQ(After(std::chrono::minutes(1)), 1u);
+  EXPECT_EQ(width_.FitResponse(4 << 20), 300'000);
+  trial_rate_min_ = 40e3;
+  EXPECT_EQ(After(std::chrono::seconds(30)), LinkWidth::kConnectionsMax);
+  changes_ = 0;
+  After(std::chrono::minutes(10));
+  EXPECT_EQ(changes_, 0);
+}
+
+TEST_F(LinkWidthTest, OnAThinLinkTrialsFailAndBecomeRare) {
+  bandwidth_ = 200e3;
+  trial_rate_min_ = 40e3;
+  EXPECT_EQ(After(std::chrono::seconds(15)), 1u);
+  EXPECT_EQ(changes_, 2);
+  After(std::chrono::hours(1));
+  EXPECT_LE(changes_, 20);
+}
+
+TEST_F(LinkWidthTest, NoTrialSlowsConnectionsUntilRequestsTimeOut) {
+  bandwidth_ = 70e3;
+  trial_rate_min_ = 40e3;
+  After(std::chrono::minutes(10));
+  EXPECT_EQ(changes_, 0);
+}
+
+TEST_F(LinkWidthTest, AFastConnectionKeepsLargeResponses) {
+  After(std::chrono::seconds(10));
+  EXPECT_EQ(width_.FitResponse(32 << 20), 32 << 20);
 }
 
 TEST_F(LinkWidthTest, ASlowStartIsNoThinLink) {
