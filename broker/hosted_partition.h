@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "broker/partition/high_watermark_waits.h"
@@ -51,7 +52,7 @@ struct HostedPartition {
   // caught up.
   void OnFollowerFetch(BrokerId follower, const FetchPartition& asked, InSyncReplicas::TimePoint now) {
     replicas.OnFetch(follower, asked.fetch_offset, log.log_end_offset(), now);
-    if (!recent.empty()) recent.ForgetBelow(replicas.LowestFetched(is_alive));
+    if (!recent.empty()) recent.ForgetBelow(LowestAwaited());
     const bool log_start_moved = replicas.OnLogStart(follower, asked.log_start_offset);
     if (may_join_isr(follower))
       if (const auto larger = replicas.Expand(follower, log.high_watermark(), log.log_end_offset()))
@@ -74,6 +75,12 @@ struct HostedPartition {
     leaving = true;
     high_watermark_waits.EndAll();
     watchers.Notify({.altered = true});
+  }
+  // Returns the offset from which `recent` keeps records for followers.
+  Offset LowestAwaited() const {
+    return replicas.LowestFetched([this](BrokerId follower) {
+      return is_alive(follower) && (slow_followers == nullptr || !slow_followers->contains(follower));
+    });
   }
   Offset LowWatermark() const { return replicas.LowWatermark(log.log_start_offset(), is_alive); }
   // Returns the error for a request with this current leader epoch.
@@ -102,6 +109,7 @@ struct HostedPartition {
   std::function<void(const IsrChange&)> propose_isr = [](const auto&) {};  // to the controller
   AppendTurn append_turn;                                                  // held while an append to the log runs
   RecentRecords recent;  // for followers; empty if appends go through the page cache
+  std::shared_ptr<const std::set<BrokerId>> slow_followers;  // `recent` keeps nothing for them; may be nullptr
   BeginningTransactions beginning;
   bool has_assignment = false;  // a controller says who its replicas are; else any replica id may fetch
   std::function<bool(BrokerId)> is_alive = [](BrokerId) { return true; };  // as the controller says

@@ -123,7 +123,7 @@ asio::awaitable<absl::Status> LinkedLogWriter::Append(HostedPartition& partition
   const bool is_large = batches.size() >= kUncachedBytesMin;
   const WriteHint hint = is_large ? WriteHint::kUncached : WriteHint::kCached;
   SLIP_CO_RETURN_IF_ERROR(co_await log.AppendAsFollower(queue_, batches, hint));
-  const bool has_followers = partition.replicas.LowestFetched(partition.is_alive) < log.log_end_offset();
+  const bool has_followers = partition.LowestAwaited() < log.log_end_offset();
   if (is_large && has_followers) partition.recent.Add(batches, std::move(memory), std::move(held));
   partition.OnAppended(batches.size());
   co_return absl::OkStatus();

@@ -3,7 +3,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include "fetcher/client/fetched_batches.h"
 #include "fetcher/lane/copied_records.h"
@@ -137,6 +139,7 @@ std::optional<FilePosition> RecordPath::PlaceOfRecords(const Cursor& cursor) {
 }
 
 asio::awaitable<void> RecordPath::WaitForRoom(size_t /*bytes*/) {
+  if (!slow_->empty()) *slow_ = followers_.At(std::chrono::steady_clock::now());
   while (!tasks_.cancelled() && in_memory_->count >= config_.limits.buffer_bytes) {
     if (!std::exchange(is_freeing_room_, true)) tasks_.Spawn(FreeRoom());
     co_await in_memory_->released.Wait();
@@ -148,12 +151,31 @@ asio::awaitable<void> RecordPath::WaitForRoom(size_t /*bytes*/) {
 asio::awaitable<void> RecordPath::FreeRoom() {
   while (!tasks_.cancelled() && in_memory_->count >= config_.limits.buffer_bytes) {
     const int64_t released = in_memory_->released_bytes;
-    co_await room_pause_.For(kFollowersWait);
+    for (auto left = kFollowersWait; left.count() > 0 && !tasks_.cancelled(); left -= SlowFollowers::kLookEvery) {
+      co_await room_pause_.For(SlowFollowers::kLookEvery);
+      if (!tasks_.cancelled()) LookForSlowFollowers();
+    }
     if (tasks_.cancelled() || in_memory_->released_bytes - released > config_.limits.buffer_bytes / 4) continue;
     for (const auto& [name, partition] : partitions_.all())
       if (HostedPartition* const hosted = leadership_.Led(partition->copy.target)) hosted->recent.Clear();
   }
   is_freeing_room_ = false;
+}
+
+void RecordPath::LookForSlowFollowers() {
+  std::map<BrokerId, bool> lags;
+  std::vector<HostedPartition*> busy;
+  for (const auto& [name, partition] : partitions_.all()) {
+    HostedPartition* const hosted = leadership_.Led(partition->copy.target);
+    if (hosted == nullptr || (hosted->recent.empty() && partition->copy.lag() == 0)) continue;
+    busy.push_back(hosted);
+    for (const auto& [follower, end] : hosted->replicas.LogEnds())
+      if (hosted->is_alive(follower)) lags[follower] |= end < hosted->log.log_end_offset();
+  }
+  const auto now = std::chrono::steady_clock::now();
+  followers_.Look(lags, now);
+  *slow_ = followers_.At(now);
+  for (HostedPartition* const hosted : busy) hosted->recent.ForgetBelow(hosted->LowestAwaited());
 }
 
 bool RecordPath::HasDeletedRecords(const LinkedPartition& partition) const {
@@ -193,6 +215,7 @@ asio::awaitable<absl::Status> RecordPath::AppendNext(LinkedPartition& partition,
     co_return absl::AbortedError("this broker does not lead the partition now");
   const PartitionUse use(hosted->users);
   partition.has_changed = true;
+  hosted->slow_followers = slow_;
   if (next.has_holes) {
     tombstones_.OnHole(partition.copy.source, ProducerOpenAtHole(hosted->log, next.batches));
     co_await tombstones_.AwaitMark(partition.copy.source);

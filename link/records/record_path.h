@@ -4,12 +4,14 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "fetcher/client/consumer.h"
 #include "fetcher/client/tombstone_watch.h"
 #include "link/records/linked_log.h"
 #include "link/records/linked_partitions.h"
+#include "link/records/slow_followers.h"
 #include "log/task_group.h"
 #include "mirror/records/held_response.h"
 
@@ -44,6 +46,7 @@ class RecordPath final : private Consumer::Events {
   absl::Status TakeBatches(LinkedPartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame);
   void Queue(LinkedPartition& partition, ByteSpan batches, const std::shared_ptr<void>& frame);
   asio::awaitable<void> FreeRoom();
+  void LookForSlowFollowers();
   asio::awaitable<void> AppendReceived(LinkedPartition& partition);
   asio::awaitable<absl::Status> AppendNext(LinkedPartition& partition, LinkedPartition::Received next);
 
@@ -58,6 +61,8 @@ class RecordPath final : private Consumer::Events {
   Consumer consumer_;
   InterruptibleSleep room_pause_;
   std::shared_ptr<HeldBytes> in_memory_;  // until the log has the records, and followers have taken the large ones
+  SlowFollowers followers_;
+  std::shared_ptr<std::set<BrokerId>> slow_ = std::make_shared<std::set<BrokerId>>();  // the partitions share it
   bool is_freeing_room_ = false;
 };
 
