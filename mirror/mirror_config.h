@@ -59,12 +59,18 @@ struct MirrorIntervals {
 };
 
 struct MirrorLimits {
-  int64_t buffer_bytes = 48 << 20;           // fetched, but not yet confirmed by the target
+  // For records that are fetched but not yet confirmed, with the responses that they keep in memory.
+  int64_t memory_bytes = 256 << 20;
+  int64_t chosen_memory_bytes = 0;           // copy.memory; 0: none was chosen
+  int64_t buffer_bytes = 48 << 20;           // of unconfirmed records, unless a broker is far or slow
   int32_t fetch_bytes = 8 << 20;             // per response
   int32_t produce_bytes = kProduceBytesMax;  // max.request.size; more counts as kProduceBytesMax
   size_t join_threads_max = 4;               // that compress batches again; 0: the mirror's own thread does
   size_t repair_keys_max = 0;                // that a repair compares at once; 0: KeyTable's default
   int32_t threads = kThreadsAsNeeded;        // that move records
+
+  // Applies `chosen_memory_bytes`, and the memory limit of a process with this many flows. Call it once.
+  void FitToProcess(size_t flows);
 };
 
 struct MirrorConfig {

@@ -102,13 +102,14 @@ class MirroredPartition : public MirroredProgress {
 
   MirroredProgress& progress() { return *this; }
 
-  // These two are unused while the pump of another thread has the partition.
+  // These three are unused while the pump of another thread has the partition.
   Cursor cursor{source};
   BatchSender::Partition* sender = nullptr;  // nullptr: nothing is sent to the target
-  std::optional<PumpView> on_thread;         // what that pump has last said of them
+  bool awaits_room = false;           // it is behind, and out of the fetch while its broker at the target has enough
+  std::optional<PumpView> on_thread;  // what that pump has last said of them
   PumpView view() const {
     if (on_thread) return *on_thread;
-    return {cursor.offset(), cursor.is_fetched(),
+    return {cursor.offset(), cursor.is_fetched() || awaits_room,
             sender == nullptr ? absl::OkStatus() : BatchSender::LastFailure(*sender)};
   }
   bool is_attached() const { return sender != nullptr || on_thread.has_value(); }

@@ -19,6 +19,11 @@ void Cursor::Withdraw() {
   if (channel_ != nullptr) channel_->Pause(*this);
 }
 
+void Cursor::WithdrawSoon() {
+  is_leaving_ = true;
+  if (channel_ != nullptr) channel_->PauseSoon(*this);
+}
+
 Consumer::Consumer(asio::io_context& io, ConsumerConfig config, const ClusterMetadata& metadata, Events& events)
     : io_(io),
       config_(std::move(config)),
@@ -30,6 +35,7 @@ Consumer::Consumer(asio::io_context& io, ConsumerConfig config, const ClusterMet
       tasks_(io) {}
 
 bool Consumer::Assign(Cursor& cursor) {
+  cursor.is_leaving_ = false;
   const std::optional<PartitionLeader> leader = metadata_.LeaderOf(cursor.partition());
   if (closed_ || !leader || !metadata_.brokers.contains(leader->leader)) return false;
   if (cursor.replica_ >= BrokerId{0} && !metadata_.brokers.contains(cursor.replica_)) names_rack_ = false;

@@ -36,6 +36,8 @@ class Cursor {
   }
   // Ends fetching until the next Consumer::Assign. Both are cheap, so a command may pause a partition this way.
   void Withdraw();
+  // Withdraws it before the next fetch, unless Assign comes first. A response that is under way is still delivered.
+  void WithdrawSoon();
 
   const TopicPartition& partition() const { return partition_; }
   const Uuid& topic_id() const { return topic_id_; }  // zero: the cluster has none
@@ -43,8 +45,10 @@ class Cursor {
   LeaderEpoch last_epoch() const { return last_epoch_; }
   LeaderEpoch leader_epoch() const { return leader_epoch_; }  // that it is fetched with; -1: unknown
   bool is_fetched() const { return channel_ != nullptr; }
+  bool is_leaving() const { return is_leaving_; }  // after WithdrawSoon
 
-  void* owner = nullptr;  // for the command, to find its own state in a callback
+  void* owner = nullptr;     // for the command, to find its own state in a callback
+  int32_t wanted_bytes = 0;  // in one response, but at least ten batches; 0: any amount
 
  private:
   friend class ActivityOrder<Cursor>;
@@ -67,6 +71,7 @@ class Cursor {
   bool is_behind_ = false;      // the broker has more records, or has not responded yet; counted by its channel
   bool is_checked_ = false;     // by its channel, before the next fetch
   bool is_in_doubt_ = false;    // the topic may have been replaced unnoticed
+  bool is_leaving_ = false;
 };
 
 struct ReadEvent {

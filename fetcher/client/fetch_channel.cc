@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 5;
 // A partition's share of a response ends with a part of a batch, which is fetched again: at most a 32nd of it.
-constexpr int64_t kBatchesPerShareMin = 32;
+constexpr int64_t kBatchesPerShareMin = 32, kWantedBatchesMin = 10;
 constexpr int64_t kShareBytesMin = 256 << 10;
 constexpr std::chrono::seconds kQuotaWindow{10};  // Kafka's default for measuring a quota
 // Kafka needs about this long for each partition of a session in each fetch. Fetching more often only keeps it busy.
@@ -76,10 +76,16 @@ void FetchChannel::Request(const Cursor& cursor) {
 int32_t FetchChannel::PartitionBytesOf(const Cursor& cursor) const {
   const ConsumerConfig& config = consumer_.config_;
   if (config.partition_bytes_max > 0) return config.partition_bytes_max;
-  if (!config.shares_responses || !cursor.is_behind_ || behind_ < 2) return LargestResponseOf(config);
+  int64_t bytes_max = LargestResponseOf(config);
+  if (cursor.wanted_bytes > 0) {
+    const int64_t batch = std::max(cursor.batch_bytes_, 0) + int64_t{kBatchOverheadBytes};
+    const int64_t batches = std::max(std::max<int64_t>(cursor.wanted_bytes, kShareBytesMin) / batch, kWantedBatchesMin);
+    bytes_max = std::min(bytes_max, batches * batch);
+  }
+  if (!config.shares_responses || !cursor.is_behind_ || behind_ < 2) return static_cast<int32_t>(bytes_max);
   const int64_t share = std::max(
       {ResponseBytes() / static_cast<int64_t>(behind_), kBatchesPerShareMin * cursor.batch_bytes_, kShareBytesMin});
-  return static_cast<int32_t>(std::min<int64_t>(share, LargestResponseOf(config)));
+  return static_cast<int32_t>(std::min(share, bytes_max));
 }
 
 int32_t FetchChannel::ResponseBytes() const {
@@ -195,6 +201,8 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   const bool is_first = !is_open_;
   SLIP_CO_RETURN_IF_ERROR(co_await Connect());
   if (far_size_ && is_first) response_bytes = std::min(response_bytes, kFirstFarResponseBytes);
+  for (const TopicPartition& partition : std::exchange(leaving_, {}))
+    if (Cursor* const cursor = Find(partition); cursor != nullptr && cursor->is_leaving_) Pause(*cursor);
   DoubtAfterPause();
   requested_at_ = consumer_.Now();
   requests_since_doubt_ = std::min(requests_since_doubt_ + 1, kRequestsBetweenDoubts);

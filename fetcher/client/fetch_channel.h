@@ -31,7 +31,8 @@ class FetchChannel {
   FetchChannel(Consumer& consumer, BrokerChannels& siblings, ReadConnection connection, Role role);
 
   void Add(Cursor& cursor);
-  void Pause(Cursor& cursor);    // withdraws it, perhaps only for a moment
+  void Pause(Cursor& cursor);  // withdraws it, perhaps only for a moment
+  void PauseSoon(const Cursor& cursor) { leaving_.push_back(cursor.partition()); }
   void Restart(Cursor& cursor);  // at another place
   const Endpoint& endpoint() const { return connection_.broker().endpoint(); }
 
@@ -111,6 +112,7 @@ class FetchChannel {
   std::set<TopicPartition> unchecked_;     // the next response has to name these, without waiting for records
   std::vector<TopicPartition> rejoining_;  // cursors that join the session once a request has taken them out
   ActivityOrder<Cursor> by_activity_;      // see IsOrdered
+  std::vector<TopicPartition> leaving_;    // see Cursor::WithdrawSoon
   size_t behind_ = 0;
   TimePoint requested_at_, throttled_until_, paced_until_;
   std::optional<TimePoint> responded_at_;

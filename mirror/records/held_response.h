@@ -41,14 +41,32 @@ class HeldResponse {
                                             size_t record_bytes) {
     std::shared_ptr<HeldResponse> held = all->last.lock();
     if (held == nullptr || held->memory_ != memory) all->last = held = std::make_shared<HeldResponse>(memory, all);
-    held->bytes_ += static_cast<int64_t>(record_bytes);
-    all->count += static_cast<int64_t>(record_bytes);
+    held->Add(record_bytes);
+    return held;
+  }
+  // As Hold, but counts all records of the response, also those that nobody takes.
+  static std::shared_ptr<HeldResponse> HoldWhole(const std::shared_ptr<HeldBytes>& all,
+                                                 const std::shared_ptr<void>& memory, size_t response_bytes) {
+    std::shared_ptr<HeldResponse> held = Hold(all, memory, 0);
+    if (held->bytes_ == 0) held->Add(response_bytes);
+    return held;
+  }
+  // Counts records that were copied out of their response.
+  static std::shared_ptr<HeldResponse> HoldAlone(const std::shared_ptr<HeldBytes>& all, std::shared_ptr<void> memory,
+                                                 size_t record_bytes) {
+    auto held = std::make_shared<HeldResponse>(std::move(memory), all);
+    held->Add(record_bytes);
     return held;
   }
 
   const std::shared_ptr<void>& memory() const { return memory_; }
 
  private:
+  void Add(size_t bytes) {
+    bytes_ += static_cast<int64_t>(bytes);
+    all_->count += static_cast<int64_t>(bytes);
+  }
+
   std::shared_ptr<void> memory_;
   std::shared_ptr<HeldBytes> all_;
   int64_t bytes_ = 0;

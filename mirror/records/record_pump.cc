@@ -1,31 +1,24 @@
 #include "mirror/records/record_pump.h"
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>
 #include <utility>
 
+#include "fetcher/lane/withheld_records.h"
 #include "log/check.h"
 #include "log/machine_limits.h"
 #include "mirror/records/source_consumer.h"
-#include "session/wire/error_status.h"
 
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kRoomPause{1};
 constexpr std::chrono::milliseconds kLookForDrained{5};
 constexpr std::chrono::milliseconds kLastBatchesMax{
     2'500};  // with the last notes, less than a group waits for a member
 // For a leader to wait for its followers. Its other partitions wait meanwhile, since a request has some of each.
 constexpr std::chrono::milliseconds kFollowersTimeout{5'000};
-// A response stays in memory until the target has confirmed its last record. All of them may take this many times the
-// buffer.
-constexpr int64_t kHeldBuffersMax = 4;
-constexpr size_t kJoinedBytesLast = 64 << 10;  // if the target refuses even that, nothing is joined
 constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the client's id and the topic's name
 
 size_t JoinThreadsOf(const MirrorConfig& config) {
@@ -55,14 +48,15 @@ BatchSenderConfig SenderConfig(const MirrorConfig& config) {
 
 RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const Clusters& clusters,
                        const MirrorNotices& notice, Owner& owner)
-    : buffer_bytes_(config.limits.buffer_bytes),
-      target_(clusters.target),
+    : target_(clusters.target),
       notice_(notice),
       owner_(owner),
       workers_(io, JoinThreadsOf(config)),
       consumer_(io, PumpConsumerOf(io, config, clusters), clusters.source, *this),
       sender_(io, config.target.client, SenderConfig(config), *this),
       in_memory_(std::make_shared<HeldBytes>(io)),
+      // A fixed source has all partitions in the same objects, and would download them again after each pause.
+      room_({config.limits.memory_bytes, config.limits.buffer_bytes, clusters.fixed_source == nullptr}, *this),
       pause_(io.get_executor()) {}
 
 void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& position) {
@@ -91,25 +85,30 @@ void RecordPump::Detach(MirroredPartition& partition) {
   partition.StopFetching();
   if (partition.sender == nullptr) return;
   Flow& flow = flows_.at(partition.source);
+  room_.OnWithdrawn(flow);
   sender_.Remove(*std::exchange(partition.sender, nullptr));
   flow.in_doubt = std::exchange(flow.unconfirmed, {});
   flow.waiting.Clear();
   flow.awaits_note = flow.is_drained = false;
   CountUnconfirmed(flow);
+  room_.Remove(flow, std::chrono::steady_clock::now());
+  partition.awaits_room = false;
   in_memory_->released.NotifyAll();
 }
 
 void RecordPump::UseLeaders() {
   if (closed_) return;
+  sender_.UpdateMetadata(target_);
+  const auto now = std::chrono::steady_clock::now();
   for (auto& [name, flow] : flows_) {
     MirroredPartition& partition = flow.partition;
+    if (partition.sender != nullptr) PlaceInRoom(flow, now);
     if (is_drained_ || !flow.MayBeFetched() || partition.IsStuck()) continue;
     if (!consumer_.Assign(partition.cursor) && !partition.cursor.is_fetched())
       partition.fetch_refusal = absl::OkStatus();  // it was that of the leader before
     if (partition.knows_lag() && partition.open_transaction.TakeIfLong())
       Warn(partition, partition.open_transaction.Describe(name));
   }
-  sender_.UpdateMetadata(target_);
 }
 
 asio::awaitable<void> RecordPump::Drain() {
@@ -153,18 +152,6 @@ void RecordPump::DropWaiting(Flow& flow) {
   in_memory_->released.NotifyAll();  // other partitions may wait for this room
 }
 
-asio::awaitable<void> RecordPump::Run() {
-  while (!closed_) {
-    co_await pause_.For(kRoomPause);
-    if (!IsFull()) continue;
-    for (auto& [name, flow] : flows_)
-      if (flow.partition.IsStuck())
-        owner_.LookForPosition(flow.partition, {.why = BatchSender::LastFailure(*flow.partition.sender)});
-  }
-  co_await consumer_.WaitForEnd();
-  co_await workers_.WaitForAll();
-}
-
 void RecordPump::Close() {
   closed_ = true;
   sender_.Close();
@@ -179,12 +166,17 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   owner_.OnChanging(partition);
   partition.fetch_refusal = absl::OkStatus();
   partition.NoteSourceEnd(data.high_watermark);
-  std::shared_ptr<void> held;
-  if (const size_t bytes = data.records.bytes.size(); bytes > 0)
-    held = {HeldResponse::Hold(in_memory_, memory.frame, bytes), memory.frame.get()};
+  const auto now = std::chrono::steady_clock::now();
+  const Offset readable_end = ReadableEnd(data, /*committed_only=*/true);
+  const bool has_records = !data.records.bytes.empty();
+  // A response that was under way when the partition paused is taken. Other records come again later.
+  if (cursor.offset() < readable_end && !cursor.is_leaving() && !room_.Takes(flow))
+    return room_.OnFetched(flow, /*has_records=*/false, /*has_backlog=*/true, now);
+  std::optional<PartitionData> copy;
+  const std::shared_ptr<void> held = has_records ? HoldRecords(flow, data, memory, copy) : nullptr;
   flow.limits.only_with_key = cursor.offset() < flow.keyless_to;
   absl::StatusOr<OutgoingResponse> prepared =
-      PrepareRecords(data, cursor.offset(), cursor.last_epoch(), held, LimitsOf(flow));
+      PrepareRecords(copy ? *copy : data, cursor.offset(), cursor.last_epoch(), held, LimitsOf(flow));
   if (!prepared.ok()) return owner_.StopPartition(partition, MirrorState::kFailed, prepared.status());
   flow.awaits_note = prepared->last_epoch > flow.allowed_epoch && !owner_.MaySendEpoch(partition, prepared->last_epoch);
   if (flow.awaits_note) return partition.StopFetching();  // these records are fetched again
@@ -198,7 +190,10 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
     partition.copied_to = cursor.offset();
     partition.copied_epoch = cursor.last_epoch();
   }
-  if (partition.IsStuck()) partition.StopFetching();
+  PlaceInRoom(flow, now);
+  if (partition.IsStuck()) return partition.StopFetching();
+  room_.OnFetched(flow, has_records, cursor.offset() < readable_end, now);
+  cursor.wanted_bytes = room_.WantedBytes(flow);
 }
 
 void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {
@@ -235,8 +230,8 @@ void RecordPump::CountUnconfirmed(Flow& flow) {
   owner_.OnChanging(flow.partition);
   size_t bytes = flow.waiting.bytes();
   for (const Unconfirmed& batch : flow.unconfirmed) bytes += batch.bytes;
-  unconfirmed_bytes_ +=
-      static_cast<int64_t>(bytes) - static_cast<int64_t>(std::exchange(flow.partition.unconfirmed_bytes, bytes));
+  if (std::exchange(flow.partition.unconfirmed_bytes, bytes) != bytes)
+    room_.SetBytes(flow, static_cast<int64_t>(bytes), std::chrono::steady_clock::now());
 }
 
 OutgoingLimits RecordPump::LimitsOf(const Flow& flow) const {
@@ -261,14 +256,6 @@ void RecordPump::SendWaiting(Flow& flow) {
   CountUnconfirmed(flow);
 }
 
-bool RecordPump::IsFull() const {
-  return unconfirmed_bytes_ >= buffer_bytes_ || in_memory_->count >= kHeldBuffersMax * buffer_bytes_;
-}
-
-asio::awaitable<void> RecordPump::WaitForRoom(size_t /*bytes*/) {
-  while (!closed_ && IsFull()) co_await in_memory_->released.Wait();
-}
-
 void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset base_offset) {
   Flow& flow = *static_cast<Flow*>(BatchSender::Owner(sender));
   MirroredPartition& partition = flow.partition;
@@ -285,9 +272,11 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
     target = target + run.count;
   }
   const RecordBatchView header(batch.bytes);
+  const auto now = std::chrono::steady_clock::now();
+  PlaceInRoom(flow, now);
+  room_.OnConfirmed(flow, static_cast<int64_t>(sent.bytes), now);
   if (!sent.is_final && !flow.waiting.empty())
-    workers_.choice.OnConfirmed(static_cast<Compression>(header.compression_code()), sent.bytes,
-                                std::chrono::steady_clock::now());
+    workers_.choice.OnConfirmed(static_cast<Compression>(header.compression_code()), sent.bytes, now);
   SendWaiting(flow);
   partition.target_end = partition.target_end + sent.records;
   const bool has_all = flow.IsAllConfirmed();
@@ -301,80 +290,6 @@ void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Off
            .text = absl::StrCat(partition.source.ToString(), " is mirrored again"),
            .partitions = {partition.source},
            .ends_trouble = true});
-}
-
-void RecordPump::OnRequestsTooLarge() {
-  const std::string why = absl::StrCat("the target closes connections at large requests, so the mirror sends at most ",
-                                       sender_.request_bytes_max(), " bytes; max.request.size avoids these tries");
-  notice_({.kind = NoticeKind::kLeader, .text = why});
-  for (auto& [name, flow] : flows_)  // their batches were made for larger requests
-    if (!flow.IsAllConfirmed()) owner_.LookForPosition(flow.partition, {.why = absl::ResourceExhaustedError(why)});
-}
-
-void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, const std::string& why) {
-  Flow& flow = *static_cast<Flow*>(BatchSender::Owner(sender));
-  MirroredPartition& partition = flow.partition;
-  const std::string text = absl::StrCat("the target responds ", KafkaErrorName(error), why.empty() ? "" : ": ", why);
-  switch (error) {
-    // A request of an earlier mirror arrived late, or two mirrors write to the partition.
-    case KafkaError::kOutOfOrderSequenceNumber: {
-      // Twice at one offset: the target remembers this epoch from records that have expired.
-      const bool is_again = std::exchange(flow.out_of_order_at, partition.target_end) == partition.target_end;
-      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .must_jump = is_again});
-    }
-    case KafkaError::kInvalidProducerEpoch:
-      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .is_fenced = true});
-    case KafkaError::kUnknownProducerId:  // from brokers before Kafka 2.5, once its records have expired
-      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .must_jump = true});
-    case KafkaError::kMessageTooLarge:
-    case KafkaError::kRecordListTooLarge:
-      // The source's own batches may be smaller than those that were made of them.
-      if (const size_t refused = flow.unconfirmed.empty() ? 0 : flow.unconfirmed.front().bytes;
-          refused <= flow.limits.joined_bytes_max && flow.limits.joined_bytes_max > 0) {
-        flow.limits.joined_bytes_max = refused > kJoinedBytesLast ? std::max(refused / 2, kJoinedBytesLast) : 0;
-        return owner_.LookForPosition(partition, {.why = WithKafkaError(absl::ResourceExhaustedError(text), error)});
-      }
-      flow.limits.joined_bytes_max = kJoinedBytesMax;
-      return owner_.StopPartition(
-          partition, MirrorState::kFailed,
-          WithKafkaError(
-              absl::ResourceExhaustedError(absl::StrCat(
-                  text, "; raise ", error == KafkaError::kRecordListTooLarge ? "segment.bytes" : "max.message.bytes",
-                  " of topic ", partition.target.topic, " there")),
-              error));
-    case KafkaError::kInvalidRecord:
-      if (!absl::StrContains(absl::AsciiStrToLower(why), "compacted") || partition.cursor.offset() <= flow.keyless_to)
-        break;
-      if (std::exchange(flow.keyless_to, partition.cursor.offset()) < Offset{0})
-        Warn(partition,
-             absl::StrCat(
-                 text, "; records without a key are left out, because the cleaner of a compacted topic removes them"));
-      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
-    // Event Hubs takes gzip or no codec at all, and Kafka before 2.1 takes no zstd.
-    case KafkaError::kUnsupportedCompressionType:
-    case KafkaError::kUnsupportedForMessageFormat:
-      if (flow.unconfirmed.empty() || !flow.unconfirmed.front().is_compressed) break;
-      flow.limits.without_compression = true;
-      if (!std::exchange(has_reported_codec_, true))
-        Warn(partition, absl::StrCat(text, "; partitions whose codec it refuses are written without compression"));
-      return owner_.LookForPosition(partition, {.why = absl::AbortedError(text)});
-    case KafkaError::kInvalidTimestamp:
-      return owner_.StopPartition(
-          partition, MirrorState::kFailed,
-          absl::FailedPreconditionError(
-              absl::StrCat(text, "; raise message.timestamp.before.max.ms and message.timestamp.after.max.ms of topic ",
-                           partition.target.topic, " there")));
-    case KafkaError::kTopicAuthorizationFailed:
-      return owner_.StopPartition(
-          partition, MirrorState::kFailed,
-          WithKafkaError(absl::PermissionDeniedError(absl::StrCat(text, "; allow this client to WRITE to topic ",
-                                                                  partition.target.topic, " there")),
-                         error));
-    default:
-      // The target may have the batch, and have forgotten who wrote it: see section 3 of the README.
-      if (IsRetriable(error)) return owner_.LookForPosition(partition, {.why = absl::UnavailableError(text)});
-  }
-  owner_.StopPartition(partition, MirrorState::kFailed, WithKafkaError(absl::FailedPreconditionError(text), error));
 }
 
 }  // namespace slipstream

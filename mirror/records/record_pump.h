@@ -1,9 +1,9 @@
 // The path of the records through a mirror: from a fetch response to the target's confirmation.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,12 +14,14 @@
 #include "mirror/position/mirror_position.h"
 #include "mirror/records/held_response.h"
 #include "mirror/records/outgoing_records.h"
+#include "mirror/records/target_room.h"
 #include "mirror/records/waiting_batches.h"
+#include "session/producer/lean_queue.h"
 
 namespace slipstream {
 
 // Used on one thread.
-class RecordPump : private Consumer::Events, private BatchSender::Events {
+class RecordPump : private Consumer::Events, private BatchSender::Events, private TargetRoom::Owner {
  public:
   class Owner {
    public:
@@ -57,6 +59,8 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_note = false; }
   // Reads from the present leaders, and writes to them.
   void UseLeaders();
+  // Replaces MirrorLimits::memory_bytes. Records beyond a lower limit stay until the target has confirmed them.
+  void SetMemoryLimit(int64_t bytes);
 
   // Fetches nothing until Refill, and waits up to 2.5 seconds for the batches that are on their way.
   asio::awaitable<void> Drain();
@@ -65,7 +69,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   // The same for these partitions only. They are not fetched again before the caller has detached them.
   asio::awaitable<void> Drain(std::vector<MirroredPartition*> partitions);
 
-  // Drops the records of stuck partitions when they fill the buffer, which all partitions share. Runs until Close.
+  // Adjusts the budgets, and drops the records of stuck partitions when they fill the buffer. Runs until Close.
   asio::awaitable<void> Run();
   void Close();
 
@@ -79,13 +83,13 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     bool is_final = false;  // as in OutgoingRecords
     bool is_compressed = false;
   };
-  struct Flow {
+  struct Flow : TargetRoom::Share {
     Flow(RecordPump& pump, MirroredPartition& copied)
         : partition(copied), waiting(pump.workers_, [&pump, this] { pump.SendWaiting(*this); }) {}
 
     MirroredPartition& partition;
-    std::deque<Unconfirmed> unconfirmed;  // batches that were sent, in order
-    std::deque<Unconfirmed> in_doubt;     // those of before the last Detach: the target may have them
+    LeanQueue<Unconfirmed> unconfirmed;  // batches that were sent, in order
+    LeanQueue<Unconfirmed> in_doubt;     // those of before the last Detach: the target may have them
     WaitingBatches waiting;
     OutgoingLimits limits;      // narrower once the target has refused a batch
     Offset keyless_to;          // the target has refused records without a key below this source offset
@@ -94,26 +98,38 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
     bool awaits_note = false;
     bool is_drained = false;  // until Detach
     bool IsAllConfirmed() const { return unconfirmed.empty() && waiting.empty(); }
-    bool MayBeFetched() const { return partition.state() == MirrorState::kRunning && !awaits_note && !is_drained; }
+    bool MayBeFetched() const {
+      return partition.state() == MirrorState::kRunning && !awaits_note && !is_drained && !is_paused();
+    }
   };
 
   void OnRecords(Cursor& cursor, const PartitionData& data, const ResponseMemory& memory) override;
   void OnEvent(Cursor& cursor, const ReadEvent& event) override;
   void OnMetadataNeeded() override { owner_.OnMetadataNeeded(); }
   void OnHeldBack(const std::string& line) override;
-  asio::awaitable<void> WaitForRoom(size_t bytes) override;
   void OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset base_offset) override;
+
+  // --- record_pump_refusals.cc
   void OnRefused(BatchSender::Partition& sender, KafkaError error, const std::string& why) override;
   void OnRequestsTooLarge() override;
+
+  // --- record_pump_room.cc
+  asio::awaitable<void> WaitForRoom(size_t bytes) override;
+  void Pause(TargetRoom::Share& share) override;
+  void Resume(TargetRoom::Share& share) override;
+  std::chrono::nanoseconds RoundTripTo(BrokerId broker) const override { return sender_.RoundTripTo(broker); }
+  void PlaceInRoom(Flow& flow, TargetRoom::TimePoint now);  // REQUIRES: attached
+  void FreeRoomOfStuck(TargetRoom::TimePoint now);
+  // Returns what keeps the records in memory. If it copies them out of the response, `copy` has the new place.
+  std::shared_ptr<void> HoldRecords(const Flow& flow, const PartitionData& data, const ResponseMemory& memory,
+                                    std::optional<PartitionData>& copy);
 
   void SendWaiting(Flow& flow);
   void DropWaiting(Flow& flow);  // and moves the cursor back to the first of them
   OutgoingLimits LimitsOf(const Flow& flow) const;
   void CountUnconfirmed(Flow& flow);  // after each change of its batches
-  bool IsFull() const;
   void Warn(const MirroredPartition& partition, absl::string_view what);
 
-  const int64_t buffer_bytes_;
   const ClusterMetadata& target_;
   const MirrorNotices& notice_;
   Owner& owner_;
@@ -122,7 +138,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events {
   Consumer consumer_;
   BatchSender sender_;
   std::shared_ptr<HeldBytes> in_memory_;  // until the target has confirmed the records
-  int64_t unconfirmed_bytes_ = 0;
+  TargetRoom room_;
   InterruptibleSleep pause_;
   bool has_reported_codec_ = false;
   bool is_drained_ = false, closed_ = false;

@@ -15,6 +15,7 @@
 #include "log/status.h"
 #include "settings/copy_threads.h"
 #include "settings/follow_settings.h"
+#include "settings/mirror/copy_memory.h"
 #include "settings/mirror/start_at_text.h"
 #include "settings/paths.h"
 
@@ -283,6 +284,7 @@ void AddMirrorOptions(PropertyTable& table, WrittenFlow& flow, MirrorConfig& con
   AddTargetOptions(table, flow, config);
   AddLossOptions(table, flow, config);
   AddThrottleProperty(table, config.bytes_per_second).Live().help += "; each flow has its own";
+  AddMemoryProperty(table, config.limits).help += "; each flow has its own";
   AddThreadsProperty(table, config.limits.threads).NotForLinks().help += "; each flow has its own";
 }
 

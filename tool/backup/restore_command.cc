@@ -4,6 +4,7 @@
 
 #include "mirror/mirror_config.h"
 #include "settings/copy_threads.h"
+#include "settings/mirror/copy_memory.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
@@ -15,6 +16,7 @@ namespace slipstream {
 
 PropertyTable RestoreLimitProperties(MirrorLimits& limits) {
   PropertyTable table;
+  AddMemoryProperty(table, limits);
   AddThreadsProperty(table, limits.threads);
   return table;
 }
@@ -70,7 +72,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
       ->needs(target);
   MirrorLimits defaults;
   AddSettingFlags(command, RestoreLimitProperties(defaults), flags.limits);
-  command.get_option("--threads")->needs(target);
+  for (const char* flag : {"--memory", "--threads"}) command.get_option(flag)->needs(target);
   AddBackupReaderFlags(command, flags.backup);
 }
 

@@ -39,7 +39,10 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const ClientSettings target, ReadClientSettings(options, &config.limits.produce_bytes));
   if (!target.notice.empty()) PrintTrouble(target.notice);
   config.target.client = target.client;
-  SLIP_RETURN_IF_ERROR(RestoreLimitProperties(config.limits).ApplyGivenFlags(flags.limits));
+  PropertyTable limits = RestoreLimitProperties(config.limits);
+  SLIP_RETURN_IF_ERROR(limits.ApplyGivenFlags(flags.limits));
+  SLIP_RETURN_IF_ERROR(limits.CheckBounds());
+  config.limits.FitToProcess(1);
   return config;
 }
 

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "log/machine_limits.h"
 #include "log/status.h"
 #include "session/endpoint.h"
 #include "settings/broker/join_settings.h"
@@ -109,12 +108,6 @@ absl::Status ReadClustersOfFlags(const MirrorFlags& flags, MirrorConfig& config)
   return config.topics.size() == 0 ? MissingMirrorFlag("--topic") : absl::OkStatus();
 }
 
-// Reduces the buffers of one of this many flows, if the process has a low memory limit.
-void FitBuffersToMemory(MirrorConfig& config, size_t flows) {
-  config.limits.buffer_bytes = FitToMemory(config.limits.buffer_bytes, flows);
-  config.limits.fetch_bytes = static_cast<int32_t>(FitToMemory(config.limits.fetch_bytes, flows));
-}
-
 }  // namespace
 
 absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags, const BeginRun& begin) {
@@ -129,7 +122,7 @@ absl::StatusOr<MirrorFlows> ReadFlows(const MirrorFlags& flags, const BeginRun& 
     for (const std::string& notice : std::exchange(flows->notices, {})) PrintTrouble(notice);
     SLIP_RETURN_IF_ERROR(ReadClustersOfFlags(flags, flows->flows.front().config));
   }
-  for (MirrorFlow& flow : flows->flows) FitBuffersToMemory(flow.config, flows->flows.size());
+  for (MirrorFlow& flow : flows->flows) flow.config.limits.FitToProcess(flows->flows.size());
   return flows;
 }
 

@@ -90,6 +90,19 @@ TEST_F(ConsumerTest, DropsTheResponseToAnOlderCursor) {
   EXPECT_EQ(leader_.Asked(first_.partition())->fetch_offset, Offset{20});
 }
 
+TEST_F(ConsumerTest, ALeavingCursorStillGetsTheResponseUnderWay) {
+  for (Cursor* const cursor : {&first_, &second_}) consumer_.Assign(*cursor);
+  AwaitFetch(1);
+  for (Cursor* const cursor : {&first_, &second_}) cursor->WithdrawSoon();
+  consumer_.Assign(second_);
+  leader_.Say({{{first_.partition(), MakeBatch({.base_offset = 10}), 30}}});
+  AwaitFetch(2);
+  EXPECT_GT(bytes_, 0);
+  EXPECT_FALSE(leader_.Asked(first_.partition()).has_value());
+  EXPECT_TRUE(leader_.Asked(second_.partition()).has_value());
+  EXPECT_FALSE(leader_.fetches.back().full);
+}
+
 TEST_F(ConsumerTest, KnowsWhichErrorsPassAndWhichEndFetching) {
   for (const auto& [error, kind, is_fetched] :
        {std::tuple(KafkaError::kPolicyViolation, Kind::kInterrupted, true),
