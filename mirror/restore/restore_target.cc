@@ -175,12 +175,11 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> RestoreTarget::ForgetEmpt
     if (shortened.contains(partition.topic) && !with_records.contains(partition.topic))
       void_producers_.emplace(partition.topic, note.producer.producer_id);
   std::set<std::string> partial;
-  for (const std::string& topic : shortened) {
-    if (with_records.contains(topic))
-      partial.insert(topic);
-    else
-      std::erase_if(notes_, [&](const auto& note) { return note.first.topic == topic; });
-  }
+  for (const std::string& topic : shortened)
+    if (with_records.contains(topic)) partial.insert(topic);
+  std::erase_if(notes_, [&](const auto& note) {
+    return shortened.contains(note.first.topic) && !partial.contains(note.first.topic);
+  });
   co_return partial;
 }
 
