@@ -15,6 +15,11 @@ namespace slipstream {
 absl::Status AppendDecompressed(Compression compression, ByteSpan input, size_t output_bytes_max,
                                 std::vector<std::byte>& output);
 
+// Returns what AppendDecompressed would append, in the input or in `storage`. A caller that keeps `storage` for the
+// next call saves allocating and clearing memory.
+absl::StatusOr<ByteSpan> DecompressFast(Compression compression, ByteSpan input, size_t output_bytes_max,
+                                        std::vector<std::byte>& storage);
+
 // Compresses as Compress does, at a fast level.
 std::vector<std::byte> CompressFast(Compression compression, ByteSpan input);
 

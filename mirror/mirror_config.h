@@ -65,7 +65,7 @@ struct MirrorLimits {
   int64_t buffer_bytes = 48 << 20;           // of unconfirmed records, unless a broker is far or slow
   int32_t fetch_bytes = 8 << 20;             // per response
   int32_t produce_bytes = kProduceBytesMax;  // max.request.size; more counts as kProduceBytesMax
-  size_t join_threads_max = 4;               // that compress batches again; 0: the mirror's own thread does
+  size_t join_threads_max = 64;              // that compress again, up to the cores; 0: the mirror's own thread does
   size_t repair_keys_max = 0;                // that a repair compares at once; 0: KeyTable's default
   int32_t threads = kThreadsAsNeeded;        // that move records
 

@@ -8,38 +8,14 @@
 
 #include "log/check.h"
 #include "log/crc32c.h"
-#include "log/varint.h"
+#include "mirror/records/record_beginning.h"
 
 namespace slipstream {
 namespace {
 
-// What a record begins with: length, attributes, timestamp delta and offset delta.
-class RecordBeginning {
- public:
-  RecordBeginning(int64_t timestamp_delta, int32_t offset_delta, size_t rest_bytes) {
-    const uint64_t timestamp_raw = Zigzag(timestamp_delta);
-    const uint32_t offset_raw = Zigzag(offset_delta);
-    const size_t body_bytes = 1 + VarintBytes(timestamp_raw) + VarintBytes(offset_raw) + rest_bytes;
-    Varint(Zigzag(static_cast<int32_t>(body_bytes)));
-    bytes_[size_++] = std::byte{0};  // attributes: no bit has a meaning
-    Varint(timestamp_raw);
-    Varint(offset_raw);
-  }
-  ByteSpan bytes() const { return {bytes_.data(), size_}; }
-
- private:
-  void Varint(uint64_t raw) { size_ = static_cast<size_t>(WriteVarint(&bytes_[size_], raw) - bytes_.data()); }
-
-  std::array<std::byte, 5 + 1 + 10 + 5> bytes_;
-  size_t size_ = 0;
-};
-
-// Timestamps come from others, so sums and differences may wrap around, as in Java.
+// Timestamps come from others, so sums may wrap around, as in Java.
 int64_t WrappingAdd(int64_t left, int64_t right) {
   return static_cast<int64_t>(static_cast<uint64_t>(left) + static_cast<uint64_t>(right));
-}
-int64_t WrappingSubtract(int64_t left, int64_t right) {
-  return static_cast<int64_t>(static_cast<uint64_t>(left) - static_cast<uint64_t>(right));
 }
 
 }  // namespace
@@ -98,8 +74,7 @@ void BatchJoiner::Begin(const RecordBatchView& batch) {
 }
 
 void BatchJoiner::Append(Timestamp timestamp, ByteSpan rest) {
-  const RecordBeginning beginning(WrappingSubtract(timestamp.value, joined_->base_timestamp.value),
-                                  joined_->record_count, rest.size());
+  const RecordBeginning beginning(timestamp, joined_->base_timestamp, joined_->record_count, rest.size());
   const ByteSpan first = beginning.bytes();
   const size_t bytes = first.size() + rest.size();
   if (joined_->own_memory == nullptr && joined_->begin + joined_->size + first.size() > rest.data())

@@ -3,14 +3,11 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <memory>
+#include <optional>
 #include <utility>
 
-#include "log/compression.h"
-#include "log/crc32c.h"
-#include "log/fast_compression.h"
 #include "log/status.h"
-#include "mirror/records/batch_joiner.h"
+#include "mirror/records/batch_rewriter.h"
 
 namespace slipstream {
 namespace {
@@ -18,90 +15,124 @@ namespace {
 constexpr size_t kSmallWaitingBytes = 64 << 10;
 constexpr size_t kJoinedPlainBytesMax = 8 << 20;  // a broker and each consumer unpack a batch as a whole
 
-// Batches without their compression, one after the other.
-class OpenedBatches {
+absl::Status CheckWasRead(const RecordBatchView& batch, const RecordCursor& cursor) {
+  if (cursor.status().ok()) return absl::OkStatus();
+  return Annotate(cursor.status(), absl::StrCat("batch at offset ", batch.base_offset().value));
+}
+
+// Cuts the records of a Rewrite into batches. The size of one is known only after compressing it, so each record is
+// expected to shrink as its batch at the source did, corrected by how the last piece came out.
+class RewrittenPieces {
  public:
-  explicit OpenedBatches(size_t expected_bytes) { memory_->reserve(expected_bytes); }
+  explicit RewrittenPieces(const Rewrite& rewrite)
+      : rewrite_(rewrite),
+        compression_(rewrite.limits.without_compression
+                         ? Compression::kNone
+                         : static_cast<Compression>(rewrite.batches.front().compression_code())),
+        bytes_max_(BytesMaxOf(rewrite)) {}
 
-  absl::Status Add(const RecordBatchView& batch, size_t plain_bytes_max) {
-    const auto compression = static_cast<Compression>(batch.compression_code());
-    const size_t at = memory_->size();
-    memory_->insert(memory_->end(), batch.bytes().begin(), batch.bytes().begin() + kBatchHeaderBytes);
-    const absl::Status opened = AppendDecompressed(compression, batch.records(), plain_bytes_max, *memory_);
-    if (!opened.ok()) return Annotate(opened, absl::StrCat("batch at offset ", batch.base_offset().value));
-    sizes_.push_back(memory_->size() - at);
-    closed_bytes_ += batch.bytes().size();
-    compression_ = std::max(compression_, compression);
-    return absl::OkStatus();
-  }
-  size_t plain_bytes() const { return memory_->size(); }
-
-  // Its record count is 0 if there are no records from `from` on. REQUIRES: a batch was added.
-  absl::StatusOr<OutgoingRecords> Join(Offset from) && {
-    BatchJoiner joiner;
-    ByteSpan rest = *memory_;
-    for (const size_t size : sizes_) {
-      SLIP_RETURN_IF_ERROR(joiner.Add(RecordBatchView(rest.first(size)), from));
-      rest = rest.subspan(size);
+  absl::StatusOr<std::vector<OutgoingRecords>> Write() {
+    std::vector<OutgoingRecords> pieces;
+    for (int misses = 0;;) {
+      const size_t first_batch = batch_;
+      SLIP_ASSIGN_OR_RETURN(const double expected_bytes, Fill());
+      if (writer_.record_count() == 0) return pieces;
+      OutgoingRecords piece = writer_.Finish(compression_, bytes_max_);
+      correction_ = std::max(static_cast<double>(piece.batch.size()) / expected_bytes, kCorrectionMin);
+      if (piece.batch.size() <= bytes_max_ || piece.record_count == 1) {
+        pieces.push_back(std::move(piece));
+        misses = 0;
+        continue;
+      }
+      if (++misses > 1) correction_ *= 2;  // the bytes are in a few of the records
+      batch_ = first_batch;
+      from_ = piece.source_runs.front().first;
+      cursor_.reset();
     }
-    OutgoingRecords joined = joiner.Finish(memory_);
-    if (compression_ != Compression::kNone && joined.record_count > 0) CompressAgain(joined);
-    return joined;
   }
 
  private:
-  void CompressAgain(OutgoingRecords& joined) const {
-    const ByteSpan plain = joined.batch.subspan(kBatchHeaderBytes);
-    std::vector<std::byte> records = CompressFast(compression_, plain);
-    // The source's batch may just fit into max.message.bytes.
-    if (records.size() > std::max(closed_bytes_, JoinableBytesOf(kJoinedBytesMax)))
-      records = Compress(compression_, plain);
-    const auto memory = std::make_shared<std::vector<std::byte>>();
-    memory->reserve(kBatchHeaderBytes + records.size());
-    memory->insert(memory->end(), joined.batch.begin(), joined.batch.begin() + kBatchHeaderBytes);
-    memory->insert(memory->end(), records.begin(), records.end());
-    const std::span<std::byte> batch = *memory;
-    WriteBigEndian<int32_t>(batch, BatchField::kLength, static_cast<int32_t>(batch.size() - kBatchOverheadBytes));
-    WriteBigEndian<int16_t>(batch, BatchField::kAttributes, static_cast<int16_t>(compression_));
-    WriteBigEndian<uint32_t>(batch, BatchField::kCrc, Crc32c(batch.subspan(BatchField::kAttributes)));
-    joined.batch = batch;
-    joined.memory = memory;
+  static constexpr double kCorrectionMin = 0.5;
+
+  // The target is likely to take what the source has taken.
+  static size_t BytesMaxOf(const Rewrite& rewrite) {
+    size_t bytes_max = rewrite.limits.joined_bytes_max;
+    if (!rewrite.limits.without_compression || rewrite.batches.front().compression_code() == 0)
+      for (const RecordBatchView& batch : rewrite.batches) bytes_max = std::max(bytes_max, batch.bytes().size());
+    return std::min(bytes_max, rewrite.limits.batch_bytes_max);
   }
 
-  std::shared_ptr<std::vector<std::byte>> memory_ = std::make_shared<std::vector<std::byte>>();
-  std::vector<size_t> sizes_;  // the headers still have the sizes and codecs of before
-  size_t closed_bytes_ = 0;
-  Compression compression_ = Compression::kNone;
+  // Gives the writer the records of the next piece, and returns its expected size before the correction.
+  absl::StatusOr<double> Fill() {
+    const double expected_max = static_cast<double>(JoinableBytesOf(bytes_max_)) / correction_;
+    double expected = kBatchHeaderBytes;
+    for (; batch_ < rewrite_.batches.size(); ++batch_, cursor_.reset()) {
+      if (!cursor_) SLIP_RETURN_IF_ERROR(OpenBatch());
+      for (; has_record_; has_record_ = cursor_->Next()) {
+        const Record& record = cursor_->record();
+        if (record.offset < from_ || (rewrite_.limits.only_with_key && !record.key)) continue;
+        const double with_record = expected + shrinking_ * static_cast<double>(cursor_->bytes().size());
+        if (writer_.record_count() > 0 && (with_record > expected_max || writer_.plain_bytes() >= kJoinedPlainBytesMax))
+          return expected;
+        writer_.Add(*cursor_);
+        expected = with_record;
+      }
+      SLIP_RETURN_IF_ERROR(CheckWasRead(rewrite_.batches[batch_], *cursor_));
+    }
+    return expected;
+  }
+
+  absl::Status OpenBatch() {
+    const RecordBatchView& batch = rewrite_.batches[batch_];
+    SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, writer_.Open(batch, kOpenedBatchBytesMax));
+    if (compression_ != Compression::kNone && !plain.empty())
+      shrinking_ = static_cast<double>(batch.records().size()) / static_cast<double>(plain.size());
+    has_record_ = cursor_.emplace(batch, plain).Next();
+    return absl::OkStatus();
+  }
+
+  const Rewrite& rewrite_;
+  const Compression compression_;
+  const size_t bytes_max_;
+  BatchRewriter writer_;
+  size_t batch_ = 0;                    // that is being read
+  Offset from_ = rewrite_.from;         // earlier records are left out, or in a piece already
+  std::optional<RecordCursor> cursor_;  // nullopt: the batch is not open
+  bool has_record_ = false;             // the cursor is at a record that no piece has
+  double shrinking_ = 1, correction_ = 1;
 };
 
 // Joins as many of the first batches as one may hold, and removes them from `batches`.
-absl::StatusOr<OutgoingRecords> JoinSome(std::span<const RecordBatchView>& batches, Offset from,
-                                         size_t opened_bytes_max) {
-  constexpr size_t kLikelyRatio = 6;
-  size_t expected_bytes = 0;
-  for (const RecordBatchView& batch : batches)
-    expected_bytes += batch.bytes().size() * (batch.compression_code() == 0 ? 1 : kLikelyRatio);
-  OpenedBatches opened(expected_bytes);
-  for (; !batches.empty() && opened.plain_bytes() < kJoinedPlainBytesMax; batches = batches.subspan(1))
-    SLIP_RETURN_IF_ERROR(opened.Add(batches.front(), opened_bytes_max));
-  return std::move(opened).Join(from);
+absl::StatusOr<OutgoingRecords> JoinSome(std::span<const RecordBatchView>& batches) {
+  BatchRewriter writer;
+  Compression compression = Compression::kNone;
+  for (; !batches.empty() && writer.plain_bytes() < kJoinedPlainBytesMax; batches = batches.subspan(1)) {
+    const RecordBatchView& batch = batches.front();
+    SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, writer.Open(batch, kJoinedPlainBytesMax));
+    RecordCursor cursor(batch, plain);
+    while (cursor.Next()) writer.Add(cursor);
+    SLIP_RETURN_IF_ERROR(CheckWasRead(batch, cursor));
+    compression = std::max(compression, static_cast<Compression>(batch.compression_code()));
+  }
+  return writer.Finish(compression);
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<OutgoingRecords>> WriteJoined(std::span<const RecordBatchView> batches, Offset from) {
-  std::vector<OutgoingRecords> result;
-  while (!batches.empty()) {
-    SLIP_ASSIGN_OR_RETURN(OutgoingRecords joined, JoinSome(batches, from, kOpenedBatchBytesMax));
-    if (joined.record_count > 0) result.push_back(std::move(joined));
-  }
-  return result;
+absl::StatusOr<std::vector<OutgoingRecords>> RewriteBatches(const OutgoingRecords& pending) {
+  SLIP_ASSIGN_OR_RETURN(std::vector<OutgoingRecords> pieces, RewrittenPieces(*pending.rewrite).Write());
+  if (pieces.empty()) return pieces;
+  for (OutgoingRecords& piece : pieces) piece.source_epoch = pending.rewrite->epoch;
+  pieces.back().source_next = pending.source_next;
+  pieces.back().source_epoch = std::max(pending.source_epoch, pending.rewrite->epoch);
+  return pieces;
 }
 
-size_t CountJoinable(const std::deque<OutgoingRecords>& waiting, size_t joined_bytes_max, bool at_any_cost) {
+size_t CountJoinable(const std::list<OutgoingRecords>& waiting, size_t joined_bytes_max, bool at_any_cost) {
   size_t count = 0, bytes = 0;
   int8_t code = 0;  // batches that are not compressed may join those that are
   for (const OutgoingRecords& next : waiting) {
+    if (next.rewrite != nullptr) break;
     const int8_t next_code = RecordBatchView(next.batch).compression_code();
     const bool is_cheap = next_code == 0 && next.batch.size() < kSmallWaitingBytes;
     bytes += next.batch.size();
@@ -122,8 +153,7 @@ std::vector<OutgoingRecords> JoinWaiting(std::span<const OutgoingRecords> batche
   while (!batches.empty()) {
     const size_t offered = std::min(count_max, batches.size());
     std::span<const RecordBatchView> left = std::span(views).last(batches.size()).first(offered);
-    absl::StatusOr<OutgoingRecords> joined =
-        offered == 1 ? batches.front() : JoinSome(left, Offset{0}, kJoinedPlainBytesMax);
+    absl::StatusOr<OutgoingRecords> joined = offered == 1 ? batches.front() : JoinSome(left);
     // A huge or unreadable batch ends up alone, and passes as it is.
     if (offered > 1 && (!joined.ok() || joined->batch.size() > joined_bytes_max)) {
       count_max = offered / 2;

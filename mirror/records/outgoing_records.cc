@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <functional>
-#include <iterator>
 #include <utility>
 
 #include "fetcher/client/aborted_batches.h"
-#include "log/compression.h"
 #include "log/control_record.h"
 #include "log/record_batch.h"
-#include "log/record_batch_writer.h"
 #include "log/status.h"
 #include "mirror/records/batch_joiner.h"
 #include "mirror/records/joined_batches.h"
@@ -51,79 +48,47 @@ absl::Status ForEachCopiedBatch(const PartitionData& data, Offset fetch_offset, 
   return CheckFetched(data.records.bytes, walker);
 }
 
-// Writes some records again, as one batch: those from offset `from` to before `to`. Its record count is 0 if there are
-// none.
-absl::StatusOr<OutgoingRecords> WriteSome(std::span<const RecordBatchView> batches, Offset from, Offset to,
-                                          const OutgoingLimits& limits) {
-  const auto compression =
-      limits.without_compression ? Compression::kNone : static_cast<Compression>(batches.front().compression_code());
-  size_t bytes = 0;
-  for (const RecordBatchView& batch : batches) bytes += batch.bytes().size();
-  std::vector<std::byte> joined_memory;
-  joined_memory.reserve(bytes);
-  RecordBatchWriter writer({.compression = compression}, std::move(joined_memory));
-  std::vector<std::byte> storage;
-  std::vector<RecordHeader> headers;
-  SourceRuns runs;
-  for (const RecordBatchView& batch : batches) {
-    SLIP_RETURN_IF_ERROR(ForEachRecord(batch, from, storage, [&](const Record& record) {
-      if (record.offset >= to || (limits.only_with_key && !record.key)) return;
-      headers.clear();
-      for (RecordHeaders left = record.headers; std::optional<RecordHeader> header = left.Next();)
-        headers.push_back(*header);
-      AddToRuns(runs, record.offset, 1);
-      writer.Append({.timestamp = record.timestamp, .key = record.key, .value = record.value, .headers = headers});
-    }));
-  }
-  const int32_t record_count = writer.record_count();
-  if (record_count == 0)
-    return absl::StatusOr<OutgoingRecords>(absl::in_place);  // a temporary makes g++ 12 warn wrongly
-  SLIP_ASSIGN_OR_RETURN(std::vector<std::byte> joined, std::move(writer).Finish());
-  const auto memory = std::make_shared<std::vector<std::byte>>(std::move(joined));
-  return OutgoingRecords{*memory, memory, std::move(runs), to, record_count, {}};
-}
-
 class Preparation {
  public:
-  Preparation(Offset fetch_offset, const std::shared_ptr<void>& frame, const OutgoingLimits& limits)
-      : fetch_offset_(fetch_offset), frame_(frame), limits_(limits) {}
+  Preparation(Offset fetch_offset, LeaderEpoch previous_epoch, const std::shared_ptr<void>& frame,
+              const OutgoingLimits& limits)
+      : fetch_offset_(fetch_offset), previous_epoch_(previous_epoch), frame_(frame), limits_(limits) {}
 
   absl::Status Add(const RecordBatchView& batch) {
     const bool is_unpacked = limits_.without_compression && batch.compression_code() != 0;
-    if (is_unpacked || (batch.bytes().size() > limits_.batch_bytes_max && batch.record_count() > 1)) {
-      SLIP_RETURN_IF_ERROR(Join());
-      return AddPieces(batch, std::max(batch.base_offset(), fetch_offset_), batch.next_offset());
-    }
-    const bool joins = IsWorthJoining(batch) || !CanPass(batch);
-    if (!joins || !FitsAfterOthers(batch)) SLIP_RETURN_IF_ERROR(Join());
-    if (joins && batch.compression_code() == 0 && !limits_.only_with_key) return joiner_.Add(batch, fetch_offset_);
-    if (joins) {
+    const bool is_split = batch.bytes().size() > limits_.batch_bytes_max && batch.record_count() > 1;
+    const bool joins = is_unpacked || is_split || IsWorthJoining(batch) || !CanPass(batch);
+    if (!joins || is_split || !FitsAfterOthers(batch)) Join();
+    if (!joins) {
+      Pass(batch);
+    } else if (batch.compression_code() == 0 && !limits_.only_with_key && !is_split) {
+      return joiner_.Add(batch, fetch_offset_);
+    } else {
       rewritten_.push_back(batch);
       rewritten_bytes_ += batch.bytes().size();
-    } else {
-      Pass(batch);
+      if (is_split) Join();
     }
     return absl::OkStatus();
   }
 
-  // Makes one batch of those that Add has collected.
-  absl::Status Join() {
+  // Makes one entry of the batches that Add has collected.
+  void Join() {
     if (joiner_.added_bytes() > 0) {
       OutgoingRecords joined = joiner_.Finish(frame_);
       if (joined.record_count > 0) result_.push_back(std::move(joined));
     }
-    const std::vector<RecordBatchView> batches = std::exchange(rewritten_, {});
-    rewritten_bytes_ = 0;
-    if (batches.empty()) return absl::OkStatus();
-    if (limits_.only_with_key) {
-      SLIP_ASSIGN_OR_RETURN(OutgoingRecords keyed,
-                            WriteSome(batches, fetch_offset_, batches.back().next_offset(), limits_));
-      if (keyed.record_count > 0) result_.push_back(std::move(keyed));
-      return absl::OkStatus();
-    }
-    SLIP_ASSIGN_OR_RETURN(std::vector<OutgoingRecords> joined, WriteJoined(batches, fetch_offset_));
-    std::ranges::move(joined, std::back_inserter(result_));
-    return absl::OkStatus();
+    if (rewritten_.empty()) return;
+    const auto rewrite = std::make_shared<Rewrite>();
+    rewrite->batches = std::exchange(rewritten_, {});
+    rewrite->bytes = std::exchange(rewritten_bytes_, 0);
+    rewrite->from = fetch_offset_;
+    rewrite->limits = limits_;
+    // Epochs only grow, so if the last batch has that of the one before the response, all have it.
+    if (rewrite->batches.back().partition_leader_epoch() == previous_epoch_) rewrite->epoch = previous_epoch_;
+    OutgoingRecords& records = result_.emplace_back();
+    records.memory = frame_;
+    records.source_next = rewrite->batches.back().next_offset();
+    records.rewrite = rewrite;
   }
 
   std::vector<OutgoingRecords> TakeResult() { return std::move(result_); }
@@ -131,21 +96,6 @@ class Preparation {
  private:
   bool CanPass(const RecordBatchView& batch) const {
     return batch.base_offset() >= fetch_offset_ && CanBeProduced(batch) && !limits_.only_with_key;
-  }
-
-  // Halves the records from offset `from` to before `to` until each piece fits.
-  absl::Status AddPieces(const RecordBatchView& batch, Offset from, Offset to) {
-    SLIP_ASSIGN_OR_RETURN(OutgoingRecords piece, WriteSome({&batch, 1}, from, to, limits_));
-    const size_t bytes_max =
-        std::min(limits_.batch_bytes_max, limits_.without_compression ? limits_.joined_bytes_max : SIZE_MAX);
-    if (piece.batch.size() > bytes_max && piece.record_count > 1) {
-      const Offset middle = from + (to - from) / 2;
-      piece.memory = nullptr;
-      SLIP_RETURN_IF_ERROR(AddPieces(batch, from, middle));
-      return AddPieces(batch, middle, to);
-    }
-    if (piece.record_count > 0) result_.push_back(std::move(piece));
-    return absl::OkStatus();
   }
 
   bool FitsAfterOthers(const RecordBatchView& batch) const {
@@ -167,6 +117,7 @@ class Preparation {
   }
 
   Offset fetch_offset_;
+  LeaderEpoch previous_epoch_;
   const std::shared_ptr<void>& frame_;
   const OutgoingLimits limits_;
   BatchJoiner joiner_;                      // of batches that are not compressed
@@ -182,10 +133,10 @@ absl::StatusOr<OutgoingResponse> PrepareRecords(const PartitionData& data, Offse
                                                 const OutgoingLimits& limits) {
   OutgoingResponse response;
   response.last_epoch = previous_epoch;
-  Preparation preparation(fetch_offset, frame, limits);
+  Preparation preparation(fetch_offset, previous_epoch, frame, limits);
   SLIP_RETURN_IF_ERROR(ForEachCopiedBatch(data, fetch_offset, response,
                                           [&](const RecordBatchView& batch) { return preparation.Add(batch); }));
-  SLIP_RETURN_IF_ERROR(preparation.Join());
+  preparation.Join();
   response.batches = preparation.TakeResult();
   // Epochs only grow, so if the last batch has that of the one before the response, all have it.
   for (OutgoingRecords& records : response.batches)

@@ -31,6 +31,8 @@ inline void AddToRuns(SourceRuns& runs, Offset first, int32_t count) {
   runs.back().count += count;
 }
 
+struct Rewrite;
+
 // A batch for the target, and which part of the source it is.
 struct OutgoingRecords {
   std::span<std::byte> batch;
@@ -40,6 +42,9 @@ struct OutgoingRecords {
   int32_t record_count = 0;
   LeaderEpoch source_epoch;  // of the batch that ends at source_next; -1: unknown
   bool is_final = false;     // it came from JoinWaiting, and is not joined again
+  // If set, these records are still to be written again: `batch` and `source_runs` are empty, and `memory` keeps the
+  // source's batches.
+  std::shared_ptr<const Rewrite> rewrite = nullptr;
 };
 
 inline constexpr size_t kJoinedBytesMax = 1'000'000;  // every broker accepts this by default
@@ -52,6 +57,15 @@ struct OutgoingLimits {
   bool without_compression = false;   // unpacks compressed batches, into pieces of at most joined_bytes_max
 };
 
+// Neighbouring batches of the source, with one codec, that the target does not take as they are.
+struct Rewrite {
+  std::vector<RecordBatchView> batches;
+  size_t bytes = 0;  // of `batches`
+  Offset from;       // earlier records are left out
+  OutgoingLimits limits;
+  LeaderEpoch epoch;  // of all of them; -1: unknown
+};
+
 struct OutgoingResponse {
   std::vector<OutgoingRecords> batches;
   Offset next_offset;  // of the next fetch: after all batches of the response, copied or left out
@@ -60,7 +74,8 @@ struct OutgoingResponse {
 };
 
 // Leaves out control batches, aborted transactions and records below `fetch_offset`. Batches pass unopened: only their
-// header changes. One is written again if it has offset gaps or log-append times, or begins below `fetch_offset`.
+// header changes. One must be written again if it has offset gaps or log-append times, begins below `fetch_offset`, or
+// breaks `limits`. That is left to RewriteBatches, unless joining does it: this function runs no codec.
 // Uncompressed batches are joined, because a Produce request holds one batch per partition: those below 16 KiB, and
 // those of up to 256 KiB and 16 records. That happens in the memory of the response.
 //

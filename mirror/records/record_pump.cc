@@ -8,7 +8,6 @@
 
 #include "fetcher/lane/withheld_records.h"
 #include "log/check.h"
-#include "log/machine_limits.h"
 #include "mirror/records/source_consumer.h"
 
 namespace slipstream {
@@ -20,11 +19,6 @@ constexpr std::chrono::milliseconds kLastBatchesMax{
 // For a leader to wait for its followers. Its other partitions wait meanwhile, since a request has some of each.
 constexpr std::chrono::milliseconds kFollowersTimeout{5'000};
 constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the client's id and the topic's name
-
-size_t JoinThreadsOf(const MirrorConfig& config) {
-  const size_t spare_cores = std::max<size_t>(UsableCores(), 2) - 1;
-  return std::min(config.limits.join_threads_max, spare_cores);
-}
 
 ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, const RecordPump::Clusters& clusters) {
   ConsumerConfig consumer = SourceConsumerOf(config, ReadMode::kCommittedRecords);
@@ -51,7 +45,7 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const C
     : target_(clusters.target),
       notice_(notice),
       owner_(owner),
-      workers_(io, JoinThreadsOf(config)),
+      workers_(io, config.limits.join_threads_max),
       consumer_(io, PumpConsumerOf(io, config, clusters), clusters.source, *this),
       sender_(io, config.target.client, SenderConfig(config), *this),
       in_memory_(std::make_shared<HeldBytes>(io)),
@@ -242,6 +236,19 @@ OutgoingLimits RecordPump::LimitsOf(const Flow& flow) const {
     limits.batch_bytes_max = request_bytes - std::min(kAroundBatchBytes, request_bytes / 2);
   limits.joined_bytes_max = std::min(limits.joined_bytes_max, limits.batch_bytes_max);
   return limits;
+}
+
+void RecordPump::OnWritten(Flow& flow, const absl::Status& written) {
+  MirroredPartition& partition = flow.partition;
+  if (closed_) return;
+  if (!written.ok()) return owner_.StopPartition(partition, MirrorState::kFailed, written);
+  SendWaiting(flow);
+  in_memory_->released.NotifyAll();
+  if (!flow.IsAllConfirmed()) return;
+  // The last records were all left out, so no confirmation follows.
+  partition.copied_to = partition.cursor.offset();
+  partition.copied_epoch = partition.cursor.last_epoch();
+  if (!partition.cursor.is_fetched() && flow.MayBeFetched()) owner_.OnMetadataNeeded();
 }
 
 void RecordPump::SendWaiting(Flow& flow) {

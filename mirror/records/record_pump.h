@@ -85,7 +85,8 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   };
   struct Flow : TargetRoom::Share {
     Flow(RecordPump& pump, MirroredPartition& copied)
-        : partition(copied), waiting(pump.workers_, [&pump, this] { pump.SendWaiting(*this); }) {}
+        : partition(copied),
+          waiting(pump.workers_, [&pump, this](const absl::Status& written) { pump.OnWritten(*this, written); }) {}
 
     MirroredPartition& partition;
     LeanQueue<Unconfirmed> unconfirmed;  // batches that were sent, in order
@@ -124,6 +125,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   std::shared_ptr<void> HoldRecords(const Flow& flow, const PartitionData& data, const ResponseMemory& memory,
                                     std::optional<PartitionData>& copy);
 
+  void OnWritten(Flow& flow, const absl::Status& written);  // by a worker
   void SendWaiting(Flow& flow);
   void DropWaiting(Flow& flow);  // and moves the cursor back to the first of them
   OutgoingLimits LimitsOf(const Flow& flow) const;

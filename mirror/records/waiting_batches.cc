@@ -1,87 +1,102 @@
 #include "mirror/records/waiting_batches.h"
 
-#include <boost/asio/post.hpp>
-
 #include <algorithm>
 #include <iterator>
-#include <system_error>
 #include <utility>
 
-#include "log/on_pool.h"
 #include "mirror/records/joined_batches.h"
 
 namespace slipstream {
+namespace {
 
-void JoinWorkers::Join(std::vector<OutgoingRecords> batches, size_t joined_bytes_max, Done done) {
-  try {
-    if (!pool_ && threads_ > 0) pool_.emplace(threads_);
-  } catch (const std::system_error&) {
-    threads_ = 0;
-  }
-  jobs_.Spawn(RunJob(std::move(batches), joined_bytes_max, std::move(done)));
+constexpr size_t kWrittenAheadBytes = 4 << 20;  // lets eight workers write for one partition
+
+size_t WaitingBytesOf(const OutgoingRecords& records) {
+  constexpr size_t kLikelyRatio = 6;
+  const Rewrite* const rewrite = records.rewrite.get();
+  if (rewrite == nullptr) return records.batch.size();
+  const bool is_unpacked = rewrite->limits.without_compression && rewrite->batches.front().compression_code() != 0;
+  return rewrite->bytes * (is_unpacked ? kLikelyRatio : 1);
 }
 
-// `batches` keeps the responses until the job is back on the thread that counts their memory.
-asio::awaitable<void> JoinWorkers::RunJob(std::vector<OutgoingRecords> batches, size_t joined_bytes_max, Done done) {
-  std::vector<OutgoingRecords> joined;
-  const std::function<absl::Status()> join = [&] {
-    joined = JoinWaiting(batches, joined_bytes_max);
-    return absl::OkStatus();
-  };
-  if (pool_) {
-    (co_await OnPool(pool_->get(), join)).IgnoreError();
-  } else {
-    const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    co_await asio::post(executor, asio::use_awaitable);  // `done` must not run within Join
-    join().IgnoreError();
-  }
-  done(std::move(joined));
-}
+}  // namespace
 
 void WaitingBatches::Add(OutgoingRecords records) {
-  if (batches_.empty()) workers_.choice.CountWaiting(true);
-  bytes_ += records.batch.size();
-  batches_.push_back(std::move(records));
+  if (empty()) workers_.choice.CountWaiting(true);
+  bytes_ += WaitingBytesOf(records);
+  later_.push_back(std::move(records));
+  MoveUp();
+}
+
+void WaitingBatches::MoveUp() {
+  while (!later_.empty() && first_bytes_ < kWrittenAheadBytes) {
+    const auto next = later_.begin();
+    first_.splice(first_.end(), later_, next);
+    first_bytes_ += WaitingBytesOf(*next);
+    if (next->rewrite != nullptr) StartJob(next, 1, [pending = *next] { return RewriteBatches(pending); });
+  }
 }
 
 std::optional<OutgoingRecords> WaitingBatches::Next(size_t joined_bytes_max) {
-  if (batches_.empty() || job_ != nullptr) return std::nullopt;
+  if (empty() || is_joining_ || first_.front().rewrite != nullptr) return std::nullopt;
   // The next round trip carries up to kUnderWayMax batches without joining them.
-  const bool at_any_cost = batches_.size() > kUnderWayMax && workers_.choice.joins(std::chrono::steady_clock::now());
-  if (const size_t count = CountJoinable(batches_, joined_bytes_max, at_any_cost); count > 1) {
-    std::vector<OutgoingRecords> first(batches_.begin(), batches_.begin() + static_cast<ptrdiff_t>(count));
+  const bool at_any_cost =
+      first_.size() + later_.size() > kUnderWayMax && workers_.choice.joins(std::chrono::steady_clock::now());
+  if (const size_t count = CountJoinable(first_, joined_bytes_max, at_any_cost); count > 1) {
+    std::vector<OutgoingRecords> batches(first_.begin(), std::next(first_.begin(), static_cast<ptrdiff_t>(count)));
     const auto is_compressed = [](const auto& each) { return RecordBatchView(each.batch).compression_code() != 0; };
-    if (std::ranges::any_of(first, is_compressed)) {
-      job_ = std::make_shared<WaitingBatches*>(this);
-      workers_.Join(std::move(first), joined_bytes_max, [job = std::weak_ptr(job_), count](auto joined) {
-        if (job.expired()) return;
-        WaitingBatches& self = **job.lock();
-        self.job_ = nullptr;
-        self.Replace(count, std::move(joined));
-        self.on_joined_();
-      });
+    if (std::ranges::any_of(batches, is_compressed)) {
+      is_joining_ = true;
+      StartJob(first_.begin(), count,
+               [joined = std::move(batches), joined_bytes_max] { return JoinWaiting(joined, joined_bytes_max); });
       return std::nullopt;
     }
-    Replace(count, JoinWaiting(first, joined_bytes_max));
+    Replace(first_.begin(), count, JoinWaiting(batches, joined_bytes_max));
   }
-  OutgoingRecords next = std::move(batches_.front());
-  batches_.pop_front();
+  OutgoingRecords next = std::move(first_.front());
+  first_.pop_front();
   bytes_ -= next.batch.size();
-  if (batches_.empty()) workers_.choice.CountWaiting(false);
+  first_bytes_ -= next.batch.size();
+  MoveUp();
+  if (empty()) workers_.choice.CountWaiting(false);
   return next;
 }
 
-void WaitingBatches::Replace(size_t count, std::vector<OutgoingRecords> joined) {
-  for (; count > 0; --count, batches_.pop_front()) bytes_ -= batches_.front().batch.size();
-  for (const OutgoingRecords& each : joined) bytes_ += each.batch.size();
-  batches_.insert(batches_.begin(), std::make_move_iterator(joined.begin()), std::make_move_iterator(joined.end()));
+// `write` keeps the responses until the job is back on the thread that counts their memory.
+void WaitingBatches::StartJob(Batches::iterator begin, size_t count, std::function<Written()> write) {
+  if (jobs_ == nullptr) jobs_ = std::make_shared<WaitingBatches*>(this);
+  const std::weak_ptr<WaitingBatches*> owner = jobs_;
+  const auto written = std::make_shared<Written>();
+  auto work = [owner, written, call = std::move(write)] {
+    if (!owner.expired()) *written = call();
+  };
+  workers_.Run(std::move(work), [owner, written, begin, count] {
+    if (owner.expired()) return;
+    WaitingBatches& self = **owner.lock();
+    if (!written->ok()) return self.on_written_(written->status());
+    if (begin->rewrite == nullptr) self.is_joining_ = false;
+    self.Replace(begin, count, std::move(**written));
+    self.MoveUp();
+    if (self.empty()) self.workers_.choice.CountWaiting(false);
+    self.on_written_(absl::OkStatus());
+  });
+}
+
+void WaitingBatches::Replace(Batches::iterator begin, size_t count, std::vector<OutgoingRecords> written) {
+  const size_t later_bytes = bytes_ - first_bytes_;
+  for (; count > 0; --count, begin = first_.erase(begin)) first_bytes_ -= WaitingBytesOf(*begin);
+  for (const OutgoingRecords& each : written) first_bytes_ += each.batch.size();
+  first_.insert(begin, std::make_move_iterator(written.begin()), std::make_move_iterator(written.end()));
+  bytes_ = first_bytes_ + later_bytes;
 }
 
 void WaitingBatches::Clear() {
-  if (!batches_.empty()) workers_.choice.CountWaiting(false);
-  batches_.clear();
-  bytes_ = 0;
-  job_ = nullptr;
+  if (!empty()) workers_.choice.CountWaiting(false);
+  first_.clear();
+  later_.clear();
+  bytes_ = first_bytes_ = 0;
+  is_joining_ = false;
+  jobs_ = nullptr;
 }
 
 }  // namespace slipstream

@@ -59,5 +59,22 @@ TEST(FastCompression, DamagedOrTooLargeGzipIsRefused) {
   EXPECT_TRUE(output.empty());
 }
 
+TEST(FastCompression, KeptStorageGivesTheResultsOfTheStrictDecoder) {
+  std::vector<std::byte> storage;
+  for (const auto codec : {Compression::kZstd, Compression::kGzip, Compression::kLz4, Compression::kZstd}) {
+    for (const std::string& input : FastCompressionInputs()) {
+      const std::vector<std::byte> packed = Compress(codec, AsBytes(input));
+      for (const size_t bytes : {packed.size(), packed.size() - 1, size_t{0}}) {
+        for (const size_t bytes_max : {size_t{1} << 20, input.size() / 2}) {
+          const auto strict = Decompress(codec, ByteSpan(packed).first(bytes), bytes_max);
+          const auto fast = DecompressFast(codec, ByteSpan(packed).first(bytes), bytes_max, storage);
+          ASSERT_EQ(fast.status(), strict.status()) << CompressionName(codec) << " " << input.size();
+          EXPECT_TRUE(!fast.ok() || AsText(*fast) == input) << CompressionName(codec) << " " << input.size();
+        }
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace slipstream

@@ -7,9 +7,12 @@
 #include <numeric>
 #include <random>
 #include <string>
+#include <thread>
+#include <utility>
 #include <vector>
 
 #include "log/compression.h"
+#include "log/crc32c.h"
 #include "log/record_batch_writer.h"
 #include "mirror/records/joined_batches.h"
 #include "mirror/records/waiting_batches.h"
@@ -68,7 +71,16 @@ struct Prepared {
     for (const std::vector<std::byte>& batch : batches) frame->insert(frame->end(), batch.begin(), batch.end());
     data.records.bytes = *frame;
   }
+  // Also does the work of the workers.
   OutgoingResponse At(int64_t fetch_offset, const OutgoingLimits& limits = {}) {
+    OutgoingResponse response = BeforeWorkers(fetch_offset, limits);
+    for (const OutgoingRecords& records : std::exchange(response.batches, {})) {
+      const std::vector<OutgoingRecords> written = records.rewrite ? *RewriteBatches(records) : std::vector{records};
+      response.batches.insert(response.batches.end(), written.begin(), written.end());
+    }
+    return response;
+  }
+  OutgoingResponse BeforeWorkers(int64_t fetch_offset, const OutgoingLimits& limits = {}) {
     absl::StatusOr<OutgoingResponse> response =
         PrepareRecords(data, Offset{fetch_offset}, LeaderEpoch{-1}, frame, limits);
     EXPECT_EQ(response.status(), absl::OkStatus());
@@ -165,8 +177,8 @@ TEST(OutgoingRecords, ABatchThatFitsNoRequestIsSplit) {
 // Each batch comes in a response of its own.
 class WaitingBatchesTest : public testing::Test {
  protected:
-  void Add(const Given& given) {
-    OutgoingResponse response = Prepared({Build(given)}).At(given.base_offset);
+  void Add(const Given& given, const OutgoingLimits& limits = {}) {
+    OutgoingResponse response = Prepared({Build(given)}).BeforeWorkers(given.base_offset, limits);
     ASSERT_THAT(response.batches, SizeIs(1));
     waiting_.Add(std::move(response.batches[0]));
   }
@@ -193,9 +205,13 @@ class WaitingBatchesTest : public testing::Test {
   }
 
   asio::io_context io_;
-  JoinWorkers workers_{io_, 1};
+  JoinWorkers workers_{io_, 4};
   int joins_ = 0;
-  WaitingBatches waiting_{workers_, [this] { ++joins_; }};
+  absl::Status written_;
+  WaitingBatches waiting_{workers_, [this](const absl::Status& written) {
+                            ++joins_;
+                            written_.Update(written);
+                          }};
 };
 
 TEST_F(WaitingBatchesTest, SmallUncompressedOnesAreAlwaysJoined) {
@@ -264,6 +280,117 @@ TEST_F(WaitingBatchesTest, AWorkersResultIsDroppedAfterClear) {
   const std::vector<OutgoingRecords> left = TakeAll();
   ASSERT_THAT(left, SizeIs(1));
   EXPECT_THAT(TimesOf(left[0]), ElementsAre(1050));
+}
+
+TEST_F(WaitingBatchesTest, RewrittenOnesKeepTheirPlace) {
+  std::vector<int64_t> expected, times;
+  for (int64_t offset = 0; offset < 90; offset += 3) {
+    const int32_t last = offset % 9 == 3 ? 1 : 2;  // two of three have a hole, and the earlier ones take longer
+    Add({.base_offset = offset,
+         .deltas = {0, last},
+         .value_bytes = static_cast<size_t>(90 - offset) * 1000,
+         .compression = Compression::kZstd});
+    expected.insert(expected.end(), {1000 + offset, 1000 + offset + last});
+  }
+  EXPECT_FALSE(waiting_.Next(kJoinedBytesMax));
+  for (const OutgoingRecords& records : TakeAll()) {
+    for (const int64_t time : TimesOf(records)) times.push_back(time);
+    EXPECT_EQ(records.source_next, Offset{times.back() - 999});
+  }
+  EXPECT_EQ(times, expected);
+  EXPECT_EQ(joins_, 20);
+}
+
+TEST_F(WaitingBatchesTest, NoneIsLeftIfNoRecordHasAKey) {
+  Add({.base_offset = 0, .deltas = {0, 1}}, {.only_with_key = true});
+  EXPECT_GT(waiting_.bytes(), 0u);
+  EXPECT_THAT(TakeAll(), SizeIs(0));
+  EXPECT_EQ(written_, absl::OkStatus());
+}
+
+TEST_F(WaitingBatchesTest, OnlyTheFirstMegabytesAreWrittenAhead) {
+  for (int64_t offset = 0; offset < 20; offset += 2)
+    Add({.base_offset = offset, .deltas = {0, 1}, .value_bytes = 600'000}, {.batch_bytes_max = 700'000});
+  io_.run();
+  EXPECT_EQ(joins_, 4);
+  EXPECT_THAT(TakeAll(), SizeIs(20));
+}
+
+TEST_F(WaitingBatchesTest, AWorkerReportsUnreadableRecords) {
+  std::vector<std::byte> bad = Build({.base_offset = 9, .deltas = {0, 2}, .compression = Compression::kZstd});
+  bad[kBatchHeaderBytes] ^= std::byte{1};
+  WriteBigEndian<uint32_t>(bad, BatchField::kCrc, Crc32c(ByteSpan(bad).subspan(BatchField::kAttributes)));
+  waiting_.Add(Prepared({bad}).BeforeWorkers(9).batches.at(0));
+  io_.run();
+  EXPECT_EQ(written_.code(), absl::StatusCode::kDataLoss);
+  EXPECT_THAT(std::string(written_.message()), ::testing::HasSubstr("offset 9"));
+  EXPECT_FALSE(waiting_.Next(kJoinedBytesMax));
+}
+
+TEST(JoinWorkers, OnlyTheWorkLeavesTheThreadOfItsUser) {
+  std::vector<std::jthread> users;
+  for (const size_t threads_max : {0u, 1u, 4u, 4u}) {
+    users.emplace_back([threads_max] {
+      const std::thread::id own = std::this_thread::get_id();
+      const auto release = [own](void*) { EXPECT_EQ(std::this_thread::get_id(), own); };
+      asio::io_context io;
+      JoinWorkers workers(io, threads_max);
+      int done = 0;
+      for (int job = 0; job < 100; ++job) {
+        if (job == 50) io.run();  // the others end with `workers`
+        workers.Run([=, response = std::shared_ptr<void>(
+                            nullptr, release)] { EXPECT_EQ(std::this_thread::get_id() == own, threads_max == 0); },
+                    [&] { done += std::this_thread::get_id() == own ? 1 : 0; });
+      }
+      EXPECT_EQ(done, 50);
+    });
+  }
+}
+
+TEST(OutgoingRecords, NoCodecRunsBeforeTheWorkers) {
+  const Given zstd{.base_offset = 0, .deltas = {0, 1}, .compression = Compression::kZstd};
+  Given with_hole = zstd, with_append_time = zstd;
+  with_hole.deltas = {0, 2};
+  with_append_time.append_time = Timestamp{77};
+  const std::vector<std::pair<Given, OutgoingLimits>> cases = {{with_hole, {}},
+                                                               {with_append_time, {}},
+                                                               {zstd, {.batch_bytes_max = 70}},
+                                                               {zstd, {.only_with_key = true}},
+                                                               {zstd, {.without_compression = true}}};
+  for (const auto& [given, limits] : cases) {
+    const OutgoingResponse response = Prepared({Build(given)}).BeforeWorkers(0, limits);
+    ASSERT_THAT(response.batches, SizeIs(1));
+    EXPECT_NE(response.batches[0].rewrite, nullptr);
+    EXPECT_EQ(response.has_holes, given.deltas.back() == 2);
+    EXPECT_EQ(response.batches[0].source_next, response.next_offset);
+  }
+}
+
+// The first or the last records are noise, so the ratio of the whole batch is wrong for each piece.
+TEST(OutgoingRecords, PiecesFitHoweverUnevenlyRecordsCompress) {
+  std::mt19937 random(1);
+  for (const auto codec : {Compression::kGzip, Compression::kSnappy, Compression::kLz4, Compression::kZstd}) {
+    for (const int noise_from : {0, 300}) {
+      RecordBatchWriter writer({.partition_leader_epoch = LeaderEpoch{5}, .compression = codec});
+      for (int i = 0; i < 400; ++i) {
+        std::string value(500, '.');
+        if (i >= noise_from && i < noise_from + 100)
+          std::ranges::generate(value, [&] { return static_cast<char>(random()); });
+        writer.Append({.timestamp = {i}, .value = AsBytes(value)});
+      }
+      const OutgoingResponse response = Prepared({*std::move(writer).Finish()}).At(0, {.batch_bytes_max = 6'000});
+      int64_t next = 0;
+      for (const OutgoingRecords& piece : response.batches) {
+        EXPECT_LE(piece.batch.size(), 6'000u);
+        EXPECT_EQ(piece.source_runs.front().first, Offset{next});
+        for (const int64_t time : TimesOf(piece)) EXPECT_EQ(time, next++);
+        EXPECT_EQ(piece.source_next, Offset{next});
+        EXPECT_EQ(piece.source_epoch, LeaderEpoch{next == 400 ? 5 : -1});
+      }
+      EXPECT_EQ(next, 400);
+      EXPECT_LE(response.batches.size(), 20u);
+    }
+  }
 }
 
 TEST(OutgoingRecords, HolesAreClosedAndRemembered) {
