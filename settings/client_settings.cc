@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "log/status.h"
+#include "settings/copy_threads.h"
 #include "settings/follow_settings.h"
 #include "settings/paths.h"
 
@@ -88,10 +89,12 @@ absl::Status RefuseOtherProperties(const std::vector<std::string>& properties, c
   return absl::OkStatus();
 }
 
-absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, int32_t* request_bytes) {
+absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, int32_t* request_bytes,
+                                                  int32_t* threads) {
   FollowSettings settings;
   PropertyTable table = FollowProperties(settings);
   if (request_bytes != nullptr) AddRequestSizeProperty(table, kMaxRequestSize, *request_bytes);
+  if (threads != nullptr) AddThreadsProperty(table, *threads);
   const absl::Status read = ReadClientTable(options, settings, table);
   WipeSecurity(settings.written_security);
   if (!read.ok()) return read;

@@ -32,8 +32,9 @@ struct ClientSettings {
 };
 
 // Properties win over the file, and that over variables. `request_bytes`: gets max.request.size, for a cluster that is
-// written to.
-absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, int32_t* request_bytes = nullptr);
+// written to. `threads`: gets copy.threads, for a command that has threads.
+absl::StatusOr<ClientSettings> ReadClientSettings(const ClientOptions& options, int32_t* request_bytes = nullptr,
+                                                  int32_t* threads = nullptr);
 // Returns what ReadClientSettings reads, and where from. `has_brokers`: a flag names them.
 absl::StatusOr<std::vector<SettingInUse>> ListClientSettings(const ClientOptions& options, bool has_brokers,
                                                              int32_t* request_bytes = nullptr);

@@ -1,73 +1,175 @@
 #include "fetcher/client/key_table.h"
 
 #include <absl/hash/hash.h>
-#include <openssl/evp.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <vector>
 
 #include "log/check.h"
 
 namespace slipstream {
+namespace {
 
-class KeyTable::Hasher {
- public:
-  // OpenSSL fails here only for lack of memory.
-  Digest DigestOf(ByteSpan key) {
-    std::array<std::byte, EVP_MAX_MD_SIZE> digest;
-    SLIP_CHECK(algorithm_ != nullptr && context_ != nullptr);
-    SLIP_CHECK(EVP_DigestInit_ex(context_.get(), algorithm_.get(), nullptr) == 1);
-    SLIP_CHECK(EVP_DigestUpdate(context_.get(), key.data(), key.size()) == 1);
-    SLIP_CHECK(EVP_DigestFinal_ex(context_.get(), reinterpret_cast<unsigned char*>(digest.data()), nullptr) == 1);
-    return {ReadBigEndian<uint64_t>(digest, 0), ReadBigEndian<uint64_t>(digest, 8)};
-  }
+constexpr uint64_t kLastKeyHash = std::numeric_limits<uint64_t>::max();
+constexpr size_t kReplayedKeysMax = 200'000;  // a small table is faster
+constexpr size_t kChunksPerReplay = 64;
+constexpr size_t kPrefetchedKeys = 8;
 
- private:
-  std::unique_ptr<EVP_MD, void (*)(EVP_MD*)> algorithm_{EVP_MD_fetch(nullptr, "SHA256", nullptr), EVP_MD_free};
-  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
+uint64_t EndOfBucket(uint64_t hash) { return hash | kLastKeyHash / KeySpill::kBuckets; }
+
+}  // namespace
+
+struct KeyTable::Hashed {
+  uint64_t key_first = 0, key_second = 0;
+  LastOfKey last;
+  int64_t number = 0;
+  uint32_t bytes = 0;
+  Side side = Side::kCopy;
+  bool follows_hole = false;
+  bool was_in_table = false;  // the caller has got its entry already
+  bool is_found = false;      // of that entry
 };
 
-KeyTable::KeyTable(size_t keys_max) : keys_max_(keys_max), hasher_(std::make_unique<Hasher>()) {
+KeyTable::KeyTable(size_t keys_max, KeySpill::Options spill) : keys_max_(keys_max), spill_options_(std::move(spill)) {
   SLIP_CHECK(keys_max > 0);
 }
 
-KeyTable::~KeyTable() = default;
+KeyTable::Digest KeyTable::DigestOf(ByteSpan key) {
+  std::array<std::byte, SHA256_DIGEST_LENGTH> digest{};
+  auto* const output = reinterpret_cast<unsigned char*>(digest.data());
+#ifdef OPENSSL_NO_DEPRECATED_3_0
+  SLIP_CHECK(SHA256(reinterpret_cast<const unsigned char*>(key.data()), key.size(), output) != nullptr);
+#else
+  // The newer functions allocate memory for each key, and take three times as long for a short one.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  SHA256_CTX context;
+  SHA256_Init(&context);
+  SHA256_Update(&context, key.data(), key.size());
+  SHA256_Final(output, &context);
+#pragma GCC diagnostic pop
+#endif
+  return {ReadBigEndian<uint64_t>(digest, 0), ReadBigEndian<uint64_t>(digest, 8)};
+}
 
-void KeyTable::Add(Side side, const Record& record) {
-  if (!record.key) return;
-  const Digest digest = hasher_->DigestOf(*record.key);
-  if (digest.first < first_ || digest.first > last_) return;
+KeyEntry* KeyTable::Add(Side side, const Record& record, const RecordRemark& remark) {
+  if (!record.key) return nullptr;
+  const Digest digest = DigestOf(*record.key);
+  if (digest.first < first_) return nullptr;
+  const Hashed hashed{
+      .key_first = digest.first,
+      .key_second = digest.second,
+      .last = {record.offset, record.timestamp, record.value ? absl::HashOf(AsText(*record.value)) | 1 : 0},
+      .number = remark.number,
+      .bytes = remark.bytes,
+      .side = side,
+      .follows_hole = remark.follows_hole};
+  KeyEntry* const entry = Insert(hashed);
+  if (entry == nullptr) Spill(hashed);
+  return entry;
+}
+
+KeyEntry* KeyTable::Insert(const Hashed& record) {
+  const Digest digest(record.key_first, record.key_second);
+  while (digest.first <= last_ && entries_.size() >= keys_max_ && last_ > first_ && !entries_.contains(digest))
+    Narrow();
+  if (digest.first > last_) return nullptr;
   KeyEntry& entry = entries_[digest];
-  if (LastOfKey& last = side == Side::kSource ? entry.source : entry.copy; record.offset >= last.offset)
-    last = {record.offset, record.timestamp, record.value ? absl::HashOf(AsText(*record.value)) | 1 : 0};
-  while (entries_.size() > keys_max_ && last_ > first_) Narrow();
+  if (LastOfKey& last = record.side == Side::kSource ? entry.source : entry.copy; record.last.offset >= last.offset)
+    last = record.last;
+  entry.is_found = entry.is_found || record.is_found;
+  return &entry;
 }
 
 // Gives up a quarter, so that the slices of a large partition fill at least three quarters of the table.
 void KeyTable::Narrow() {
   last_ -= (last_ - first_) / 4 + 1;
-  absl::erase_if(entries_, [this](const auto& entry) { return entry.first.first > last_; });
+  absl::erase_if(entries_, [this](const auto& pair) {
+    const Digest& digest = pair.first;
+    const KeyEntry& entry = pair.second;
+    if (digest.first <= last_) return false;
+    for (const Side side : {Side::kCopy, Side::kSource}) {
+      const LastOfKey& last = side == Side::kSource ? entry.source : entry.copy;
+      if (is_replaying_ || last.offset < Offset{0}) continue;  // what is replayed stays in the spill
+      Spill({.key_first = digest.first,
+             .key_second = digest.second,
+             .last = last,
+             .side = side,
+             .was_in_table = true,
+             .is_found = entry.is_found});
+    }
+    return true;
+  });
 }
 
-const KeyEntry* KeyTable::Find(ByteSpan key) const {
-  const auto found = entries_.find(hasher_->DigestOf(key));
-  return found == entries_.end() ? nullptr : &found->second;
+void KeyTable::Spill(const Hashed& record) {
+  if (has_spill_failed_) return;
+  if (spill_ == nullptr) spill_ = std::make_unique<KeySpill>(spill_options_);
+  has_spill_failed_ = !spill_->Add(std::bit_cast<KeySpill::Item>(record));
+  if (has_spill_failed_) spill_ = nullptr;
 }
 
-void KeyTable::ForEachDifference(absl::FunctionRef<void(const KeyEntry&)> visit) const {
+KeyTable::Replayed KeyTable::Replay(OnSource on_source) {
+  if (!is_replaying_) return Replayed::kReadLogs;
+  std::vector<KeySpill::Item> items;
+  for (size_t chunks = 0; chunks < kChunksPerReplay; ++chunks) {
+    if (!spill_->Read(bucket_, chunk_, items)) {
+      spill_ = nullptr;
+      has_spill_failed_ = true;
+      is_replaying_ = false;
+      entries_.clear();
+      last_ = kLastKeyHash;
+      return Replayed::kReadLogs;
+    }
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (const size_t later = i + kPrefetchedKeys; later < items.size())
+        entries_.prefetch(Digest(items[later][0], items[later][1]));
+      const auto record = std::bit_cast<Hashed>(items[i]);
+      KeyEntry* const entry = record.key_first < first_ ? nullptr : Insert(record);
+      if (entry != nullptr && record.side == Side::kSource && !record.was_in_table)
+        on_source(*entry, {record.number, record.bytes, record.follows_hole});
+    }
+    if (++chunk_ < spill_->ChunksOf(bucket_) || Widen()) continue;
+    is_replaying_ = false;
+    return Replayed::kDone;
+  }
+  return Replayed::kSome;
+}
+
+bool KeyTable::Widen() {
+  const bool was_narrowed = last_ != EndOfBucket(last_) || KeySpill::BucketOf(last_) != bucket_;
+  // Hashes spread evenly, so the next bucket has about as many keys as the others.
+  const size_t expected = size() + size() / (bucket_ - KeySpill::BucketOf(first_) + 1);
+  if (was_narrowed || last_ == kLastKeyHash || expected > std::min(keys_max_ - keys_max_ / 4, kReplayedKeysMax))
+    return false;
+  last_ = EndOfBucket(last_ + 1);
+  ++bucket_;
+  chunk_ = 0;
+  return true;
+}
+
+void KeyTable::ForEachDifference(absl::FunctionRef<void(const Digest&, const KeyEntry&)> visit) const {
   for (const auto& [digest, entry] : entries_)
-    if (entry.differs()) visit(entry);
+    if (entry.differs()) visit(digest, entry);
 }
 
 bool KeyTable::NextSlice() {
-  constexpr uint64_t kEnd = std::numeric_limits<uint64_t>::max();
   const bool was_sparse = entries_.size() <= keys_max_ / 2;
   entries_.clear();
-  if (last_ == kEnd) return false;
+  if (last_ == kLastKeyHash) return false;
   // Hashes spread evenly, so a slice as wide as the last one has about as many keys.
   const uint64_t width = last_ - first_;
   first_ = last_ + 1;
-  last_ = was_sparse ? kEnd : first_ + std::min(width, kEnd - first_);
+  last_ = was_sparse ? kLastKeyHash : first_ + std::min(width, kLastKeyHash - first_);
+  is_replaying_ = spill_ != nullptr;
+  if (!is_replaying_) return true;
+  last_ = EndOfBucket(first_);
+  bucket_ = KeySpill::BucketOf(first_);
+  chunk_ = 0;
+  entries_.reserve(std::min(keys_max_, kReplayedKeysMax));
   return true;
 }
 

@@ -1,11 +1,12 @@
-// Compares the last record of each key of a partition and of its copy, in bounded memory. Pure; used on one thread.
+// Compares the last record of each key of a partition and of its copy, in bounded memory. Used on one thread.
 //
-// The table holds one slice of the keys' hash space at a time. The caller reads both logs once for each slice:
+// The table holds one slice of the keys' hash space at a time. The records of later slices wait in a KeySpill. Only if
+// that fails does the caller read both logs again for each slice:
 //
 //   KeyTable table;
 //   do {
-//     ...  // table.Add(side, record) for all records of both sides
-//     ...  // table.ForEachDifference(...), or table.Find(key)
+//     ...  // table.Replay(...) until it returns kDone; with kReadLogs, table.Add(side, record) for all records
+//     ...  // table.ForEachDifference(...)
 //   } while (table.NextSlice());
 #pragma once
 
@@ -17,6 +18,7 @@
 #include <memory>
 #include <utility>
 
+#include "fetcher/client/key_spill.h"
 #include "log/record.h"
 
 namespace slipstream {
@@ -32,43 +34,67 @@ struct LastOfKey {
 
 struct KeyEntry {
   LastOfKey source, copy;
+  bool is_found = false;  // for the caller: the source has the copy's last record too
 
   bool differs() const { return source.value != copy.value; }  // a tombstone equals no record
   bool is_only_in_copy() const { return copy.is_live() && !source.is_live(); }
+};
+
+// What the caller knows about a record of the source when it adds it, and gets back when it is replayed.
+struct RecordRemark {
+  int64_t number = 0;
+  uint32_t bytes = 0;
+  bool follows_hole = false;
 };
 
 // Knows a key by 128 bits of its SHA-256, so the size of keys does not matter. To name a key, read its record again.
 class KeyTable {
  public:
   enum class Side : uint8_t { kSource, kCopy };
-  static constexpr size_t kKeysMax = 1'600'000;  // 136 MB, and half as much again while the table grows
+  enum class Replayed : uint8_t { kSome, kDone, kReadLogs };
+  using Digest = std::pair<uint64_t, uint64_t>;  // the first half decides about the slice
+  using OnSource = absl::FunctionRef<void(KeyEntry&, const RecordRemark&)>;
+  static constexpr size_t kKeysMax = 1'600'000;  // 153 MB, and half as much again while the table grows
 
-  explicit KeyTable(size_t keys_max = kKeysMax);  // REQUIRES: at least 1
-  ~KeyTable();
+  explicit KeyTable(size_t keys_max = kKeysMax, KeySpill::Options spill = {});  // REQUIRES: at least 1 key
 
-  // Ignores a record without a key, or with a key of another slice. The highest offset counts, whatever the order of
-  // the calls. A full table narrows its slice, and leaves the keys that it drops to a later one.
-  void Add(Side side, const Record& record);
+  static Digest DigestOf(ByteSpan key);
 
-  // Returns nullptr for a key of another slice, or one that neither side has. Valid until the next Add or NextSlice.
-  const KeyEntry* Find(ByteSpan key) const;
+  // Returns the key's entry, valid until the next call; nullptr: the record has no key, or one of another slice. The
+  // highest offset counts, whatever the order of the calls. A full table narrows its slice, and leaves the keys that it
+  // drops to a later one.
+  KeyEntry* Add(Side side, const Record& record, const RecordRemark& remark = {});
+
+  // Fills the slice with some milliseconds' worth of the records that were added during earlier slices. Calls
+  // `on_source` for each one of the source that Add has returned no entry for; those of one key come in order.
+  // After kDone the caller may add newer records. kReadLogs: the slice is empty, and the caller must add all records.
+  Replayed Replay(OnSource on_source);
+
   // Visits the keys of this slice whose last values differ, in no particular order.
-  void ForEachDifference(absl::FunctionRef<void(const KeyEntry&)> visit) const;
+  void ForEachDifference(absl::FunctionRef<void(const Digest&, const KeyEntry&)> visit) const;
   size_t size() const { return entries_.size(); }  // the keys of this slice, also the deleted ones
 
   // Empties the table. Returns false if this slice was the last: each key has then been in exactly one.
   bool NextSlice();
 
  private:
-  using Digest = std::pair<uint64_t, uint64_t>;  // the first half decides about the slice
-  class Hasher;
+  struct Hashed;
 
+  // Returns nullptr if the key is of another slice, also after narrowing this one.
+  KeyEntry* Insert(const Hashed& record);
   void Narrow();
+  void Spill(const Hashed& record);
+  // Makes the slice one bucket wider; false: it is wide enough.
+  bool Widen();
 
   const size_t keys_max_;
-  std::unique_ptr<Hasher> hasher_;
+  const KeySpill::Options spill_options_;
   uint64_t first_ = 0, last_ = std::numeric_limits<uint64_t>::max();  // of the slice
   absl::flat_hash_map<Digest, KeyEntry> entries_;
+  std::unique_ptr<KeySpill> spill_;  // nullptr: there is only one slice so far, or it has failed
+  bool has_spill_failed_ = false;
+  bool is_replaying_ = false;
+  size_t bucket_ = 0, chunk_ = 0;  // that are replayed next
 };
 
 }  // namespace slipstream

@@ -3,6 +3,8 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/post.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -74,37 +76,57 @@ asio::awaitable<absl::Status> StaleKeys::CheckSourceHasAll(const Copy& copy) {
 }
 
 asio::awaitable<absl::StatusOr<int64_t>> StaleKeys::Find(Copy copy, Sink& sink) {
-  KeyTable table(config_.limits.repair_keys_max > 0 ? config_.limits.repair_keys_max : KeyTable::kKeysMax);
+  const size_t keys_max = config_.limits.repair_keys_max > 0 ? config_.limits.repair_keys_max : KeyTable::kKeysMax;
+  KeyTable table(keys_max);
+  Found stale;
+  int64_t unproven = 0;
+  for (bool goes_on = true; goes_on;) {
+    SLIP_CO_RETURN_IF_ERROR(co_await FillSlice(copy, table, sink));
+    table.ForEachDifference([&](const KeyTable::Digest& digest, const KeyEntry& key) {
+      if (!IsStaleKey(key, copy.copied_to)) return;
+      if (key.copy.offset < copy.known_from)
+        ++unproven;
+      else
+        stale.emplace_back(key.copy.offset, digest);
+    });
+    goes_on = table.NextSlice();
+    if (stale.empty() || (goes_on && stale.size() < keys_max / 2)) continue;
+    SLIP_CO_RETURN_IF_ERROR(co_await Name(copy, stale, sink));
+    stale.clear();
+  }
+  co_return unproven;
+}
+
+asio::awaitable<absl::Status> StaleKeys::FillSlice(const Copy& copy, KeyTable& table, Sink& sink) {
+  for (;;) {
+    const KeyTable::Replayed replayed = table.Replay([](KeyEntry&, const RecordRemark&) {});
+    if (replayed == KeyTable::Replayed::kDone) co_return absl::OkStatus();
+    if (replayed == KeyTable::Replayed::kReadLogs) break;
+    co_await asio::post(tasks_.io(), asio::use_awaitable);  // other partitions continue
+    SLIP_CO_RETURN_IF_ERROR(co_await sink.AfterBatch());
+    if (tasks_.cancelled()) co_return absl::AbortedError("stopped");
+  }
   const Visit add_copied = [&](const Record& record) { table.Add(KeyTable::Side::kCopy, record); };
   const Visit add_of_source = [&](const Record& record) { table.Add(KeyTable::Side::kSource, record); };
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await target_.StartOf(copy.target));
+  SLIP_CO_RETURN_IF_ERROR(co_await Read(target_, copy.target, start, copy.target_end, add_copied, sink));
+  // No end that is known beforehand will do: while the log is read, a key may move beyond it, and the cleaner may
+  // remove its older record.
+  co_return co_await Read(source_, copy.source, Offset{0}, std::nullopt, add_of_source, sink);
+}
+
+asio::awaitable<absl::Status> StaleKeys::Name(const Copy& copy, Found& stale, Sink& sink) {
+  std::sort(stale.begin(), stale.end());
+  auto next = stale.begin();
   const Visit name_stale = [&](const Record& record) {
-    const KeyEntry* const key = record.key ? table.Find(*record.key) : nullptr;
-    if (key != nullptr && key->copy.offset == record.offset && IsStaleKey(*key, copy.copied_to))
-      sink.OnStaleKey(record);
+    while (next != stale.end() && next->first < record.offset) ++next;
+    if (next == stale.end() || next->first != record.offset) return;
+    if (record.key && KeyTable::DigestOf(*record.key) == next->second) sink.OnStaleKey(record);
   };
-  int64_t unproven = 0;
-  do {
-    SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
-    SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await target_.StartOf(copy.target));
-    SLIP_CO_RETURN_IF_ERROR(co_await Read(target_, copy.target, start, copy.target_end, add_copied, sink));
-    // No end that is known beforehand will do: while the log is read, a key may move beyond it, and the cleaner may
-    // remove its older record.
-    SLIP_CO_RETURN_IF_ERROR(co_await Read(source_, copy.source, Offset{0}, std::nullopt, add_of_source, sink));
-    Offset first = copy.target_end, end = start;
-    table.ForEachDifference([&](const KeyEntry& key) {
-      if (!IsStaleKey(key, copy.copied_to)) return;
-      if (key.copy.offset < copy.known_from) {
-        ++unproven;
-        return;
-      }
-      first = std::min(first, key.copy.offset);
-      end = std::max(end, key.copy.offset + 1);
-    });
-    if (first >= end) continue;
-    SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
-    SLIP_CO_RETURN_IF_ERROR(co_await Read(target_, copy.target, first, end, name_stale, sink));
-  } while (table.NextSlice());
-  co_return unproven;
+  const Offset first = stale.front().first, end = stale.back().first + 1;
+  SLIP_CO_RETURN_IF_ERROR(co_await CheckSourceHasAll(copy));
+  co_return co_await Read(target_, copy.target, first, end, name_stale, sink);
 }
 
 asio::awaitable<absl::Status> StaleKeys::Read(PartitionReader& reader, TopicPartition partition, Offset start,

@@ -4,6 +4,8 @@
 #include <absl/status/statusor.h>
 
 #include <functional>
+#include <utility>
+#include <vector>
 
 #include "fetcher/client/key_table.h"
 #include "fetcher/client/partition_reader.h"
@@ -33,7 +35,7 @@ class StaleKeys {
 
   // Returns kFailedPrecondition unless compaction alone has removed records of the source, and will remove the copy's.
   asio::awaitable<absl::Status> CheckTopics(TopicPartition source, TopicPartition target);
-  // Reads both logs once for each MirrorLimits::repair_keys_max keys, and gives each stale key to `sink` once.
+  // Reads both logs, as often as KeyTable needs it, and gives each stale key to `sink` once.
   // Returns the number of keys that only the copy has, but that are older than Copy::known_from. They are not stale.
   // REQUIRES: CheckTopics has succeeded.
   asio::awaitable<absl::StatusOr<int64_t>> Find(Copy copy, Sink& sink);
@@ -42,7 +44,11 @@ class StaleKeys {
 
  private:
   using Visit = std::function<void(const Record&)>;
+  using Found = std::vector<std::pair<Offset, KeyTable::Digest>>;  // the last records of keys at the target
 
+  asio::awaitable<absl::Status> FillSlice(const Copy& copy, KeyTable& table, Sink& sink);
+  // Reads these records again, and gives them to `sink`. REQUIRES: there is one.
+  asio::awaitable<absl::Status> Name(const Copy& copy, Found& stale, Sink& sink);
   asio::awaitable<absl::Status> CheckSourceHasAll(const Copy& copy);
   // Reads up to `end`, or with nullopt until a response reaches the last stable offset that it names itself.
   asio::awaitable<absl::Status> Read(PartitionReader& reader, TopicPartition partition, Offset start,

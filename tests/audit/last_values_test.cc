@@ -37,15 +37,19 @@ struct KeyedLog {
 
 // Returns the keys only in the source, with another value and only in the copy, and the lag if a key waits.
 std::string JudgeLogs(const std::string& in_source, const std::string& in_copy, int64_t noted = 0,
-                      size_t keys_max = 100) {
+                      size_t keys_max = 100, const KeySpill::Options& spill = {}) {
   const KeyedLog source(in_source), copy(in_copy);
-  LastValues values(Offset{noted}, Offset{1000}, keys_max);
+  LastValues values(Offset{noted}, Offset{1000}, keys_max, spill);
+  const LastValues::MayLack may_lack{.source = source.start() > Offset{0}, .copy = copy.start() > Offset{0}};
   KeyVerdict verdict;
   do {
-    copy.Read([&](const Record& record, bool) { values.AddOfCopy(record); });
-    source.Read([&](const Record& record, bool follows_hole) { values.AddOfSource(record, follows_hole); });
-    values.Judge(source.start() > Offset{0}, copy.start() > Offset{0}, verdict);
+    if (!values.Replay([](int64_t) {})) {
+      copy.Read([&](const Record& record, bool) { values.AddOfCopy(record); });
+      source.Read([&](const Record& record, bool follows_hole) { values.AddOfSource(record, follows_hole); });
+    }
+    values.Judge(may_lack, verdict);
   } while (values.NextSlice());
+  values.Conclude(may_lack, verdict);
   std::string text;
   for (const auto& [keys, log] : {std::pair(verdict.only_in_source, &source), std::pair(verdict.other_value, &source),
                                   std::pair(verdict.only_in_copy, &copy)}) {
@@ -89,8 +93,24 @@ TEST(LastValuesTest, OnlyKeysBeforeAllCommonOnesMayHaveExpired) {
 }
 
 TEST(LastValuesTest, SlicesFindWhatOneTableFinds) {
-  for (const size_t keys_max : {1, 2, 5, 100})
-    EXPECT_EQ(JudgeLogs(". a1 b1 c1 d2 e1 n1 a2", "a1 u1 v1 w1 x1 y1 c1 d1 e1", /*noted=*/6, keys_max), "b|d|uvw+5|2");
+  const KeySpill::Options without_room{.directory = "/dev/null", .chunk_items = 1};
+  for (const KeySpill::Options& spill : {KeySpill::Options(), without_room}) {
+    for (const size_t keys_max : {1, 2, 5, 100}) {
+      EXPECT_EQ(JudgeLogs(". a1 b1 c1 d2 e1 n1 a2", "a1 u1 v1 w1 x1 y1 c1 d1 e1", /*noted=*/6, keys_max, spill),
+                "b|d|uvw+5|2");
+      EXPECT_EQ(JudgeLogs("a1 b1 c1 d1 e1 a2 f1 b-", "a1 b1 c1 d1 e1", /*noted=*/0, keys_max, spill), "|||3");
+    }
+  }
+}
+
+// One of the two keys is in the earlier slice.
+TEST(LastValuesTest, NoSliceExcusesAKeyForLackOfTheOthers) {
+  for (const auto& [odd, common] : {std::pair("a", "b"), std::pair("b", "a")}) {
+    const std::string one = absl::StrCat(odd, "1 "), both = absl::StrCat(common, "1 ");
+    EXPECT_EQ(JudgeLogs(one + both, both, /*noted=*/0, /*keys_max=*/1), absl::StrCat(odd, "|||0"));
+    EXPECT_EQ(JudgeLogs(both + one, "_ " + both, /*noted=*/2, /*keys_max=*/1), absl::StrCat(odd, "|||0"));
+    EXPECT_EQ(JudgeLogs("_ " + both, both + one, /*noted=*/0, /*keys_max=*/1), absl::StrCat("||", odd, "|0"));
+  }
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <absl/strings/strip.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
@@ -49,6 +50,11 @@ asio::awaitable<absl::Status> ComparedCluster::Open() {
   co_return CannotStart(found);
 }
 
+asio::awaitable<absl::Status> ComparedCluster::OpenLike(const ComparedCluster& first) {
+  topic_ids_ = first.topic_ids_;
+  co_return co_await cluster_.Bootstrap();
+}
+
 void ComparedCluster::Close() {
   ahead_.Close();
   reader_.Close();
@@ -56,11 +62,12 @@ void ComparedCluster::Close() {
 }
 
 asio::awaitable<void> ComparedCluster::Expect(std::vector<TopicPartition> partitions, bool reads_all) {
-  expected_ = std::move(partitions);
+  present_ = expected_.size();  // fetches that are under way know the earlier ones by their numbers
+  std::ranges::move(partitions, std::back_inserter(expected_));
   fetch_range_ = IgnoreRange;
   if (reads_all) fetch_range_ = std::bind_front(&ReadAhead::SetRange, &ahead_);
-  co_await offsets_.LookUp(0, fetch_range_);
-  ahead_.Begin(0);
+  co_await offsets_.LookUp(present_, fetch_range_);
+  ahead_.Begin(present_);
 }
 
 asio::awaitable<absl::Status> ComparedCluster::Begin(TopicPartition partition, TimePoint not_before,

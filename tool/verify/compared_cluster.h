@@ -27,12 +27,14 @@ class ComparedCluster {
 
   // Errors carry ExitCode::kCannotStart.
   asio::awaitable<absl::Status> Open();
+  // The same for a further thread: topics must be those that `first` has seen at its Open.
+  asio::awaitable<absl::Status> OpenLike(const ComparedCluster& first);
   const ClusterMetadata& metadata() const { return cluster_.metadata(); }
   const ClientConfig& client() const { return client_; }
   bool online() const { return online_; }  // at the last request for metadata; for any thread
 
   // Names the partitions that will be compared, and looks up the first ones. `reads_all`: their records will be read.
-  // Call it once.
+  // A further call gives up the partitions of the earlier ones.
   asio::awaitable<void> Expect(std::vector<TopicPartition> partitions, bool reads_all);
   // Makes it the present partition, and finds bounds that were asked for at `not_before` or later.
   // REQUIRES: it is expected, and comes after the last one.

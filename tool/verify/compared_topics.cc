@@ -56,6 +56,7 @@ asio::awaitable<void> ComparedTopics::Ask() {
   for (const auto& [from, to] : topics_) {
     in_a.push_back(from);
     in_b.push_back(to);
+    topic_ids_[from] = {a_.metadata().topics.at(from).topic_id, b_.metadata().topics.at(to).topic_id};
   }
   PoliciesByTopic of_a, of_b;
   TaskGroup all(io_);
@@ -129,13 +130,10 @@ const PositionNote* ComparedTopics::FindNote(const TopicPartition& partition) co
   const std::string& copy = topics_.at(partition.topic);
   const auto found = notes_.find({copy, partition.partition});
   if (found == notes_.end()) return nullptr;
-  const auto is_same = [](const Uuid& noted, const ClusterMetadata& cluster, const std::string& name) {
-    const auto topic = cluster.topics.find(name);
-    return topic != cluster.topics.end() && !AreDifferentTopics(noted, topic->second.topic_id);
-  };
+  const auto& [of_a, of_b] = topic_ids_.at(partition.topic);
   const PositionNote& note = found->second;
-  const bool is_valid = is_same(note.source_topic_id, a_.metadata(), partition.topic) &&
-                        is_same(note.target_topic_id, b_.metadata(), copy);
+  const bool is_valid =
+      !AreDifferentTopics(note.source_topic_id, of_a) && !AreDifferentTopics(note.target_topic_id, of_b);
   return is_valid ? &note : nullptr;
 }
 

@@ -15,7 +15,8 @@
 
 namespace slipstream {
 
-// A is the source, B its copy. Topics and partitions have A's names. Used on one thread.
+// A is the source, B its copy. Topics and partitions have A's names. Used on one thread, but after Ask any
+// thread may call the const functions.
 class ComparedTopics {
  public:
   using Refusals = std::map<std::string, absl::Status>;
@@ -49,7 +50,8 @@ class ComparedTopics {
   Admin a_, b_;
   const MirroredTopics topics_;
   std::set<std::string> compacted_, only_compacted_;
-  NotesByPartition notes_;  // by B's names
+  NotesByPartition notes_;                                  // by B's names
+  std::map<std::string, std::pair<Uuid, Uuid>> topic_ids_;  // in A and B, at the time of Ask
 };
 
 }  // namespace slipstream

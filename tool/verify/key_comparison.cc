@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <functional>
 #include <limits>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "fetcher/client/fetched_batches.h"
 #include "log/status.h"
@@ -18,6 +20,7 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kKeyBytesShown = 60;
+constexpr size_t kKeysOfThreadMin = 200'000;
 constexpr int kLaterEndsMax = 5;  // for a source that grows all the time
 constexpr Offset kBeyondAnyEnd{std::numeric_limits<int64_t>::max()};
 
@@ -41,7 +44,7 @@ asio::awaitable<std::string> NameKeys(ComparedCluster& cluster, const DifferentK
 
 }  // namespace
 
-// Reads the committed records of a cluster's present partition, once for each slice of the keys.
+// Reads the committed records of a cluster's present partition.
 class KeyComparison::LogScan {
  public:
   LogScan(ComparedCluster& cluster, const PartitionBounds& bounds)
@@ -70,7 +73,9 @@ class KeyComparison::LogScan {
   asio::awaitable<absl::Status> Extend(ComparedCluster::TimePoint not_before) {
     return cluster_.LookUpLaterEnd(not_before, kBeyondAnyEnd, end_);
   }
+  // Makes the next Read begin at the start.
   asio::awaitable<absl::Status> Rewind() {
+    if (!std::exchange(was_begun_, true)) co_return absl::OkStatus();
     is_first_time_ = false;
     SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUpStart(start_));
     if (start_ > Offset{0}) first_hole_ = Offset{0};
@@ -98,34 +103,30 @@ class KeyComparison::LogScan {
   Offset start_, at_, end_;
   const ComparedCluster::TimePoint asked_at_;
   Offset first_hole_ = kBeyondAnyEnd;
-  bool is_first_time_ = true;
+  bool was_begun_ = false, is_first_time_ = true;
 };
 
-asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(TopicPartition in_a,
-                                                                              TopicPartition in_b) {
+asio::awaitable<absl::StatusOr<std::optional<Difference>>> KeyComparison::Run(TopicPartition in_a, TopicPartition in_b,
+                                                                              size_t threads) {
   PartitionBounds of_a, of_b;
   SLIP_CO_RETURN_IF_ERROR(co_await a_.Begin(in_a, ComparedCluster::TimePoint(), of_a));
   SLIP_CO_RETURN_IF_ERROR(co_await b_.Begin(in_b, of_a.received_at, of_b));  // an earlier end would look like a lag
   LogScan a(a_, of_a), b(b_, of_b);
-  LastValues values(topics_.CopiedTo(in_a, of_b), of_a.end);
-  has_common_record_ = false;
+  LastValues values(topics_.CopiedTo(in_a, of_b), of_a.end, std::max(KeyTable::kKeysMax / threads, kKeysOfThreadMin));
   KeyVerdict verdict;
-  for (;;) {
+  do {
     SLIP_CO_RETURN_IF_ERROR(co_await CompareSlice(in_a, a, b, values, verdict));
-    if (!values.NextSlice()) break;
-    SLIP_CO_RETURN_IF_ERROR(co_await a.Rewind());
-    SLIP_CO_RETURN_IF_ERROR(co_await b.Rewind());
-  }
-  if (verdict.only_in_copy.count > 0) with_further_keys_.insert(in_a.topic);
-  if (verdict.differs()) co_return co_await Describe(in_a, verdict);
+  } while (values.NextSlice());
+  values.Conclude(FindMayLack(in_a, a, b), verdict);
+  findings_.has_further_keys = verdict.only_in_copy.count > 0;
+  if (verdict.differences() > 0) co_return co_await Describe(in_a, verdict);
   const int64_t held_back = std::max<int64_t>(0, of_a.end - a.at());  // by an open transaction
   const int64_t lag = (verdict.pending > 0 ? values.lag() : 0) + held_back;
   if (lag > lag_max_.value_or(lag))
     co_return Difference{in_a, b.at(), lag == held_back ? "open transaction" : "end",
                          absl::StrCat("has ", lag, " more records"), absl::StrCat("ends at ", b.at().value)};
   CountOlder(in_a, verdict);
-  if (lag > 0) report_.AddBehind(in_a, /*in_a=*/false, b.at(), lag);
-  report_.CountPartition(in_a);
+  if (lag > 0) findings_.behind.push_back({.in_a = false, .end = b.at(), .lag = lag});
   co_return std::nullopt;
 }
 
@@ -134,23 +135,35 @@ asio::awaitable<absl::Status> KeyComparison::CompareSlice(const TopicPartition& 
   const std::function<void(const Record&)> add_of_b = [&](const Record& record) { values.AddOfCopy(record); };
   const std::function<void(const Record&)> add_of_a = [&](const Record& record) {
     if (!values.AddOfSource(record, a.FollowsHole(record))) return;
-    has_common_record_ = true;
-    const size_t bytes = record.key.value_or(ByteSpan()).size() + record.value.value_or(ByteSpan()).size();
-    report_.CountRecords(in_a, 1, static_cast<int64_t>(bytes));
+    CountCommon(std::ssize(record.key.value_or(ByteSpan())) + std::ssize(record.value.value_or(ByteSpan())));
   };
-  SLIP_CO_RETURN_IF_ERROR(co_await b.Read(add_of_b));
-  SLIP_CO_RETURN_IF_ERROR(co_await a.Extend(b.first_end_known_at()));  // B may have copies of newer records
+  if (!values.Replay([this](int64_t bytes) { CountCommon(bytes); })) {
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Rewind());
+    SLIP_CO_RETURN_IF_ERROR(co_await b.Rewind());
+    SLIP_CO_RETURN_IF_ERROR(co_await b.Read(add_of_b));
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Extend(b.first_end_known_at()));  // B may have copies of newer records
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Read(add_of_a));
+  }
   const KeyVerdict before = verdict;
   for (int round = 0;; ++round) {
-    SLIP_CO_RETURN_IF_ERROR(co_await a.Read(add_of_a));
     verdict = before;
-    values.Judge(a.start() > Offset{0}, b.start() > Offset{0} && !topics_.KeepsAllKeys(in_a.topic), verdict);
-    if (!verdict.differs() || round == kLaterEndsMax) co_return absl::OkStatus();
+    values.Judge(FindMayLack(in_a, a, b), verdict);
+    if (verdict.differences() == before.differences() || round == kLaterEndsMax) co_return absl::OkStatus();
     // While A was read, its cleaner may have removed a record because of a newer one beyond the end.
     const Offset end = a.end();
     SLIP_CO_RETURN_IF_ERROR(co_await a.Extend(std::chrono::steady_clock::now()));
     if (a.end() <= end) co_return absl::OkStatus();
+    SLIP_CO_RETURN_IF_ERROR(co_await a.Read(add_of_a));
   }
+}
+
+LastValues::MayLack KeyComparison::FindMayLack(const TopicPartition& in_a, const LogScan& a, const LogScan& b) const {
+  return {.source = a.start() > Offset{0}, .copy = b.start() > Offset{0} && !topics_.KeepsAllKeys(in_a.topic)};
+}
+
+void KeyComparison::CountCommon(int64_t bytes) {
+  has_common_record_ = true;
+  findings_.CountRecords(1, bytes);
 }
 
 asio::awaitable<Difference> KeyComparison::Describe(TopicPartition in_a, const KeyVerdict& verdict) {
@@ -171,16 +184,17 @@ asio::awaitable<Difference> KeyComparison::Describe(TopicPartition in_a, const K
 }
 
 void KeyComparison::CountOlder(const TopicPartition& in_a, const KeyVerdict& verdict) {
-  report_.CountStart(verdict.older_in_copy.count > 0, verdict.older_in_source.count > 0);
+  findings_.a_begins_later = verdict.older_in_copy.count > 0;
+  findings_.b_begins_later = verdict.older_in_source.count > 0;
   for (const DifferentKeys* const keys : {&verdict.older_in_source, &verdict.older_in_copy})
     if (keys->count > 0)
-      report_.AddOlder({.partition = in_a,
-                        .in_a = keys == &verdict.older_in_source,
-                        .from = keys->named.front(),
-                        .count = keys->count,
-                        .unit = OlderRecords::Unit::kKeys,
-                        .are_all = !has_common_record_,
-                        .newest = verdict.newest_of_older});
+      findings_.older.push_back({.partition = in_a,
+                                 .in_a = keys == &verdict.older_in_source,
+                                 .from = keys->named.front(),
+                                 .count = keys->count,
+                                 .unit = OlderRecords::Unit::kKeys,
+                                 .are_all = !has_common_record_,
+                                 .newest = verdict.newest_of_older});
 }
 
 }  // namespace slipstream

@@ -5,209 +5,31 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <deque>
+#include <chrono>
 #include <iterator>
-#include <limits>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "audit/batch_difference.h"
-#include "audit/read_record.h"
-#include "fetcher/client/record_fingerprint.h"
 #include "log/status.h"
 #include "log/task_group.h"
-#include "mirror/records/outgoing_records.h"
+#include "log/thread_load.h"
 #include "mirror/topic_renaming.h"
 #include "tool/exit_code.h"
 #include "tool/run_main.h"
 #include "tool/verify/compared_cluster.h"
 #include "tool/verify/compared_topics.h"
+#include "tool/verify/comparing_threads.h"
 #include "tool/verify/key_comparison.h"
+#include "tool/verify/ordered_comparison.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/verify_report.h"
 
 namespace slipstream {
 namespace {
-
-constexpr size_t kRowLength = 16;
-
-// The committed records of a partition, in order, up to the end that it had when Begin or ReadNewer was called:
-// producers may write faster than a distant cluster is read.
-class RecordStream {
- public:
-  RecordStream(ComparedCluster& cluster, TopicPartition partition)
-      : cluster_(cluster), partition_(std::move(partition)) {}
-
-  // Finds the partition's bounds at `not_before` or later.
-  asio::awaitable<absl::Status> Begin(ComparedCluster::TimePoint not_before) {
-    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Begin(partition_, not_before, bounds_));
-    at_ = bounds_.start;
-    end_ = bounds_.end;
-    co_return absl::OkStatus();
-  }
-  // Makes the records available that were committed until `not_before`.
-  asio::awaitable<absl::Status> ReadNewer(ComparedCluster::TimePoint not_before) {
-    const Offset never_enough{std::numeric_limits<int64_t>::max()};
-    SLIP_CO_RETURN_IF_ERROR(co_await cluster_.LookUpLaterEnd(not_before, never_enough, end_));
-    held_back_ = 0;
-    co_return co_await Fill(1);
-  }
-  // Makes at least `count` records available, or as many as there are.
-  asio::awaitable<absl::Status> Fill(size_t count) {
-    while (records_.size() < count && at_ < end_) {
-      SLIP_CO_RETURN_IF_ERROR(co_await cluster_.Read(at_, fetched_));
-      const absl::Status visited = ForEachCopiedRecord(*fetched_.data, fetched_.from, [&](const Record& record) {
-        if (record.offset >= at_ && record.offset < end_) records_.push_back(ReadRecord::Of(record));
-      });
-      if (!visited.ok()) co_return Annotate(visited, partition_.ToString());
-      const Offset before = at_;
-      at_ = std::min(fetched_.next, end_);
-      if (at_ > before) continue;
-      held_back_ = end_ - at_;
-      end_ = at_;
-    }
-    co_return absl::OkStatus();
-  }
-  std::deque<ReadRecord>& records() { return records_; }
-  const PartitionBounds& bounds() const { return bounds_; }
-  Offset start() const { return bounds_.start; }
-  ComparedCluster::TimePoint end_known_at() const { return bounds_.received_at; }
-  Offset end() const { return at_; }
-  int64_t held_back() const { return held_back_; }  // offsets after an open transaction
-
- private:
-  ComparedCluster& cluster_;
-  FetchedStretch fetched_;
-  const TopicPartition partition_;
-  PartitionBounds bounds_;
-  Offset at_, end_;
-  int64_t held_back_ = 0;
-  std::deque<ReadRecord> records_;
-};
-
-// Drops the records before the row that `other` begins with, and returns how many these were. nullopt: there is no such
-// row, and none is dropped.
-asio::awaitable<absl::StatusOr<std::optional<int64_t>>> SkipToStartOf(RecordStream& other, RecordStream& stream) {
-  std::vector<RecordFingerprint> row;
-  for (size_t i = 0; i < std::min(kRowLength, other.records().size()); ++i) row.push_back(other.records()[i].print);
-  if (row.empty()) co_return 0;
-  RecordRowFinder finder(row);
-  for (size_t i = 0;; ++i) {
-    SLIP_CO_RETURN_IF_ERROR(co_await stream.Fill(i + 1));
-    if (i >= stream.records().size()) co_return std::nullopt;
-    if (!finder.Add(stream.records()[i].print)) continue;
-    const auto skipped = static_cast<std::ptrdiff_t>(i + 1 - row.size());
-    stream.records().erase(stream.records().begin(), stream.records().begin() + skipped);
-    co_return skipped;
-  }
-}
-
-// Drops the records below `end`, which the other side has deleted together with all its others.
-asio::awaitable<absl::Status> DropBelow(Offset end, RecordStream& stream, OlderRecords& older) {
-  for (std::deque<ReadRecord>& records = stream.records();; records.pop_front()) {
-    if (records.empty()) SLIP_CO_RETURN_IF_ERROR(co_await stream.Fill(1));
-    if (records.empty() || records.front().offset >= end) co_return absl::OkStatus();
-    ++older.count;
-    older.are_all = true;
-    older.newest = std::max(older.newest, records.front().print.timestamp);
-  }
-}
-
-// Compares keys, values, headers, timestamps and order of committed records. A is the source, B its copy. One side may
-// begin earlier than the other. B may lack up to `lag_max` of the newest records, but must not have more than A.
-class RecordComparison {
- public:
-  // All outlive this.
-  RecordComparison(ComparedCluster& a, ComparedCluster& b, const ComparedTopics& topics, std::optional<int64_t> lag_max,
-                   VerifyReport& report)
-      : a_(a), b_(b), topics_(topics), lag_max_(lag_max), report_(report) {}
-
-  // Returns the first difference; nullopt: there is none.
-  asio::awaitable<absl::StatusOr<std::optional<Difference>>> Run(TopicPartition in_a, TopicPartition in_b);
-
- private:
-  ComparedCluster& a_;
-  ComparedCluster& b_;
-  const ComparedTopics& topics_;
-  std::optional<int64_t> lag_max_;
-  VerifyReport& report_;
-};
-
-asio::awaitable<absl::StatusOr<std::optional<Difference>>> RecordComparison::Run(TopicPartition in_a,
-                                                                                 TopicPartition in_b) {
-  RecordStream a(a_, in_a), b(b_, in_b);
-  SLIP_CO_RETURN_IF_ERROR(co_await a.Begin(ComparedCluster::TimePoint()));
-  SLIP_CO_RETURN_IF_ERROR(co_await b.Begin(a.end_known_at()));  // an earlier end of B would look like a lag
-  for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(kRowLength));
-  OlderRecords older{.partition = in_a, .from = a.records().empty() ? a.start() : a.records().front().offset};
-  if (b.records().empty() && b.start() > Offset{0}) {
-    const Offset deleted_to = topics_.CopiedTo(in_a, b.bounds());
-    SLIP_CO_RETURN_IF_ERROR(co_await DropBelow(deleted_to, a, older));
-  }
-  if (!a.records().empty() && !b.records().empty() && a.records().front().print != b.records().front().print) {
-    const Offset first_of_b = b.records().front().offset;
-    absl::StatusOr<std::optional<int64_t>> skipped = co_await SkipToStartOf(a, b);
-    older.in_a = !skipped.ok() || !*skipped;
-    if (!older.in_a) older.from = first_of_b;
-    if (skipped.ok() && !*skipped) {
-      skipped = co_await SkipToStartOf(b, a);
-      // Nothing has expired in B, so it never had them.
-      if (skipped.ok() && *skipped && b.start() == Offset{0})
-        co_return Difference{in_a, a.start(), "beginning", absl::StrCat("has ", **skipped, " more records"),
-                             "begins later"};
-    }
-    if (!skipped.ok()) co_return skipped.status();
-    if (!*skipped) co_return Explain(in_a, a.records().front(), b.records().front());
-    older.count = **skipped;
-  }
-  report_.CountStart(older.count > 0 && !older.in_a, older.count > 0 && older.in_a);
-  report_.AddOlder(older);
-  // Without any record in A there is nothing that says where B's records belong.
-  const bool a_has_expired = a.records().empty() && a.start() > Offset{0};
-  bool a_was_behind = false;
-  for (;;) {
-    for (RecordStream* stream : {&a, &b}) SLIP_CO_RETURN_IF_ERROR(co_await stream->Fill(1));
-    // B's end was read later than A's, so B may have copies of newer records. A has these records now.
-    if (a.records().empty() && !b.records().empty() && !a_has_expired) {
-      a_was_behind = true;
-      SLIP_CO_RETURN_IF_ERROR(co_await a.ReadNewer(b.end_known_at()));
-    }
-    const size_t both = std::min(a.records().size(), b.records().size());
-    if (both == 0) break;
-    int64_t bytes = 0;
-    for (size_t i = 0; i < both; ++i) {
-      if (a.records()[i].print != b.records()[i].print) co_return Explain(in_a, a.records()[i], b.records()[i]);
-      bytes += a.records()[i].bytes;
-    }
-    const auto done = static_cast<std::ptrdiff_t>(both);
-    a.records().erase(a.records().begin(), a.records().begin() + done);
-    b.records().erase(b.records().begin(), b.records().begin() + done);
-    report_.CountRecords(in_a, static_cast<int64_t>(both), bytes);
-  }
-  const bool a_is_behind = a.records().empty();
-  RecordStream& ahead = a_is_behind ? b : a;
-  if (!ahead.records().empty() && (a_is_behind || !a_was_behind)) {
-    SLIP_CO_RETURN_IF_ERROR(co_await ahead.Fill(std::numeric_limits<size_t>::max()));
-    const auto lag = static_cast<int64_t>(ahead.records().size());
-    const Offset end = (a_is_behind ? a : b).end();
-    if ((a_is_behind && !a_has_expired) || lag > lag_max_.value_or(lag)) {
-      const std::string ends = absl::StrCat("ends at ", end.value),
-                        has_more = absl::StrCat("has ", lag, " more records");
-      co_return Difference{in_a, end, "end", a_is_behind ? ends : has_more, a_is_behind ? has_more : ends};
-    }
-    report_.AddBehind(in_a, a_is_behind, end, lag);
-  }
-  if (const int64_t waiting = a.held_back(); waiting > 0) {
-    if (waiting > lag_max_.value_or(waiting))
-      co_return Difference{in_a, a.end(), "open transaction", absl::StrCat("has ", waiting, " offsets behind it"),
-                           absl::StrCat("ends at ", b.end().value)};
-    report_.AddBehind(in_a, /*in_a=*/false, b.end(), waiting);
-  }
-  report_.CountPartition(in_a);
-  co_return std::nullopt;
-}
 
 // The partitions of A that are wanted, and those of them that B has, both with A's topic names.
 struct WantedPartitions {
@@ -254,64 +76,179 @@ asio::awaitable<absl::Status> OpenBoth(asio::io_context& io, ComparedCluster& a,
   co_return a_opened.ok() ? b_opened : a_opened;
 }
 
-// Compares all partitions that both have. Fails if a cluster cannot be reached any more.
-asio::awaitable<absl::Status> Compare(asio::io_context& io, const VerifyOrder& order, ComparedCluster& a,
-                                      ComparedCluster& b, VerifyReport& report) {
-  SLIP_CO_RETURN_IF_ERROR(co_await OpenBoth(io, a, b));
-  SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(order, a.metadata(), b.metadata()));
-  std::vector<TopicPartition> common;
-  std::ranges::set_intersection(wanted.in_a, wanted.in_b, std::back_inserter(common));
-  report.Begin(common.size(), {});
+// The partitions that both clusters have. All threads read it.
+struct CommonPartitions {
+  std::vector<TopicPartition> in_a, in_b;
+  std::optional<ComparedTopics> topics;
+};
+
+// One thread's connections to both clusters. Its calls block.
+class ClusterPair {
+ public:
+  // Both outlive this.
+  ClusterPair(const VerifyOrder& order, VerifyReport& report)
+      : order_(order),
+        report_(report),
+        a_(io_, order.a.brokers, order.a.client, "first cluster", ReadMode::kCommittedRecords),
+        b_(io_, order.b.brokers, order.b.client, "second cluster", ReadMode::kCommittedRecords) {}
+
+  // Opens the first thread's pair. The report gets what B lacks.
+  absl::Status Open(CommonPartitions& common) { return Await(FindCommon(common)); }
+  absl::Status OpenLike(const ClusterPair& first) {
+    SLIP_RETURN_IF_ERROR(Await(a_.OpenLike(first.a_)));
+    return Await(b_.OpenLike(first.b_));
+  }
+  // Compares `share`, and those that `threads` hands out afterwards. Fails if a cluster cannot be reached any more.
+  absl::Status Compare(const CommonPartitions& common, ComparingThreads& threads, ComparingThreads::Share share) {
+    for (std::optional<ComparingThreads::Share> next = std::move(share); next; next = threads.Next()) {
+      share_ = *std::move(next);
+      SLIP_RETURN_IF_ERROR(Await(CompareShare(common, threads)));
+    }
+    return absl::OkStatus();
+  }
+  absl::Status Await(asio::awaitable<absl::Status> work) {
+    io_.restart();
+    return RunMain(io_, std::move(work));
+  }
+  void Close() {
+    a_.Close();
+    b_.Close();
+    io_.restart();
+    io_.run();  // ends the fetches that are still under way
+  }
+
+ private:
+  asio::awaitable<absl::Status> FindCommon(CommonPartitions& common);
+  asio::awaitable<absl::Status> CompareShare(const CommonPartitions& common, ComparingThreads& threads);
+  asio::awaitable<absl::Status> ComparePartition(const CommonPartitions& common, ComparingThreads& threads,
+                                                 size_t number);
+  // Offers a part of the share to other threads now and then, until `task` is cancelled.
+  asio::awaitable<void> OfferShare(ComparingThreads& threads, TaskGroup& task);
+
+  const VerifyOrder& order_;
+  VerifyReport& report_;
+  asio::io_context io_{1};
+  ComparedCluster a_, b_;
+  ComparingThreads::Share share_;
+  size_t next_ = 0;  // in share_
+};
+
+asio::awaitable<absl::Status> ClusterPair::FindCommon(CommonPartitions& common) {
+  SLIP_CO_RETURN_IF_ERROR(co_await OpenBoth(io_, a_, b_));
+  SLIP_CO_ASSIGN_OR_RETURN(const WantedPartitions wanted, FindWanted(order_, a_.metadata(), b_.metadata()));
+  std::ranges::set_intersection(wanted.in_a, wanted.in_b, std::back_inserter(common.in_a));
+  report_.Begin(common.in_a.size(), {});
   for (const Difference& difference : FindLacking(wanted.in_a, wanted.in_b, /*side_is_a=*/true))
-    report.AddDifference(difference);
-  std::vector<TopicPartition> copies = common;
-  for (TopicPartition& copy : copies) copy = order.names.Of(copy);
+    report_.AddDifference(difference);
   MirroredTopics names;
-  for (size_t i = 0; i < common.size(); ++i) names.try_emplace(common[i].topic, copies[i].topic);
-  ComparedTopics topics(io, a, b, std::move(names));
+  for (const TopicPartition& partition : common.in_a)
+    names.try_emplace(partition.topic, common.in_b.emplace_back(order_.names.Of(partition)).topic);
+  ComparedTopics& topics = common.topics.emplace(io_, a_, b_, std::move(names));
   co_await topics.Ask();
   const ComparedTopics::Refusals forbidden =
-      co_await topics.FindForbidden(order.filter, order.names, a.client().security);
+      co_await topics.FindForbidden(order_.filter, order_.names, a_.client().security);
   for (const auto& [topic, why] : forbidden)
-    report.AddNotCompared({topic, 0}, WithExitCode(why, ExitCode::kDivergence));
-  RecordComparison comparison(a, b, topics, order.options.lag_max, report);
-  KeyComparison keys(a, b, topics, order.options.lag_max, report);
-  TaskGroup both(io);
-  both.Spawn(a.Expect(common, /*reads_all=*/true));
-  both.Spawn(b.Expect(copies, /*reads_all=*/true));
-  co_await both.WaitForAll();
-  for (size_t i = 0; i < common.size(); ++i) {
-    const TopicPartition &partition = common[i], &in_b = copies[i];
-    absl::StatusOr<std::optional<Difference>> compared;
-    if (topics.IsCompacted(partition.topic))
-      compared = co_await keys.Run(partition, in_b);
-    else
-      compared = co_await comparison.Run(partition, in_b);
-    if (compared.ok()) {
-      if (*compared) report.AddDifference(**compared);
-      continue;
-    }
-    absl::Status why = co_await a.CheckTopic(partition);
-    why.Update(co_await b.CheckTopic(in_b));
-    why.Update(compared.status());
-    if (!a.online() || !b.online()) co_return NamePartition(why, partition);
-    report.AddNotCompared(partition, NamePartition(why, partition));
-  }
-  co_await topics.ExplainFurtherKeys(keys.with_further_keys());
+    report_.AddNotCompared({topic, 0}, WithExitCode(why, ExitCode::kDivergence));
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ClusterPair::CompareShare(const CommonPartitions& common, ComparingThreads& threads) {
+  if (share_.empty()) co_return absl::OkStatus();
+  std::vector<TopicPartition> in_a, in_b;
+  for (const size_t number : share_) {
+    in_a.push_back(common.in_a[number]);
+    in_b.push_back(common.in_b[number]);
+  }
+  TaskGroup beside(io_);
+  beside.Spawn(a_.Expect(std::move(in_a), /*reads_all=*/true));
+  beside.Spawn(b_.Expect(std::move(in_b), /*reads_all=*/true));
+  co_await beside.WaitForAll();
+  next_ = 0;
+  beside.Spawn(OfferShare(threads, beside));
+  absl::Status compared;
+  while (compared.ok() && next_ < share_.size() && !threads.is_stopping()) {
+    const size_t number = share_[next_++];
+    compared = co_await ComparePartition(common, threads, number);
+  }
+  beside.Cancel();
+  co_await beside.WaitForAll();
+  co_return compared;
+}
+
+asio::awaitable<absl::Status> ClusterPair::ComparePartition(const CommonPartitions& common, ComparingThreads& threads,
+                                                            size_t number) {
+  const TopicPartition &in_a = common.in_a[number], &in_b = common.in_b[number];
+  PartitionFindings findings(report_, in_a);
+  KeyComparison keys(a_, b_, *common.topics, order_.options.lag_max, findings);
+  OrderedComparison records(a_, b_, *common.topics, order_.options.lag_max, findings);
+  absl::StatusOr<std::optional<Difference>> compared;
+  if (common.topics->IsCompacted(in_a.topic))
+    compared = co_await keys.Run(in_a, in_b, threads.count());
+  else
+    compared = co_await records.Run(in_a, in_b);
+  if (compared.ok()) {
+    findings.difference = *std::move(compared);
+  } else {
+    absl::Status why = co_await a_.CheckTopic(in_a);
+    why.Update(co_await b_.CheckTopic(in_b));
+    why.Update(compared.status());
+    const bool is_offline = !a_.online() || !b_.online();
+    if ((is_offline || IsRetriable(why)) && threads.Stop()) {
+      findings.Retract();
+      co_return absl::OkStatus();
+    }
+    if (is_offline) co_return NamePartition(why, in_a);
+    findings.not_compared = NamePartition(why, in_a);
+  }
+  threads.Add(number, std::move(findings));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> ClusterPair::OfferShare(ComparingThreads& threads, TaskGroup& task) {
+  const auto began = std::chrono::steady_clock::now();
+  ThreadLoad load;
+  InterruptibleSleep pause(task);
+  while (!task.cancelled()) {
+    co_await pause.For(ThreadLoad::kWindow);
+    const bool is_overloaded = ThreadLoad::IsOverloaded(load.TakeShare());
+    // Another thread must connect, and fetches again what this one has read ahead.
+    const auto left = (std::chrono::steady_clock::now() - began) * static_cast<double>(share_.size() - next_) /
+                      static_cast<double>(std::max<size_t>(next_, 1));
+    if (!task.cancelled() && left >= ThreadLoad::kWindow) threads.Offer(share_, next_, is_overloaded);
+  }
+}
+
+asio::awaitable<absl::Status> ExplainKeysOf(ComparedTopics& topics, std::set<std::string> with_further_keys) {
+  co_await topics.ExplainFurtherKeys(std::move(with_further_keys));
+  co_return absl::OkStatus();
+}
+
+absl::Status CompareOnThreads(const VerifyOrder& order, ClusterPair& first, VerifyReport& report) {
+  CommonPartitions common;
+  SLIP_RETURN_IF_ERROR(first.Open(common));
+  const auto help = [&](ComparingThreads& all, ComparingThreads::Share share) {
+    ClusterPair pair(order, report);
+    absl::Status helped = pair.OpenLike(first);
+    if (helped.ok()) helped = pair.Compare(common, all, std::move(share));
+    if (!helped.ok()) all.Stop();
+    pair.Close();
+  };
+  const int32_t setting = order.options.threads.value_or(std::max(order.a.threads, order.b.threads));
+  ComparingThreads threads(common.in_a.size(), setting, help);
+  absl::Status compared = first.Compare(common, threads, threads.Start());
+  ComparingThreads::Share left = threads.Join();
+  if (compared.ok()) compared = first.Compare(common, threads, std::move(left));
+  std::set<std::string> with_further_keys = threads.ReportTheRest();
+  SLIP_RETURN_IF_ERROR(compared);
+  return first.Await(ExplainKeysOf(*common.topics, std::move(with_further_keys)));
 }
 
 }  // namespace
 
 absl::Status CompareRecords(const VerifyOrder& order, VerifyReport& report) {
-  asio::io_context io(1);
-  ComparedCluster a(io, order.a.brokers, order.a.client, "first cluster", ReadMode::kCommittedRecords);
-  ComparedCluster b(io, order.b.brokers, order.b.client, "second cluster", ReadMode::kCommittedRecords);
-  const absl::Status compared = RunMain(io, Compare(io, order, a, b, report));
-  a.Close();
-  b.Close();
-  io.restart();
-  io.run();  // ends the fetches that are still under way
+  ClusterPair first(order, report);
+  const absl::Status compared = CompareOnThreads(order, first, report);
+  first.Close();
   return compared;
 }
 

@@ -10,7 +10,7 @@ namespace slipstream {
 
 // Compares all wanted topics of A with B's. The report gets the first difference of each partition, and what B lacks.
 // Topics that A lacks are no difference, because the target of a mirror may have its own. But one that A forbids fails,
-// if it was copied or is named. KeyComparison has the compacted topics.
+// if it was copied or is named. KeyComparison has the compacted topics, OrderedComparison the others.
 absl::Status CompareRecords(const VerifyOrder& order, VerifyReport& report);
 
 }  // namespace slipstream

@@ -70,7 +70,7 @@ absl::StatusOr<std::string> ReadBrokersOfSide(const WrittenSide& written, bool h
   return std::string(pattern);
 }
 
-absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupFlags store) {
+absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupFlags store, int32_t& threads) {
   if (ReadAsBackupFile(login.config, store)) {
     store.config = login.config;
     store.login = login;
@@ -78,7 +78,7 @@ absl::StatusOr<ClientConfig> ReadLoginOfSide(const ClientOptions& login, BackupF
     SLIP_RETURN_IF_ERROR(ReadSettings(store, settings));
     return settings.backup.client;
   }
-  SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(login));
+  SLIP_ASSIGN_OR_RETURN(const ClientSettings read, ReadClientSettings(login, nullptr, &threads));
   if (!read.notice.empty()) PrintTrouble(read.notice);
   return read.client;
 }
@@ -118,7 +118,8 @@ absl::StatusOr<std::array<VerifiedSide, 2>> ReadVerifiedSides(const VerifyOption
                              : roles.empty() ? ClusterRole::kOnlyTarget
                                              : ClusterRole::kTarget;
     roles.push_back(role);
-    SLIP_ASSIGN_OR_RETURN(sides[i].client, ReadLoginOfSide({role, config, options.properties}, store));
+    SLIP_ASSIGN_OR_RETURN(sides[i].client,
+                          ReadLoginOfSide({role, config, options.properties}, store, sides[i].threads));
   }
   SLIP_RETURN_IF_ERROR(RefuseOtherProperties(options.properties, roles));
   return sides;

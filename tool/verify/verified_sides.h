@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "log/thread_load.h"
 #include "tool/backup/backup_settings.h"
 #include "tool/verify/partition_choice.h"
 #include "tool/verify/verify.h"
@@ -17,8 +18,9 @@ namespace slipstream {
 // A or B as given on the command line.
 struct VerifiedSide {
   std::string text;
-  std::vector<Endpoint> brokers;  // empty: log dirs
-  ClientConfig client;            // for the brokers
+  std::vector<Endpoint> brokers;       // empty: log dirs
+  ClientConfig client;                 // for the brokers
+  int32_t threads = kThreadsAsNeeded;  // copy.threads in its file
   std::optional<BackupSettings> backup;
 };
 

@@ -161,6 +161,11 @@ void AddVerifyFlags(CLI::App& command, VerifyOptions& options) {
                    "download its records and compare them, also with "
                    "those of `restore --target` in B; otherwise "
                    "only names, sizes and offsets are checked");
+  command
+      .add_option("--threads", options.threads,
+                  "threads that compare the records of two clusters, as copy.threads in a --config file; 0, the "
+                  "default: one, and more up to the CPU limit when they are busy")
+      ->check(CLI::Range(0, 64));
   CLI::Option* const complete = command.add_flag(
       "--complete", options.complete,
       "the gate before a cut-over: exit with code 0 only if all topics, partitions, settings and groups "

@@ -19,6 +19,7 @@ struct VerifyOptions {
   std::string third;               // a further word on the command line
   std::string source, target;      // brokers, in place of the first and the second side
   std::optional<int64_t> lag_max;  // in offsets: a side that is further behind differs
+  std::optional<int32_t> threads;  // copy.threads; it wins over the files
   bool records = false;            // compare records, not batches; of a backup: read them
   bool complete = false;           // prove that applications can move to B
   bool acls = false;               // the proof includes them
