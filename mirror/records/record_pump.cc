@@ -194,6 +194,7 @@ void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {
   const Flow& flow = *static_cast<Flow*>(cursor.owner);
   MirroredPartition& partition = flow.partition;
   owner_.OnChanging(partition);
+  if (event.kind == ReadEvent::Kind::kUnverified) room_.AvoidPauses();  // fetches name no topic ids
   switch (event.kind) {
     case ReadEvent::Kind::kInterrupted: partition.fetch_refusal = event.why; return partition.ForgetSourceEnd();
     case ReadEvent::Kind::kRefused: return owner_.StopPartition(partition, MirrorState::kFailed, event.why);

@@ -19,7 +19,7 @@ constexpr double kBeyondBudgetPart = 0.25;
 // Partitions resume in step with the confirmed bytes, so the work per byte has a bound however many are paused.
 constexpr size_t kResumedPerEvent = 2, kResumedAtOnceMax = 1024;
 constexpr int64_t kBytesPerResumed = 32 << 10;
-constexpr std::chrono::milliseconds kLateDelayMin{250};
+constexpr std::chrono::milliseconds kLateDelayMin{250}, kLateDelayAvoidingPauses{1'500};
 constexpr int kLateDelayFactor = 4;
 constexpr int64_t kBusyBytesMin = 1 << 20;
 
@@ -95,7 +95,7 @@ void TargetRoom::OnFetched(Share& share, bool has_records, bool has_backlog, Tim
   if (share.is_paused()) owner_.Pause(share);
   if (!has_records && !has_backlog) return;
   Divide(now);
-  if (IsOverBudget(share)) return PauseAll(account);
+  if (IsOverBudget(account)) return PauseAll(account);
   if (has_records || (share.is_paused() && !was_paused)) ResumeSome(account, kResumedPerEvent);
 }
 
@@ -122,7 +122,7 @@ void TargetRoom::PauseAll(Account& account) {
 }
 
 void TargetRoom::ResumeSome(Account& account, size_t count) {
-  if (pauses() && account.budget.used_bytes() > PartOfBytes(kResumePart, account.budget_bytes)) return;
+  if (IsOverBudget(account, kResumePart)) return;
   for (; count > 0 && !account.paused.empty(); --count) {
     Share& share = *account.paused.front();
     BecomeTurn(share, Share::Turn::kFetched);
@@ -132,9 +132,11 @@ void TargetRoom::ResumeSome(Account& account, size_t count) {
 
 void TargetRoom::Tick(TimePoint now) {
   Divide(now);
-  // The partitions that resumed last may bring no records, such as while their leader at the source is down.
-  for (auto& [broker, account] : accounts_)
+  for (auto& [broker, account] : accounts_) {
+    if (IsOverBudget(account)) PauseAll(account);
+    // The partitions that resumed last may bring no records, such as while their leader at the source is down.
     ResumeSome(account, account.budget.used_bytes() < kBusyBytesMin ? kResumedAtOnceMax : kResumedPerEvent);
+  }
 }
 
 void TargetRoom::Divide(TimePoint now) {
@@ -152,10 +154,11 @@ void TargetRoom::Divide(TimePoint now) {
   const Budgets budgets = DivideBudgets(needs, buffer_bytes(), PartOfBytes(kLinkPart, limits_.memory_bytes));
   total_budget_ = budgets.total_bytes;
   late_bytes_ = 0;
+  const auto late_delay = avoids_pauses_ ? kLateDelayAvoidingPauses : kLateDelayMin;
   auto bytes = budgets.bytes.begin();
   for (auto& [broker, account] : accounts_) {
     account.budget_bytes = accounts_.size() == 1 ? total_budget_ : *bytes++;
-    account.is_late = pauses() && account.budget.Delay(now) > kLateDelayMin + kLateDelayFactor * least_delay;
+    account.is_late = pauses() && account.budget.Delay(now) > late_delay + kLateDelayFactor * least_delay;
     if (account.is_late) late_bytes_ += account.budget.used_bytes();
   }
 }
@@ -174,18 +177,18 @@ bool TargetRoom::WantsCopy(const Share& share, int64_t held_bytes) const {
 }
 
 bool TargetRoom::Takes(const Share& share) const {
-  return !IsOverBudget(share) || share.account_->budget.used_bytes() - share.account_->budget_bytes <
-                                     PartOfBytes(kBeyondBudgetPart, buffer_bytes());
+  const Account* const account = share.account_;
+  return account == nullptr || !IsOverBudget(*account) ||
+         account->budget.used_bytes() - account->budget_bytes < PartOfBytes(kBeyondBudgetPart, buffer_bytes());
 }
 
-bool TargetRoom::IsOverBudget(const Share& share) const {
-  return pauses() && share.account_ != nullptr && share.account_->budget.used_bytes() >= share.account_->budget_bytes;
+// Brokers that are about as fast as each other wait together, which costs less than pauses.
+bool TargetRoom::IsOverBudget(const Account& account, double part) const {
+  return pauses() && account.is_late && account.budget.used_bytes() >= PartOfBytes(part, account.budget_bytes);
 }
 
 bool TargetRoom::has_broker_over_budget() const {
-  return pauses() && std::ranges::any_of(accounts_, [](const auto& each) {
-           return each.second.budget.used_bytes() > PartOfBytes(kResumePart, each.second.budget_bytes);
-         });
+  return std::ranges::any_of(accounts_, [this](const auto& each) { return IsOverBudget(each.second, kResumePart); });
 }
 
 bool TargetRoom::is_busy() const { return total_bytes_ >= std::min(kBusyBytesMin, buffer_bytes()); }

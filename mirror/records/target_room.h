@@ -52,6 +52,8 @@ class TargetRoom {
   // `owner` outlives this.
   TargetRoom(const Limits& limits, Owner& owner) : limits_(limits), owner_(owner), total_budget_(buffer_bytes()) {}
   void SetMemoryLimit(int64_t bytes);
+  // Call it if a partition has to be compared after a long pause. A broker must then be slower to count as late.
+  void AvoidPauses() { avoids_pauses_ = true; }
 
   // Counts the partition for this broker from now on; -1: for none. A change ends its pause.
   void Place(Share& share, BrokerId broker, TimePoint now);
@@ -72,7 +74,6 @@ class TargetRoom {
   bool WantsCopy(const Share& share, int64_t held_bytes) const;
   // Returns false if its broker is so far beyond its budget that further records must be fetched again later.
   bool Takes(const Share& share) const;
-  bool IsOverBudget(const Share& share) const;
   bool has_broker_over_budget() const;
   // Returns true if the partitions that count for no broker fill a buffer.
   bool is_full_of_unplaced() const { return unplaced_bytes_ >= buffer_bytes(); }
@@ -94,6 +95,7 @@ class TargetRoom {
 
   int64_t buffer_bytes() const;
   bool pauses() const { return limits_.may_pause && accounts_.size() > 1; }
+  bool IsOverBudget(const Account& account, double part = 1) const;  // and is held to it
   void Count(const Share& share, int64_t bytes, TimePoint now);
   void BecomeTurn(Share& share, Share::Turn turn);  // it is the last one in that list then
   void PauseAll(Account& account);
@@ -106,6 +108,7 @@ class TargetRoom {
   int64_t total_budget_;
   int64_t total_bytes_ = 0, late_bytes_ = 0, unplaced_bytes_ = 0;
   TimePoint divided_at_;
+  bool avoids_pauses_ = false;
 };
 
 }  // namespace slipstream

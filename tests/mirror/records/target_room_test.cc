@@ -151,6 +151,7 @@ TEST_F(TargetRoomTest, EachPartitionOfASlowBrokerGetsItsTurn) {
 TEST_F(TargetRoomTest, APartitionAtItsEndStaysInTheFetch) {
   Begin({{0}, {0}}, 4);
   Deliver(partitions_[0], 600, true);
+  room_->Tick(now_ += std::chrono::seconds(1));
   EXPECT_FALSE(partitions_[2].is_fetched);
   EXPECT_TRUE(partitions_[1].is_fetched);
   Deliver(partitions_[2], 1, false);  // the response was under way
@@ -159,9 +160,22 @@ TEST_F(TargetRoomTest, APartitionAtItsEndStaysInTheFetch) {
   EXPECT_TRUE(room_->Takes(partitions_[1]));
 }
 
+TEST_F(TargetRoomTest, WithoutTopicIdsOnlyAVerySlowBrokerPauses) {
+  Begin({{0}, {0}}, 4);
+  room_->AvoidPauses();
+  Deliver(partitions_[0], 600, true);
+  room_->Tick(now_ += std::chrono::seconds(1));
+  EXPECT_TRUE(partitions_[2].is_fetched);
+  EXPECT_TRUE(room_->IsFull(bytes_));
+  room_->Tick(now_ += std::chrono::seconds(1));
+  EXPECT_FALSE(partitions_[2].is_fetched);
+  EXPECT_FALSE(room_->IsFull(bytes_));
+}
+
 TEST_F(TargetRoomTest, APauseEndsWithTheLeaderOrItsBytes) {
   Begin({{0}, {0}}, 6);
   Deliver(partitions_[0], 600, true);
+  room_->Tick(now_ += std::chrono::seconds(1));
   room_->Place(partitions_[2], BrokerId{1}, now_);
   EXPECT_TRUE(partitions_[2].is_fetched);
   EXPECT_FALSE(partitions_[4].is_fetched);
