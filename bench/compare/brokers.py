@@ -131,13 +131,14 @@ class Broker:
 class KafkaSetup(NamedTuple):
     host: str = LOCAL  # that it advertises
     properties: Sequence[str] = ()
+    java_options: Sequence[str] = ()
 
 
 @contextlib.contextmanager
 def kafka_brokers(directory: pathlib.Path, *setups: KafkaSetup) -> Iterator[list[Broker]]:
     """Starts a cluster of one broker for each setup, all at once. Its controller listens one port below the broker."""
-    clusters = [KafkaCluster(directory / unique("kafka"), 1, (*KAFKA_PROPERTIES, f"advertised.listeners=PLAINTEXT://{host}:{{broker1}}", *more))
-                for host, more in setups]
+    clusters = [KafkaCluster(directory / unique("kafka"), 1, (*KAFKA_PROPERTIES, f"advertised.listeners=PLAINTEXT://{host}:{{broker1}}", *more),
+                             java_options) for host, more, java_options in setups]
     with contextlib.ExitStack() as stack:
         for cluster in clusters:
             stack.callback(cluster.close)

@@ -33,9 +33,9 @@ def crc32c(content: bytes) -> int:
     return ~ctypes.CDLL("libisal.so.2").crc32_iscsi(content, len(content), -1) & 0xFFFFFFFF
 
 
-def encode_record(offset_delta: int, value: bytes) -> bytes:
-    """Returns a record without key and headers, with the timestamp of its batch."""
-    body = b"\0" + varint(0) + varint(offset_delta) + varint(-1) + varint(len(value)) + value + varint(0)
+def encode_record(offset_delta: int, value: bytes, key: bytes | None = None) -> bytes:
+    """Returns a record without headers, with the timestamp of its batch."""
+    body = b"\0" + varint(0) + varint(offset_delta) + (varint(-1) if key is None else varint(len(key)) + key) + varint(len(value)) + value + varint(0)
     return varint(len(body)) + body
 
 

@@ -17,7 +17,8 @@ from mirror_maker import HERE, VERSION, MirrorMaker, java_command
 from program_runs import wait_until
 
 MIRROR_MAKER = f"MirrorMaker 2 ({VERSION})"
-JAVA_OPTIONS = ("-Xmx2g", "-Dkafka.log.level=WARN", "-XX:-UseDynamicNumberOfCompilerThreads")  # the last: compiler threads never end
+LASTING_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads"  # compiler threads never end
+JAVA_OPTIONS = ("-Xmx2g", "-Dkafka.log.level=WARN", LASTING_COMPILERS)
 JVM_WARM_UP_CPU_SECONDS, FLOW_WARM_UP_CPU_SECONDS = 45, 6  # at most
 COMPILER_SAMPLES, COMPILER_BUSY_MAX = 20, 5  # a JVM is warm if its compilers work in at most 5 of the last 20 samples
 SAMPLE_SECONDS = 0.05
@@ -33,6 +34,7 @@ class Flow:
     topic: Topic
     consumer: Mapping[str, object] = field(default_factory=dict)
     producer: Mapping[str, object] = field(default_factory=dict)
+    tasks: int | None = None  # None: one for each partition
 
 
 def client_settings(broker: Broker) -> dict[str, object]:
@@ -45,10 +47,10 @@ def client_settings(broker: Broker) -> dict[str, object]:
 
 
 def flow_file(flow: Flow, source: str, target: str) -> str:
-    """Returns the file for one flow with a task for each partition. `source` and `target` are the aliases of the clusters."""
+    """Returns the file for one flow. `source` and `target` are the aliases of the clusters."""
     patient = {"request.timeout.ms": STOPPED_MS_MAX}
     groups: dict[str, Mapping[str, object]] = {
-        "": {"clusters": f"{source}, {target}", "tasks.max": flow.topic.partitions, "emit.heartbeats.enabled": "false",
+        "": {"clusters": f"{source}, {target}", "tasks.max": flow.tasks or flow.topic.partitions, "emit.heartbeats.enabled": "false",
              "emit.checkpoints.enabled": "false", "replication.factor": 1, "offset.storage.partitions": 1, "status.storage.partitions": 1,
              **{f"{topic}.replication.factor": 1 for topic in INTERNAL_TOPICS}},
         f"{source}->{target}.": {"enabled": "true", "topics": flow.topic.name},
@@ -86,6 +88,10 @@ class WarmMirrorMaker(MirrorMaker):
         self._warm_up_left = float(JVM_WARM_UP_CPU_SECONDS)
         self._turn_bytes = 0.0  # copied in the flow's last turn
         self.prefix = ""  # of the copy's name
+
+    @property
+    def pid(self) -> int:
+        return self._process.pid
 
     def prepare(self, flow: Flow) -> None:
         """Starts the flow and lets it warm up, unless it runs already and has enough left to copy."""

@@ -21,8 +21,8 @@ def compare(*flags):
 class CompareTest(unittest.TestCase):
     def test_help_lists_the_kinds_and_each_explains_itself(self):
         kinds = re.findall(r"^  (\w+)   ", compare("--help").stdout, re.MULTILINE)
-        self.assertEqual(kinds, ["follow", "idle", "lag", "acks", "many", "mirror", "far", "link", "audit", "codecs", "tls", "backup",
-                                 "resume", "start", "growth", "limits", "disk", "page"])
+        self.assertEqual(kinds, ["follow", "idle", "lag", "acks", "many", "mirror", "far", "link", "audit", "large", "codecs", "tls",
+                                 "backup", "resume", "start", "growth", "limits", "disk", "page"])
         for kind in kinds:
             run = compare(kind, "--help")
             self.assertEqual((run.returncode, run.stderr), (0, ""))

@@ -42,6 +42,22 @@ class DelayLineTest(unittest.TestCase):
         self.assertGreaterEqual(time.monotonic() - began, round_trips_min * ROUND_TRIP_SECONDS)
         self.assertGreaterEqual(traffic.received(), stream_bytes)
 
+    def test_a_host_can_be_silent_or_slow(self):
+        rate, datagram = 100_000, bytes(1000)
+        line = self.enterContext(delay_line(Path(self.enterContext(tempfile.TemporaryDirectory()))))
+        server, client = (self.enterContext(socket.socket(type=socket.SOCK_DGRAM)) for _ in range(2))
+        server.bind(("127.0.0.1", 0))
+        server.settimeout(60)
+        line.set_loss(HOST, 1)
+        line.set_rate(HOST + 1, rate)
+
+        began = time.monotonic()
+        client.sendto(b"lost", (far_address(HOST), server.getsockname()[1]))
+        for _ in range(10):
+            client.sendto(datagram, (far_address(HOST + 1), server.getsockname()[1]))
+        self.assertEqual([server.recv(2000) for _ in range(10)], [datagram] * 10)
+        self.assertGreaterEqual(time.monotonic() - began, 10 * len(datagram) / rate)
+
     def test_small_buffers_limit_what_a_program_asks_for(self):
         code = ("from socket import *; s = socket(); s.setsockopt(SOL_SOCKET, SO_RCVBUF, 4 << 20);"
                 "print(s.getsockopt(SOL_SOCKET, SO_RCVBUF))")

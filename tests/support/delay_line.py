@@ -4,8 +4,8 @@
         line.set_round_trip(2, milliseconds=80)
         ...  # a server that listens on 127.0.0.1 is now reached at far_address(2) too
 
-IP packets are delayed, so socket buffers and TCP's windows limit a connection as they do between regions. The line loses no packet and
-has no limit on its rate. The congestion control is Reno, which then leaves the limit to the windows.
+IP packets are delayed, so socket buffers and TCP's windows limit a connection as they do between regions. At first the line loses no packet
+and has no limit on its rate. The congestion control is Reno, which then leaves the limit to the windows.
 """
 
 import contextlib
@@ -20,6 +20,7 @@ from collections.abc import Iterator
 
 SOURCES = pathlib.Path(__file__).resolve().parent / "far_network"
 DEVICE = "far"
+ROUTE = f"127.80.0.0/28 dev {DEVICE} src 127.0.0.1"  # to each far_address()
 CLONE_NEWNET = 0x40000000
 HOSTS, PORTS = 16, 65536  # as in struct Shared of delay_line.cc
 
@@ -63,11 +64,24 @@ class DelayLine:
 
     def __init__(self, shared: mmap.mmap) -> None:
         numbers = memoryview(shared).cast("Q")
-        self._one_way_us, self._sent, self._received = numbers[:HOSTS], numbers[HOSTS:HOSTS + PORTS], numbers[HOSTS + PORTS:]
+        self._one_way_us, self._rates, self._lost_per_million = (numbers[first:first + HOSTS] for first in range(0, 3 * HOSTS, HOSTS))
+        self._sent, self._received = numbers[-2 * PORTS:-PORTS], numbers[-PORTS:]
 
     def set_round_trip(self, host: int, milliseconds: float) -> None:
         """Applies to open connections too. All hosts start with 0."""
         self._one_way_us[host] = round(milliseconds * 1000 / 2)
+
+    def set_rate(self, host: int, bytes_per_second: float) -> None:
+        """Limits the sum of both directions. 0: no limit."""
+        self._rates[host] = round(bytes_per_second)
+
+    def set_loss(self, host: int, share: float) -> None:
+        """Loses this share of the segments in both directions, each with the rest of its burst of up to 64 KiB. 1: the host is silent."""
+        self._lost_per_million[host] = round(share * 1_000_000)
+
+    def set_congestion_control(self, name: str) -> None:
+        """Applies to new connections with all hosts."""
+        subprocess.run(["ip", "route", "replace", *ROUTE.split(), "congctl", name], check=True)
 
     def sent_from(self, port: int) -> int:
         return self._sent[port]
@@ -129,7 +143,7 @@ def _set_up_routes() -> None:
                 "address flush dev lo to 127.0.0.0/8",  # lo would take the far addresses too
                 "address add 127.0.0.1/32 dev lo",
                 f"link set {DEVICE} txqueuelen 30000 up",
-                f"route add {far_address(0)}/28 dev {DEVICE} src 127.0.0.1 congctl reno"]
+                f"route add {ROUTE} congctl reno"]
     subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
 
 
@@ -139,7 +153,7 @@ def delay_line(directory: pathlib.Path) -> Iterator[DelayLine]:
 
     Sockets, threads and processes that it creates meanwhile are in that namespace, and reach nothing outside."""
     program, path = _compiled("delay_line"), directory / "delay-line"
-    path.write_bytes(bytes(8 * (HOSTS + 2 * PORTS)))
+    path.write_bytes(bytes(8 * (3 * HOSTS + 2 * PORTS)))
     with open(path, "r+b") as file:
         line = DelayLine(mmap.mmap(file.fileno(), 0))
     # A session of its own keeps Ctrl-C away: the line must last until its users have ended.

@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <deque>
+#include <random>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -39,11 +40,15 @@ constexpr size_t kProtocolAt = 9;
 constexpr size_t kSourceAt = 12;
 constexpr size_t kDestinationAt = 16;
 constexpr size_t kAddressBytes = 4;
+constexpr size_t kSegmentBytes = 1500;
+constexpr uint64_t kMillion = 1'000'000;
 constexpr int kReadsInARowMax = 32;  // so that a burst does not hold up packets that are due
 
 // delay_line.py maps the same file.
 struct Shared {
   std::array<std::atomic<uint64_t>, kHosts> one_way_us;
+  std::array<std::atomic<uint64_t>, kHosts> bytes_per_second;  // 0: no limit
+  std::array<std::atomic<uint64_t>, kHosts> lost_per_million;
   std::array<std::atomic<uint64_t>, kPorts> sent_bytes;  // TCP payload, counted when it arrives
   std::array<std::atomic<uint64_t>, kPorts> received_bytes;
 };
@@ -75,12 +80,25 @@ class DelayLine {
       if (size < static_cast<ssize_t>(kOffloadHeaderBytes + kIpHeaderBytesMin)) return;
       uint8_t* ip = &buffer_[kOffloadHeaderBytes];
       const size_t host = ip[kDestinationAt + kAddressBytes - 1];
-      if (ip[0] >> 4 != 4 || host >= kHosts) continue;
+      if (ip[0] >> 4 != 4 || host >= kHosts || IsLost(host, size)) continue;
       // The checksums are sums, so the swap does not change them.
       std::swap_ranges(ip + kSourceAt, ip + kSourceAt + kAddressBytes, ip + kDestinationAt);
       const std::chrono::microseconds delay(shared_.one_way_us[host].load());
-      queues_[host].push_back({Clock::now() + delay, {buffer_.begin(), buffer_.begin() + size}});
+      queues_[host].push_back({Transmit(host, size) + delay, {buffer_.begin(), buffer_.begin() + size}});
     }
+  }
+
+  // A packet stands for several segments, and is lost as a whole if one of them is.
+  bool IsLost(size_t host, size_t bytes) {
+    return random_() % kMillion < shared_.lost_per_million[host] * (1 + bytes / kSegmentBytes);
+  }
+
+  // Returns when the host's line has sent the packet, after all earlier ones.
+  Clock::time_point Transmit(size_t host, size_t bytes) {
+    const uint64_t rate = shared_.bytes_per_second[host];
+    if (rate == 0) return Clock::now();
+    const std::chrono::nanoseconds duration(bytes * std::nano::den / rate);
+    return free_from_[host] = std::max(free_from_[host], Clock::now()) + duration;
   }
 
   // Returns when to call it again.
@@ -110,6 +128,8 @@ class DelayLine {
   const int device_;
   Shared& shared_;
   std::array<std::deque<Packet>, kHosts> queues_;
+  std::array<Clock::time_point, kHosts> free_from_ = {};
+  std::mt19937_64 random_{std::random_device()()};
   std::array<uint8_t, kOffloadHeaderBytes + 65536> buffer_ = {};
 };
 
