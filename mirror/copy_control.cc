@@ -116,7 +116,7 @@ void CopyControl::OnNoted(MirroredPartition& partition) {
     Of(partition).hold = Holding::kReserved;
     return;
   }
-  if (pump_.is_drained()) return;
+  if (pump_.is_drained() || Of(partition).is_leaving) return;
   if (!IsHeardByGroup()) {
     searches_.NoteFailure();
     return LookForPosition(partition, {.why = absl::UnavailableError("the group's coordinator does not respond")});
@@ -230,7 +230,8 @@ void CopyControl::Hold(MirroredPartition& partition) {
 
 bool CopyControl::IsHeld(const MirroredPartition& partition) const {
   const auto found = partitions_.find(partition.source);
-  return found != partitions_.end() && found->second.hold != Holding::kNone && !pump_.is_drained() && IsHeardByGroup();
+  return found != partitions_.end() && found->second.hold != Holding::kNone && !found->second.is_leaving &&
+         !pump_.is_drained() && IsHeardByGroup();
 }
 
 absl::StatusOr<ProducerStamp> CopyControl::ReserveEpoch(MirroredPartition& partition) {
@@ -272,6 +273,20 @@ bool CopyControl::Forget(MirroredPartition& partition) {
 asio::awaitable<void> CopyControl::EndCopying() {
   co_await pump_.Drain();
   co_await notes_.StoreLast();
+}
+
+asio::awaitable<void> CopyControl::EndCopying(std::vector<MirroredPartition*> partitions) {
+  for (const MirroredPartition* const partition : partitions) Of(*partition).is_leaving = true;
+  co_await pump_.Drain(std::move(partitions));
+  co_await notes_.StoreLast();
+}
+
+void CopyControl::LeaveToOthers(MirroredPartition& partition) {
+  Detach(partition);
+  Of(partition).is_leaving = false;
+  partition.offsets = {};  // the other mirror may copy it from the beginning
+  notes_.Discard(partition);
+  partition.BecomeElsewhere();
 }
 
 std::vector<TombstoneWatch::Copy> CopyControl::ListCopies() const {

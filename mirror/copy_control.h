@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "fetcher/client/tombstone_watch.h"
 #include "mirror/position/position_searches.h"
@@ -60,6 +61,9 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
   // Waits until nothing is on its way any more, and then notes where the next mirror continues.
   asio::awaitable<void> EndCopying();
+  // The same for these partitions, while the others go on. They send nothing more before LeaveToOthers.
+  asio::awaitable<void> EndCopying(std::vector<MirroredPartition*> partitions);
+  void LeaveToOthers(MirroredPartition& partition);  // makes it kElsewhere
 
   void Start();  // its tasks run until the owner is cancelled
 
@@ -78,6 +82,7 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
     Holding hold = Holding::kNone;
     bool is_to_pause = false;    // the user wants it so, also after another mirror of the group has had it
     bool was_in_circle = false;  // or perhaps; it resumes by itself when that is over
+    bool is_leaving = false;     // for another mirror of the group
   };
 
   Controlled& Of(const MirroredPartition& partition);

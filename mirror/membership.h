@@ -1,6 +1,7 @@
 // Shares the partitions among mirrors that have the same group id. The target cluster coordinates them by Kafka's own
 // group protocol: a mirror that dies is noticed within the session timeout, and the others take over. The members may
-// select different topics, as while a changed file reaches one machine after the other.
+// select different topics, as while a changed file reaches one machine after the other. Section 9 of the README has the
+// steps of a rebalance.
 #pragma once
 
 #include <absl/status/statusor.h>
@@ -12,22 +13,17 @@
 #include <string>
 #include <vector>
 
+#include "log/async_event.h"
 #include "log/task_group.h"
 #include "log/topic_partition.h"
 #include "mirror/failure_notice.h"
+#include "mirror/sharing/share_messages.h"
 #include "mirror/topic_renaming.h"
 #include "session/admin/admin.h"
 #include "session/wire/messages/join_group.h"
+#include "session/wire/messages/sync_group.h"
 
 namespace slipstream {
-
-// Gives each partition to one of the members that want it, to the one with the fewest so far. Pure. `wanted`: by
-// member.
-std::vector<std::vector<TopicPartition>> ShareOut(const std::vector<std::vector<TopicPartition>>& wanted);
-
-// A member's partitions as the coordinator passes them on: a name per line. kInvalidArgument: a line is no partition.
-std::vector<int8_t> EncodeShare(const std::vector<TopicPartition>& partitions);
-absl::StatusOr<std::vector<TopicPartition>> DecodeShare(const std::vector<int8_t>& bytes);
 
 // Used on one thread.
 class Membership {
@@ -44,6 +40,10 @@ class Membership {
     // Called before all partitions are taken from this member. Ends copying, and returns once no batch is on its way to
     // the target, or after a few seconds. Until then no other member gets them.
     virtual asio::awaitable<void> EndCopying() = 0;
+    // Returns the partitions that this member has now.
+    virtual Share HeldShare() = 0;
+    // Begins to copy the held partitions of `share`. Ends copying all others as EndCopying does, and gives them up.
+    virtual asio::awaitable<void> ChangeShare(const Share& share) = 0;
   };
 
   // `target`, `notice`, `events` and `names` outlive this. Only mirrors with the same rules for names get into one
@@ -58,25 +58,55 @@ class Membership {
   void ShareAgain();
   // Shares them again if there are new ones that only other members select. Call it after each look at the source.
   void LookAtOthers();
+  // Shares them again if this member's bytes per second have changed much, once a minute at most.
+  void LookAtLoad(int64_t load);
   // Returns true if the coordinator has heard this member within the session timeout: so nobody else has its
   // partitions.
   bool is_heard() const;
   bool is_only_member() const { return is_only_member_; }  // when the partitions were last shared
-  // Returns true if OnAssigned has named this member's partitions, and they are not about to be shared again.
-  bool has_share() const { return has_share_ && !share_again_; }
+  // Returns true if each partition has its member, and they are not about to be shared again.
+  bool has_share() const { return phase_ == Phase::kSettled && !share_again_; }
+  // Returns true if this member copies a part of the partitions during a rebalance.
+  bool keeps_part() const { return phase_ == Phase::kRebalancing && !is_only_member_; }
   // Returns false while other members may have other rules for names.
   bool agrees_on_names() const { return is_alone_ || (!refused_since_ && (generation_ >= 0 || !names_.has_rules())); }
   // Returns an error if they have other rules, and have lived for longer than a killed mirror stays a member.
   absl::Status CheckAgreement() const;
 
  private:
+  enum class Phase : uint8_t {
+    kEmpty,  // it holds no partitions
+    kSettled,
+    kRebalancing,  // it copies on
+    kGivingUp,     // all partitions
+  };
+  struct Granted {
+    Share promised;
+    int64_t load = 0;
+    std::chrono::steady_clock::time_point at;
+    bool may_open = false;  // the next JoinGroup may offer all protocols
+  };
+
+  bool holds_share() const { return phase_ == Phase::kSettled || phase_ == Phase::kRebalancing; }
   absl::Status Disagreement() const;
   asio::awaitable<void> CopyAlone(const absl::Status& why);
   asio::awaitable<absl::Status> FindCoordinator();
-  asio::awaitable<absl::Status> Join();
-  asio::awaitable<absl::Status> GetAssignment(const JoinGroupResponse& joined);
+  // Takes part in one generation of the group, and takes the partitions that it gives this member.
+  asio::awaitable<absl::Status> Rebalance();
+  JoinGroupRequest NextJoinRequest(bool is_closed);
+  asio::awaitable<absl::StatusOr<JoinGroupResponse>> Join();
+  asio::awaitable<absl::StatusOr<std::vector<int8_t>>> Sync(const JoinGroupResponse& joined);
+  // The leader's part, in this release's protocol and in those of earlier ones.
+  absl::StatusOr<std::vector<SyncGroupAssignment>> AssignSticky(const std::vector<JoinedMember>& members);
+  std::vector<SyncGroupAssignment> AssignInTurn(const std::vector<JoinedMember>& members);
+  std::vector<TopicPartition> WantedBy(const std::string& selection);
+  asio::awaitable<void> TakeGrant(ShareGrant grant);
   // Returns when the group rebalances, or this member is no longer part of it.
   asio::awaitable<void> StayAlive();
+  // Returns once this member holds no partitions.
+  asio::awaitable<void> GiveUpAll();
+  // Gives up when the session may have expired, whichever request is waiting then.
+  asio::awaitable<void> WatchSession();
   asio::awaitable<void> Leave();
 
   TaskGroup tasks_;
@@ -85,7 +115,8 @@ class Membership {
   const std::function<void(const FollowNotice&)>& notice_;
   Events& events_;
   const TopicRenaming& names_;
-  InterruptibleSleep pause_;
+  InterruptibleSleep pause_, session_pause_;
+  AsyncEvent given_up_;
   std::shared_ptr<Connection> coordinator_;
   std::string member_id_;
   std::map<std::string, size_t>
@@ -96,7 +127,10 @@ class Membership {
   bool may_have_other_prefixes_ = false;                                // and the user has not heard of it
   bool joining_ = false;
   bool is_only_member_ = false, is_alone_ = false;
-  bool share_again_ = false, has_share_ = false;
+  bool share_again_ = false;
+  Phase phase_ = Phase::kEmpty;
+  std::optional<Granted> granted_;  // nullopt: it holds nothing, or by a protocol of an earlier release
+  uint64_t round_ = 0;              // for ShareClaim
 };
 
 }  // namespace slipstream

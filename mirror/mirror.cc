@@ -82,7 +82,8 @@ asio::awaitable<MirroredTopics> Mirror::WithoutReturning(MirroredTopics topics) 
 }
 
 size_t Mirror::CountElsewhere() const {
-  if (!has_share()) return 0;
+  const Membership* const group = roster_.membership();
+  if (group == nullptr || !(group->has_share() || group->keeps_part())) return 0;
   size_t count = 0;
   for (const auto& [name, partition] : partitions_)
     if (partition->state() == MirrorState::kElsewhere && copied_.contains(name.topic)) ++count;

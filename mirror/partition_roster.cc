@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -70,12 +71,21 @@ void PartitionRoster::Update(const MirroredTopics& topics, const std::map<std::s
   }
   AddForbidden();
   missing_at_target_.Watch(missing);
-  if (membership_ && partitions_.size() == before)
-    membership_->LookAtOthers();
-  else if (membership_)
-    membership_->ShareAgain();
+  if (membership_) LookAtShares(selected, partitions_.size() != before);
   LeaveOutOthers(selected);
   ForgetDeleted();
+}
+
+void PartitionRoster::LookAtShares(const MirroredTopics& topics, bool has_new_partitions) {
+  // A topic that is back has its old partitions, which a rebalance may have taken from all members meanwhile.
+  const bool has_new_topics = !std::ranges::includes(listed_, topics);
+  if (has_new_topics || listed_.size() != topics.size()) listed_ = topics;
+  if (has_new_partitions || has_new_topics)
+    membership_->ShareAgain();
+  else
+    membership_->LookAtOthers();
+  loads_.Measure(partitions_, std::chrono::steady_clock::now());
+  membership_->LookAtLoad(loads_.total());
 }
 
 void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id) {
@@ -310,14 +320,49 @@ void PartitionRoster::OnAssigned(std::vector<TopicPartition> partitions) {
   if (config_.names.has_rules()) clusters_.WantRefresh();  // topics are created only once the group agrees on names
   for (const auto& [name, partition] : partitions_) {
     const bool is_ours = own_share.contains(name);
+    if (is_ours && partition->state() == MirrorState::kElsewhere)
+      TakeOver(*partition, /*load=*/0);
+    else if (!is_ours && partition->state() != MirrorState::kElsewhere)
+      control_.LeaveToOthers(*partition);
+  }
+}
+
+void PartitionRoster::TakeOver(MirroredPartition& partition, int64_t load) {
+  loads_.Begin(partition, load);
+  control_.LookForPosition(partition, {.is_fenced = true});
+}
+
+Share PartitionRoster::HeldShare() {
+  loads_.Measure(partitions_, std::chrono::steady_clock::now());
+  Share share;
+  for (const auto& [name, partition] : partitions_)
+    if (partition->state() != MirrorState::kElsewhere) share[ShareKeyOf(name)].load += loads_.Of(*partition);
+  return share;
+}
+
+asio::awaitable<void> PartitionRoster::ChangeShare(const Share& share) {
+  std::vector<MirroredPartition*> leaving;
+  std::vector<TopicPartition> names;  // of these, because a refresh may forget one meanwhile
+  size_t known = 0;
+  for (const auto& [name, partition] : partitions_) {
+    const auto shared = share.find(ShareKeyOf(name));
+    known += shared == share.end() ? 0 : 1;
+    const bool is_ours = shared != share.end() && shared->second.is_held;
     if (is_ours && partition->state() == MirrorState::kElsewhere) {
-      control_.LookForPosition(*partition, {.is_fenced = true});
+      TakeOver(*partition, shared->second.load);
     } else if (!is_ours && partition->state() != MirrorState::kElsewhere) {
-      control_.Detach(*partition);
-      partition->offsets = {};  // the other mirror may copy it from the beginning
-      control_.notes().Discard(*partition);
-      partition->BecomeElsewhere();
+      leaving.push_back(partition.get());
+      names.push_back(name);
     }
+  }
+  // The leader may know a new topic first. With rules, topics are created only once the group agrees on names.
+  if (known < share.size() || config_.names.has_rules()) clusters_.WantRefresh();
+  if (leaving.empty()) co_return;
+  co_await control_.EndCopying(std::move(leaving));
+  for (const TopicPartition& name : names) {
+    const auto found = partitions_.find(name);
+    if (found != partitions_.end() && found->second->state() != MirrorState::kElsewhere)
+      control_.LeaveToOthers(*found->second);
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "fetcher/source/missing_topics.h"
 #include "mirror/mirror_totals.h"
+#include "mirror/sharing/partition_loads.h"
 #include "mirror/topics/topic_preparer.h"
 
 namespace slipstream {
@@ -46,12 +47,17 @@ class PartitionRoster : private Membership::Events {
   void MarkMissingAtTarget(MirroredPartition& partition);
   void LeaveOutOthers(const MirroredTopics& topics);
   void ForgetDeleted();
+  // Asks the group for a rebalance if partitions or loads have changed.
+  void LookAtShares(const MirroredTopics& topics, bool has_new_partitions);
   std::string GroupId() const;
 
   std::string Selection() const override { return config_.selection; }
   std::vector<TopicPartition> PartitionsOf(const std::string& selection) const override;
   void OnAssigned(std::vector<TopicPartition> partitions) override;
   asio::awaitable<void> EndCopying() override { return control_.EndCopying(); }
+  Share HeldShare() override;
+  asio::awaitable<void> ChangeShare(const Share& share) override;
+  void TakeOver(MirroredPartition& partition, int64_t load);
 
   TaskGroup tasks_;
   const MirrorConfig& config_;
@@ -65,6 +71,8 @@ class PartitionRoster : private Membership::Events {
   std::optional<Membership> membership_;  // nullopt: this mirror copies all
   // Of mirrors that share the partitions, by their texts. Parsed once, because they are used at each refresh.
   mutable std::map<std::string, absl::StatusOr<MirrorConfig>> others_selections_;
+  PartitionLoads loads_;
+  MirroredTopics listed_;   // at the last Update; only with a membership
   MirrorTotals forgotten_;  // bytes and records of partitions that are gone
   bool awaits_creation_ = false, is_ending_ = false;
 };

@@ -18,6 +18,13 @@ namespace {
 
 bool HasPosition(const MirroredPartition& partition) { return partition.is_attached(); }
 
+std::vector<TopicPartition> ListElsewhere(const MirroredPartitions& partitions) {
+  std::vector<TopicPartition> names;
+  for (const auto& [name, partition] : partitions)
+    if (partition->state() == MirrorState::kElsewhere) names.push_back(name);
+  return names;
+}
+
 // `only_whole`: those whose settings this mirror audits.
 MirroredTopics CopiesIn(const AuditFacts& facts, bool only_whole) {
   MirroredTopics copies;
@@ -197,6 +204,7 @@ asio::awaitable<std::optional<AuditReport>> MirrorAudit::Ask(Promise promise, Gr
   std::optional<AuditFacts> listed = ListFacts(promise);
   if (!listed) co_return std::nullopt;
   AuditFacts& facts = *listed;
+  const std::vector<TopicPartition> elsewhere = ListElsewhere(parts_.partitions);
   AddGroups(groups, config_, facts);
   const MirroredTopics whole = CopiesIn(facts, /*only_whole=*/true);
   for (TopicFacts& topic : facts.topics) topic.judges_settings = true;  // they may excuse the start of any partition
@@ -228,6 +236,9 @@ asio::awaitable<std::optional<AuditReport>> MirrorAudit::Ask(Promise promise, Gr
     if (absl::IsUnimplemented(facts.acls->present.status())) facts.acls.reset();  // it allows everything
   }
   if (tasks_.cancelled()) co_return std::nullopt;
+  // A rebalance may have given this mirror partitions that the facts leave out.
+  if (promise == Promise::kGoal && !std::ranges::includes(ListElsewhere(parts_.partitions), elsewhere))
+    co_return std::nullopt;
   AuditReport report = Judge(facts);
   TakeReport(report);
   co_return report;

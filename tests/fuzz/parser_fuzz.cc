@@ -21,7 +21,7 @@
 #include "log/producer_snapshot.h"
 #include "log/time_index.h"
 #include "log/transaction_index.h"
-#include "mirror/membership.h"
+#include "mirror/sharing/share_messages.h"
 #include "session/security/sasl_client.h"
 #include "session/security/sasl_server.h"
 #include "session/security/scram.h"
@@ -190,7 +190,10 @@ void ApplyMetadata(ByteSpan content) {
 
 void ReadGroupAssignment(ByteSpan content) {
   const auto* const first = reinterpret_cast<const int8_t*>(content.data());
-  const auto partitions = DecodeShare({first, first + content.size()});
+  const std::vector<int8_t> bytes(first, first + content.size());
+  if (const auto claim = DecodeClaim(bytes); claim.ok()) SLIP_CHECK(DecodeClaim(EncodeClaim(*claim)) == claim);
+  if (const auto grant = DecodeGrant(bytes); grant.ok()) SLIP_CHECK(DecodeGrant(EncodeGrant(*grant)) == grant);
+  const auto partitions = DecodeShare(bytes);
   if (!partitions.ok()) return;
   const auto again = DecodeShare(EncodeShare(*partitions));
   SLIP_CHECK(again.ok() && *again == *partitions);
