@@ -83,7 +83,16 @@ void CopyControl::OnPosition(MirroredPartition& partition, absl::StatusOr<Mirror
 // Assigns the cursors once for all partitions that were found.
 void CopyControl::OnSearchesEnded() {
   clusters_.WantRefresh();
-  UseLeaders();
+  StartNewFlows();
+}
+
+void CopyControl::UseLeaders() {
+  has_new_flows_ = false;
+  pump_.UseLeaders();
+}
+
+void CopyControl::StartNewFlows() {
+  if (has_new_flows_) UseLeaders();
 }
 
 void CopyControl::SetWritable(const std::string& topic, bool is_writable) {
@@ -122,6 +131,7 @@ void CopyControl::OnNoted(MirroredPartition& partition) {
     return LookForPosition(partition, {.why = absl::UnavailableError("the group's coordinator does not respond")});
   }
   pump_.Attach(partition, notes_.Find(partition)->producer);
+  has_new_flows_ = true;
   partition.BecomeRunning();
 }
 
@@ -173,6 +183,7 @@ bool CopyControl::StopCircle(MirroredPartition& partition) {
   const Circle circle = origins_.CircleOf(partition.source.topic);
   if (circle == Circle::kNone || (partition.needs_help() && !Of(partition).was_in_circle)) return false;
   Of(partition).was_in_circle = true;
+  circled_.insert(partition.source.topic);
   if (circle == Circle::kClosed) {
     StopPartition(
         partition, MirrorState::kDiverged,

@@ -33,6 +33,9 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void SetPaused(MirroredPartition& partition, bool paused);
   // Stops the partition if its records came from the target, or may have. Returns true then.
   bool StopCircle(MirroredPartition& partition);
+  bool IsOrWasInCircle(const std::string& topic) const {  // of the source, at any time of this run
+    return origins_.CircleOf(topic) != Circle::kNone || circled_.contains(topic);
+  }
   bool TakeWasInCircle(MirroredPartition& partition) { return std::exchange(Of(partition).was_in_circle, false); }
   // Returns false, and forgets nothing, while a search uses the partition. REQUIRES: it is detached.
   bool Forget(MirroredPartition& partition);
@@ -56,7 +59,8 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   // Resumes copying, unless the hold has ended. `target_end`: after the tombstones; nullopt: not known.
   void Release(MirroredPartition& partition, std::optional<Offset> target_end);
 
-  void UseLeaders() override { pump_.UseLeaders(); }
+  void UseLeaders() override;
+  void StartNewFlows();  // UseLeaders, which visits all partitions, only if one has begun since
   // `is_heard` tells whether the group that shares the partitions still counts this mirror as a member.
   void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
   // Waits until nothing is on its way any more, and then notes where the next mirror continues.
@@ -117,7 +121,8 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   PositionSearches searches_;
   TombstoneWatch tombstones_;
   std::map<TopicPartition, Controlled> partitions_;
-  std::set<std::string> writable_;
+  std::set<std::string> writable_, circled_;
+  bool has_new_flows_ = false;  // since UseLeaders
   bool reported_wait_ = false;  // for a mirror in the other direction
   bool reported_start_ = false;
 };

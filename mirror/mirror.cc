@@ -85,8 +85,12 @@ size_t Mirror::CountElsewhere() const {
   const Membership* const group = roster_.membership();
   if (group == nullptr || !(group->has_share() || group->keeps_part())) return 0;
   size_t count = 0;
-  for (const auto& [name, partition] : partitions_)
-    if (partition->state() == MirrorState::kElsewhere && copied_.contains(name.topic)) ++count;
+  auto topic = copied_.end();
+  for (const auto& [name, partition] : partitions_) {
+    if (partition->state() != MirrorState::kElsewhere) continue;
+    if (topic == copied_.end() || topic->first != name.topic) topic = copied_.find(name.topic);
+    if (topic != copied_.end()) ++count;
+  }
   return count;
 }
 
@@ -190,7 +194,7 @@ asio::awaitable<absl::Status> Mirror::Refresh(const SourceUpdate& update) {
   ReportOnlyReturning(wanted.empty() && !selected.empty() && config_.mirror_maker.source.empty());
   if (!may_write) co_return absl::OkStatus();
   const absl::Status prepared = co_await preparer_.Prepare(topics, roster_.membership());
-  control_.UseLeaders();
+  control_.StartNewFlows();
   ReportOtherOffsets();
   co_return prepared;
 }

@@ -59,8 +59,11 @@ void PartitionRoster::Update(const MirroredTopics& topics, const std::map<std::s
   awaits_creation_ = false;
   std::set<std::string> missing;
   for (const auto& [from, to] : topics) {
-    if (!clusters_.target().topics.contains(to)) missing.insert(to);
     const TopicMetadata& topic = clusters_.source().topics.at(from);
+    if (const auto copy = clusters_.target().topics.find(to); copy == clusters_.target().topics.end())
+      missing.insert(to);
+    else if (IsUnchanged(from, topic, copy->second))
+      continue;
     TakeOtherPartitionCount(from, to);
     for (const auto& [index, leader] : topic.partitions) AddPartition({from, index}, {to, index}, topic.topic_id);
   }
@@ -86,6 +89,21 @@ void PartitionRoster::LookAtShares(const MirroredTopics& topics, bool has_new_pa
     membership_->LookAtOthers();
   loads_.Measure(partitions_, std::chrono::steady_clock::now());
   membership_->LookAtLoad(loads_.total());
+}
+
+bool PartitionRoster::IsUnchanged(const std::string& from, const TopicMetadata& topic,
+                                  const TopicMetadata& copy) const {
+  auto each = partitions_.lower_bound({from, 0});
+  for (const auto& [index, leader] : topic.partitions) {
+    if (each == partitions_.end() || each->first.partition != index || each->first.topic != from) return false;
+    const MirroredPartition& partition = *(each++)->second;
+    if (partition.source_topic_id != topic.topic_id || guessed_.contains(partition.source)) return false;
+    if (partition.state() == MirrorState::kElsewhere) continue;
+    if (partition.state() != MirrorState::kRunning || partition.target_topic_id != copy.topic_id ||
+        !copy.partitions.contains(index))
+      return false;
+  }
+  return !control_.IsOrWasInCircle(from);
 }
 
 void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id) {
@@ -215,8 +233,10 @@ void PartitionRoster::MarkMissingAtTarget(MirroredPartition& partition) {
 void PartitionRoster::LeaveOutOthers(const MirroredTopics& topics) {
   const Subscription& source = clusters_.subscription();
   std::set<std::string> left_out;
+  auto selected = topics.end();
   for (const auto& [name, partition] : partitions_) {
-    if (topics.contains(name.topic) || !partition->is_copied_here()) continue;
+    if (selected == topics.end() || selected->first != name.topic) selected = topics.find(name.topic);
+    if (selected != topics.end() || !partition->is_copied_here()) continue;
     const bool is_missing = !clusters_.source().LeaderOf(name) && IsWanted(name.topic, config_).value_or(true);
     const TopicFate fate = source.FateOf(name.topic);
     if (is_missing && fate != TopicFate::kDeleted) {
@@ -252,17 +272,20 @@ void PartitionRoster::FailAll(const absl::Status& why) {
 
 void PartitionRoster::DetachDeletedCopies() {
   std::set<std::string> deleted;
+  std::vector<MirroredPartition*> without_copy;
+  const auto& copies = clusters_.target().topics;
+  auto there = copies.end();
   for (const auto& [name, partition] : partitions_) {
-    const auto there = clusters_.target().topics.find(partition->target.topic);
+    if (there == copies.end() || there->first != partition->target.topic) there = copies.find(partition->target.topic);
     // A broker that is behind may lack only some partitions of a topic. That is no new topic.
-    const bool is_same =
-        there != clusters_.target().topics.end() && partition->target_topic_id == there->second.topic_id;
+    const bool is_same = there != copies.end() && partition->target_topic_id == there->second.topic_id;
     if (partition->target_topic_id && !is_same) deleted.insert(partition->target.topic);
+    if (partition->sender == nullptr || (is_same && there->second.partitions.contains(name.partition))) continue;
+    if (partition->target_topic_id != clusters_.TopicIdAtTarget(partition->target))
+      without_copy.push_back(partition.get());
   }
-  for (const std::string& topic : deleted) preparer_.ForgetCopy(topic);
-  for (const auto& [name, partition] : partitions_) {
-    if (!partition->is_attached() || partition->target_topic_id == clusters_.TopicIdAtTarget(partition->target))
-      continue;
+  if (!deleted.empty()) preparer_.ForgetCopies(deleted);
+  for (MirroredPartition* const partition : without_copy) {
     control_.Detach(*partition);
     partition->target_topic_id = std::nullopt;
     if (partition->state() == MirrorState::kRunning)

@@ -37,6 +37,8 @@ class PartitionRoster : private Membership::Events {
   void BeginNothingMore() { is_ending_ = true; }
 
  private:
+  // Returns true if all partitions of the topic run or are elsewhere, and both clusters show them as before.
+  bool IsUnchanged(const std::string& from, const TopicMetadata& topic, const TopicMetadata& copy) const;
   void AddPartition(const TopicPartition& source, const TopicPartition& target, const Uuid& topic_id);
   void AddRefused(const TopicPartition& source, const absl::Status& why);
   // Adds the partitions of topics that only earlier runs have seen, because the source hides them now.

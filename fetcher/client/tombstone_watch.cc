@@ -137,8 +137,11 @@ void TombstoneWatch::LookAtCopies() {
   const bool are_fresh = now.value - std::exchange(looked_at_, now).value <= kBetweenLooksMax.count();
   std::map<TopicPartition, Watched> others = std::exchange(partitions_, {});
   for (const Copy& copy : options_.list_copies()) {
-    partitions_.insert(others.extract(copy.partition));
-    Watched& watched = partitions_[copy.partition];
+    // The copies mostly come in order, which spares the searches.
+    const bool is_first = !others.empty() && others.begin()->first == copy.partition;
+    auto known = is_first ? others.extract(others.begin()) : others.extract(copy.partition);
+    Watched& watched =
+        known.empty() ? partitions_[copy.partition] : partitions_.insert(partitions_.end(), std::move(known))->second;
     if (copy.is_whole && are_fresh) watched.seen_whole_at = now;
   }
   for (const auto& [partition, watched] : others)

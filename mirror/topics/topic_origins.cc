@@ -282,13 +282,16 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   const bool all_are_due = now >= store_at_ || has_ended;
   NotesByTopic wanted;
   std::vector<std::string> changed;
+  std::map<CopiedSettings, CopiedSettings> with_choices;  // most topics have the same settings
   for (const auto& [from, to] : topics) {
     if (CircleOf(from) != Circle::kNone || !target_.topics.contains(to)) continue;
     TopicNote& note = wanted[to];
     if (const auto found = at_source_.find(from); found != at_source_.end()) note.origins = found->second.origins;
     note.origins[source_.cluster_id] = Now();
     note.copy_of[source_.cluster_id] = from;
-    note.given = WithChoicesOf(config_, GivenSettings(to));
+    const auto [chosen, is_new] = with_choices.try_emplace(GivenSettings(to));
+    if (is_new) chosen->second = WithChoicesOf(config_, chosen->first);
+    note.given = chosen->second;
     note.former = FormerRetentionOf(to);
     note.stopped = NoteOf(to).stopped;
     const auto stored = stored_.find(to);

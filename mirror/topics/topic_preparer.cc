@@ -3,6 +3,8 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <iterator>
+#include <limits>
 #include <utility>
 
 #include "fetcher/client/same_topic.h"
@@ -46,8 +48,11 @@ TopicEvidence TopicPreparer::EvidenceOf(const std::string& from, const std::stri
   TopicEvidence evidence{.is_known_copy = is_created || origins_.IsNotedCopy(to)};
   const auto there = clusters_.target().topics.find(to);
   if (there == clusters_.target().topics.end()) return evidence;
+  const auto listed = clusters_.source().topics.find(from);
+  auto next = partitions_.end();
   for (const auto& [index, leader] : there->second.partitions) {
-    const auto partition = partitions_.find({from, index});
+    const bool is_next = next != partitions_.end() && next->first.partition == index && next->first.topic == from;
+    const auto partition = is_next ? next : partitions_.find({from, index});
     if (partition == partitions_.end()) {
       const auto further = further_partitions_.find({to, index});
       evidence.Add(further != further_partitions_.end() ? further->second
@@ -55,8 +60,8 @@ TopicEvidence TopicPreparer::EvidenceOf(const std::string& from, const std::stri
                                                         : CopyEvidence::kUnknown);
       continue;
     }
+    next = std::next(partition);
     // A partition in trouble keeps the id of the topic that it has copied.
-    const auto listed = clusters_.source().topics.find(from);
     const bool is_replaced = partition->second->needs_help() && listed != clusters_.source().topics.end() &&
                              AreDifferentTopics(partition->second->source_topic_id, listed->second.topic_id);
     const bool has_diverged = is_replaced || partition->second->state() == MirrorState::kDiverged;
@@ -88,16 +93,18 @@ asio::awaitable<void> TopicPreparer::LookAtFurtherPartitions(const MirroredTopic
   }
 }
 
-void TopicPreparer::ForgetCopy(const std::string& topic) {
-  std::erase_if(further_partitions_, [&](const auto& entry) { return entry.first.topic == topic; });
-  has_settings_.erase(topic);
-  control_.SetWritable(topic, false);
-  topics_.Forget(topic);
-  settings_.Forget(topic);
-  origins_.ForgetTarget(topic);
-  directions_.Forget(topic);
+void TopicPreparer::ForgetCopies(const std::set<std::string>& topics) {
+  std::erase_if(further_partitions_, [&](const auto& entry) { return topics.contains(entry.first.topic); });
+  for (const std::string& topic : topics) {
+    has_settings_.erase(topic);
+    control_.SetWritable(topic, false);
+    topics_.Forget(topic);
+    settings_.Forget(topic);
+    origins_.ForgetTarget(topic);
+    directions_.Forget(topic);
+  }
   for (const auto& [name, partition] : partitions_) {
-    if (partition->target.topic != topic) continue;
+    if (!topics.contains(partition->target.topic)) continue;
     control_.searches().ForgetEvidence(*partition);
     // Nobody here looks for its position, which would note the new topic's id.
     if (!partition->is_copied_here()) partition->target_topic_id = std::nullopt;
@@ -182,21 +189,23 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
 }
 
 void TopicPreparer::BeginWaiting(const std::string& topic, bool is_copied) {
+  const auto first = partitions_.lower_bound({topic, 0});
+  const auto last = std::find_if(first, partitions_.end(), [&](const auto& each) { return each.first.topic != topic; });
+  if (std::none_of(first, last, [this](const auto& each) { return control_.AwaitsTopic(*each.second); })) return;
   const MirroredPartition* foreign = nullptr;
-  for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic; ++each)
+  for (auto each = first; each != last; ++each)
     if (each->second->state() == MirrorState::kDiverged || EvidenceOf(*each->second) == CopyEvidence::kForeign)
       foreign = each->second.get();
-  for (auto each = partitions_.lower_bound({topic, 0}); each != partitions_.end() && each->first.topic == topic;
-       ++each) {
+  for (auto each = first; each != last; ++each) {
     MirroredPartition& partition = *each->second;
     if (!control_.AwaitsTopic(partition)) continue;
     if (is_copied) {
       control_.Begin(partition);
     } else if (foreign == nullptr) {
-      const auto further = std::ranges::find_if(further_partitions_, [&](const auto& entry) {
-        return entry.first.topic == partition.target.topic && entry.second == CopyEvidence::kForeign;
-      });
-      if (further == further_partitions_.end()) continue;  // the others are not compared yet
+      const auto end = further_partitions_.upper_bound({partition.target.topic, std::numeric_limits<int32_t>::max()});
+      const auto further = std::find_if(further_partitions_.lower_bound({partition.target.topic, 0}), end,
+                                        [](const auto& entry) { return entry.second == CopyEvidence::kForeign; });
+      if (further == end) continue;  // the others are not compared yet
       foreign = &partition;
       control_.StopPartition(
           partition, MirrorState::kDiverged,

@@ -37,7 +37,7 @@ class TopicPreparer {
 
   // Returns why a partition that the target lacks is not created there; OK: it will be.
   absl::Status RefusalOf(const MirroredPartition& partition) const;
-  void ForgetCopy(const std::string& topic);  // of the target, which was deleted there
+  void ForgetCopies(const std::set<std::string>& topics);  // of the target, which were deleted there
   // Call it when the source has replaced the partition's topic. Its copy is not changed until it is compared again.
   void DoubtCopy(MirroredPartition& partition);
 
