@@ -51,8 +51,9 @@ bool RecordPumps::AddThread() {
   return true;
 }
 
+// In turn. The main thread comes last, since it has other work too.
 size_t RecordPumps::ChooseFirstThread() {
-  const size_t thread = placings_++ % std::min(ThreadsAtStart(config_.limits.threads), threads_max_);
+  const size_t thread = ++placings_ % std::min(ThreadsAtStart(config_.limits.threads), threads_max_);
   return thread < thread_count() || AddThread() ? std::min(thread, threads_.size()) : 0;
 }
 

@@ -12,5 +12,9 @@ slipstream_python_test(mirror_groups 20 MODULES test_group_costs)
 slipstream_python_test(mirror_keys 30 MODULES test_repair_keys)
 slipstream_python_test(restore_proof 30 MODULES test_restore_proof)
 slipstream_python_test(mirror_direction 40 MODULES test_direction test_left_out)
+slipstream_python_test(copy_threads 15 MODULES test_threads)
+# The rules of a copy also hold where another thread moves its records.
+slipstream_python_test(mirror_on_threads 40 MODULES test_emptied test_repair_keys test_changed_source LABELS all
+  ENVIRONMENT SLIPSTREAM_COPY_THREADS=2)
 # All commands that copy, over a long link.
 slipstream_python_test(far_runs 60 MODULES test_far.FarTest LABELS all)

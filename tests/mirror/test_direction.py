@@ -138,7 +138,8 @@ class DirectionTest(TwoLeadersTestCase):
         self.delete_notes(DIRECTIONS, POSITIONS)
         self.source.produce("orders", 0, range(50, 100))
         self.source.delete_records("orders", 0, 70)
-        self.assertIn(HOW, self.mirror(*PURGE, expected=EXIT_RUNTIME).stderr)
-        self.assertEqual(list(self.target.read("orders", 0)), list(range(50)))
+        for deletes in PURGE, (*REPAIR, "--on-gap", "continue"):
+            self.assertIn(HOW, self.mirror(*deletes, expected=EXIT_RUNTIME).stderr)
+            self.assertEqual(list(self.target.read("orders", 0)), list(range(50)))
         self.mirror(*PURGE, *CONFIRM)
         self.assertEqual(list(self.target.read("orders", 0)), list(range(50, 80)))
