@@ -48,6 +48,9 @@ bool RecordPumps::AddThread() {
   threads_.push_back(
       std::make_unique<PumpThread>(tasks_.io(), *std::move(thread), config_, clusters_, notice_, owner_));
   tasks_.Spawn(threads_.back()->Run());
+  const int64_t share = config_.limits.memory_bytes / static_cast<int64_t>(thread_count());
+  first_.SetMemoryLimit(share);
+  for (const auto& each : threads_) each->Park().SetMemoryLimit(share);
   return true;
 }
 
