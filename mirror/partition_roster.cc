@@ -280,7 +280,7 @@ void PartitionRoster::DetachDeletedCopies() {
     // A broker that is behind may lack only some partitions of a topic. That is no new topic.
     const bool is_same = there != copies.end() && partition->target_topic_id == there->second.topic_id;
     if (partition->target_topic_id && !is_same) deleted.insert(partition->target.topic);
-    if (partition->sender == nullptr || (is_same && there->second.partitions.contains(name.partition))) continue;
+    if (!partition->is_attached() || (is_same && there->second.partitions.contains(name.partition))) continue;
     if (partition->target_topic_id != clusters_.TopicIdAtTarget(partition->target))
       without_copy.push_back(partition.get());
   }

@@ -34,7 +34,8 @@ PositionNotes::PositionNotes(TaskGroup& parent, const MirrorConfig& config, Mirr
       owner_(owner),
       store_(tasks_, config.target, clusters.source(), clusters.target(), notice),
       pause_(tasks_),
-      last_pause_(tasks_) {}
+      last_pause_(tasks_),
+      store_ended_(parent.io().get_executor()) {}
 
 PositionNotes::Noted& PositionNotes::Of(MirroredPartition& partition) {
   return partitions_.try_emplace(partition.source, Noted{.partition = partition}).first->second;
@@ -53,11 +54,19 @@ bool PositionNotes::HasToDoWithout() const {
 
 asio::awaitable<absl::Status> PositionNotes::ReadIfDue() {
   if (are_read_ || std::chrono::steady_clock::now() < read_at_) co_return absl::OkStatus();
-  const absl::Status read = co_await store_.Read();
+  is_read_outdated_ = false;
+  absl::Status read = co_await store_.Read();
+  // The second round of a rebalance may bring partitions while the notes for the first one are read.
+  if (read.ok() && is_read_outdated_) read = co_await store_.Read();
   are_read_ = read.ok();
   NoteAvailable(are_read_);
   if (HasToDoWithout()) read_at_ = std::chrono::steady_clock::now() + kReadNotesAgain;
   co_return read;
+}
+
+void PositionNotes::ReadAgain() {
+  are_read_ = false;
+  is_read_outdated_ = true;
 }
 
 void PositionNotes::Load(MirroredPartition& partition) {
@@ -252,6 +261,15 @@ asio::awaitable<bool> PositionNotes::YieldToOtherMirrors() {
 }
 
 asio::awaitable<bool> PositionNotes::Store(bool all) {
+  while (is_storing_) co_await store_ended_.Wait();
+  is_storing_ = true;
+  const bool have_all = co_await StoreNow(all);
+  is_storing_ = false;
+  store_ended_.NotifyAll();
+  co_return have_all;
+}
+
+asio::awaitable<bool> PositionNotes::StoreNow(bool all) {
   const auto began_at = std::chrono::steady_clock::now();
   bool may_go_on = co_await YieldToOtherMirrors();
   if (!owner_.IsHeardByGroup()) co_return tasks_.cancelled();

@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include "log/async_event.h"
 #include "log/task_group.h"
 #include "mirror/mirror_clusters.h"
 #include "mirror/mirrored_partition.h"
@@ -35,7 +36,7 @@ class PositionNotes {
   // Reads the stored notes, unless they are read, or a failed try was too recent.
   asio::awaitable<absl::Status> ReadIfDue();
   bool are_read() const { return are_read_; }
-  void ReadAgain() { are_read_ = false; }  // another mirror has written some
+  void ReadAgain();  // another mirror has written some
   const PositionStore& store() const { return store_; }
   // Returns true if notes have been unavailable for 10 seconds. Partitions whose records tell the position are then
   // copied without.
@@ -91,8 +92,9 @@ class PositionNotes {
 
   Noted& Of(MirroredPartition& partition);
   // Stores the notes of partitions that wait for theirs, and with `all` those of all that have moved. Returns false if
-  // some wait still.
+  // some wait still. Calls take turns, so that no older note arrives after the one that hands a partition over.
   asio::awaitable<bool> Store(bool all);
+  asio::awaitable<bool> StoreNow(bool all);
   // Reads the notes if a partition proposes a producer id. Where another mirror has stored one meanwhile, the partition
   // looks for its position again, with that note. Returns false if the proposals have to wait for another try.
   asio::awaitable<bool> YieldToOtherMirrors();
@@ -117,6 +119,8 @@ class PositionNotes {
   std::chrono::steady_clock::time_point store_all_at_, read_at_;
   std::optional<std::chrono::steady_clock::time_point> lost_at_;  // nullopt: notes can be read and written
   InterruptibleSleep pause_, last_pause_;
+  AsyncEvent store_ended_;
+  bool is_storing_ = false, is_read_outdated_ = false;
   bool are_read_ = false, is_wanted_ = false, is_storing_last_ = false, is_renewing_id_ = false;
 };
 
