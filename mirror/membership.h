@@ -1,7 +1,7 @@
 // Shares the partitions among mirrors that have the same group id. The target cluster coordinates them by Kafka's own
 // group protocol: a mirror that dies is noticed within the session timeout, and the others take over. The members may
-// select different topics, as while a changed file reaches one machine after the other. Section 9 of the README has the
-// steps of a rebalance.
+// select different topics, as while a changed file reaches one machine after the other. Section 10 of the README has
+// the steps of a rebalance.
 #pragma once
 
 #include <absl/status/statusor.h>
