@@ -15,6 +15,7 @@ from program_runs import Slipstream, wait_until
 from large.cluster import Cluster, Partition
 
 POLLED_PARTITIONS = 500  # at a time, so that waiting takes little CPU time
+METADATA_PAUSE_SECONDS = 0.5  # while partitions lack a leader, each poll reads all metadata
 
 
 def thread_cpu(threads: Iterable[pathlib.Path]) -> dict[pathlib.Path, float]:
@@ -67,8 +68,9 @@ class Job:
         return (self.cpu() - before) / seconds
 
     def last_line(self, kind: str) -> dict[str, Any]:
-        """Returns the last JSON line of a type, empty if there is none."""
-        return next((line for line in map(json.loads, reversed(self.run.stdout.split("\n")[:-1])) if line["type"] == kind), {})
+        """Returns the last JSON line of a type, empty if there is none. A link prints plain lines too."""
+        lines = (json.loads(line) for line in reversed(self.run.stdout.split("\n")[:-1]) if line.startswith("{"))
+        return next((line for line in lines if line["type"] == kind), {})
 
     def wait_for(self, condition: Callable[[], object], what: str | Callable[[], str], step: float = 0.05) -> float:
         """Returns how long that took."""
@@ -91,6 +93,7 @@ class Job:
                 ends = target.ends(polled)
                 left[-POLLED_PARTITIONS:] = behind = [partition for partition in polled if ends.get(partition, -1) < expected[partition]]
                 if behind:
+                    time.sleep(METADATA_PAUSE_SECONDS if len(ends) < len(polled) else 0)
                     return False
             return True
 

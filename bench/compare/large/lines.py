@@ -54,7 +54,8 @@ def stop_and_check(bed: Testbed, jobs: Sequence[tuple[Job, Sequence[Partition]]]
 def slow(bed: Testbed) -> None:
     """one of four target brokers is slow, or silent: the rate to the others"""
     figures = bed.table(f"A mirror with a throttle of {THROTTLE_MB} MB/s writes to four brokers; the first {TROUBLE_SECONDS} s of trouble with one",
-                        ["that broker"], {"% of their rate that the others keep": ".0f", "their MB/s": ".1f", "before": ".1f"}, has_rounds=True)
+                        ["that broker"], {"% of their rate that the others keep": ".0f", "% in the whole time": ".0f", "their MB/s before": ".1f"},
+                        has_rounds=True)
     stored = endless(bed, 40, 4000 * MB)
     troubles = {f"takes {SLOW_MB} MB/s": lambda: bed.line.set_rate(TARGET_HOST, SLOW_MB * MB), "is silent": lambda: bed.line.set_loss(TARGET_HOST, 1)}
     with bed.lead(stored) as source:
@@ -67,9 +68,9 @@ def slow(bed: Testbed) -> None:
                     job.wait_for(lambda: copied_mb[0]() > 2 * THROTTLE_MB, "the first records")
                     (healthy,) = rates(copied_mb, HEALTHY_SECONDS)
                     begin()
-                    for _ in range(bed.options.rounds):
-                        (rate,) = rates(copied_mb, TROUBLE_SECONDS / bed.options.rounds)
-                        figures.add([name], 100 * rate / healthy, rate, healthy)
+                    kept = [100 * rates(copied_mb, TROUBLE_SECONDS / bed.options.rounds)[0] / healthy for _ in range(bed.options.rounds)]
+                    for percent in kept:
+                        figures.add([name], percent, statistics.mean(kept), healthy)
                     stop_and_check(bed, [(job, stored.partitions)], target, stored)
 
 

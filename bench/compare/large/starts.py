@@ -28,9 +28,10 @@ def link(bed: Testbed) -> None:
                         {"CPU-seconds": ".1f", "for 10,000 partitions": ".1f", "seconds": ".0f", "peak RSS MiB": ".0f"})
     bed.line.set_round_trip(SOURCE_HOST, ROUND_TRIP_MS)
     with bed.lead(stored, [far_address(SOURCE_HOST)]) as source, bed.kafka() as target, bed.start_link(source, target) as job:
-        job.wait_for_progress("caught_up", count)
-        figures.add(["until all have caught up"], job.cpu(), job.cpu() * 10_000 / count, job.seconds(), job.peak_mib())
-        job.wait_for_ends(target, stored.ends())
+        for name, wait in (("until it has all records", lambda: job.wait_for_progress("records", count)),
+                           ("until consumers of the target get them", lambda: job.wait_for_ends(target, stored.ends()))):
+            wait()
+            figures.add([name], job.cpu(), job.cpu() * 10_000 / count, job.seconds(), job.peak_mib())
         check_ends(target, stored.ends())
 
 
