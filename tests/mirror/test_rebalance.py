@@ -1,0 +1,158 @@
+"""Mirrors of one group while members and topics come and go."""
+
+import itertools
+import json
+import threading
+import urllib.request
+
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from kafka_wire import array, data, int32, string
+from program_runs import EXIT_DONE, wait_until
+from proxy import Proxy
+
+JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP = 11, 13, 14
+GROUP, OLD_PROTOCOL = "copiers", "selections-1"
+PARCELS = {f"parcels-{index}" for index in range(6)}
+
+
+class WatchingProxy(Proxy):
+    def __init__(self):
+        self.joins = []
+        super().__init__()
+
+    def _respond(self, frame, broker):
+        if int.from_bytes(frame[:2], "big") == JOIN_GROUP:
+            self.joins.append(frame)
+        return super()._respond(frame, broker)
+
+
+class EarlierRelease:
+    """Speaks to the coordinator as a mirror that gives up all partitions in each rebalance. It copies nothing."""
+
+    def __init__(self, coordinator):
+        self.coordinator, self.member_id, self.generation = coordinator, "", -1
+
+    def join(self):
+        """Returns the other members if it is the leader."""
+        protocols = array([string(OLD_PROTOCOL) + data(b"parcels\n")])
+        request = string(GROUP) + int32(60_000) * 2 + string(self.member_id) + string("slipstream-mirror") + protocols
+        response = self.coordinator._call(JOIN_GROUP, 2, request)
+        response.number("i")  # the throttle time
+        response.check_error()
+        self.generation, _, _, self.member_id = response.number("i"), response.string(), response.string(), response.string()
+        members = response.array(lambda: (response.string(), response.read(response.number("i"))))
+        return {member: selection for member, selection in members if member != self.member_id}
+
+    def sync(self, shares):
+        assignments = array([string(member) + data("".join(f"{name}\n" for name in share).encode()) for member, share in shares.items()])
+        response = self.coordinator._call(SYNC_GROUP, 0, string(GROUP) + int32(self.generation) + string(self.member_id) + assignments)
+        response.check_error()
+        return set(response.read(response.number("i")).decode().split())
+
+    def leave(self):
+        self.coordinator._call(LEAVE_GROUP, 0, string(GROUP) + string(self.member_id)).check_error()
+
+
+class RebalanceTest(TwoLeadersTestCase):
+    proxy_type = WatchingProxy
+
+    def setUp(self):
+        super().setUp()
+        self.source.create("parcels", 6)
+        for partition in range(6):
+            self.source.produce("parcels", partition, range(10))
+
+    def start_member(self, *extra):
+        run = self.start(*self.mirror_args("--exclude", "orders", "--group-id", GROUP, "--http", "127.0.0.1:0", *extra))
+        self.addCleanup(run.kill)
+        run.address = run.wait_for_output(r"status on (http://\S+/)")[1]
+        return run
+
+    @staticmethod
+    def running_since(run):
+        with urllib.request.urlopen(f"{run.address}status", timeout=30) as response:
+            partitions = json.load(response).get("partition_states", [])
+        return {each["partition"]: each["since"] for each in partitions if each["state"] == "running"}
+
+    def wait_for_shares(self, runs, sizes):
+        def shares():
+            return [self.running_since(run) for run in runs]
+
+        return wait_until(lambda: sorted(map(len, found := shares())) == sizes and found, lambda: f"{shares()}: {''.join(map(str, runs))}")
+
+    def produce_meanwhile(self):
+        """Returns a function that ends it."""
+        stop = threading.Event()
+
+        def produce():
+            for number in itertools.count(10):
+                for partition in range(6):
+                    self.source.produce("parcels", partition, range(number, number + 1))
+                if stop.wait(0.05):
+                    return
+
+        thread = threading.Thread(target=produce)
+        thread.start()
+        self.addCleanup(end := lambda: (stop.set(), thread.join()))
+        return end
+
+    def assert_copied(self):
+        def records(cluster):
+            return [cluster.read("parcels", partition) for partition in range(6)]
+
+        wait_until(lambda: records(self.target) == records(self.source), "each record once at the target")
+
+    def test_only_partitions_that_move_are_stopped(self):
+        end_producing = self.produce_meanwhile()
+        first = self.start_member()
+        [alone] = self.wait_for_shares([first], [6])
+        second = self.start_member()
+        halves = self.wait_for_shares([first, second], [3, 3])
+        self.assertLess(halves[0].items(), alone.items())
+        self.assertEqual(halves[0].keys() | halves[1].keys(), PARCELS)
+        self.source.create("letters", 2)
+        grown = self.wait_for_shares([first, second], [4, 4])
+        for before, after in zip(halves, grown):
+            self.assertLess(before.items(), after.items())
+        self.assertEqual(first.terminate(), EXIT_DONE, first)
+        [rest] = self.wait_for_shares([second], [8])
+        self.assertLess(grown[1].items(), rest.items())
+        end_producing()
+        self.assert_copied()
+        self.assertEqual([line for line in first.complaints + second.complaints if "status on" not in line], [])
+
+    def test_a_new_member_has_caught_up_only_with_its_share(self):
+        first = self.start_member()
+        self.wait_for_shares([first], [6])
+        run = self.mirror("--exclude", "orders", "--group-id", GROUP)
+        self.assertIn("a share of 3 of 6 partitions", run.stdout)
+
+    def test_an_earlier_release_gets_only_what_is_given_up(self):
+        run = self.start_member()
+        self.wait_for_shares([run], [6])
+        self.target.proxy.joins.clear()
+        old = EarlierRelease(self.target)
+        old.join()
+        share = old.sync({})
+        self.assertEqual((len(share), share & self.running_since(run).keys()), (3, set()))
+        # It could have become the leader. So the mirror offered its protocol only once it held nothing.
+        self.assertEqual([OLD_PROTOCOL.encode() in join for join in self.target.proxy.joins], [False, True])
+        self.assertEqual(self.wait_for_shares([run], [3])[0].keys(), PARCELS - share)
+        old.leave()
+        self.wait_for_shares([run], [6])
+        self.assert_copied()
+
+    def test_an_earlier_release_leads(self):
+        old = EarlierRelease(self.target)
+        old.join()
+        old.sync({})
+        run = self.start_member()
+        [(member, selection)] = wait_until(old.join, "the new member", step=0.2).items()
+        self.assertEqual(selection, b".*\norders")
+        old.sync({member: ["parcels-1", "parcels-4"]})
+        self.assertEqual(self.wait_for_shares([run], [2])[0].keys(), {"parcels-1", "parcels-4"})
+        old.leave()
+        self.wait_for_shares([run], [6])
+        self.assert_copied()
