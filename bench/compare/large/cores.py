@@ -33,7 +33,7 @@ def run_commands(bed: Testbed, label: str, security: Security, source: str, stor
     """Each copy is checked, a backup by its restore."""
     def run(*words: object) -> Cost:
         has_threads = label == THIS_LABEL and bed.options.threads
-        return bed.run([*words, *(["--property", f"copy.threads={bed.options.threads}"] if has_threads else [])], label)
+        return bed.run([*words, *(["--threads", bed.options.threads] if has_threads else [])], label)
 
     port, client, place = free_port_range(1), security.client_file, bed.path("backup")
     with bed.lead(tls=(port, security.server_file)) as cluster:

@@ -98,7 +98,7 @@ class Job:
             return True
 
         left = list(expected)
-        self.wait_for(has_all, lambda: f"the records of up to {len(left)} partitions from {self.run}", 0.1)
+        self.wait_for(has_all, lambda: f"the records of {left[-1]} and up to {len(left) - 1} other partitions from {self.run}", 0.1)
 
     def finish(self) -> Cost:
         """Waits for the end, which must have exit code 0. Threads and memory are sampled until then."""

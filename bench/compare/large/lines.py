@@ -22,7 +22,7 @@ FAR_BROKERS, LONG_ROUND_TRIP_MS, WINDOW_WARM_UP_SECONDS, WINDOW_ROUND_TRIPS = 25
 LOSS, LOSS_WARM_UP_SECONDS, LOSS_SECONDS = 0.02, 20, 20
 
 
-def endless(bed: Testbed, partitions: int, size: float) -> Stored:
+def large_topic(bed: Testbed, partitions: int, size: float) -> Stored:
     """Returns a topic that is too large to be copied during a case. It takes the memory of one partition."""
     return bed.store(partitions_of(1, partitions), repeated(json_batches(BATCH_BYTES), size / partitions))
 
@@ -56,7 +56,7 @@ def slow(bed: Testbed) -> None:
     figures = bed.table(f"A mirror with a throttle of {THROTTLE_MB} MB/s writes to four brokers; the first {TROUBLE_SECONDS} s of trouble with one",
                         ["that broker"], {"% of their rate that the others keep": ".0f", "% in the whole time": ".0f", "their MB/s before": ".1f"},
                         has_rounds=True)
-    stored = endless(bed, 40, 4000 * MB)
+    stored = large_topic(bed, 40, 4000 * MB)
     troubles = {f"takes {SLOW_MB} MB/s": lambda: bed.line.set_rate(TARGET_HOST, SLOW_MB * MB), "is silent": lambda: bed.line.set_loss(TARGET_HOST, 1)}
     with bed.lead(stored) as source:
         for name, begin in troubles.items():
@@ -78,7 +78,7 @@ def window(bed: Testbed) -> None:
     """the bytes that a round trip carries to 25 far brokers"""
     figures = bed.table(f"A mirror writes to {FAR_BROKERS} brokers; the round trip is {LONG_ROUND_TRIP_MS} ms, so that the cores are not the limit",
                         ["program"], {"MB a round trip": ".1f", "times the other program": ".1f", "peak RSS MiB": ".0f"}, has_rounds=True)
-    stored, round_trip, other = endless(bed, 10 * FAR_BROKERS, 10_000 * MB), LONG_ROUND_TRIP_MS / 1000, 0.0
+    stored, round_trip, other = large_topic(bed, 10 * FAR_BROKERS, 10_000 * MB), LONG_ROUND_TRIP_MS / 1000, 0.0
     with bed.lead(stored) as source:
         for label in reversed(bed.labels):
             with bed.lead(hosts=[LOCAL] + [far_address(TARGET_HOST)] * FAR_BROKERS) as target:  # the controller is near, and leads nothing
@@ -99,7 +99,7 @@ def loss(bed: Testbed) -> None:
     """the rate from a far source when 2 % of the packets are lost; all rounds run at the same time"""
     figures = bed.table(f"The source is {ROUND_TRIP_MS} ms away, and the line loses {LOSS:.0%} of its packets, each with its burst; CUBIC, "
                         f"after {LOSS_WARM_UP_SECONDS} s", ["program"], {"MB/s": ".2f", "times the other program": ".1f"}, has_rounds=True)
-    stored = endless(bed, 64, 1200 * MB)
+    stored = large_topic(bed, 64, 1200 * MB)
     with bed.lead(stored, [far_address(SOURCE_HOST)]) as source, bed.lead() as target, contextlib.ExitStack() as stack:
         bed.line.set_congestion_control("cubic")
         bed.line.set_round_trip(SOURCE_HOST, ROUND_TRIP_MS)

@@ -21,9 +21,9 @@ from large.records import small_batch
 from large.testbed import Testbed, backup, mirror
 
 PARTITIONS, RECORDS_PER_SECOND = 2000, 200
-SETTLE_SECONDS, WINDOW_SECONDS = 7, 4
+SETTLE_SECONDS, WINDOW_SECONDS = 7, 3
 QUIET_RECORDS = 50
-WARM_UP_RECORDS_PER_SECOND, WARM_UP_SECONDS_MAX = 2000, 45
+WARM_UP_RECORDS_PER_SECOND, WARM_UP_SECONDS_MAX = 2000, 36
 COMPILERS_BUSY_MAX = 0.1  # of a core, in warm JVMs
 FOLLOW = "slipstream follow"
 

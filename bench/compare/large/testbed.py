@@ -29,7 +29,7 @@ TOPIC_PARTITIONS = 10
 UNTIL_CAUGHT_UP = ("--until", "caught-up")
 THIS_LABEL, OTHER_LABEL = "", f", {OTHER}"  # as in programs()
 SMALL_INDEXES = "log.index.size.max.bytes=65536"
-NO_STORE_BUT_OURS = {"AWS_ACCESS_KEY_ID": "compare", "AWS_SECRET_ACCESS_KEY": "compare", "no_proxy": "*"}
+STORE_ENVIRONMENT = {"AWS_ACCESS_KEY_ID": "compare", "AWS_SECRET_ACCESS_KEY": "compare", "no_proxy": "*"}
 
 
 def mirror(source: Cluster, target: Cluster, *flags: object, topics: str = "t.*") -> list[object]:
@@ -74,8 +74,9 @@ class Testbed:
         return self.directory / unique(word)
 
     def store(self, partitions: Sequence[Partition], batches: Iterable[bytes]) -> Stored:
-        with self.lead(empty := Stored(self.path("source"), [], 0, 0)):  # gives the log dir its meta.properties
-            pass
+        empty = Stored(self.path("source"), [], 0, 0)
+        with self.lead(empty):
+            pass  # it has written meta.properties
         return store(empty.log_dir, partitions, batches)
 
     @property
@@ -87,7 +88,7 @@ class Testbed:
     def start(self, words: Sequence[object], label: str = THIS_LABEL) -> Iterator[Job]:
         """Runs a command of a measured program, and kills it at the end of the block."""
         slipstream, *flags = programs(self.options)[label]
-        with self.start_any([slipstream, *words, "--format", "json", *flags], NO_STORE_BUT_OURS) as job:
+        with self.start_any([slipstream, *words, "--format", "json", *flags], STORE_ENVIRONMENT) as job:
             yield job
 
     @contextlib.contextmanager
