@@ -20,7 +20,7 @@ asio::awaitable<void> RunChannel(std::shared_ptr<FetchChannel> channel) { co_awa
 
 BrokerChannels::BrokerChannels(Consumer& consumer, BrokerId broker)
     : consumer_(consumer), broker_(broker), pause_(consumer.io_.get_executor(), *consumer.config_.clock) {
-  channels_.push_back(Open(FetchChannel::Role::kFirst));
+  Open(FetchChannel::Role::kFirst);
 }
 
 bool BrokerChannels::Has(const FetchChannel* channel) const {
@@ -53,7 +53,7 @@ int32_t BrokerChannels::ResponseBytes(int32_t at_most) const {
   return static_cast<int32_t>(std::min<int64_t>(std::max<int64_t>(share, config.response_bytes_min), at_most));
 }
 
-std::shared_ptr<FetchChannel> BrokerChannels::Open(FetchChannel::Role role) {
+void BrokerChannels::Open(FetchChannel::Role role) {
   const ConsumerConfig& config = consumer_.config_;
   const bool is_first = role == FetchChannel::Role::kFirst;
   const int32_t bytes = ResponseBytes(config.response_bytes_max);
@@ -65,8 +65,11 @@ std::shared_ptr<FetchChannel> BrokerChannels::Open(FetchChannel::Role role) {
                                          static_cast<size_t>(kept_bytes / bytes + 1), &consumer_.names_rack_);
   auto channel =
       std::make_shared<FetchChannel>(consumer_, *this, ReadConnection(std::move(endpoint), config.mode), role);
-  consumer_.tasks_.Spawn(RunChannel(channel));
-  return channel;
+  if (role == FetchChannel::Role::kIdle)
+    idle_ = channel;
+  else
+    channels_.push_back(channel);
+  consumer_.tasks_.Spawn(RunChannel(std::move(channel)));  // last: it may run at once
 }
 
 void BrokerChannels::OnResponse(const FetchChannel& channel, size_t bytes, std::chrono::nanoseconds waited) {
@@ -83,7 +86,7 @@ void BrokerChannels::OfferQuiet(const FetchChannel& channel) {
   }
   const bool may_open = !consumer_.config_.is_fixed_source && consumer_.Now() >= opens_idle_from_;
   if (may_open && channel.HasQuiet(kQuietCursorsMin) && consumer_.metadata_.brokers.contains(broker_))
-    idle_ = Open(FetchChannel::Role::kIdle);
+    Open(FetchChannel::Role::kIdle);
 }
 
 void BrokerChannels::FillIdle() {
@@ -137,7 +140,7 @@ void BrokerChannels::Spread() {
   for (; channels_.size() > width; channels_.pop_back()) channels_.back()->Close();
   const bool may_open = first().is_open() && consumer_.metadata_.brokers.contains(broker_);
   for (size_t opened = 0; may_open && channels_.size() < width && opened < LinkWidth::kStepConnections; ++opened)
-    channels_.push_back(Open(FetchChannel::Role::kAdded));
+    Open(FetchChannel::Role::kAdded);
 }
 
 void BrokerChannels::Close() {

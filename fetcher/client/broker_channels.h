@@ -44,7 +44,7 @@ class BrokerChannels : public std::enable_shared_from_this<BrokerChannels> {
   void Close();
 
  private:
-  std::shared_ptr<FetchChannel> Open(FetchChannel::Role role);
+  void Open(FetchChannel::Role role);
   // Adds and closes channels, and spreads the cursors that are behind over them. Ends at Close.
   static asio::awaitable<void> Tend(std::shared_ptr<BrokerChannels> self);
   void Spread();
