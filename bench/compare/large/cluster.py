@@ -138,17 +138,16 @@ class Cluster:
         response = self._call(self.port, request(OFFSET_COMMIT, 2, head + by_topic(partitions, int64(offset) + string(""))))
         self._check(f"offsets of {group}", {response.numbers("h")[0] for _ in response.partitions()})
 
-    def commits(self, group: str, partitions: Sequence[Partition]) -> list[tuple[int, str]]:
-        """Returns the offset and the metadata of each partition. The offset is -1 if there is none."""
+    def commits(self, group: str, partitions: Sequence[Partition]) -> list[int]:
+        """Returns the group's offset in each partition, -1 if it has none."""
         response, found = self._call(self.port, request(OFFSET_FETCH, 2, string(group) + by_topic(partitions, b""))), {}
         for partition in response.partitions():
-            (offset,), metadata, _ = response.numbers("q"), response.text(), response.numbers("h")
-            found[partition] = offset, metadata
-        return [found.get(partition, (-1, "")) for partition in partitions]
+            (found[partition],), _, _ = response.numbers("q"), response.text(), response.numbers("h")
+        return [found.get(partition, -1) for partition in partitions]
 
     def offsets(self, group: str, partitions: Sequence[Partition]) -> set[int]:
         """Returns the different offsets that the group has in these partitions."""
-        return {offset for offset, _ in self.commits(group, partitions)}
+        return set(self.commits(group, partitions))
 
     def groups(self) -> list[str]:
         response = self._call(self.port, request(LIST_GROUPS, 0))

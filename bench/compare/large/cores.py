@@ -56,8 +56,8 @@ def cores(bed: Testbed) -> None:
     figures = bed.table(f"{PARTITIONS} partitions of JSON over SASL_SSL{threads}", ["batches", "command"], COLUMNS, has_rounds=True)
     security = write_security(bed.directory, secure=True)
     zstd, gzip = ([compressed(batch, codec) for batch in json_batches(SMALL_BYTES)] for codec in (ZSTD, GZIP))
-    for data, batches, mb in (("100 KB", json_batches(LARGE_BYTES), 300), ("zstd of 16 KiB", zstd, 50),
-                              ("zstd, compacted", list(map(compacted, zstd)), 25), ("gzip, compacted", list(map(compacted, gzip)), 15)):
+    for data, batches, mb in (("100 KB", json_batches(LARGE_BYTES), 500), ("zstd of 16 KiB", zstd, 100),
+                              ("zstd, compacted", list(map(compacted, zstd)), 40), ("gzip, compacted", list(map(compacted, gzip)), 30)):
         stored, port = bed.store(partitions_of(1, PARTITIONS), repeated(batches, bed.scaled(mb * MB) / PARTITIONS)), free_port_range(1)
         with bed.part(data), bed.lead(stored, tls=(port, security.server_file)):
             for number in range(bed.options.rounds):

@@ -15,7 +15,7 @@ from large.testbed import ROUND_TRIP_MS, SOURCE_HOST, TARGET_HOST, TOPIC_PARTITI
 
 RESUMED_TOPICS, SHARED_TOPICS, MIRRORS = 1000, 100, 3
 NOTES_GROUP = "slipstream-mirror-positions."
-KILLS_MAX = 5
+KILLS_MAX, OUTDATED_NOTES_MIN = 4, 0.9
 WATCHED_PARTITIONS, RECORD_PAUSE_SECONDS = 100, 0.1
 STANDSTILL_SECONDS, AFTERMATH_SECONDS = 0.5, 3
 
@@ -40,7 +40,7 @@ def resume(bed: Testbed) -> None:
     partitions = partitions_of(bed.scaled(RESUMED_TOPICS), TOPIC_PARTITIONS)
     figures = bed.table(f"A mirror starts again, until a new record of each of {len(partitions):,} partitions is at the target; "
                         f"both clusters are {ROUND_TRIP_MS} ms away", ["start"],
-                        {"seconds": ".1f", "times after a clean stop": ".2f", "CPU-seconds": ".1f"}, has_rounds=True)
+                        {"seconds": ".1f", "times after a clean stop": ".2f", "CPU-seconds": ".1f", "% of notes outdated": ".0f"}, has_rounds=True)
 
     def append() -> dict[Partition, int]:
         source.produce(partitions, small_batch())
@@ -52,20 +52,22 @@ def resume(bed: Testbed) -> None:
         check_ends(target, ends)
         return cost
 
-    def notes() -> list[tuple[int, str]]:
-        return target.commits(next(group for group in target.groups() if group.startswith(NOTES_GROUP)), partitions)
+    def outdated_notes(ends: dict[Partition, int]) -> float:
+        """Returns the share of the mirror's notes that are behind the target."""
+        notes = target.commits(next(group for group in target.groups() if group.startswith(NOTES_GROUP)), partitions)
+        return sum(offset < ends[partition] for partition, offset in zip(partitions, notes)) / len(partitions)
 
-    def kill_before_its_notes(job: Job) -> None:
-        """Leaves a record in each partition of the target that the mirror's notes do not know."""
-        for _ in range(KILLS_MAX):
-            before = notes()
-            job.wait_for_ends(target, append())
+    def kill_before_its_notes(job: Job) -> float:
+        """Returns the share of outdated notes. If the mirror has just stored many, it copies further records first."""
+        for attempt in range(1, KILLS_MAX + 1):
+            job.wait_for_ends(target, ends := append())
             job.send(signal.SIGSTOP)
             time.sleep(2 * ROUND_TRIP_MS / 1000)  # for notes that are under way
-            if notes() == before:
-                return job.run.kill()
+            if outdated_notes(ends) >= OUTDATED_NOTES_MIN or attempt == KILLS_MAX:
+                break
             job.send(signal.SIGCONT)
-        raise AssertionError(f"the mirror has stored notes before each of {KILLS_MAX} kills")
+        job.run.kill()
+        return outdated_notes(ends)
 
     with bed.lead(hosts=[far_address(SOURCE_HOST)]) as source, bed.lead(hosts=[far_address(TARGET_HOST)]) as target:
         source.create(partitions)
@@ -76,15 +78,15 @@ def resume(bed: Testbed) -> None:
         for host in (SOURCE_HOST, TARGET_HOST):
             bed.line.set_round_trip(host, ROUND_TRIP_MS)
         for _ in range(bed.options.rounds):
-            ends = append()
+            outdated, ends = outdated_notes(ends), append()
             with bed.start(mirror(source, target)) as job:
                 clean, cpu = catch_up(job, ends)
-                figures.add(["after a clean stop"], clean, None, cpu)
-                kill_before_its_notes(job)
+                figures.add(["after a clean stop"], clean, None, cpu, 100 * outdated)
+                outdated = kill_before_its_notes(job)
             ends = append()
             with bed.start(mirror(source, target)) as job:
                 killed, cpu = catch_up(job, ends)
-                figures.add(["after a kill"], killed, killed / clean, cpu)
+                figures.add(["after a kill"], killed, killed / clean, cpu, 100 * outdated)
                 job.stop()
 
 
