@@ -1,0 +1,74 @@
+"""Commands that read some records of each partition when they start need far fewer requests than there are partitions."""
+
+import collections
+import contextlib
+
+from two_leaders import Client, ProgramTestCase
+
+# isort: split
+from counting_proxy import CountingProxy
+from messages import EPOCH_END, FETCH, LIST_OFFSETS
+from program_runs import EXIT_DONE
+
+TOPICS, PARTITIONS = ("a", "b", "c"), 50
+ALL = [(topic, partition) for topic in TOPICS for partition in range(PARTITIONS)]
+
+
+class StartRequestsTest(ProgramTestCase):
+    def lead(self, name):
+        """Returns a client that bypasses the proxy. It also has `proxy`, and the proxy's address as `through_proxy`."""
+        proxy = self.enterContext(contextlib.closing(CountingProxy()))
+        address = f"127.0.0.1:{proxy.port}"
+        run = self.start("lead", "--log-dir", self.work / self._testMethodName / name, "--listen", "127.0.0.1:0", "--advertise", address)
+        self.addCleanup(run.kill)
+        proxy.server_port = int(run.wait_for_output(r"listening on 127.0.0.1:(\d+)")[1])
+        client = Client(f"127.0.0.1:{proxy.server_port}")
+        client.proxy, client.through_proxy = proxy, address
+        return client
+
+    def setUp(self):
+        self.source, self.target = self.lead("source"), self.lead("target")
+        for topic in TOPICS:
+            self.source.create(topic, PARTITIONS)
+
+    def produce(self, numbers):
+        for topic, partition in ALL:
+            self.source.produce(topic, partition, numbers)
+
+    def mirror(self):
+        self.check(EXIT_DONE, "mirror", "--source", self.source.through_proxy, "--target", self.target.through_proxy, "--topic", ".*",
+                   "--until", "caught-up")
+
+    @contextlib.contextmanager
+    def few_requests(self):
+        proxies = {"source": self.source.proxy, "target": self.target.proxy}
+        for proxy in proxies.values():
+            proxy.requests.clear()
+        yield
+        counts = collections.Counter((side, request.api) for side, proxy in proxies.items() for request in proxy.requests
+                                     if request.api in (FETCH, LIST_OFFSETS, EPOCH_END))
+        self.assertGreater(counts["target", FETCH], 0, "no record was read")
+        self.assertLess(max(counts.values()), len(ALL) // 3, counts)
+
+    def test_a_mirror_whose_notes_lack_the_last_records(self):
+        self.produce(range(2))
+        self.mirror()
+        [group] = [name for name in self.target.groups() if name.startswith("slipstream-mirror-positions")]
+        notes = self.target.committed(group)
+        self.produce(range(2, 5))
+        self.mirror()
+        for (topic, partition), (offset, note) in notes.items():  # as after a kill
+            self.target.commit(group, topic, partition, offset, note)
+        self.produce(range(5, 6))
+        with self.few_requests():
+            self.mirror()
+        for topic, partition in ALL:
+            self.assertEqual(self.target.read(topic, partition), self.source.read(topic, partition))
+
+    def test_the_gate_on_a_copy_with_the_same_offsets(self):
+        self.produce(range(2))
+        follower = self.work / self._testMethodName / "copy"
+        self.check(EXIT_DONE, "follow", "-b", self.source.through_proxy, "--topic", ".*", "--log-dir", follower, "--until", "caught-up")
+        self.target = self.lead("copy")
+        with self.few_requests():
+            self.check(EXIT_DONE, "verify", "--complete", "-b", self.source.through_proxy, "--target", self.target.through_proxy, "--topic", ".*")
