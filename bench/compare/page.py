@@ -1,6 +1,6 @@
 """Runs the comparisons that docs/develop/performance.md shows, and writes their tables and charts there.
 
-Run it while nothing else runs. All of them take about 80 minutes. Name some to measure only those; the others stay as they are.
+Run it while nothing else runs. All of them take about 100 minutes. Name some to measure only those; the others stay as they are.
 """
 
 import argparse
@@ -35,6 +35,7 @@ SECTIONS = {
     "mirror-small": Section("mirror --gb 0 --single-gb 0.6 --link-dir /dev/shm", "MB/s"),
     "far": Section("far", "", takes_beside=True),
     "audit": Section("audit", ""),
+    "large": Section("large", "", takes_beside=True),
     "codecs": Section("codecs " + " ".join(f"--only {case}" for case in CODEC_CASES), "", takes_beside=True),
     "tls": Section("tls --only sasl-ssl", "", takes_beside=True),
     "long-backups": Section("restore --only ranges --only week", "", takes_beside=True),
