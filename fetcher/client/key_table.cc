@@ -15,6 +15,8 @@ namespace {
 
 constexpr uint64_t kLastKeyHash = std::numeric_limits<uint64_t>::max();
 constexpr size_t kReplayedKeysMax = 200'000;  // a small table is faster
+// A table that grows holds both sizes for a moment, so it skips the last but one.
+constexpr size_t kKeysBeforeFullSize = 450'000;
 constexpr size_t kChunksPerReplay = 64;
 constexpr size_t kPrefetchedKeys = 8;
 
@@ -77,6 +79,7 @@ KeyEntry* KeyTable::Insert(const Hashed& record) {
   while (digest.first <= last_ && entries_.size() >= keys_max_ && last_ > first_ && !entries_.contains(digest))
     Narrow();
   if (digest.first > last_) return nullptr;
+  if (entries_.size() == kKeysBeforeFullSize) entries_.reserve(keys_max_);
   KeyEntry& entry = entries_[digest];
   if (LastOfKey& last = record.side == Side::kSource ? entry.source : entry.copy; record.last.offset >= last.offset)
     last = record.last;
@@ -84,9 +87,10 @@ KeyEntry* KeyTable::Insert(const Hashed& record) {
   return &entry;
 }
 
-// Gives up a quarter, so that the slices of a large partition fill at least three quarters of the table.
+// Replaying keys costs less than keeping them in a full table, so the first slice keeps an eighth. Slices that need a
+// pass over the logs give up a quarter, so that they fill at least three quarters of the table.
 void KeyTable::Narrow() {
-  last_ -= (last_ - first_) / 4 + 1;
+  last_ = first_ == 0 && !has_spill_failed_ ? last_ / 8 : last_ - (last_ - first_) / 4 - 1;
   absl::erase_if(entries_, [this](const auto& pair) {
     const Digest& digest = pair.first;
     const KeyEntry& entry = pair.second;
