@@ -17,6 +17,7 @@ constexpr std::chrono::milliseconds kPassPause{1'000};     // after a pass that 
 constexpr std::chrono::seconds kLookAtTargetInterval{10};  // its groups expire, and people delete those without members
 // A partition may begin or jump under a group that does not commit. So its offsets are compared again, at this rate.
 constexpr std::chrono::microseconds kRestPerOffset{200};
+constexpr size_t kOffsetsForGroup = 8;  // a group itself takes as long as this many offsets
 
 // Does not depend on the order.
 size_t FingerprintOfOffsets(const FetchedOffsetsOfGroup& group) {
@@ -122,7 +123,7 @@ asio::awaitable<void> GroupSync::SyncGroups(Round& round, std::vector<FetchedOff
   OffsetTurns turns;
   for (const FetchedOffsetsOfGroup& group : groups) {
     if (running == kGroupsAtOnce) co_await has_room.Wait();
-    const size_t offsets = CountOffsets(group);
+    const size_t offsets = CountOffsets(group) + kOffsetsForGroup;
     round.offsets += offsets;
     if (turns.IsOverAfter(offsets)) co_await LetOthersRun();
     if (tasks_.cancelled()) break;
