@@ -99,3 +99,24 @@ class GroupCostsTest(TwoLeadersTestCase):
         self.assertEqual(self.target.committed("a-slow"), {})
         self.source.proxy.passes_fetches.set()
         self.await_offset("a-slow", 2)
+
+    def test_checkpoints_follow_the_commits(self):
+        self.source.produce("orders", 0, range(10))
+        groups = [f"reader{number}" for number in range(30)]
+        for group in groups:
+            self.source.commit(group, "orders", 0, 3)
+        file = self.work / "mm2.properties"
+        file.write_text(f"clusters=east,west\neast.bootstrap.servers={self.source.proxy.address}\nwest.bootstrap.servers={self.target.proxy.address}\n"
+                        "east->west.enabled=true\neast->west.topics=orders\nreplication.factor=1\nemit.checkpoints.enabled=true\n")
+        run = self.start("mirror", "--config", file)
+        self.addCleanup(run.kill)
+        topic = "east.checkpoints.internal"
+
+        def written():
+            return [key[2:].partition("\0")[0] for key, _ in self.target.read_records(topic, 0).values()]
+
+        run.wait_for_output("1/1 partitions caught up")
+        wait_until(lambda: topic in self.target.topics() and set(written()) == set(groups), "the checkpoints")
+        self.source.commit("reader0", "orders", 0, 5)
+        wait_until(lambda: self.target.read_records(topic, 0).popitem()[1][1].startswith("\0" * 9 + "\5"), "the next checkpoint")
+        self.assertLessEqual(len(written()), 2 * len(groups) + 1, "a group that was ahead of the copy has two")
