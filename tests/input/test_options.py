@@ -19,7 +19,7 @@ NEW_VARIABLES = {"--until", "--timeout", "--format", "--log-format", "--quiet", 
                  "--replication-factor", "--group-id", "--uncopied-dir"}
 SWITCH, WORDS = ("false", "true"), ("one", "two")
 # Two values as `config` shows them; the second is no default. Other flags take WORDS.
-VALUES = {"--threads": ("2", "3"),
+VALUES = {"--threads": ("2", "3"), "--memory": ("128MiB", "256MiB"),
           "--bootstrap-server": ("127.0.0.1:1", "127.0.0.1:2"), "--until": ("caught-up",) * 2, "--timeout": ("1h", "2h"),
           "--format": ("human", "json"), "--log-format": ("journald", "text"), "--throttle": ("1MB/s", "2MB/s"), "--interval": ("2s", "3s"),
           "--keep": ("1d", "2d"), "--spool": ("16MiB", "32MiB"), "--rename": ("a=b", "a=c"), "--replication-factor": ("2", "3"),
