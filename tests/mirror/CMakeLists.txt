@@ -2,6 +2,7 @@
 slipstream_python_test(mirror_runs 60 MODULES test_options test_runs test_far.RequestSizeTest)
 slipstream_python_test(mirror_moves 40 MODULES test_settings test_standby test_translate)
 slipstream_python_test(mirror_audit 30 MODULES test_audit)
+slipstream_python_test(mirror_budget 20 MODULES test_budget)
 slipstream_python_test(mirror_emptied 30 MODULES test_emptied)
 slipstream_python_test(mirror_second 20 MODULES test_second_mirror)
 slipstream_python_test(mirror_names 40 MODULES test_names test_verify_keys)

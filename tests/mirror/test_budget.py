@@ -1,0 +1,75 @@
+"""One broker of the target does not respond to Produce requests, and its records do not fit into the mirror's memory."""
+
+import json
+import pathlib
+import sys
+import threading
+import unittest
+import urllib.request
+
+for folder in ("situations", "released", "support"):
+    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / folder))
+from client import Client  # noqa: E402
+from messages import PRODUCE  # noqa: E402
+from ports import free_port_range  # noqa: E402
+from program_runs import EXIT_DONE, EXIT_USAGE, ProgramTestCase  # noqa: E402
+from proxy import Proxy  # noqa: E402
+
+PARTITIONS = 6
+
+
+class SilentBrokerTest(ProgramTestCase):
+    def lead(self, name, *flags, proxy=None):
+        address = f"127.0.0.1:{(port := free_port_range(1))}"
+        if proxy:
+            self.addCleanup(proxy.close)
+            proxy.connect_to(port)
+        run = self.start("lead", "--log-dir", self.work / self._testMethodName / name, "--listen", address, "--advertise",
+                         proxy.address if proxy else address, *flags)
+        self.addCleanup(run.kill)
+        run.wait_for_output("listening on")
+        return address, run
+
+    def copy(self, release):
+        source_proxy, silent, responds = Proxy(), Proxy(), threading.Event()
+        source_proxy.release = release
+        self.addCleanup(responds.set)
+        silent.rules = {PRODUCE: lambda call: responds.wait() and call.forward()}
+        self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB", proxy=source_proxy)
+        target, controller = self.lead("first", "--controller")
+        self.lead("second", "--join", target, "--broker-id", 2, proxy=silent)
+        controller.wait_for_output("broker 2 is alive")
+        Client(target).create("orders", PARTITIONS)
+        is_healthy = [partition.leader == 1 for partition in Client(target).topics()["orders"]]
+        self.assertEqual(sum(is_healthy), PARTITIONS // 2)
+
+        run = self.start("mirror", "--source", source_proxy.address, "--target", target, "--topic", "orders", "--memory", "16MiB",
+                         "--until", "caught-up", "--http", "127.0.0.1:0")
+        self.addCleanup(run.kill)
+        address = run.wait_for_output(r"status on (http://\S+/)")[1]
+
+        def partitions():
+            with urllib.request.urlopen(address + "status", timeout=60) as response:
+                return json.load(response)["partitions"]
+
+        self.wait_while_running(run, lambda: [each.get("lag") == 0 for each in partitions()] == is_healthy, "the other partitions", step=0.05)
+        waiting = [each for each, healthy in zip(partitions(), is_healthy) if not healthy]
+        self.assertEqual([(each["state"], each["lag"] > 0, each.get("reason") or "") for each in waiting], [("running", True, "")] * len(waiting))
+        responds.set()
+        self.assertEqual(run.wait(), EXIT_DONE, str(run))
+        self.assertEqual(run.complaints, [])
+        self.check(EXIT_DONE, "verify", "--records", f"kafka://{source_proxy.address}/orders", f"kafka://{target}/orders")
+
+    def test_the_other_brokers_get_all_their_records(self):
+        self.copy(release=None)
+
+    def test_they_do_without_topic_ids_too(self):
+        self.copy(release="2.4")
+
+    def test_too_little_memory_is_refused(self):
+        target, _ = self.lead("target")
+        self.assert_one_line(EXIT_USAGE, ["--memory", "8MiB"], "mirror", "--source", target, "--target", target, "--topic", "t", "--memory", "1MB")
+
+
+if __name__ == "__main__":
+    unittest.main()
