@@ -29,7 +29,8 @@ constexpr int kSamplesKept = 4;
 constexpr double kTrialGainMin = 1.25;
 constexpr std::chrono::seconds kPauseAfterTrial{15};  // doubles with each failed one
 constexpr int kTrialPauseDoublingsMax = 6;
-constexpr double kSlowResponseBytesMin = 256 << 10;
+// A response ends with a part of a batch, which is fetched again.
+constexpr double kSlowResponseBytesMin = 512 << 10, kFastConnectionRate = 1 << 20;
 
 }  // namespace
 
@@ -99,8 +100,10 @@ void LinkWidth::TryMore(const LinkLoad& load, TimePoint now) {
 }
 
 int32_t LinkWidth::FitResponse(int32_t at_most) const {
-  if (rate_per_connection_ <= 0 || rate_per_connection_ >= 2 * kConnectionRateMin) return at_most;
-  const double fitting = std::max(rate_per_connection_ * sample_time_.count(), kSlowResponseBytesMin);
+  if (rate_per_connection_ <= 0) return at_most;
+  // A fast connection gets more time, because each response costs it a round trip.
+  const double seconds = sample_time_.count() * std::max(rate_per_connection_ / kFastConnectionRate, 1.0);
+  const double fitting = std::max(rate_per_connection_ * seconds, kSlowResponseBytesMin);
   return static_cast<int32_t>(std::min<double>(fitting, at_most));
 }
 

@@ -8,6 +8,7 @@
 namespace slipstream {
 namespace {
 
+constexpr double kFetchTrialRateMin = 40 << 10;  // a batch of 1 MB then arrives within request.timeout.ms
 // Fewer quiet partitions add less to the broker's work for a fetch than the fetch itself takes.
 constexpr size_t kQuietCursorsMin = 64;
 constexpr std::chrono::seconds kPauseAfterRefusal{30};  // a broker may limit the connections of a client
@@ -50,7 +51,8 @@ int32_t BrokerChannels::ResponseBytes(int32_t at_most) const {
   const ConsumerConfig& config = consumer_.config_;
   const size_t channels = std::max<size_t>(consumer_.metadata_.brokers.size(), 1) * width_.connections();
   const int64_t share = config.responses_bytes / static_cast<int64_t>(channels);
-  return static_cast<int32_t>(std::min<int64_t>(std::max<int64_t>(share, config.response_bytes_min), at_most));
+  return width_.FitResponse(
+      static_cast<int32_t>(std::min<int64_t>(std::max<int64_t>(share, config.response_bytes_min), at_most)));
 }
 
 void BrokerChannels::Open(FetchChannel::Role role) {
@@ -76,7 +78,9 @@ void BrokerChannels::OnResponse(const FetchChannel& channel, size_t bytes, std::
   if (!is_tended_ && !LinkWidth::IsLong(channel.round_trip())) return;
   load_.bytes += bytes;
   load_.waited += waited;
-  if (!std::exchange(is_tended_, true)) consumer_.tasks_.Spawn(Tend(shared_from_this()));
+  if (std::exchange(is_tended_, true)) return;
+  Spread();  // at once, because the size of the next response follows from this one
+  consumer_.tasks_.Spawn(Tend(shared_from_this()));
 }
 
 void BrokerChannels::OfferQuiet(const FetchChannel& channel) {
@@ -123,6 +127,7 @@ void BrokerChannels::Spread() {
   LinkLoad load = std::exchange(load_, {});
   load.is_refused = load.is_refused && first().is_open();  // else the broker is down
   load.round_trip = first().round_trip();
+  load.trial_rate_min = kFetchTrialRateMin;
   load.brokers = consumer_.metadata_.brokers.size();
   for (const auto& channel : channels_) load.partitions += channel->behind();
   const size_t width = width_.Decide(load, consumer_.Now());

@@ -71,7 +71,7 @@ TEST_F(LinkWidthTest, AThinLinkIsNotSplitUntilRequestsTimeOut) {
 TEST_F(LinkWidthTest, UnderPacketLossTrialsAddConnections) {
   per_connection_ = 150e3;
   EXPECT_EQ(After(std::chrono::minutes(1)), 1u);
-  EXPECT_EQ(width_.FitResponse(4 << 20), 300'000);
+  EXPECT_EQ(width_.FitResponse(4 << 20), 512 << 10);
   trial_rate_min_ = 40e3;
   EXPECT_EQ(After(std::chrono::seconds(30)), LinkWidth::kConnectionsMax);
   changes_ = 0;
