@@ -10,10 +10,11 @@ namespace {
 // With fewer unconfirmed bytes, the rate says more about the source than about the broker.
 constexpr int64_t kLoadedBytesMin = 1 << 20;
 constexpr std::chrono::seconds kRateTimeMin{1};
-// A broker that takes longer than this for a batch gets kNearQueueBytesMin.
+// A broker that takes longer than this for a batch gets kQueueBytesMin.
 constexpr std::chrono::duration<double> kBrokerQueueTime{2};
-// A far broker needs several busy partitions, because each uses one connection.
-constexpr int64_t kNearQueueBytesMin = 2 << 20, kFarQueueBytesMin = 8 << 20;
+constexpr int64_t kQueueBytesMin = 2 << 20;
+// A far broker needs several busy partitions, because each uses one connection, and an idle one starts slowly again.
+constexpr int64_t kLinkBytesMin = 8 << 20;
 // A connection takes what it carries in two round trips and 400 ms. The batches after those need two more.
 constexpr std::chrono::milliseconds kLinkTimeMin{400};
 constexpr int kLinkRoundTrips = 4;
@@ -68,10 +69,10 @@ BudgetNeed BrokerBudget::Need(TimePoint now) {
   const auto confirmed_in = [this](std::chrono::duration<double> time) {
     return static_cast<int64_t>(confirmed_bytes_ * (time / MeasuredTime()));
   };
-  return {.queue_bytes = std::max(confirmed_in(kBrokerQueueTime) + static_cast<int64_t>(start_bytes_),
-                                  is_far() ? kFarQueueBytesMin : kNearQueueBytesMin),
-          .link_bytes = is_far() ? confirmed_in(kLinkTimeMin + kLinkRoundTrips * round_trip_) : 0,
-          .used_bytes = used_bytes_};
+  return {
+      .queue_bytes = std::max(confirmed_in(kBrokerQueueTime) + static_cast<int64_t>(start_bytes_), kQueueBytesMin),
+      .link_bytes = is_far() ? std::max(confirmed_in(kLinkTimeMin + kLinkRoundTrips * round_trip_), kLinkBytesMin) : 0,
+      .used_bytes = used_bytes_};
 }
 
 std::chrono::nanoseconds BrokerBudget::Delay(TimePoint now) const {

@@ -64,6 +64,7 @@ void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& positi
   }
   flow.allowed_epoch = LeaderEpoch{-1};
   partition.cursor.owner = &flow;
+  partition.cursor.wanted_bytes = 1;
   partition.cursor.Seek(partition.source_topic_id, position.source_next, position.last_epoch);
   partition.copied_to = position.source_next;
   partition.copied_epoch = position.last_epoch;
@@ -173,7 +174,11 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
       PrepareRecords(copy ? *copy : data, cursor.offset(), cursor.last_epoch(), held, LimitsOf(flow));
   if (!prepared.ok()) return owner_.StopPartition(partition, MirrorState::kFailed, prepared.status());
   flow.awaits_note = prepared->last_epoch > flow.allowed_epoch && !owner_.MaySendEpoch(partition, prepared->last_epoch);
-  if (flow.awaits_note) return partition.StopFetching();  // these records are fetched again
+  if (flow.awaits_note) {
+    room_.OnWithdrawn(flow);  // else it could stay paused with an unknown lag
+    partition.awaits_room = false;
+    return partition.StopFetching();  // these records are fetched again
+  }
   flow.allowed_epoch = prepared->last_epoch;
   if (prepared->has_holes) owner_.OnHole(partition);
   cursor.Advance(prepared->next_offset, prepared->last_epoch);
@@ -187,14 +192,19 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   PlaceInRoom(flow, now);
   if (partition.IsStuck()) return partition.StopFetching();
   room_.OnFetched(flow, has_records, cursor.offset() < readable_end, now);
-  cursor.wanted_bytes = room_.WantedBytes(flow);
+  // Until the target has confirmed a batch, it may be far.
+  cursor.wanted_bytes = partition.records == 0 ? 1 : room_.WantedBytes(flow);
 }
 
 void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {
-  const Flow& flow = *static_cast<Flow*>(cursor.owner);
+  Flow& flow = *static_cast<Flow*>(cursor.owner);
   MirroredPartition& partition = flow.partition;
   owner_.OnChanging(partition);
   if (event.kind == ReadEvent::Kind::kUnverified) room_.AvoidPauses();  // fetches name no topic ids
+  // No pause begins before the next response, which ends this trouble and tells the lag.
+  room_.OnWithdrawn(flow);
+  if (std::exchange(partition.awaits_room, false) && event.kind == ReadEvent::Kind::kInterrupted && cursor.is_fetched())
+    consumer_.Assign(cursor);
   switch (event.kind) {
     case ReadEvent::Kind::kInterrupted: partition.fetch_refusal = event.why; return partition.ForgetSourceEnd();
     case ReadEvent::Kind::kRefused: return owner_.StopPartition(partition, MirrorState::kFailed, event.why);

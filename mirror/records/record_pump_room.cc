@@ -80,6 +80,7 @@ void RecordPump::Resume(TargetRoom::Share& share) {
   MirroredPartition& partition = flow.partition;
   owner_.OnChanging(partition);
   partition.awaits_room = false;
+  if (partition.records > 0) partition.cursor.wanted_bytes = room_.WantedBytes(flow);
   if (!is_drained_ && flow.MayBeFetched() && partition.sender != nullptr && !partition.IsStuck())
     consumer_.Assign(partition.cursor);
 }

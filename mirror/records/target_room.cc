@@ -12,7 +12,8 @@ constexpr std::chrono::milliseconds kDivideEvery{20};
 // Parts of the memory limit. The rest is for confirmed records whose responses are still in memory.
 constexpr double kLinkPart = 0.625, kUnconfirmedPart = 0.875;
 constexpr double kCopiesFromPart = 0.75;
-constexpr double kResumePart = 0.75;  // of a budget
+constexpr double kResumePart = 0.75, kSuppliedPart = 0.25;  // of a budget
+constexpr int64_t kResponsePartBytesMin = 256 << 10;
 // A partition that had no backlog shows its new records only by delivering them. They may exceed the budget by this
 // part of the buffer.
 constexpr double kBeyondBudgetPart = 0.25;
@@ -123,6 +124,12 @@ void TargetRoom::PauseAll(Account& account) {
 
 void TargetRoom::ResumeSome(Account& account, size_t count) {
   if (IsOverBudget(account, kResumePart)) return;
+  // A broker with enough to do gets no more partitions than fill its budget with one response each.
+  if (IsOverBudget(account, kSuppliedPart) && !account.paused.empty()) {
+    const int64_t each = std::max<int64_t>(WantedBytes(*account.paused.front()), kResponsePartBytesMin);
+    const auto fitting = static_cast<size_t>((account.budget_bytes - account.budget.used_bytes()) / each + 1);
+    count = std::min(count, fitting - std::min(fitting, account.fetched.size()));
+  }
   for (; count > 0 && !account.paused.empty(); --count) {
     Share& share = *account.paused.front();
     BecomeTurn(share, Share::Turn::kFetched);
@@ -182,9 +189,11 @@ bool TargetRoom::Takes(const Share& share) const {
          account->budget.used_bytes() - account->budget_bytes < PartOfBytes(kBeyondBudgetPart, buffer_bytes());
 }
 
-// Brokers that are about as fast as each other wait together, which costs less than pauses.
+// Near brokers that are about as fast as each other wait together, which costs less than pauses. Far ones would then
+// get their records in turns, and their connections would start slowly each time.
 bool TargetRoom::IsOverBudget(const Account& account, double part) const {
-  return pauses() && account.is_late && account.budget.used_bytes() >= PartOfBytes(part, account.budget_bytes);
+  const bool is_held = account.is_late || (account.budget.is_far() && !avoids_pauses_);
+  return pauses() && is_held && account.budget.used_bytes() >= PartOfBytes(part, account.budget_bytes);
 }
 
 bool TargetRoom::has_broker_over_budget() const {

@@ -20,8 +20,8 @@ TEST(BrokerBudget, FollowsRateAndRoundTrip) {
                          {1, 0, 2, 0},
                          {10, 0, 20, 0},
                          {200, 0, 400, 0},
-                         {0, 80, 8, 0},
-                         {1, 100, 8, 1},
+                         {0, 80, 2, 8},
+                         {1, 100, 2, 8},
                          {100, 100, 200, 80},
                          {10, 400, 20, 20}}) {
     SCOPED_TRACE(testing::Message() << row.rate << " MB/s, " << row.round_trip_ms << " ms");

@@ -185,7 +185,7 @@ TEST_F(TargetRoomTest, APauseEndsWithTheLeaderOrItsBytes) {
 
 TEST_F(TargetRoomTest, OnlyALateBrokersRecordsLeaveTheirResponses) {
   Begin({{100'000}, {0}}, 4);
-  Run(2'000);
+  Run(5'000);
   EXPECT_FALSE(room_->WantsCopy(partitions_[1], bytes_));
   EXPECT_TRUE(room_->WantsCopy(partitions_[1], bytes_ + kRoomBuffer));
   EXPECT_FALSE(room_->WantsCopy(partitions_[0], bytes_ + kRoomBuffer));
