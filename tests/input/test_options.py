@@ -89,7 +89,7 @@ class OptionsTest(WithLeadersTestCase):
     def test_a_file_that_chooses_the_names_wins_over_a_variable(self):
         for line in "replication.policy.class=IdentityReplicationPolicy", "source.cluster.alias=east", "replication.policy.separator=_":
             file = self.write("names", *(each.format("127.0.0.1:1") for each in FLOW), line)
-            self.assertNotIn("copy.", self.check(EXIT_DONE, "config", "mirror", "--config", file, **variables(TOPIC_PREFIX="copy.")).stdout)
+            self.assertNotIn("spare.", self.check(EXIT_DONE, "config", "mirror", "--config", file, **variables(TOPIC_PREFIX="spare.")).stdout)
 
     def test_no_option_in_a_login_file_is_ignored_unseen(self):
         source, target = self.lead("north", "--generate", "orders:1:10kB"), self.lead("south")
