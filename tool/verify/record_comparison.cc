@@ -205,15 +205,19 @@ asio::awaitable<absl::Status> ClusterPair::ComparePartition(const CommonPartitio
 }
 
 asio::awaitable<void> ClusterPair::OfferShare(ComparingThreads& threads, TaskGroup& task) {
-  const auto began = std::chrono::steady_clock::now();
   ThreadLoad load;
+  auto looked_at = std::chrono::steady_clock::now();
+  std::chrono::duration<double> worked{};  // CPU time
   InterruptibleSleep pause(task);
   while (!task.cancelled()) {
     co_await pause.For(ThreadLoad::kWindow);
-    const bool is_overloaded = ThreadLoad::IsOverloaded(load.TakeShare());
-    // Another thread must connect, and fetches again what this one has read ahead.
-    const auto left = (std::chrono::steady_clock::now() - began) * static_cast<double>(share_.size() - next_) /
-                      static_cast<double>(std::max<size_t>(next_, 1));
+    const double share_of_core = load.TakeShare();
+    const auto now = std::chrono::steady_clock::now();
+    worked += share_of_core * (now - std::exchange(looked_at, now));
+    const bool is_overloaded = ThreadLoad::IsOverloaded(share_of_core);
+    // Another thread must connect, and fetches again what this one has read ahead. So enough work must be left.
+    const auto left =
+        worked * static_cast<double>(share_.size() - next_) / static_cast<double>(std::max<size_t>(next_, 1));
     if (!task.cancelled() && left >= ThreadLoad::kWindow) threads.Offer(share_, next_, is_overloaded);
   }
 }
