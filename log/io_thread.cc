@@ -11,6 +11,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "log/block_signals.h"
+
 namespace slipstream {
 
 absl::StatusOr<std::unique_ptr<IoThread>> IoThread::Start(std::string name) {
@@ -18,6 +20,7 @@ absl::StatusOr<std::unique_ptr<IoThread>> IoThread::Start(std::string name) {
     std::unique_ptr<IoThread> started(new IoThread);
     const asio::steady_timer opens_descriptors(started->io_);
     started->thread_ = std::thread([&io = started->io_, name = std::move(name)] {
+      BlockSignals();
       ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str());
       io.run();
     });
