@@ -106,6 +106,8 @@ void CopyControl::Begin(MirroredPartition& partition) {
   const MirrorPosition position = *std::exchange(Of(partition).found, std::nullopt);
   if (position.is_empty || position.target_end == Offset{0}) tombstones_.OnNewCopy(partition.source);
   if (position.is_empty && !position.is_jump && notes_.Find(partition) == nullptr) ReportUnusedStart(partition);
+  const bool needs_runs = config_.groups.size() > 0 || config_.purged.size() > 0;
+  partition.offsets.KeepRuns(needs_runs ? CopiedOffsets::kBytesForGroups : CopiedOffsets::kBytesForAudits);
   pump_.Seek(partition, position);
   if (notes_.Begin(partition, position)) OnNoted(partition);
 }

@@ -110,8 +110,6 @@ void PartitionRoster::AddPartition(const TopicPartition& source, const TopicPart
   std::unique_ptr<MirroredPartition>& entry = partitions_[source];
   if (entry == nullptr) {
     entry = std::make_unique<MirroredPartition>(source, target);
-    const bool needs_runs = config_.groups.size() > 0 || config_.purged.size() > 0;
-    entry->offsets.KeepRuns(needs_runs ? CopiedOffsets::kBytesForGroups : CopiedOffsets::kBytesForAudits);
     entry->source_topic_id = topic_id;
     if (membership_) entry->BecomeElsewhere();
   }
