@@ -2,6 +2,9 @@
 
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
 
 #include "backup/format/json_forms.h"
 #include "backup/format/json_members.h"
@@ -88,13 +91,15 @@ absl::Status CheckDataObject(const DataObject& object) {
   return absl::OkStatus();
 }
 
+// Returns what JsonText would, without a tree of all partitions.
 template <class Value>
-void AppendPartitions(const char* name, const Changes<TopicPartition, Value>& changes, std::string& text) {
-  absl::StrAppend(&text, ",\"", name, "\":{");
-  const char* comma = "";
+std::string PartitionsAsText(const Changes<TopicPartition, Value>& changes) {
+  std::vector<std::string> members;
+  members.reserve(changes.size());
   for (const auto& [partition, value] : changes)
-    absl::StrAppend(&text, std::exchange(comma, ","), JsonText(partition), ":", JsonText(value));
-  text += '}';
+    members.push_back(absl::StrCat(JsonText(partition), ":", JsonText(value)));
+  std::ranges::sort(members);  // "a-10" comes before "a-2"
+  return absl::StrCat("{", absl::StrJoin(members, ","), "}");
 }
 
 // These throw if the JSON has another form.
@@ -175,10 +180,17 @@ void CatalogHead::AddAll(CatalogEntry& state) const {
 std::string EncodeEntry(const CatalogEntry& entry) {
   nlohmann::json json = entry;
   json["format"] = kBackupFormat;
-  std::string text = JsonText(json);
-  text.pop_back();  // its closing brace
-  AppendPartitions("marks", entry.marks, text);
-  AppendPartitions("tails", entry.tails, text);
+  json["marks"] = json["tails"] = nullptr;  // keeps their places among the sorted names
+  std::string text;
+  for (const auto& member : json.items()) {
+    absl::StrAppend(&text, text.empty() ? "{\"" : ",\"", member.key(), "\":");
+    if (member.key() == "marks")
+      text += PartitionsAsText(entry.marks);
+    else if (member.key() == "tails")
+      text += PartitionsAsText(entry.tails);
+    else
+      text += JsonText(member.value());
+  }
   text += '}';
   return std::string(AsText(Compress(Compression::kGzip, AsBytes(text))));
 }

@@ -14,13 +14,15 @@ TEST(CatalogEntryTest, AnEntryReadsTheSameInAnyLayoutOfItsJson) {
   CatalogEntry entry;
   entry.tails[{"a", 0}] = PartitionTail{.topic_id = {}, .lineage = {.branch = 2, .ancestors = {{1, Offset{5}}}}};
   entry.tails[{"a-b", 10}] = std::nullopt;
+  entry.tails[{"a-b", 2}] = std::nullopt;
   entry.marks[{"a", 0}].emplace().gaps = {{Offset{1}, Offset{2}}};
   entry.groups[R"(a "group}, \)"].emplace();
   entry.events.push_back({.time = {}, .text = R"(","tails":{\)"});
   std::vector<std::byte> plain;
   ASSERT_TRUE(AppendDecompressed(Compression::kGzip, AsBytes(EncodeEntry(entry)), 1 << 20, plain).ok());
   const nlohmann::json json = nlohmann::json::parse(AsText(plain));
-  for (const std::string& text : {std::string(AsText(plain)), json.dump(), json.dump(2)}) {
+  EXPECT_EQ(AsText(plain), json.dump());  // all names are sorted, as in earlier releases
+  for (const std::string& text : {json.dump(), json.dump(2)}) {
     const std::string stored(AsText(Compress(Compression::kGzip, AsBytes(text))));
     const CatalogEntry all = DecodeEntry(stored, EntryDetail::kAll).value();
     EXPECT_TRUE(all.tails == entry.tails && all.marks == entry.marks && all.groups == entry.groups) << text;
