@@ -266,6 +266,7 @@ void PumpThread::WakeMain() {
   });
 }
 
+// The owner must not call the pump from these callbacks, since they run under the lock.
 void PumpThread::TakeProgress() {
   const std::scoped_lock lock(mutex_);
   for (Twin* const twin : published_) {
