@@ -409,7 +409,7 @@ void FetchChannel::NoteHeldBack(absl::string_view how) {
 
 void FetchChannel::NoteWithheld(size_t record_bytes) {
   // Errors and quotas explain themselves, and cursors that have just moved were not asked for.
-  if (wants_pause_ || !unchecked_.empty() || exchange_.response.throttle_time_ms > 0) return;
+  if (wants_pause_ || !unchecked_.empty() || !rejoining_.empty() || exchange_.response.throttle_time_ms > 0) return;
   if (consumer_.config_.is_fixed_source) return;  // a restore point also responds while it still downloads
   const bool is_withheld = limit_.OnResponse(exchange_.request.max_bytes, static_cast<int64_t>(record_bytes),
                                              behind_ > 0 && !serves_behind_);
