@@ -72,6 +72,10 @@ MirrorOptions MirrorOptions::Draw(uint64_t seed) {
     o.repeated_rows = 0;  // without a position only the user knows which of them were copied
   }
   if (seed % 3 == 1 && o.source_age == Age::kNew) o.withheld = {static_cast<uint32_t>(random.Between(1, 3)), 4};
+  if (seed % 61 == 60) {  // enough for a fetch session of quiet partitions
+    o.quiet_partitions = 72;
+    o.partitions += o.quiet_partitions;
+  }
   return o;
 }
 
@@ -79,20 +83,20 @@ std::string MirrorOptions::ToString() const {
   constexpr const char* kAgeNames[] = {"new", "without topic ids", "without epoch ends"};
   constexpr const char* kTimesNames[] = {"now", "old", "none"};
   return absl::StrCat(
-      "source ", kAgeNames[static_cast<int>(source_age)], ", partitions ", partitions, ", repeated rows ",
-      repeated_rows, ", keys ", keys, ", timestamps ", kTimesNames[static_cast<int>(times)], ", compression ",
-      static_cast<int>(compression), ", batches up to ", batch_records_max, " records, transactional ",
-      Text(transactional), ", aborted ", Text(aborted), ", records before ", records_before, ", ms between: produce ",
-      produce_every.count(), " quiet ", quiet_every.count(), " compact ", compact_every.count(), " remove ",
-      retain_every.count(), " at the target ", retain_target_every.count(), " elect ", elect_every.count(), " forget ",
-      forget_every.count(), " stop ", stop_every.count(), " commit ", group_commit_every.count(), ", quiet within ",
-      quiet_max.count(), " ms, all removed ", Text(keeps_nothing), ", network within ", delay_max.count(),
-      " ms, lost requests ", Text(lost_request), ", lost responses ", Text(lost_response), ", slow ", Text(slow),
-      " within ", slow_max.count(), " ms, killed within ", requests_until_kill_max, " requests, away within ",
-      away_max.count(), " ms, paused every ", pause_every.count(), " ms for up to ", pause_max.count(),
-      " ms, faults last ", faults_last.count(), " ms, tombstones ", Text(tombstones), ", repairs ", Text(repairs),
-      " of up to ", repair_keys_max, " keys at once, positions deleted every ", delete_positions_every.count(),
-      " ms, withheld ", Text(withheld));
+      "source ", kAgeNames[static_cast<int>(source_age)], ", partitions ", partitions, ", quiet ones ",
+      quiet_partitions, ", repeated rows ", repeated_rows, ", keys ", keys, ", timestamps ",
+      kTimesNames[static_cast<int>(times)], ", compression ", static_cast<int>(compression), ", batches up to ",
+      batch_records_max, " records, transactional ", Text(transactional), ", aborted ", Text(aborted),
+      ", records before ", records_before, ", ms between: produce ", produce_every.count(), " quiet ",
+      quiet_every.count(), " compact ", compact_every.count(), " remove ", retain_every.count(), " at the target ",
+      retain_target_every.count(), " elect ", elect_every.count(), " forget ", forget_every.count(), " stop ",
+      stop_every.count(), " commit ", group_commit_every.count(), ", quiet within ", quiet_max.count(),
+      " ms, all removed ", Text(keeps_nothing), ", network within ", delay_max.count(), " ms, lost requests ",
+      Text(lost_request), ", lost responses ", Text(lost_response), ", slow ", Text(slow), " within ", slow_max.count(),
+      " ms, killed within ", requests_until_kill_max, " requests, away within ", away_max.count(), " ms, paused every ",
+      pause_every.count(), " ms for up to ", pause_max.count(), " ms, faults last ", faults_last.count(),
+      " ms, tombstones ", Text(tombstones), ", repairs ", Text(repairs), " of up to ", repair_keys_max,
+      " keys at once, positions deleted every ", delete_positions_every.count(), " ms, withheld ", Text(withheld));
 }
 
 }  // namespace slipstream::mirror_sim

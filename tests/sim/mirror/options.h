@@ -25,7 +25,8 @@ struct MirrorOptions {
 
   // The source's records. An interval of 0: never, here and below.
   int32_t partitions = 1;
-  int32_t repeated_rows = 0;  // this many rows come again and again, with the same timestamps; 0: all differ
+  int32_t quiet_partitions = 0;  // the last ones of them; they get records only now and then
+  int32_t repeated_rows = 0;     // this many rows come again and again, with the same timestamps; 0: all differ
   int32_t keys = 10;
   enum class Times { kNow, kOld, kNone } times = Times::kNow;
   Compression compression = Compression::kNone;
@@ -57,6 +58,7 @@ struct MirrorOptions {
   Ms delete_positions_every{0};
   Ms faults_last{20'000};
 
+  int32_t busy_partitions() const { return partitions - quiet_partitions; }
   bool has_tombstones() const { return tombstones.part > 0; }
 
   static MirrorOptions Draw(uint64_t seed);

@@ -245,7 +245,8 @@ class Simulation {
     while (!IsCopied() && time_.passed() < give_up_at && !last.has_ended) co_await Sleep(kLookForEnd);
     if (!IsCopied()) co_return trace_.Report("ALL", absl::StrCat("not copied in the end: ", StateOf(last)));
     if (options_.has_tombstones()) co_await CheckKeys(last);
-    for (int32_t partition = 0; partition < options_.partitions; ++partition) {
+    const int32_t checked = std::min(options_.partitions, options_.busy_partitions() + 2);  // each takes seconds
+    for (int32_t partition = 0; partition < checked; ++partition) {
       const Offset end = source_.logs()[static_cast<size_t>(partition)].end();
       const Offset read = std::max(Offset{0}, source_.offsets(kReaders)[partition].offset);
       co_await CheckGroup(partition, Offset{random_.Between(read.value, end.value)});

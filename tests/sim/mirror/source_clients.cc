@@ -13,6 +13,8 @@ namespace {
 
 constexpr int64_t kTransactionalProducers = 3;
 constexpr std::chrono::milliseconds kOld = std::chrono::hours(24 * 30);
+constexpr std::chrono::milliseconds kWakeEvery{400};  // one of the quiet partitions
+constexpr int64_t kWakingWritesMax = 20;
 
 }  // namespace
 
@@ -28,13 +30,19 @@ SourceClients::SourceClients(asio::io_context& io, Random& random, const MirrorO
       tasks_(io) {}
 
 void SourceClients::Start() {
-  for (int32_t partition = 0; partition < options_.partitions; ++partition) {
+  for (int32_t partition = 0; partition < options_.busy_partitions(); ++partition) {
     while (rows_[static_cast<size_t>(partition)].written < options_.records_before) WriteSome(partition);
     tasks_.Spawn(Write(partition));
   }
   const auto spawn = [this](std::chrono::milliseconds interval, std::function<void(int32_t partition)> act) {
     if (interval.count() > 0) tasks_.Spawn(Every(interval, std::move(act)));
   };
+  for (int32_t partition = options_.busy_partitions(); partition < options_.partitions; ++partition)
+    WriteSome(partition);
+  if (options_.quiet_partitions > 0)
+    spawn(kWakeEvery, [this](int32_t partition) {
+      for (int64_t left = random_.Chance({1, 2}) ? 1 : kWakingWritesMax; left > 0; --left) WriteSome(partition);
+    });
   spawn(options_.group_commit_every, [this](int32_t partition) { Commit(partition); });
   spawn(options_.compact_every, [this](int32_t partition) {
     if (random_.Chance({1, 2})) return TargetLog(partition).Compact(random_, [](Offset) {});
