@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kLookForRepairs{100}, kLookAtHeld{10};
 constexpr std::chrono::milliseconds kRepairAgain{2'000};
+constexpr std::chrono::microseconds kPausePerChosen{20};  // after a look that has visited them all
 
 absl::Status AsRefusedRepair(const TopicPartition& name, const absl::Status& why) {
   return Restate(why, absl::StatusCode::kFailedPrecondition,
@@ -115,29 +116,53 @@ bool KeyRepair::IsDue(const MirroredPartition& partition) const {
          config_.repaired_keys.Matches(partition.source.topic).value_or(false);
 }
 
-MirroredPartition* KeyRepair::Next(const HasSettings& has_settings) {
-  MirroredPartition* next = nullptr;
+void KeyRepair::ListChosen() {
+  chosen_.clear();
+  const std::string* topic = nullptr;
+  bool matches = false;
   for (const auto& [name, partition] : partitions_) {
-    if (!IsDue(*partition)) continue;
-    if (partition->needs_help() && !waits_.contains(name)) {
-      waits_[name] = partition->reason();
-      Report(name, NoticeSeverity::kWarning, "its keys are not repaired while it is not mirrored");
-    }
-    // Holes that the mirror has yet to pass would put the keys in doubt again.
-    const bool is_ready = partition->caught_up() && partition->knows_lag() && !control_.pump().is_drained() &&
-                          has_settings(partition->target.topic);
-    if (is_ready && (next == nullptr || (next->source <= last_tried_ && last_tried_ < name))) next = partition.get();
+    if (topic == nullptr || *topic != name.topic) matches = config_.repaired_keys.Matches(name.topic).value_or(false);
+    topic = &name.topic;
+    if (matches && !ended_.contains(name)) chosen_.insert(chosen_.end(), name);
   }
-  return next;
+}
+
+MirroredPartition* KeyRepair::FindCopiedHere(const TopicPartition& name) const {
+  const auto found = partitions_.find(name);
+  return found != partitions_.end() && found->second->is_copied_here() ? found->second.get() : nullptr;
+}
+
+MirroredPartition* KeyRepair::Next(const HasSettings& has_settings) {
+  auto each = chosen_.upper_bound(last_tried_);
+  for (size_t seen = 0; seen < chosen_.size(); ++seen, ++each) {
+    if (each == chosen_.end()) each = chosen_.begin();
+    MirroredPartition* const partition = FindCopiedHere(*each);
+    if (partition == nullptr) continue;
+    if (partition->needs_help() && waits_.try_emplace(*each, partition->reason()).second)
+      Report(*each, NoticeSeverity::kWarning, "its keys are not repaired while it is not mirrored");
+    // Holes that the mirror has yet to pass would put the keys in doubt again.
+    if (partition->caught_up() && partition->knows_lag() && !control_.pump().is_drained() &&
+        has_settings(partition->target.topic))
+      return partition;
+  }
+  return nullptr;
 }
 
 asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
+  std::chrono::steady_clock::time_point list_at;
+  size_t listed_among = 0;
   while (!tasks_.cancelled()) {
+    if (const auto now = std::chrono::steady_clock::now(); now >= list_at || partitions_.size() != listed_among) {
+      ListChosen();
+      list_at = now + kRepairAgain;
+      listed_among = partitions_.size();
+    }
     const MirroredPartition* const next = Next(has_settings);
     if (next == nullptr) {
-      const auto is_due = [this](const auto& each) { return IsDue(*each.second); };
-      const bool has_work = partitions_.empty() || std::ranges::any_of(partitions_, is_due);
-      co_await pause_.For(has_work ? kLookForRepairs : kRepairAgain);
+      const auto is_here = [this](const TopicPartition& each) { return FindCopiedHere(each) != nullptr; };
+      const bool has_work = partitions_.empty() || std::ranges::any_of(chosen_, is_here);
+      const std::chrono::nanoseconds pause = has_work ? kLookForRepairs : kRepairAgain;
+      co_await pause_.For(pause + std::ssize(chosen_) * kPausePerChosen);
       continue;
     }
     const TopicPartition name = last_tried_ = next->source;
@@ -150,6 +175,7 @@ asio::awaitable<void> KeyRepair::Run(HasSettings has_settings) {
       continue;
     }
     ended_.insert(name);
+    chosen_.erase(name);
     if (repaired.ok()) continue;
     refusal_.Update(AsRefusedRepair(name, repaired));
     Report(name, NoticeSeverity::kError, absl::StrCat("its keys are not repaired: ", repaired.message()));

@@ -36,6 +36,8 @@ class KeyRepair {
  private:
   class Removal;
 
+  void ListChosen();
+  MirroredPartition* FindCopiedHere(const TopicPartition& name) const;  // nullptr: it is gone, or not copied here
   // Returns the partition whose turn it is; nullptr: none is ready.
   MirroredPartition* Next(const HasSettings& has_settings);
   asio::awaitable<absl::Status> Repair(TopicPartition name);
@@ -52,6 +54,7 @@ class KeyRepair {
   CopyDirections& directions_;
   const MirrorNotices& notice_;
   StaleKeys keys_;
+  std::set<TopicPartition> chosen_;               // by --repair-keys at the last ListChosen, and not ended
   std::set<TopicPartition> ended_;                // repaired, or refused
   std::map<TopicPartition, absl::Status> waits_;  // why, as reported
   TopicPartition last_tried_;                     // one that keeps failing must not hold up the others
