@@ -34,7 +34,6 @@ PositionNotes::PositionNotes(TaskGroup& parent, const MirrorConfig& config, Mirr
       owner_(owner),
       store_(tasks_, config.target, clusters.source(), clusters.target(), notice),
       pause_(tasks_),
-      last_pause_(tasks_),
       store_ended_(parent.io().get_executor()) {}
 
 PositionNotes::Noted& PositionNotes::Of(MirroredPartition& partition) {
@@ -54,10 +53,12 @@ bool PositionNotes::HasToDoWithout() const {
 
 asio::awaitable<absl::Status> PositionNotes::ReadIfDue() {
   if (are_read_ || std::chrono::steady_clock::now() < read_at_) co_return absl::OkStatus();
-  is_read_outdated_ = false;
-  absl::Status read = co_await store_.Read();
-  // The second round of a rebalance may bring partitions while the notes for the first one are read.
-  if (read.ok() && is_read_outdated_) read = co_await store_.Read();
+  absl::Status read;
+  // A further round of a rebalance may bring partitions while the notes for the last one are read.
+  do {
+    is_read_outdated_ = false;
+    read = co_await store_.Read();
+  } while (read.ok() && is_read_outdated_ && !tasks_.cancelled());
   are_read_ = read.ok();
   NoteAvailable(are_read_);
   if (HasToDoWithout()) read_at_ = std::chrono::steady_clock::now() + kReadNotesAgain;
@@ -328,17 +329,17 @@ asio::awaitable<bool> PositionNotes::StoreNow(bool all) {
 
 asio::awaitable<void> PositionNotes::StoreLast() {
   if (tasks_.cancelled()) co_return;
-  is_storing_last_ = true;
-  tasks_.Spawn(StoreAllAndWake());  // which returns at once if nothing is new
-  if (is_storing_last_) co_await last_pause_.For(kLastNotesMax);
+  const auto wait = std::make_shared<LastStore>(tasks_);  // of this call: a stop may come during a handover
+  tasks_.Spawn(StoreAllAndWake(wait));
+  if (!wait->is_done) co_await wait->pause.For(kLastNotesMax);
 }
 
-asio::awaitable<void> PositionNotes::StoreAllAndWake() {
+asio::awaitable<void> PositionNotes::StoreAllAndWake(std::shared_ptr<LastStore> wait) {
   co_await Store(/*all=*/true);
   const bool has_lost = co_await FindDeleted();
   if (has_lost) co_await Store(/*all=*/true);
-  is_storing_last_ = false;
-  last_pause_.Interrupt();
+  wait->is_done = true;
+  wait->pause.Interrupt();
 }
 
 asio::awaitable<bool> PositionNotes::HasSampleOfNotes() {

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
@@ -69,6 +70,11 @@ class PositionNotes {
   asio::awaitable<void> StoreLast();
 
  private:
+  struct LastStore {
+    explicit LastStore(TaskGroup& tasks) : pause(tasks) {}
+    InterruptibleSleep pause;
+    bool is_done = false;
+  };
   struct Noted {
     MirroredPartition& partition;
     std::optional<PositionNote> note;   // nullopt: this mirror has not copied it yet, or another one has since
@@ -101,7 +107,7 @@ class PositionNotes {
   bool HasProposals() const;
   std::vector<Noted*> ListWaiting();  // for their notes
   std::vector<Noted*> ListWaitingOrMoved();
-  asio::awaitable<void> StoreAllAndWake();
+  asio::awaitable<void> StoreAllAndWake(std::shared_ptr<LastStore> wait);
   // Lets the next Store write the notes again that the target has lost. An idle partition would never get one.
   asio::awaitable<bool> FindDeleted();
   // Returns true if the target has the notes of the next 1,000 partitions in turn. Mostly it loses all or none.
@@ -118,10 +124,10 @@ class PositionNotes {
   ProducerStamp new_producer_;
   std::chrono::steady_clock::time_point store_all_at_, read_at_;
   std::optional<std::chrono::steady_clock::time_point> lost_at_;  // nullopt: notes can be read and written
-  InterruptibleSleep pause_, last_pause_;
+  InterruptibleSleep pause_;
   AsyncEvent store_ended_;
   bool is_storing_ = false, is_read_outdated_ = false;
-  bool are_read_ = false, is_wanted_ = false, is_storing_last_ = false, is_renewing_id_ = false;
+  bool are_read_ = false, is_wanted_ = false, is_renewing_id_ = false;
 };
 
 }  // namespace slipstream
