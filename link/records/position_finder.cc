@@ -49,11 +49,14 @@ asio::awaitable<void> PositionFinder::FindQueuedPositions() {
 }
 
 asio::awaitable<void> PositionFinder::FindPosition(LinkedPartition& partition) {
-  const absl::Status compared = co_await CompareLogs(partition);
+  const auto is_wanted = [&] {
+    return !tasks_.cancelled() && !leadership_.IsHeld(partition.copy.target.topic) &&
+           partition.copy.state() == MirrorState::kFindingPosition;
+  };
+  absl::Status compared;
+  if (is_wanted()) compared = co_await CompareLogs(partition);  // it may have waited in the queue
   partition.is_searching = false;
-  if (tasks_.cancelled() || leadership_.IsHeld(partition.copy.target.topic) ||
-      partition.copy.state() != MirrorState::kFindingPosition)
-    co_return;
+  if (!is_wanted()) co_return;
   if (compared.ok()) {
     partition.copy.BecomeRunning();
     records_.Fetch(partition);
