@@ -10,6 +10,12 @@
 #include "mirror/position/repair_header.h"
 
 namespace slipstream {
+namespace {
+
+constexpr std::chrono::microseconds kLeadersPausePerPartition{10};
+constexpr std::chrono::seconds kLeadersPauseMax{1};
+
+}  // namespace
 
 CopyControl::CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClusters& clusters,
                          const TopicOrigins& origins, const MirrorNotices& notice)
@@ -25,7 +31,8 @@ CopyControl::CopyControl(TaskGroup& owner, const MirrorConfig& config, MirrorClu
       tombstones_(owner.io(), clusters.source(),
                   {config.source.client, config.accepted_keys,
                    std::make_unique<KeyMarkGroup>(owner.io(), config, clusters.source(), clusters.target()),
-                   [this] { return ListCopies(); }, notice, /*may_repair=*/true}) {
+                   [this] { return ListCopies(); }, notice, /*may_repair=*/true}),
+      leaders_pace_(kLeadersPausePerPartition) {
   tasks_.CloseOnCancel(pump_);
   tasks_.CloseOnCancel(tombstones_);
 }
@@ -92,7 +99,26 @@ void CopyControl::UseLeaders() {
 }
 
 void CopyControl::StartNewFlows() {
-  if (has_new_flows_) UseLeaders();
+  if (has_new_flows_) UseLeadersSoon();
+}
+
+void CopyControl::UseLeadersSoon() {
+  has_new_flows_ = true;
+  if (awaits_pace_) return;
+  if (const auto now = std::chrono::steady_clock::now(); now >= leaders_pace_.next_at()) {
+    leaders_pace_.OnVisit(partitions_.size(), kLeadersPauseMax, now);
+    return UseLeaders();
+  }
+  awaits_pace_ = true;
+  tasks_.Spawn(UseLeadersLater());
+}
+
+asio::awaitable<void> CopyControl::UseLeadersLater() {
+  InterruptibleSleep pause(tasks_);
+  while (!tasks_.cancelled() && std::chrono::steady_clock::now() < leaders_pace_.next_at())
+    co_await pause.For(leaders_pace_.next_at() - std::chrono::steady_clock::now());
+  awaits_pace_ = false;
+  if (!tasks_.cancelled()) StartNewFlows();
 }
 
 void CopyControl::SetWritable(const std::string& topic, bool is_writable) {
@@ -266,7 +292,7 @@ void CopyControl::Release(MirroredPartition& partition, std::optional<Offset> ta
   if (hold == Holding::kNone) return;
   if (hold == Holding::kAttached) {
     partition.BecomeRunning();
-    return UseLeaders();
+    return UseLeadersSoon();
   }
   if (!target_end) return LookForPosition(partition, {});
   Of(partition).found =

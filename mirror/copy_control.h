@@ -14,6 +14,7 @@
 #include "mirror/position/position_searches.h"
 #include "mirror/records/record_pumps.h"
 #include "mirror/topics/topic_origins.h"
+#include "mirror/visit_pace.h"
 
 namespace slipstream {
 
@@ -59,8 +60,8 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   // Resumes copying, unless the hold has ended. `target_end`: after the tombstones; nullopt: not known.
   void Release(MirroredPartition& partition, std::optional<Offset> target_end);
 
-  void UseLeaders() override;
-  void StartNewFlows();  // UseLeaders, which visits all partitions, only if one has begun since
+  void UseLeaders();     // visits all partitions
+  void StartNewFlows();  // UseLeadersSoon, if a partition has begun since UseLeaders
   // `is_heard` tells whether the group that shares the partitions still counts this mirror as a member.
   void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
   // Waits until nothing is on its way any more, and then notes where the next mirror continues.
@@ -100,6 +101,9 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void OnMetadataNeeded() override { clusters_.WantRefresh(); }
   bool IsHeardByGroup() const override { return !is_heard_ || is_heard_(); }
   void OnNoted(MirroredPartition& partition) override;
+  // Calls UseLeaders at once, unless a large mirror has done so too often. One later call then serves all requests.
+  void UseLeadersSoon() override;
+  asio::awaitable<void> UseLeadersLater();
   bool MaySearch(MirroredPartition& partition) override { return !StopCircle(partition); }
   void OnPosition(MirroredPartition& partition, absl::StatusOr<MirrorPosition> position) override;
   void OnSearchesEnded() override;
@@ -122,7 +126,9 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   TombstoneWatch tombstones_;
   std::map<TopicPartition, Controlled> partitions_;
   std::set<std::string> writable_, circled_;
+  VisitPace leaders_pace_;
   bool has_new_flows_ = false;  // since UseLeaders
+  bool awaits_pace_ = false;    // UseLeadersLater runs
   bool reported_wait_ = false;  // for a mirror in the other direction
   bool reported_start_ = false;
 };

@@ -16,6 +16,8 @@ constexpr std::chrono::milliseconds kAskForIdAgain{100};
 constexpr std::chrono::milliseconds kLookForEnd{20};
 constexpr std::chrono::milliseconds kEndMax{5'000};  // from Stop to the last note
 constexpr std::chrono::milliseconds kStartAgain{5'000};
+constexpr std::chrono::microseconds kRefreshPausePerPartition{50};
+constexpr std::chrono::milliseconds kRefreshPauseMax{2'500};
 constexpr std::chrono::minutes kShortRun{1};  // with an end: it is audited only then
 
 }  // namespace
@@ -49,7 +51,8 @@ Mirror::Mirror(asio::io_context& io, MirrorConfig config, NoticeSink notice)
              notice_, std::bind_front(&Mirror::FixFindings, this)),
       last_audit_(tasks_, config_, {clusters_.subscription(), partitions_, groups_, mirror_maker_topics_, audit_}),
       pause_(tasks_),
-      end_pause_(tasks_) {}
+      end_pause_(tasks_),
+      refresh_pace_(kRefreshPausePerPartition) {}
 
 Mirror::~Mirror() = default;
 
@@ -145,6 +148,9 @@ asio::awaitable<absl::Status> Mirror::Run(bool until_caught_up) {
 
 asio::awaitable<absl::Status> Mirror::OnRefresh(const SourceUpdate& update) {
   has_all_topics_ = has_all_topics_ && update.events.empty() && clusters_.subscription().is_settled();
+  // With half of the interval, the regular refreshes alone never use up the free ones.
+  refresh_pace_.OnVisit(partitions_.size(), std::min(kRefreshPauseMax, config_.intervals.refresh / 2),
+                        std::chrono::steady_clock::now());
   const absl::Status refreshed = co_await Refresh(update);
   if (!tasks_.cancelled()) clusters_.Report(refreshed);
   if (const Membership* const group = roster_.membership(); until_caught_up_ && group != nullptr)
@@ -154,6 +160,9 @@ asio::awaitable<absl::Status> Mirror::OnRefresh(const SourceUpdate& update) {
 }
 
 asio::awaitable<std::chrono::nanoseconds> Mirror::BetweenRefreshes() {
+  // A partition that fails again and again asks for a refresh each time.
+  while (!clusters_.subscription().is_stopped() && std::chrono::steady_clock::now() < refresh_pace_.next_at())
+    co_await pause_.For(kLookForEnd);
   if (!until_caught_up_) co_return std::chrono::nanoseconds::max();
   if (!cannot_catch_up_.ok() || clusters_.is_replaced()) clusters_.subscription().Stop();
   co_return kLookForEnd;

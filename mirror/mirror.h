@@ -14,6 +14,7 @@
 #include "mirror/topics/copy_naming.h"
 #include "mirror/topics/mirror_maker_topics.h"
 #include "mirror/topics/purge_follower.h"
+#include "mirror/visit_pace.h"
 
 namespace slipstream {
 
@@ -119,6 +120,7 @@ class Mirror final : private Subscription::Events {
   LastAudit last_audit_;
   TopicPartition last_undone_;  // RecordsAreDone looks there first, since it runs after every response
   InterruptibleSleep pause_, end_pause_;
+  VisitPace refresh_pace_;
   Phase phase_ = Phase::kStarting;
   MirroredTopics copied_;                              // as of the last refresh
   absl::Status cannot_catch_up_;                       // ends a run with `until_caught_up`

@@ -323,7 +323,7 @@ asio::awaitable<bool> PositionNotes::StoreNow(bool all) {
     owner_.OnNoted(partition);
     has_begun = true;
   }
-  if (has_begun) owner_.UseLeaders();
+  if (has_begun) owner_.UseLeadersSoon();
   co_return have_all || tasks_.cancelled();
 }
 

@@ -27,7 +27,7 @@ class PositionNotes {
     virtual bool IsHeardByGroup() const = 0;                 // false: another mirror may have the partitions by now
     virtual void OnNoted(MirroredPartition& partition) = 0;  // it has waited for its note
     virtual void LookForPosition(MirroredPartition& partition, LostPosition lost) = 0;
-    virtual void UseLeaders() = 0;  // follows one or more calls of OnNoted
+    virtual void UseLeadersSoon() = 0;  // follows one or more calls of OnNoted
   };
 
   // All outlive this.
