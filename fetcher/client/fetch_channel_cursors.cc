@@ -23,6 +23,7 @@ void FetchChannel::Insert(Cursor& cursor, bool is_behind) {
   }
   cursor.channel_ = this;
   cursors_.emplace(cursor.partition(), &cursor);
+  if (cursor.is_leaving_) PauseSoon(cursor);  // it comes from another channel
   cursor.is_behind_ = is_behind;
   if (is_behind) ++behind_;
   if (IsOrdered(cursor)) by_activity_.Insert(cursor, consumer_.Now());
@@ -125,6 +126,9 @@ void FetchChannel::TransferQuiet(FetchChannel& idle) {
   if (!responded_at_ || consumer_.Now() - requested_at_ > kTimeToReplaceTopic / 2) return;
   by_activity_.VisitQuiet(*responded_at_, [&](Cursor& cursor) {
     if (!cursor.is_checked_) return true;
+    // The idle channel may have dropped a new high watermark of a cursor that left it. The broker repeats that only in
+    // a new session, or once a request has taken the partition out. An empty channel begins a new session.
+    if (idle.size() > 0 && idle.session_.session_epoch() != 0 && idle.session_.Forgets(cursor.partition())) return true;
     Transfer(cursor, idle);
     idle.requested_at_ = std::min(idle.requested_at_, requested_at_);  // the cursor's pause began then
     return true;
