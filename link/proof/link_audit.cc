@@ -18,6 +18,15 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::seconds kAuditPatience{15}, kHurriedAuditPatience{3}, kHurriedAuditMax{10};
+constexpr std::chrono::minutes kCreationPatience{5};  // Kafka may need minutes for thousands of partitions
+
+// `partition`: of a linked topic; nullptr: the link adds it once the target has responded.
+bool MayAwaitCreation(const LinkedPartition* partition) {
+  if (partition == nullptr) return true;
+  const MirroredPartition& copy = partition->copy;
+  return (copy.state() == MirrorState::kFindingPosition || copy.state() == MirrorState::kRunning) &&
+         std::chrono::system_clock::now() - copy.since() < kCreationPatience;
+}
 
 // Returns -1 if the follower has not fetched yet.
 Offset LogStartOfFollower(const HostedPartition& hosted, BrokerId follower) {
@@ -309,6 +318,13 @@ void LinkAudit::AddReason(AuditItem& item) const {
   if (item.cause != Cause::kTopicMissing && item.cause != Cause::kPartitionMissing && item.cause != Cause::kNoNote)
     return;
   const LinkedPartition* const partition = FindPartition(item.name, std::max(item.partition, 0));
+  if (order_.moment == Moment::kRunning && item.cause != Cause::kNoNote && MayAwaitCreation(partition) &&
+      parts_.linked.Find(link_.config().names.Of(item.name)) != nullptr) {
+    item.cause = Cause::kLag;
+    item.fails = false;
+    item.detail = "the target is still creating it";
+    return;
+  }
   if (partition == nullptr) return;
   const MirroredPartition& copy = partition->copy;
   if (!copy.reason().ok()) item.detail = std::string(copy.reason().message());
