@@ -56,7 +56,7 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
     if (absl::IsUnavailable(read)) co_return read;
     if (!read.ok())
       for (WantedRecords& each : wanted_)
-        each = {each.partition, each.from, {}, {}, each.from, false, read, false, each.end};
+        each = {.partition = each.partition, .from = each.from, .next = each.from, .damage = read, .end = each.end};
     const auto has_ended = [](const WantedRecords& each) {
       return each.batches.empty() && (each.is_at_end || !each.damage.ok());
     };

@@ -139,7 +139,7 @@ asio::awaitable<void> Link::FollowSource() {
 void Link::StartWithSource() {
   mirror_maker_topics_.emplace(
       tasks_, config_, target_.metadata(), [] {}, notice_);
-  const GroupSync::PartitionLookup copies{.find = [this](const TopicPartition& name) {
+  const CopyLookup copies{.find = [this](const TopicPartition& name) {
     const auto copied = partitions().find(name);
     const bool is_copied = copied != partitions().end() && !parts_.linked.IsPromoted(copied->second->copy.target.topic);
     return !is_copied ? nullptr : &copied->second->copy;

@@ -84,7 +84,7 @@ std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::ti
     AskedMoment& oldest = moments_.front();
     // The search begins at the partition that has last held the moment up: mostly it still does.
     size_t left = oldest.partitions.size();
-    while (left > 0 && !HoldsUp(oldest.partitions[holder_ % oldest.partitions.size()], now)) --left, ++holder_;
+    for (; left > 0 && !HoldsUp(oldest.partitions[holder_ % oldest.partitions.size()], now); --left) ++holder_;
     if (left > 0) break;
     if (std::ranges::any_of(oldest.unlisted, [&](const auto& each) { return each->MayBeDeleted(now); })) break;
     AskedMoment complete = std::move(oldest);

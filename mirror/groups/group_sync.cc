@@ -33,7 +33,7 @@ size_t FingerprintOfOffsets(const FetchedOffsetsOfGroup& group) {
 }  // namespace
 
 GroupSync::GroupSync(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& source,
-                     const ClusterMetadata& target, PartitionLookup partitions, MirrorMakerTopics& checkpoints,
+                     const ClusterMetadata& target, CopyLookup partitions, MirrorMakerTopics& checkpoints,
                      const std::function<void(const FollowNotice&)>& notice)
     : tasks_(owner),
       config_(config),

@@ -27,11 +27,9 @@ namespace slipstream {
 // Used on one thread.
 class GroupSync {
  public:
-  using PartitionLookup = CopyLookup;
-
   // All outlive this. `checkpoints` gets each translated offset.
   GroupSync(TaskGroup& owner, const MirrorConfig& config, const ClusterMetadata& source, const ClusterMetadata& target,
-            PartitionLookup partitions, MirrorMakerTopics& checkpoints,
+            CopyLookup partitions, MirrorMakerTopics& checkpoints,
             const std::function<void(const FollowNotice&)>& notice);
 
   // Runs until the owner is cancelled.
@@ -85,7 +83,7 @@ class GroupSync {
 
   TaskGroup tasks_;
   const MirrorConfig& config_;
-  const PartitionLookup partitions_;
+  const CopyLookup partitions_;
   MirrorMakerTopics& checkpoints_;
   const std::function<void(const FollowNotice&)>& notice_;
   MirroredGroups groups_;

@@ -14,8 +14,8 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::milliseconds kLookForDrained{5};
-constexpr std::chrono::milliseconds kLastBatchesMax{
-    2'500};  // with the last notes, less than a group waits for a member
+// Together with the last notes, this is less than a group waits for a member.
+constexpr std::chrono::milliseconds kLastBatchesMax{2'500};
 // For a leader to wait for its followers. Its other partitions wait meanwhile, since a request has some of each.
 constexpr std::chrono::milliseconds kFollowersTimeout{5'000};
 constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the client's id and the topic's name

@@ -65,7 +65,8 @@ asio::awaitable<absl::Status> RestoreTarget::Persist(const Step& step) {
 }
 
 asio::awaitable<absl::StatusOr<KafkaError>> RestoreTarget::CommitOffsets(std::string group, std::vector<Commit> commits,
-                                                                         bool keep, bool only_once) {
+                                                                         CommitKind kind) {
+  const bool keep = kind == CommitKind::kNotes;
   KafkaError first = KafkaError::kNone;
   for (auto commit = commits.begin(); commit != commits.end();) {
     std::vector<OffsetCommitTopic> offsets;
@@ -86,7 +87,7 @@ asio::awaitable<absl::StatusOr<KafkaError>> RestoreTarget::CommitOffsets(std::st
       }
       co_return absl::OkStatus();
     };
-    asio::awaitable<absl::Status> sent = only_once ? send() : Persist(send);
+    asio::awaitable<absl::Status> sent = kind == CommitKind::kGroup ? send() : Persist(send);
     SLIP_CO_RETURN_IF_ERROR(co_await std::move(sent));
   }
   co_return first;
@@ -146,7 +147,7 @@ asio::awaitable<absl::Status> RestoreTarget::StoreNotes(Notes notes) {
     for (const auto& [partition, note] : notes)
       commits.push_back({partition, note.next.target, PrintRestoreNote(note, note_bytes_max_)});
     const absl::StatusOr<KafkaError> error =
-        co_await CommitOffsets(kRestoreNotesGroup, std::move(commits), /*keep=*/true);
+        co_await CommitOffsets(kRestoreNotesGroup, std::move(commits), CommitKind::kNotes);
     if (absl::IsUnauthenticated(error.status())) co_return error.status();
     if (error.ok() && *error == KafkaError::kNone) break;
     if (error.ok() && *error == KafkaError::kOffsetMetadataTooLarge && std::exchange(note_bytes_max_, 0) > 0) continue;

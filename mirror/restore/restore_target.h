@@ -27,6 +27,10 @@ class RestoreTarget {
     Offset offset;
     std::string metadata;
   };
+  enum class CommitKind : uint8_t {
+    kNotes,  // asks the target to keep them, and waits for the coordinator
+    kGroup,  // returns a retriable error instead of waiting. Only such calls may overlap
+  };
 
   RestoreTarget(asio::io_context& io, const MirroredCluster& cluster, MirrorNotices notice);
 
@@ -37,10 +41,9 @@ class RestoreTarget {
   asio::awaitable<absl::Status> Refresh();
   // Runs `step` until its result is not retriable, with fresh metadata. Tells the user if that takes 5 seconds.
   asio::awaitable<absl::Status> Persist(const Step& step);
-  // Commits these offsets of a group, and waits for its coordinator. Returns the first error code that stays.
-  // With `only_once` it returns a retriable error instead of waiting. Only such calls may overlap.
-  asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits, bool keep,
-                                                            bool only_once = false);
+  // Commits these offsets of a group. Returns the first error code that stays.
+  asio::awaitable<absl::StatusOr<KafkaError>> CommitOffsets(std::string group, std::vector<Commit> commits,
+                                                            CommitKind kind);
 
   const Notes& notes() const { return notes_; }  // as Open has read them
   // Forgets the notes of topics that have no record left, so that a restore begins again there. Returns the topics

@@ -53,10 +53,10 @@ void NoteGroupAsSet(const std::string& group, RestoredPartition& partition) {
 asio::awaitable<absl::StatusOr<KafkaError>> TryToCommitGroup(RestoreTarget& target, const std::string& group,
                                                              std::vector<RestoreTarget::Commit>& commits) {
   SLIP_CO_ASSIGN_OR_RETURN(const KafkaError error,
-                           co_await target.CommitOffsets(group, commits, /*keep=*/false, /*only_once=*/true));
+                           co_await target.CommitOffsets(group, commits, RestoreTarget::CommitKind::kGroup));
   if (error != KafkaError::kOffsetMetadataTooLarge) co_return error;
   for (RestoreTarget::Commit& commit : commits) commit.metadata.clear();
-  co_return co_await target.CommitOffsets(group, commits, /*keep=*/false, /*only_once=*/true);
+  co_return co_await target.CommitOffsets(group, commits, RestoreTarget::CommitKind::kGroup);
 }
 
 void ReportRefusedGroup(const RestoreTarget& target, const std::string& group,
