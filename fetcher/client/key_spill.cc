@@ -28,7 +28,10 @@ int OpenNamelessFile(const std::string& directory) {
 int OpenSpillOnDisk() {
   std::vector<std::string> directories = {"/var/tmp", "/tmp"};
   const char* const named = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): nobody sets any
-  if (named != nullptr && *named != '\0') directories = {named};
+  if (named != nullptr && *named != '\0') {
+    struct statfs disk {};
+    if (::statfs(named, &disk) != 0 || disk.f_type != TMPFS_MAGIC) directories = {named};
+  }
   for (const std::string& directory : directories) {
     struct statfs disk {};
     if (::statfs(directory.c_str(), &disk) != 0 || disk.f_type == TMPFS_MAGIC) continue;
