@@ -87,6 +87,9 @@ class Membership {
     bool may_open = false;  // the next JoinGroup may offer all protocols
   };
 
+  static constexpr std::chrono::milliseconds kSessionTimeout{10'000}, kRebalanceTimeout{15'000};
+
+  static bool EndsMembership(KafkaError error);
   bool holds_share() const { return phase_ == Phase::kSettled || phase_ == Phase::kRebalancing; }
   absl::Status Disagreement() const;
   asio::awaitable<void> CopyAlone(const absl::Status& why);
