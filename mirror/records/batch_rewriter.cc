@@ -100,7 +100,8 @@ OutgoingRecords BatchRewriter::Finish(Compression compression, size_t bytes_max)
   OutgoingRecords written;
   written.batch = batch;
   written.memory = memory;
-  written.source_runs = std::exchange(source_runs_, {});
+  written.source_runs = std::move(source_runs_);
+  source_runs_.clear();
   written.source_next = written.source_runs.back().first + written.source_runs.back().count;
   written.record_count = std::exchange(record_count_, 0);
   return written;

@@ -30,7 +30,7 @@ class LeanQueue {
 
   void push_back(T item) { items_.push_back(std::move(item)); }
   void pop_front() {
-    items_[first_++] = T();
+    [[maybe_unused]] const T released = std::move(items_[first_++]);
     if (first_ == items_.size()) return clear();
     if (first_ < size()) return;  // so an item moves once on average
     items_.erase(items_.begin(), items_.begin() + static_cast<ptrdiff_t>(std::exchange(first_, 0)));
