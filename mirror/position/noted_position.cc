@@ -9,7 +9,9 @@
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/same_topic.h"
 #include "log/status.h"
+#include "log/task_group.h"
 #include "mirror/position/record_stretch.h"
+#include "session/admin/broker_connections.h"
 
 namespace slipstream {
 namespace {
@@ -189,33 +191,26 @@ std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const E
   return position;
 }
 
-asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
-                                                                                 TopicPartition from,
-                                                                                 PartitionReader& target,
-                                                                                 TopicPartition to, PositionNote note) {
-  const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
-  if (!target_end.ok()) co_return target_end.status();
-  std::optional<ProducerStamp> next;
-  if (*target_end > Offset{0}) {
-    const absl::StatusOr<std::optional<ProducerStamp>> read = co_await ReadNextProducer(target, to, *target_end);
-    // Where the ends agree, a mirror that may not read the target goes on.
-    if (!read.ok() && (*target_end != note.next.target || IsRetriable(read.status()))) co_return read.status();
-    if (read.ok()) next = *read;
-  }
+namespace {
+
+// `next`: as for CompareWithNote.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd(
+    PartitionReader& source, const TopicPartition& from, PartitionReader& target, const TopicPartition& to,
+    const PositionNote& note, Offset target_end, std::optional<ProducerStamp> next) {
   MirrorPosition position = AtNote(note);
-  position.target_end = *target_end;
+  position.target_end = target_end;
   OffsetPair counted_from = note.next;
-  CopiedSince since = CompareWithNote(note, *target_end, next);
+  CopiedSince since = CompareWithNote(note, target_end, next);
   switch (since.what) {
     case SinceNote::kCopied:
       position.producer.base_sequence = SequenceAfter(note.producer.base_sequence, since.count);
       break;
     case SinceNote::kJumpNotBegun: co_return std::nullopt;  // an earlier release may have copied them since
     case SinceNote::kLostEnd: {
-      const std::optional<OlderPlace> older = FindOlderPlace(note, *target_end);
+      const std::optional<OlderPlace> older = FindOlderPlace(note, target_end);
       if (!older) co_return std::nullopt;
       counted_from = older->from;
-      since.count = *target_end - counted_from.target;
+      since.count = target_end - counted_from.target;
       position.source_next = counted_from.source;
       position.last_epoch = LeaderEpoch{-1};
       position.is_jump = true;
@@ -228,7 +223,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     case SinceNote::kHasMore:  // mostly a batch that was written twice, by a leader that had forgotten the producer
     case SinceNote::kOthersWrote: {
       const absl::StatusOr<Writers> since_note =
-          co_await ReadWriters(target, to, note.next.target, *target_end, note.producer.producer_id);
+          co_await ReadWriters(target, to, note.next.target, target_end, note.producer.producer_id);
       if (!since_note.ok()) co_return since_note.status();
       position.foreign = since_note->others_records;
       if (position.foreign > 0) position.question = OpenQuestion::kOthersWrote;
@@ -238,13 +233,13 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
                         : 0;
       position.is_jump = true;
       position.breaks_pairs = true;
-      position.doubled = *target_end - note.next.target - since.count - since_note->others_offsets;
+      position.doubled = target_end - note.next.target - since.count - since_note->others_offsets;
       break;
     }
     case SinceNote::kLacksRecords:
       position.question = OpenQuestion::kTargetLacksRecords;
       if (next && next->producer_epoch >= note.producer.producer_epoch) position.producer = *next;
-      position.lacking = std::max<int64_t>(1, note.next.target + since.count - *target_end);
+      position.lacking = std::max<int64_t>(1, note.next.target + since.count - target_end);
       break;
     case SinceNote::kNoLongerCounts: co_return std::nullopt;
   }
@@ -299,7 +294,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
         position.may_double = true;
       }
     } else if (place->next > alike_to) {
-      const absl::StatusOr<bool> is_same = co_await EndAlike(source, from, place->next, target, to, *target_end);
+      const absl::StatusOr<bool> is_same = co_await EndAlike(source, from, place->next, target, to, target_end);
       if (!is_same.ok()) co_return is_same.status();
       if (!*is_same) {
         position.question = OpenQuestion::kSourceLostRecords;
@@ -319,6 +314,55 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     position.gap_start = std::exchange(position.source_next, *source_start);
     position.last_epoch = LeaderEpoch{-1};
   }
+  co_return position;
+}
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition(PartitionReader& source,
+                                                                                 TopicPartition from,
+                                                                                 PartitionReader& target,
+                                                                                 TopicPartition to, PositionNote note) {
+  const absl::StatusOr<Offset> target_end = co_await target.ReplicatedEndOf(to);
+  if (!target_end.ok()) co_return target_end.status();
+  std::optional<ProducerStamp> next;
+  if (*target_end > Offset{0}) {
+    const absl::StatusOr<std::optional<ProducerStamp>> read = co_await ReadNextProducer(target, to, *target_end);
+    // Where the ends agree, a mirror that may not read the target goes on.
+    if (!read.ok() && (*target_end != note.next.target || IsRetriable(read.status()))) co_return read.status();
+    if (read.ok()) next = *read;
+  }
+  co_return co_await FindPositionOfEnd(source, from, target, to, note, *target_end, next);
+}
+
+bool LooksLikeOutdatedNote(const PositionNote& note, const EndsOfBothLogs& ends) {
+  constexpr int64_t kRecordsMax = 1'000;  // they are counted for nothing if others have written them
+  const int64_t more = ends.target_end - note.next.target;
+  return note.producer.producer_id >= 0 && more > 0 && more <= kRecordsMax && ends.source_start <= note.next.source &&
+         ends.source_end - note.next.source >= more;
+}
+
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedNote(
+    asio::io_context& io, PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to,
+    PositionNote note, EndsOfBothLogs ends) {
+  absl::StatusOr<Offset> end_now;
+  absl::StatusOr<std::optional<ProducerStamp>> next;
+  const auto ask_end = [&]() -> asio::awaitable<void> { end_now = co_await target.ReplicatedEndOf(to); };
+  const auto read_next = [&]() -> asio::awaitable<void> {
+    next = co_await ReadNextProducer(target, to, ends.target_end);
+  };
+  TaskGroup checks(io);
+  checks.Spawn(ask_end());
+  checks.Spawn(read_next());
+  ProducerStamp expected = note.producer;
+  expected.base_sequence = SequenceAfter(expected.base_sequence, ends.target_end - note.next.target);
+  const absl::StatusOr<std::optional<MirrorPosition>> position =
+      co_await FindPositionOfEnd(source, from, target, to, note, ends.target_end, expected);
+  co_await checks.WaitForAll();
+  if (!end_now.ok()) co_return end_now.status();
+  if (*end_now != ends.target_end) co_return std::nullopt;
+  if (!next.ok()) co_return next.status();
+  if (CompareWithNote(note, *end_now, *next).what != SinceNote::kCopied) co_return std::nullopt;
   co_return position;
 }
 

@@ -70,4 +70,13 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
                                                                                  PartitionReader& target,
                                                                                  TopicPartition to, PositionNote note);
 
+// Returns true if `ends` look as after a kill: the target has a few records more than the note says. Pure.
+bool LooksLikeOutdatedNote(const PositionNote& note, const EndsOfBothLogs& ends);
+// Returns what FindNotedPosition does, in fewer round trips: it counts in the source while it checks that the target
+// still ends as in `ends`, with the noted producer's records. nullopt: it does not, so call FindNotedPosition.
+// REQUIRES: LooksLikeOutdatedNote(note, ends), and the target's end in `ends` was read before this call.
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfterOutdatedNote(
+    asio::io_context& io, PartitionReader& source, TopicPartition from, PartitionReader& target, TopicPartition to,
+    PositionNote note, EndsOfBothLogs ends);
+
 }  // namespace slipstream

@@ -86,10 +86,12 @@ asio::awaitable<std::vector<std::optional<MirrorPosition>>> PositionDecider::Dec
     const absl::StatusOr<Offset>& end = source_ends.at(partition.source);
     const absl::StatusOr<Offset>& target_end = target_ends.at(partition.target);
     std::optional<MirrorPosition>& position = positions.emplace_back();
+    search.of->ends = std::nullopt;
     if (!start.ok() || !end.ok() || !target_end.ok() || search.of->question != OpenQuestion::kNone) continue;
+    search.of->ends = EndsOfBothLogs{*start, *end, *target_end};
     if ((search.of->must_compare || search.of->has_batches_in_doubt) && *target_end > Offset{0}) continue;
     if (const PositionNote* const note = notes_.Find(partition)) {
-      position = PositionFromEnds(*note, {*start, *end, *target_end});
+      position = PositionFromEnds(*note, *search.of->ends);
     } else if (*target_end == Offset{0}) {
       const StartAnswers answers = AnswersFor(partition);
       if (answers.ForNewCopy() == nullptr && !answers.CannotTellWhereToBegin())
@@ -104,6 +106,11 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
   PositionEvidence evidence;
   evidence.source = partition.source;
   if (const PositionNote* const note = notes_.Find(partition)) evidence.note = *note;
+  const std::optional<EndsOfBothLogs> ends = std::exchange(search.of->ends, std::nullopt);
+  if (evidence.note && ends && LooksLikeOutdatedNote(*evidence.note, *ends)) {
+    SLIP_CO_RETURN_IF_ERROR(co_await GatherAfterKill(partition, *ends, evidence));
+    evidence.must_compare = search.of->must_compare && search.of->question == OpenQuestion::kNone;
+  }
   PositionChoice choice;
   for (;;) {
     SLIP_CO_ASSIGN_OR_RETURN(choice, ChoosePosition(evidence));
@@ -127,6 +134,25 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> PositionDecider::Decide(Position
   if (position.producer.producer_id < 0 && position.target_end > Offset{0})  // its records have expired
     SLIP_CO_RETURN_IF_ERROR(co_await notes_.RenewProducerIdFor(partition));
   co_return position;
+}
+
+asio::awaitable<absl::Status> PositionDecider::GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
+                                                               PositionEvidence& evidence) {
+  absl::StatusOr<std::optional<MirrorPosition>> way_back;
+  const auto look_up = [&]() -> asio::awaitable<void> {
+    way_back = co_await failback_.LookUp(partition, evidence.note->next.source);
+  };
+  TaskGroup beside(tasks_.io());
+  beside.Spawn(look_up());
+  const absl::StatusOr<std::optional<MirrorPosition>> noted = co_await FindPositionAfterOutdatedNote(
+      tasks_.io(), readers_.source, partition.source, readers_.target, partition.target, *evidence.note, ends);
+  co_await beside.WaitForAll();
+  SLIP_CO_ASSIGN_OR_RETURN(evidence.way_back, way_back);
+  evidence.gathered = PositionFinding::kWayBack;
+  if (evidence.way_back) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(evidence.noted, noted);
+  if (evidence.noted) evidence.gathered = PositionFinding::kNoted;
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> PositionDecider::GatherInTurn(PositionSearch search, const PositionChoice& choice,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "mirror/position/failback.h"
+#include "mirror/position/noted_position.h"
 #include "mirror/position/position_choice.h"
 #include "mirror/position/position_notes.h"
 #include "mirror/topics/copy_evidence.h"
@@ -27,6 +28,7 @@ struct SearchedPartition {
   bool must_compare = false;
   bool has_batches_in_doubt = false;
   std::optional<PositionNote> deleted_copy;  // the note of a copy whose topic was deleted at the target
+  std::optional<EndsOfBothLogs> ends;        // from DecideByEnds, for the next call of Decide
 };
 
 struct PositionSearch {
@@ -53,6 +55,9 @@ class PositionDecider {
   void EndFirstStart() { is_first_start_ = false; }
 
  private:
+  // Adds the way back to the evidence, and meanwhile the noted position if the note is only outdated.
+  asio::awaitable<absl::Status> GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
+                                                PositionEvidence& evidence);
   // Adds the finding that `choice` needs to the evidence.
   asio::awaitable<absl::Status> Gather(PositionSearch search, const PositionChoice& choice, PositionEvidence& evidence);
   // The same for findings that keep records in memory while they wait. Only some of these run at once.

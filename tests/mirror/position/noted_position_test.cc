@@ -73,5 +73,14 @@ TEST(NotedPosition, NoRecordIsReadWhereNothingHasMoved) {
   EXPECT_FALSE(PositionFromEnds(kNote, {Offset{0}, Offset{900}, Offset{301}}).has_value());
 }
 
+TEST(NotedPosition, OnlyAFewRecordsAfterTheNoteAreCountedEarly) {
+  EXPECT_TRUE(LooksLikeOutdatedNote(kNote, {Offset{0}, Offset{510}, Offset{310}}));
+  EXPECT_FALSE(LooksLikeOutdatedNote(kNote, {Offset{0}, Offset{509}, Offset{310}})) << "the source has fewer";
+  EXPECT_FALSE(LooksLikeOutdatedNote(kNote, {Offset{501}, Offset{900}, Offset{310}})) << "the source has deleted some";
+  EXPECT_FALSE(LooksLikeOutdatedNote(kNote, {Offset{0}, Offset{900}, Offset{300}}));
+  EXPECT_FALSE(LooksLikeOutdatedNote(kNote, {Offset{0}, Offset{900}, Offset{299}}));
+  EXPECT_FALSE(LooksLikeOutdatedNote(kNote, {Offset{0}, Offset{9'000'000}, Offset{1'000'000}}));
+}
+
 }  // namespace
 }  // namespace slipstream
