@@ -12,7 +12,7 @@ namespace slipstream {
 namespace {
 
 constexpr BrokerId kOnlyBroker{0};
-constexpr size_t kResponsesKept = 8;
+constexpr size_t kResponsesKept = 14;  // a pump holds about so many for a near target
 constexpr std::chrono::milliseconds kPauseAtEnd{50};
 
 }  // namespace
@@ -71,7 +71,10 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
     size_t bytes = 0;
     for (const WantedRecords& each : wanted_)
       for (const ByteSpan batches : each.batches) bytes += batches.size();
-    const BufferPool::Buffer memory = responses_.Take(std::max<size_t>(bytes, 1));
+    // With a further thread each has less memory, and asks for smaller responses.
+    if (const size_t endpoints = source_.endpoints_; std::exchange(endpoints_, endpoints) < endpoints)
+      responses_ = std::make_unique<BufferPool>(kResponsesKept);
+    const BufferPool::Buffer memory = responses_->Take(std::max<size_t>(bytes, 1));
     std::byte* end = memory->data();
     exchange.frame = memory;
     exchange.response = {};
@@ -99,13 +102,15 @@ class RestorePointSource::Leader final : public LeaderEndpoint {
   RestorePointSource& source_;
   CommittedReader reader_;
   std::vector<WantedRecords> wanted_;
-  BufferPool responses_{kResponsesKept};
+  std::unique_ptr<BufferPool> responses_ = std::make_unique<BufferPool>(kResponsesKept);
+  size_t endpoints_ = 0;  // of the source, at the last response
   InterruptibleSleep pause_;
   asio::thread_pool thread_{1};
 };
 
-RestorePointSource::RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger)
-    : downloads_(std::make_shared<ObjectDownloads>(store, plan)), plan_(plan), ledger_(ledger) {
+RestorePointSource::RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
+                                       uint64_t download_bytes)
+    : downloads_(std::make_shared<ObjectDownloads>(store, plan, download_bytes)), plan_(plan), ledger_(ledger) {
   metadata_.brokers[kOnlyBroker] = {};
   for (const auto& [name, partition] : plan.partitions) {
     if (IsInternalTopic(name.topic)) continue;
@@ -118,6 +123,7 @@ RestorePointSource::RestorePointSource(ObjectStore& store, const RestorePlan& pl
 }
 
 std::unique_ptr<LeaderEndpoint> RestorePointSource::Connect(asio::io_context& io) {
+  ++endpoints_;
   return std::make_unique<Leader>(io, *this);
 }
 

@@ -1,6 +1,7 @@
 // A restore point as the source of a Consumer.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -17,7 +18,8 @@ namespace slipstream {
 class RestorePointSource final : public FixedSource {
  public:
   // All outlive this.
-  RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger);
+  RestorePointSource(ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
+                     uint64_t download_bytes = ObjectDownloads::kBytesMax);
 
   const ClusterMetadata& metadata() const override { return metadata_; }
   Offset StartOf(const TopicPartition& partition) const override { return plan_.partitions.at(partition).mark.start; }
@@ -33,6 +35,7 @@ class RestorePointSource final : public FixedSource {
   const TransactionLedger& ledger_;
   ClusterMetadata metadata_;
   std::map<Uuid, std::string> names_;  // of the topics, by the ids that they have here
+  std::atomic<size_t> endpoints_ = 0;  // that Connect has made
   mutable std::mutex mutex_;           // for the next two
   std::map<TopicPartition, absl::Status> failures_;
   std::set<TopicPartition> with_holes_;

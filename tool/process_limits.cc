@@ -1,5 +1,6 @@
 #include "tool/process_limits.h"
 
+#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -31,6 +32,13 @@ void AdaptToProcessLimits() {
     (void)::setrlimit(RLIMIT_NOFILE, &files);  // if this fails, the limit stays as it is
   }
   std::signal(SIGXFSZ, SIG_IGN);
+}
+
+void KeepResponsesOffHeap() {
+  // Joined batches and their scratch space stay on the heap, which must not shrink and grow for each of them.
+  constexpr int kMappedBytesMin = 4 << 20, kFreeHeapBytesMax = 8 << 20;
+  (void)::mallopt(M_MMAP_THRESHOLD, kMappedBytesMin);    // NOLINT(concurrency-mt-unsafe)
+  (void)::mallopt(M_TRIM_THRESHOLD, kFreeHeapBytesMax);  // NOLINT(concurrency-mt-unsafe)
 }
 
 const char* ExplainRefusal(const std::exception& error) {

@@ -12,6 +12,10 @@ namespace slipstream {
 //   - Makes a write beyond the largest file size fail. By default it would end the process.
 void AdaptToProcessLimits();
 
+// Lets malloc return the memory of large responses to the system. They vary in size, and would leave holes in the heap
+// that no limit of memory counts. REQUIRES: no other thread runs yet.
+void KeepResponsesOffHeap();
+
 // Returns a message if the exception means that the system has refused memory or a thread, else nullptr.
 const char* ExplainRefusal(const std::exception& error);
 // Ends the process with that message and exit code 1 when an allocation fails, or no thread catches such an exception.

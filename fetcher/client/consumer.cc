@@ -1,5 +1,7 @@
 #include "fetcher/client/consumer.h"
 
+#include <algorithm>
+
 #include "fetcher/client/broker_channels.h"
 
 namespace slipstream {
@@ -58,6 +60,19 @@ BrokerChannels& Consumer::ChannelsTo(BrokerId broker) {
   }
   channels = std::make_shared<BrokerChannels>(*this, broker);
   return *channels;
+}
+
+void Consumer::Shrink(int64_t responses_bytes) {
+  if (closed_ || responses_bytes >= config_.responses_bytes) return;
+  const int64_t before = std::exchange(config_.responses_bytes, responses_bytes);
+  const auto lower = [=](int64_t bytes) { return bytes * responses_bytes / before; };
+  config_.response_bytes_max = std::max(static_cast<int32_t>(lower(config_.response_bytes_max)),
+                                        std::min(config_.response_bytes_max, config_.response_bytes_min));
+  config_.far_response_bytes_max = static_cast<int32_t>(lower(config_.far_response_bytes_max));
+  config_.kept_bytes = lower(config_.kept_bytes);
+  if (config_.is_fixed_source || channels_.empty()) return;
+  for (const auto& [broker, channels] : std::exchange(channels_, {})) channels->Close();
+  events_.OnMetadataNeeded();
 }
 
 void Consumer::FetchNow() {

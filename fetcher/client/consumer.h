@@ -80,6 +80,9 @@ class Consumer {
   // and changes nothing, if there is no leader.
   bool Assign(Cursor& cursor);
   void SetRate(int64_t bytes_per_second) { rate_limit_.SetRate(bytes_per_second); }
+  // Lowers `responses_bytes` to this, and the largest responses and `kept_bytes` in proportion. To free their memory it
+  // ends the connections, except to a fixed source; OnMetadataNeeded follows then.
+  void Shrink(int64_t responses_bytes);
   // Delivers the records that the brokers have now without waiting for `fetch_interval`.
   void FetchNow();
 
@@ -95,7 +98,7 @@ class Consumer {
   std::chrono::steady_clock::time_point Now() const { return config_.clock->Now(); }
 
   asio::io_context& io_;
-  const ConsumerConfig config_;
+  ConsumerConfig config_;
   const ClusterMetadata& metadata_;
   Events& events_;
   ByteRateLimit own_rate_;

@@ -28,7 +28,11 @@ AlignedBuffer::AlignedBuffer(size_t capacity) : capacity_(RoundUp(std::max<size_
     handler();
     data_ = allocate();
   }
-  if (huge) (void)::madvise(data_, capacity_, MADV_HUGEPAGE);  // if possible: fewer page faults and TLB misses
+  if (!huge) return;
+  // Huge pages mean fewer page faults and TLB misses. But one byte in such a page takes the memory of all of it, and
+  // a full response is just above a round size.
+  const size_t mostly_used = (capacity + kHugePageBytes / 2) / kHugePageBytes * kHugePageBytes;
+  (void)::madvise(data_, mostly_used, MADV_HUGEPAGE);
 }
 
 AlignedBuffer::~AlignedBuffer() { std::free(data_); }

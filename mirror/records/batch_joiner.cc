@@ -107,12 +107,13 @@ OutgoingRecords BatchJoiner::Finish(const std::shared_ptr<void>& frame) {
                            Crc32cWithNewBeginning(joined.crc, joined.first_header,
                                                   ByteSpan(batch).subspan(BatchField::kAttributes, kCoveredHeaderBytes),
                                                   batch.size() - kBatchHeaderBytes));
-  return {batch,
-          joined.own_memory == nullptr ? frame : std::shared_ptr<void>(std::move(joined.own_memory)),
-          std::move(joined.source_runs),
-          joined.source_next,
-          joined.record_count,
-          {}};
+  return {.batch = batch,
+          .memory = joined.own_memory == nullptr ? frame : std::shared_ptr<void>(joined.own_memory),
+          .source_runs = std::move(joined.source_runs),
+          .source_next = joined.source_next,
+          .record_count = joined.record_count,
+          .source_epoch = {},
+          .has_own_memory = joined.own_memory != nullptr};
 }
 
 }  // namespace slipstream

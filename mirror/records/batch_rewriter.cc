@@ -100,6 +100,7 @@ OutgoingRecords BatchRewriter::Finish(Compression compression, size_t bytes_max)
   OutgoingRecords written;
   written.batch = batch;
   written.memory = memory;
+  written.has_own_memory = true;
   written.source_runs = std::move(source_runs_);
   source_runs_.clear();
   written.source_next = written.source_runs.back().first + written.source_runs.back().count;

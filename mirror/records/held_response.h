@@ -51,7 +51,7 @@ class HeldResponse {
     if (held->bytes_ == 0) held->Add(response_bytes);
     return held;
   }
-  // Counts records that were copied out of their response.
+  // Counts records that were copied out of their response, or written again.
   static std::shared_ptr<HeldResponse> HoldAlone(const std::shared_ptr<HeldBytes>& all, std::shared_ptr<void> memory,
                                                  size_t record_bytes) {
     auto held = std::make_shared<HeldResponse>(std::move(memory), all);

@@ -40,8 +40,9 @@ struct OutgoingRecords {
   SourceRuns source_runs;        // of its records, in order
   Offset source_next;            // after its last record at the source
   int32_t record_count = 0;
-  LeaderEpoch source_epoch;  // of the batch that ends at source_next; -1: unknown
-  bool is_final = false;     // it came from JoinWaiting, and is not joined again
+  LeaderEpoch source_epoch;     // of the batch that ends at source_next; -1: unknown
+  bool is_final = false;        // it came from JoinWaiting, and is not joined again
+  bool has_own_memory = false;  // `memory` is not the response
   // If set, these records are still to be written again: `batch` and `source_runs` are empty, and `memory` keeps the
   // source's batches.
   std::shared_ptr<const Rewrite> rewrite = nullptr;

@@ -51,7 +51,9 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const C
       in_memory_(std::make_shared<HeldBytes>(io)),
       // A fixed source has all partitions in the same objects, and would download them again after each pause.
       room_({config.limits.memory_bytes, config.limits.buffer_bytes, clusters.fixed_source == nullptr}, *this),
-      pause_(io.get_executor()) {}
+      pause_(io.get_executor()) {
+  consumer_.Shrink(room_.buffer_bytes());
+}
 
 void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& position) {
   SLIP_CHECK(position.question == OpenQuestion::kNone);
@@ -269,6 +271,8 @@ void RecordPump::SendWaiting(Flow& flow) {
     flow.unconfirmed.push_back({std::move(next->source_runs), next->source_next, next->source_epoch, next->record_count,
                                 next->batch.size(), next->is_final,
                                 RecordBatchView(next->batch).compression_code() != 0});
+    if (next->has_own_memory)
+      next->memory = HeldResponse::HoldAlone(in_memory_, std::move(next->memory), next->batch.size());
     sender_.Send(*flow.partition.sender, {.bytes = next->batch, .memory = std::move(next->memory)});
   }
   CountUnconfirmed(flow);

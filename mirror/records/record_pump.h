@@ -59,7 +59,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   void OnEpochNoted(const MirroredPartition& partition) { flows_.at(partition.source).awaits_note = false; }
   // Reads from the present leaders, and writes to them.
   void UseLeaders();
-  // Replaces MirrorLimits::memory_bytes. Records beyond a lower limit stay until the target has confirmed them.
+  // Lowers MirrorLimits::memory_bytes. Records beyond the new limit stay until the target has confirmed them.
   void SetMemoryLimit(int64_t bytes);
 
   // Fetches nothing until Refill, and waits up to 2.5 seconds for the batches that are on their way.

@@ -13,6 +13,7 @@ constexpr std::chrono::milliseconds kBusyRoomPause{100}, kStuckRoomPause{1'000};
 
 void RecordPump::SetMemoryLimit(int64_t bytes) {
   room_.SetMemoryLimit(bytes);
+  consumer_.Shrink(room_.buffer_bytes());
   in_memory_->released.NotifyAll();
 }
 

@@ -186,6 +186,7 @@ asio::awaitable<void> RecordPumps::Relieve(ThreadRelief relief, double other_sha
   }
   if (chosen.empty() || is_drained() || (relief.to == thread_count() && !AddThread())) co_return;
   for (const TopicPartition& name : names) placed_.at(name).next_thread = relief.to;
+  UseLeaders();  // a pump that has got less memory has ended its fetches
   co_await Drain(std::move(chosen));
   for (const TopicPartition& name : names) {
     const auto found = placed_.find(name);

@@ -28,7 +28,8 @@ int64_t PartOfBytes(double part, int64_t bytes) { return static_cast<int64_t>(pa
 
 }  // namespace
 
-int64_t TargetRoom::buffer_bytes() const { return std::min(limits_.buffer_bytes, limits_.memory_bytes / 2); }
+// Records that fill the buffer keep responses of twice its size in memory, and further ones are arriving.
+int64_t TargetRoom::buffer_bytes() const { return std::min(limits_.buffer_bytes, limits_.memory_bytes / 4); }
 
 void TargetRoom::SetMemoryLimit(int64_t bytes) {
   limits_.memory_bytes = bytes;

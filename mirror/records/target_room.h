@@ -52,6 +52,7 @@ class TargetRoom {
   // `owner` outlives this.
   TargetRoom(const Limits& limits, Owner& owner) : limits_(limits), owner_(owner), total_budget_(buffer_bytes()) {}
   void SetMemoryLimit(int64_t bytes);
+  int64_t buffer_bytes() const;  // as far as the memory limit allows
   // Call it if a partition has to be compared after a long pause. A broker must then be slower to count as late.
   void AvoidPauses() { avoids_pauses_ = true; }
 
@@ -93,7 +94,6 @@ class TargetRoom {
     bool is_late = false;               // much slower than the fastest broker
   };
 
-  int64_t buffer_bytes() const;
   bool pauses() const { return limits_.may_pause && accounts_.size() > 1; }
   bool IsOverBudget(const Account& account, double part = 1) const;  // and is held to it
   void Count(const Share& share, int64_t bytes, TimePoint now);

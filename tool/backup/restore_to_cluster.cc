@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -21,6 +22,7 @@
 #include "tool/output/copy_figures.h"
 #include "tool/output/json_line.h"
 #include "tool/output/print.h"
+#include "tool/process_limits.h"
 #include "tool/rename_flag.h"
 #include "tool/run_main.h"
 #include "tool/status/progress_printer.h"
@@ -43,7 +45,16 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   SLIP_RETURN_IF_ERROR(limits.ApplyGivenFlags(flags.limits));
   SLIP_RETURN_IF_ERROR(limits.CheckBounds());
   config.limits.FitToProcess(1);
+  KeepResponsesOffHeap();
   return config;
+}
+
+// Returns the memory for downloads. What a slow store needs beyond a fast one is taken from that for records.
+uint64_t TakeMemoryForDownloads(MirrorLimits& limits) {
+  constexpr int64_t kFastStoreBytes = 24 << 20;
+  const int64_t bytes = std::clamp<int64_t>(limits.memory_bytes * 3 / 8, kFastStoreBytes, ObjectDownloads::kBytesMax);
+  limits.memory_bytes -= bytes - kFastStoreBytes;
+  return static_cast<uint64_t>(bytes);
 }
 
 // One run of `restore --target`.
@@ -175,7 +186,7 @@ class ClusterRestoreRun {
     TransactionLedger ledger;
     SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddRestoredCommits(*backup_.store, planned.plan, flags_, ledger, order),
                                                ExitCode::kCannotStart));
-    RestorePointSource source(*backup_.store, planned.plan, ledger);
+    RestorePointSource source(*backup_.store, planned.plan, ledger, TakeMemoryForDownloads(config_.limits));
     ClusterRestore restore(io_, config_, target_, order, source);
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
     SLIP_CO_RETURN_IF_ERROR(ReportEarlierHoles(notes));
@@ -253,7 +264,7 @@ class ClusterRestoreRun {
   }
 
   const RestoreFlags& flags_;
-  const MirrorConfig config_;
+  MirrorConfig config_;
   const TopicRenaming names_;
   const OpenedBackup& backup_;
   asio::io_context io_{1};

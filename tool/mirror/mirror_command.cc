@@ -28,6 +28,7 @@
 #include "tool/output/json_line.h"
 #include "tool/output/log_lines.h"
 #include "tool/output/print.h"
+#include "tool/process_limits.h"
 #include "tool/run_events.h"
 #include "tool/run_main.h"
 #include "tool/status/diagnosis.h"
@@ -265,6 +266,7 @@ absl::Status RunMirror(const MirrorFlags& flags, const BeginRun& begin) {
   if (flags.failback && flags.mode != "link") return UsageError("--failback needs --mode link");
   SLIP_ASSIGN_OR_RETURN(MirrorFlows flows, WithExitCode(ReadFlows(flags, begin), ExitCode::kUsage));
   if (flags.mode == "link") return RunLink(flags, flows.run, std::move(flows.flows.front().config));
+  KeepResponsesOffHeap();
   for (const std::string& notice : flows.notices) PrintTrouble(notice);
   std::signal(SIGPIPE, SIG_IGN);  // go on copying when nobody reads our progress any more
   if (!flows.other_defaults.empty()) PrintLogLine({.text = flows.other_defaults, .level = LogLevel::kInfo});

@@ -103,6 +103,22 @@ TEST_F(ConsumerTest, ALeavingCursorStillGetsTheResponseUnderWay) {
   EXPECT_FALSE(leader_.fetches.back().full);
 }
 
+TEST_F(ConsumerTest, AsksForLessOnANewConnectionOnceItHasShrunk) {
+  const ConsumerConfig before;
+  consumer_.Assign(first_);
+  AwaitFetch(1);
+  consumer_.Shrink(before.responses_bytes);
+  EXPECT_TRUE(first_.is_fetched());
+  consumer_.Shrink(before.responses_bytes / 4);
+  EXPECT_FALSE(first_.is_fetched());
+  endpoint_ = std::make_unique<ScriptedLeader>(io_, BrokerId{1});
+  const ScriptedLeader& next = *endpoint_;
+  consumer_.Assign(first_);
+  RunUntil(io_, [&] { return !next.fetches.empty(); });
+  EXPECT_EQ(next.fetches[0].request.max_bytes, before.response_bytes_max / 4);
+  EXPECT_EQ(next.Asked(first_.partition())->fetch_offset, Offset{10});
+}
+
 TEST_F(ConsumerTest, KnowsWhichErrorsPassAndWhichEndFetching) {
   for (const auto& [error, kind, is_fetched] :
        {std::tuple(KafkaError::kPolicyViolation, Kind::kInterrupted, true),
