@@ -105,19 +105,21 @@ bool ObjectDownloads::HasRoom(uint64_t bytes, ReadAhead ahead) const {
 }
 
 std::unique_ptr<AlignedBuffer> ObjectDownloads::FindMemory(uint64_t bytes) {
+  const auto is_full = [&] { return bytes_ + bytes > bytes_max_ || downloads_.size() >= kKeptDownloadsMax; };
+  const auto fits = [&](const Download& each) { return each.is_idle() && each.memory_bytes() == bytes; };
+  // A single reader never returns to a download.
+  const auto reused = std::ranges::find_if(
+      downloads_, [&](const Download& each) { return fits(each) && (readers_ever_ <= 1 || each.is_read()); });
   std::unique_ptr<AlignedBuffer> found;
-  for (auto download = downloads_.begin(); download != downloads_.end();) {
-    const bool is_full = bytes_ + bytes > bytes_max_ || downloads_.size() >= kKeptDownloadsMax;
-    const bool fits = found == nullptr && download->memory_bytes() == bytes;
-    // A single reader never returns to a download.
-    if (!download->is_idle() || !(is_full || (fits && readers_ever_ <= 1))) {
-      ++download;
-      continue;
-    }
+  const auto drop = [&](std::list<Download>::iterator download) {
     bytes_ -= download->memory_bytes();
-    if (fits) found = std::move(download->buffer_);
-    download = downloads_.erase(download);
-  }
+    if (found == nullptr && fits(*download)) found = std::move(download->buffer_);
+    return downloads_.erase(download);
+  };
+  if (reused != downloads_.end()) drop(reused);
+  for (const bool only_read : {true, false})
+    for (auto each = downloads_.begin(); each != downloads_.end() && is_full();)
+      each = each->is_idle() && (each->is_read() || !only_read) ? drop(each) : std::next(each);
   bytes_ += bytes;
   return found != nullptr ? std::move(found) : std::make_unique<AlignedBuffer>(bytes);
 }

@@ -1,11 +1,12 @@
 // Downloads parts of a plan's objects for one or more RangeReaders, within one limit of memory.
 //
 // It begins with eight requests at once at most, and allows more while a reader waits for the store. With several
-// readers, or one that starts over, it keeps downloads until it needs their memory: their bytes may be wanted again.
+// readers, or one that starts over, it keeps a download until all of its bytes are read, or it needs the memory.
 #pragma once
 
 #include <absl/status/status.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <list>
@@ -32,15 +33,18 @@ class ObjectDownloads {
     // Valid after Await. Only a reader that shares its downloads with no other one may write to them.
     std::span<std::byte> bytes() const { return buffer_->span().first(size_); }
     const absl::Status& result() const { return result_; }
+    void CountRead(uint64_t bytes) const { read_bytes_ += bytes; }  // of a range that a reader has returned
 
    private:
     friend ObjectDownloads;
     bool is_idle() const { return holders_ == 0 && requests_left_ == 0; }
+    bool is_read() const { return read_bytes_ >= size_; }
 
     size_t object_ = 0;
     uint64_t position_ = 0, size_ = 0;
     std::unique_ptr<AlignedBuffer> buffer_;
     size_t holders_ = 0, requests_left_ = 0;
+    mutable std::atomic<uint64_t> read_bytes_ = 0;
     absl::Status result_;
   };
   // What a reader has taken and not read yet.

@@ -75,6 +75,7 @@ absl::StatusOr<std::optional<RangeReader::Read>> RangeReader::Next() {
   }
   Part& part = parts_.front();
   const PlannedRange& range = part.ranges[part.returned_ranges++];
+  part.download->CountRead(range.size);
   const uint64_t end = range.position + range.size - part.download->position();
   Read read{.range = range,
             .bytes = part.download->bytes().subspan(end - range.size, range.size),

@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <cstring>
 #include <mutex>
+#include <set>
 
 #include "log/crc32c.h"
 
@@ -125,6 +126,22 @@ TEST(RangeReaderTest, ReadersOfInterleavedPartitionsDownloadEachByteOnce) {
   for (RangeReader& reader : readers) threads.emplace_back([&] { EXPECT_EQ(stored.ReadSome(reader), 600U); });
   threads.clear();
   EXPECT_EQ(stored.store.bytes, 6 * stored.store.content.size());
+}
+
+TEST(RangeReaderTest, ADownloadThatAllHaveReadGivesItsMemoryToTheNext) {
+  constexpr size_t kObjects = 200;
+  StoredRanges stored(kObjects, 4, 1000);
+  const auto downloads = std::make_shared<ObjectDownloads>(stored.store, stored.plan);
+  RangeReader even(downloads, stored.Cursors(0, 2)), odd(downloads, stored.Cursors(1, 2));
+  std::set<const std::byte*> places;
+  for (size_t i = 0; i < 2 * kObjects; ++i) {
+    for (RangeReader* const reader : {&even, &odd}) {
+      const RangeReader::Read read = reader->Next().value().value();
+      if (read.range.position == 0) places.insert(read.bytes.data());
+    }
+  }
+  EXPECT_LE(places.size(), kObjects / 2);
+  EXPECT_EQ(stored.store.bytes, kObjects * stored.store.content.size());
 }
 
 TEST(RangeReaderTest, ReadersShareOneLimitOfMemory) {
