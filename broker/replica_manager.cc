@@ -18,6 +18,13 @@ std::chrono::milliseconds HalfOfLagMax(const ReplicaManagerConfig& config) {
   return std::max(config.replica_lag_max / 2, std::chrono::milliseconds(10));
 }
 
+// Decides whether followers may join the ISR. The caller must wake the partition's fetch sessions.
+void AdmitFollowers(const ReplicaManagerConfig& config, HostedPartition& hosted) {
+  const bool alone = config.leads_alone && config.leads_alone(hosted.log.partition().topic);
+  hosted.replicas.StayAlone(alone);
+  hosted.may_join_isr = alone ? [](BrokerId) { return false; } : config.may_join_isr;
+}
+
 }  // namespace
 
 FetcherConfig FetcherConfigOf(const ReplicaManagerConfig& config) {
@@ -353,7 +360,7 @@ asio::awaitable<void> ReplicaManager::PrepareToLead(Change& change) {
     hosted->replicas.Lead({state.replicas, state.isr, state.partition_epoch}, change.log->log_end_offset(),
                           change.new_epoch, catalog_.clock().Now());
   }
-  hosted->replicas.StayAlone(config_.leads_alone && config_.leads_alone(partition.topic));
+  AdmitFollowers(config_, *hosted);
   if (config_.config_of && change.new_epoch) Configure(*hosted);
 }
 
@@ -373,7 +380,8 @@ void ReplicaManager::ShrinkIsr(HostedPartition& hosted) {
 void ReplicaManager::OnLeadsAloneChanged() {
   for (const auto& [name, topic] : catalog_.topics()) {
     for (const auto& [number, partition] : topic->partitions) {
-      partition->replicas.StayAlone(config_.leads_alone && config_.leads_alone(name));
+      AdmitFollowers(config_, *partition);
+      partition->watchers.Notify({.altered = true});
       ShrinkIsr(*partition);
       const PartitionLog& log = partition->log;
       if (const auto larger =

@@ -29,8 +29,10 @@ KafkaError ErrorOfStranger(const FetchPartition& asked) {
 // Returns true if there is nothing to read until the partition changes, and its leader need not hear of the fetch.
 bool HasAll(const HostedPartition& partition, Offset fetch_offset, const PartitionData& data, BrokerId replica,
             bool read_committed) {
-  if (const std::optional<Offset> noted = partition.replicas.LogEndOf(replica))
-    return std::min(fetch_offset, *noted) >= partition.log.log_end_offset() && partition.replicas.IsInSync(replica);
+  if (const std::optional<Offset> noted = partition.replicas.LogEndOf(replica)) {
+    const bool waits_to_join = !partition.replicas.IsInSync(replica) && partition.may_join_isr(replica);
+    return std::min(fetch_offset, *noted) >= partition.log.log_end_offset() && !waits_to_join;
+  }
   return fetch_offset >= (read_committed ? data.last_stable_offset : data.high_watermark);
 }
 

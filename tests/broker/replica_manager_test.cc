@@ -147,6 +147,23 @@ TEST_F(ReplicaManagerTest, OldFetchesOfARestartedFollowerDoNotCount) {
   EXPECT_THAT(controller_.asked[0][0].isr, ElementsAre(kOwnId, kOther));
 }
 
+// Followers that may not join rest in their fetch sessions, where nobody would propose them.
+TEST_F(ReplicaManagerTest, WakesFetchSessionsWhenFollowersMayJoinAgain) {
+  struct Session final : PartitionWatcher {
+    void OnChange(const PartitionChange&) override { is_awake = true; }
+    bool is_awake = false;
+  } session;
+  leads_alone_ = true;
+  Become({State(0, kOwnId, 0, 0)});
+  HostedPartition& partition = *catalog_->FindPartition({"t", 0});
+  EXPECT_FALSE(partition.may_join_isr(kOther));
+  partition.watchers.Add(session);
+  leads_alone_ = false;
+  replicas_->OnLeadsAloneChanged();
+  EXPECT_TRUE(partition.may_join_isr(kOther));
+  EXPECT_TRUE(session.is_awake);
+}
+
 // The controller would refuse it at each fetch, and the high watermark would wait for it.
 TEST_F(ReplicaManagerTest, AFollowerThatTheControllerWouldRefuseIsNotProposed) {
   Become({State(0, kOwnId, 0, 0)});

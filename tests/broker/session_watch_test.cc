@@ -143,6 +143,22 @@ TEST_F(SessionOfFetchesTest, Hw10_AFollowerOutsideTheIsrIsReadEachTime) {
   EXPECT_EQ(ReadNext(), 1u) << "so that it can join";
 }
 
+// The followers of a link stay outside the ISR until the cut-over.
+TEST_F(SessionOfFetchesTest, Hw10_AFollowerThatMayNotJoinRestsUntilItMay) {
+  HostedPartition& partition = *topic_.Find(0);
+  partition.replicas.OnDecided(ReplicaSet{{kLeaderBrokerId, kFollower}, {kLeaderBrokerId}, 2});
+  bool may_join = false;
+  partition.may_join_isr = [&](BrokerId) { return may_join; };
+  Next({Ask(0, 1000, 0), Ask(0, 1000, 1)});
+  Next();
+  Next();
+  EXPECT_EQ(ReadNext(), 0u);
+  may_join = true;
+  partition.OnReplicasChanged();
+  Next();
+  EXPECT_TRUE(partition.replicas.is_changing());
+}
+
 // RQ-08
 TEST_F(SessionOfFetchesTest, Rq09_AboveTheQuotaAFollowerOutOfSyncGetsNoRecords) {
   HostedPartition& throttled = *topic_.Find(0);
