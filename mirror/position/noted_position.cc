@@ -193,10 +193,17 @@ std::optional<MirrorPosition> PositionFromEnds(const PositionNote& note, const E
 
 namespace {
 
-// `next`: as for CompareWithNote.
+// A count of the records after the note that runs beside the questions about the source's end.
+struct EarlyCount {
+  explicit EarlyCount(asio::io_context& io) : task(io) {}
+  TaskGroup task;
+  absl::StatusOr<CountedPlace> place;
+};
+
+// `next`: as for CompareWithNote. `early`: nullptr unless that returns kCopied.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd(
     PartitionReader& source, const TopicPartition& from, PartitionReader& target, const TopicPartition& to,
-    const PositionNote& note, Offset target_end, std::optional<ProducerStamp> next) {
+    const PositionNote& note, Offset target_end, std::optional<ProducerStamp> next, EarlyCount* early) {
   MirrorPosition position = AtNote(note);
   position.target_end = target_end;
   OffsetPair counted_from = note.next;
@@ -267,7 +274,14 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionOfEnd
       alike_to = std::clamp((*end)->end_offset, alike_to, std::max(alike_to, *source_end));
   }
   if (since.count > 0) {
-    const absl::StatusOr<CountedPlace> place = co_await CountCopied(source, from, counted_from.source, since.count);
+    absl::StatusOr<CountedPlace> place;
+    if (early != nullptr) {
+      co_await early->task.WaitForAll();
+      place = early->place;
+    }
+    // An early count may have missed records above a high watermark that lagged.
+    if (early == nullptr || absl::IsOutOfRange(place.status()))
+      place = co_await CountCopied(source, from, counted_from.source, since.count);
     if (absl::IsOutOfRange(place.status())) {
       position.question = OpenQuestion::kSourceLostRecords;
       position.source_next = alike_to;
@@ -332,7 +346,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
     if (!read.ok() && (*target_end != note.next.target || IsRetriable(read.status()))) co_return read.status();
     if (read.ok()) next = *read;
   }
-  co_return co_await FindPositionOfEnd(source, from, target, to, note, *target_end, next);
+  co_return co_await FindPositionOfEnd(source, from, target, to, note, *target_end, next, /*early=*/nullptr);
 }
 
 bool LooksLikeOutdatedNote(const PositionNote& note, const EndsOfBothLogs& ends) {
@@ -351,13 +365,20 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindPositionAfter
   const auto read_next = [&]() -> asio::awaitable<void> {
     next = co_await ReadNextProducer(target, to, ends.target_end);
   };
+  const int64_t more = ends.target_end - note.next.target;
+  EarlyCount early(io);
+  const auto count = [&]() -> asio::awaitable<void> {
+    early.place = co_await CountCopied(source, from, note.next.source, more);
+  };
+  early.task.Spawn(count());
   TaskGroup checks(io);
   checks.Spawn(ask_end());
   checks.Spawn(read_next());
   ProducerStamp expected = note.producer;
-  expected.base_sequence = SequenceAfter(expected.base_sequence, ends.target_end - note.next.target);
+  expected.base_sequence = SequenceAfter(expected.base_sequence, more);
   const absl::StatusOr<std::optional<MirrorPosition>> position =
-      co_await FindPositionOfEnd(source, from, target, to, note, ends.target_end, expected);
+      co_await FindPositionOfEnd(source, from, target, to, note, ends.target_end, expected, &early);
+  co_await early.task.WaitForAll();
   co_await checks.WaitForAll();
   if (!end_now.ok()) co_return end_now.status();
   if (*end_now != ends.target_end) co_return std::nullopt;
