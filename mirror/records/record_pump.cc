@@ -52,7 +52,7 @@ RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const C
       // A fixed source has all partitions in the same objects, and would download them again after each pause.
       room_({config.limits.memory_bytes, config.limits.buffer_bytes, clusters.fixed_source == nullptr}, *this),
       pause_(io.get_executor()) {
-  consumer_.Shrink(room_.buffer_bytes());
+  SetMemoryLimit(config.limits.memory_bytes);
 }
 
 void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& position) {

@@ -12,7 +12,8 @@ constexpr std::chrono::milliseconds kBusyRoomPause{100}, kStuckRoomPause{1'000};
 }  // namespace
 
 void RecordPump::SetMemoryLimit(int64_t bytes) {
-  room_.SetMemoryLimit(bytes);
+  // The rest is for the buffers that the Consumer keeps for its next responses, also while all records are copies.
+  room_.SetMemoryLimit(bytes - bytes / 4);
   consumer_.Shrink(room_.buffer_bytes());
   in_memory_->released.NotifyAll();
 }
