@@ -54,7 +54,8 @@ class SilentBrokerTest(ProgramTestCase):
 
         self.wait_while_running(run, lambda: [each.get("lag") == 0 for each in partitions()] == is_healthy, "the other partitions", step=0.05)
         waiting = [each for each, healthy in zip(partitions(), is_healthy) if not healthy]
-        self.assertEqual([(each["state"], each.get("lag", 0) > 0, each.get("reason") or "") for each in waiting], [("running", True, "")] * len(waiting), waiting)
+        self.assertEqual([(each["state"], each.get("lag", 0) > 0, each.get("reason") or "") for each in waiting],
+                         [("running", True, "")] * len(waiting), waiting)
         responds.set()
         self.assertEqual(run.wait(), EXIT_DONE, str(run))
         self.assertEqual([line for line in run.complaints if "status on" not in line], [])
