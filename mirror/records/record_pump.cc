@@ -29,12 +29,16 @@ ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, 
   return consumer;
 }
 
+// A broker works on one request of a connection at a time, so a copy needs two connections. But a request has one batch
+// of each partition of its connection, so with twice the connections small batches take twice the requests.
+size_t ConnectionsPerBrokerOf(const MirrorConfig& config) { return ThreadsAtStart(config.limits.threads) > 1 ? 1 : 2; }
+
 BatchSenderConfig SenderConfig(const MirrorConfig& config) {
   return {.max_request_size = std::min(config.limits.produce_bytes, kProduceBytesMax),
           .request_timeout = std::min(config.target.client.request_timeout, kFollowersTimeout),
           .keeps_timestamps = true,
           .owner_finds_position = true,
-          .connections_per_broker = 2,
+          .connections_per_broker = ConnectionsPerBrokerOf(config),
           .adapts_to_link = true};
 }
 
