@@ -57,19 +57,19 @@ class ThreadsTest(ProgramTestCase):
         self.addCleanup(run.kill)
         return run
 
-    def assert_threads(self, run):
+    def assert_threads(self, run, prefix):
         def names():
             self.assertTrue(run.running, run)
             return [name.read_text() for name in pathlib.Path(f"/proc/{run.process.pid}/task").glob("*/comm")]
 
-        wait_until(lambda: sum(name.startswith("copy-") for name in names()) >= 3, "the threads")
+        wait_until(lambda: sum(name.startswith(prefix) for name in names()) >= 3, "the threads")
 
     def test_mirror(self):
         self.write_round()
         self.source.commit("billing", "orders", 1, 150)
         args = "mirror", "--source", self.source.address, "--target", self.target.address, "--topic", "orders", "--group", "billing"
         run = self.begin(*args)
-        self.assert_threads(run)
+        self.assert_threads(run, "copy-")
         for number in range(ROUNDS):
             self.wait_while_running(run, lambda: self.target.ends() == self.source.ends(), "the copy", step=0.05)
             self.write_round()
@@ -87,7 +87,7 @@ class ThreadsTest(ProgramTestCase):
         run = self.begin(*args)
         for _ in range(ROUNDS):
             self.write_round()
-            self.assert_threads(run)
+            self.assert_threads(run, "backup-")
             self.source.crash()
         self.assertEqual(run.terminate(), EXIT_DONE, run)
         self.check(EXIT_DONE, *args, *THREADS, "--until", "caught-up")
