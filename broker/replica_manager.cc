@@ -402,8 +402,9 @@ void ReplicaManager::Configure(HostedPartition& hosted) {
 asio::awaitable<void> ReplicaManager::Configure(std::string topic) {
   co_await turn_.Take();
   const TurnRelease release(turn_);
-  for (const auto& [partition, replica] : replicas_) {
-    if (!topic.empty() && partition.topic != topic) continue;
+  for (auto each = replicas_.lower_bound({topic, 0}); each != replicas_.end(); ++each) {
+    const auto& [partition, replica] = *each;
+    if (!topic.empty() && partition.topic != topic) break;
     if (HostedPartition* const hosted = catalog_.FindPartition(partition)) {
       co_await hosted->append_turn.Take();
       Configure(*hosted);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -15,9 +16,15 @@ namespace slipstream {
 
 void PositionFinder::BeginWhereLeading() {
   const auto now = std::chrono::steady_clock::now();
+  const std::string* topic = nullptr;
+  bool is_copying = false;
   for (const auto& [name, partition] : partitions_.all()) {
+    if (topic == nullptr || *topic != partition->copy.target.topic) {
+      topic = &partition->copy.target.topic;
+      is_copying = leadership_.IsCopying(*topic);
+    }
     // This broker may lead a topic that it has given back until another one does.
-    if (!leadership_.IsCopying(partition->copy.target.topic) || !partition->copy.is_copied_here()) continue;
+    if (!is_copying || !partition->copy.is_copied_here()) continue;
     HostedPartition* const hosted = leadership_.Led(partition->copy.target);
     // The topic was deleted at the target, and created again.
     const bool is_new_log = hosted != nullptr && hosted->log.topic_id() != partition->copy.target_topic_id;

@@ -179,6 +179,7 @@ void RecordPath::LookForSlowFollowers() {
 }
 
 bool RecordPath::HasDeletedRecords(const LinkedPartition& partition) const {
+  if (partition.source_start <= Offset{0}) return false;  // spares the search for its log
   const bool is_copy = partition.copy.state() == MirrorState::kRunning && !partition.last_batch;
   const HostedPartition* const hosted = is_copy ? leadership_.Led(partition.copy.target) : nullptr;
   return hosted != nullptr &&

@@ -75,15 +75,22 @@ SettingsKeeper::SettingsKeeper(TaskGroup& tasks, const MirrorConfig& config, con
 asio::awaitable<void> SettingsKeeper::Run() {
   size_t copies = 0, changeable = 0;
   int failures = 0;
-  for (std::chrono::steady_clock::time_point due; !tasks_.cancelled();) {
+  absl::Status read, compacted;
+  for (std::chrono::steady_clock::time_point due, compare_at; !tasks_.cancelled();) {
     const size_t copies_before = std::exchange(copies, linked_.topics().size());
     const size_t changeable_before = std::exchange(changeable, CountChangeable());
-    if (copies <= copies_before && changeable <= changeable_before && std::chrono::steady_clock::now() < due) {
+    const bool has_new_copies = copies > copies_before || changeable > changeable_before;
+    const auto now = std::chrono::steady_clock::now();
+    if (!has_new_copies && now < due) {
       co_await pause_.For(kLookForNewCopies);
       continue;
     }
-    const absl::Status read = co_await ReadSource();
-    const absl::Status compacted = co_await CompactCopies();
+    // If only the storing has failed, both clusters need not describe all topics again.
+    if (has_new_copies || now >= compare_at || IsRetriable(read) || IsRetriable(compacted)) {
+      read = co_await ReadSource();
+      compacted = co_await CompactCopies();
+      compare_at = std::chrono::steady_clock::now() + config_.intervals.settings;
+    }
     const absl::Status stored = co_await Store();
     if (tasks_.cancelled()) co_return;
     failures = IsRetriable(read) || IsRetriable(compacted) || IsRetriable(stored) ? failures + 1 : 0;
@@ -92,9 +99,9 @@ asio::awaitable<void> SettingsKeeper::Run() {
       failure_.Note(stored.ok() && !IsRetriable(read) ? read : stored);
       compaction_failure_.Note(compacted);
     }
-    due = std::chrono::steady_clock::now() + (failures > 0
-                                                  ? BackoffAfter(failures, kLookForNewCopies, kStoreAgainMax, kNoJitter)
-                                                  : config_.intervals.settings);
+    due = compare_at;
+    if (failures > 0)
+      due = std::chrono::steady_clock::now() + BackoffAfter(failures, kLookForNewCopies, kStoreAgainMax, kNoJitter);
   }
 }
 
