@@ -7,8 +7,8 @@ namespace {
 
 constexpr size_t kTestSpool = 96 << 20, kLargeTestParcel = 16 << 20, kSmallTestParcel = 4 << 20;
 
-void StoreParcels(ParcelSize& size, int count, int milliseconds, size_t sent_bytes) {
-  for (int i = 0; i < count; ++i) size.OnStored(size.bytes(), std::chrono::milliseconds(milliseconds), sent_bytes);
+void StoreParcels(ParcelSize& size, int count, int took_ms, size_t sent_bytes) {
+  for (int i = 0; i < count; ++i) size.OnStored(size.bytes(), std::chrono::milliseconds(took_ms), sent_bytes);
 }
 
 TEST(ParcelSizeTest, ParcelsAreSmallOnlyWhileTheStoreIsTheLimit) {
