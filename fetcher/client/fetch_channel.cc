@@ -3,10 +3,12 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "fetcher/client/broker_channels.h"
 #include "fetcher/client/same_topic.h"
+#include "fetcher/client/small_fetches.h"
 #include "fetcher/lane/fetch_error.h"
 #include "log/check.h"
 #include "log/record_batch.h"
@@ -21,7 +23,7 @@ constexpr std::chrono::milliseconds kPauseAfterError{100};
 // On a link so slow that each fetch is a long pause, most fetches must still bring new records.
 constexpr int kRequestsBetweenDoubts = 5;
 // A partition's share of a response ends with a part of a batch, which is fetched again: at most a 32nd of it.
-constexpr int64_t kBatchesPerShareMin = 32, kWantedBatchesMin = 10;
+constexpr int64_t kBatchesPerShareMin = 32, kWantedBatchesMin = 10, kTightBatchesMin = 2;
 constexpr int64_t kShareBytesMin = 256 << 10;
 constexpr std::chrono::seconds kQuotaWindow{10};  // Kafka's default for measuring a quota
 // Kafka needs about this long for each partition of a session in each fetch. Fetching more often only keeps it busy.
@@ -77,9 +79,11 @@ int32_t FetchChannel::PartitionBytesOf(const Cursor& cursor) const {
   const ConsumerConfig& config = consumer_.config_;
   if (config.partition_bytes_max > 0) return config.partition_bytes_max;
   int64_t bytes_max = LargestResponseOf(config);
-  if (cursor.wanted_bytes > 0) {
+  if (cursor.wanted_bytes == kWantsOnlyEnd) return 1;
+  if (cursor.wanted_bytes != 0) {
     const int64_t batch = std::max(cursor.batch_bytes_, 0) + int64_t{kBatchOverheadBytes};
-    const int64_t batches = std::max(std::max<int64_t>(cursor.wanted_bytes, kShareBytesMin) / batch, kWantedBatchesMin);
+    const int64_t batches = std::max(std::max<int64_t>(std::abs(cursor.wanted_bytes), kShareBytesMin) / batch,
+                                     cursor.wanted_bytes > 0 ? kWantedBatchesMin : kTightBatchesMin);
     bytes_max = std::min(bytes_max, batches * batch);
   }
   if (!config.shares_responses || !cursor.is_behind_ || behind_ < 2) return static_cast<int32_t>(bytes_max);
@@ -160,9 +164,12 @@ asio::awaitable<void> FetchChannel::Run() {
     co_await WaitForRate();
     if (closed_) break;
     const int32_t response_bytes = ResponseBytes();
+    const TimePoint waited_from = consumer_.Now();
     co_await events_.WaitForRoom(static_cast<size_t>(response_bytes));
+    const bool only_ends = consumer_.config_.shares_responses && consumer_.Now() - waited_from >= kEndsAgeMax;
+    const int32_t asked_bytes = only_ends ? static_cast<int32_t>(kOnlyEndsBytes) : response_bytes;
     absl::Status fetched;
-    if (!closed_) fetched = co_await FetchOnce(response_bytes);
+    if (!closed_ && !(only_ends && consumer_.config_.is_fixed_source)) fetched = co_await FetchOnce(asked_bytes);
     events_.OnResponseEnd(static_cast<size_t>(response_bytes));
     if (!fetched.ok() && !closed_) ReportFailure(fetched);
     if (std::exchange(wants_pause_, false) && !closed_) co_await pause_.For(kPauseAfterError);
@@ -239,7 +246,7 @@ asio::awaitable<absl::Status> FetchChannel::FetchOnce(int32_t response_bytes) {
   memory.frame.reset();
   paced_until_ = requested_at_ + IntervalAfter(memory);
   if (role_ != Role::kIdle && !closed_) siblings_.OfferQuiet(*this);
-  if (out_of_range.empty()) NoteWithheld(memory.record_bytes);
+  if (out_of_range.empty() && memory.asked_bytes != kOnlyEndsBytes) NoteWithheld(memory.record_bytes);
   if (out_of_range.empty() || closed_) co_return absl::OkStatus();
   co_return co_await ReportOutOfRange(std::move(out_of_range));
 }

@@ -6,6 +6,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <utility>
 
+#include "fetcher/client/small_fetches.h"
 #include "fetcher/lane/withheld_records.h"
 #include "log/check.h"
 #include "mirror/records/source_consumer.h"
@@ -18,6 +19,7 @@ constexpr std::chrono::milliseconds kLookForDrained{5};
 constexpr std::chrono::milliseconds kLastBatchesMax{2'500};
 // For a leader to wait for its followers. Its other partitions wait meanwhile, since a request has some of each.
 constexpr std::chrono::milliseconds kFollowersTimeout{5'000};
+constexpr size_t kFewRecordBytes = 4 << 10;
 constexpr size_t kAroundBatchBytes = 1 << 10;  // in a request: headers, the client's id and the topic's name
 
 ConsumerConfig PumpConsumerOf(asio::io_context& io, const MirrorConfig& config, const RecordPump::Clusters& clusters) {
@@ -170,9 +172,24 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   const auto now = std::chrono::steady_clock::now();
   const Offset readable_end = ReadableEnd(data, /*committed_only=*/true);
   const bool has_records = !data.records.bytes.empty();
-  // A response that was under way when the partition paused is taken. Other records come again later.
-  if (cursor.offset() < readable_end && !cursor.is_leaving() && !room_.Takes(flow))
-    return room_.OnFetched(flow, /*has_records=*/false, /*has_backlog=*/true, now);
+  const auto takes_records = [&] {
+    if (memory.asked_bytes == kOnlyEndsBytes && room_.IsFull(in_memory_->count)) return false;
+    if (flow.is_paused() && cursor.wanted_bytes == kWantsOnlyEnd) return false;
+    // A response that was under way when the partition paused is taken.
+    if (cursor.is_leaving() || room_.Takes(flow)) return true;
+    // The few records of a quiet partition need not wait for the busy ones while half of the memory is free.
+    return has_records && data.records.bytes.size() <= kFewRecordBytes && flow.IsAllConfirmed() &&
+           !room_.IsFull(2 * in_memory_->count);
+  };
+  const auto choose_next_bytes = [&] {
+    const int32_t wanted_bytes = room_.WantedBytes(flow);
+    // Until the target has confirmed a batch, it may be far.
+    cursor.wanted_bytes = partition.records == 0 && wanted_bytes >= 0 ? 1 : wanted_bytes;
+  };
+  if (cursor.offset() < readable_end && !takes_records()) {  // they come again later
+    room_.OnFetched(flow, /*has_records=*/false, /*has_backlog=*/true, now);
+    return choose_next_bytes();
+  }
   std::optional<PartitionData> copy;
   const std::shared_ptr<void> held = has_records ? HoldRecords(flow, data, memory, copy) : nullptr;
   flow.limits.only_with_key = cursor.offset() < flow.keyless_to;
@@ -198,8 +215,7 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   PlaceInRoom(flow, now);
   if (partition.IsStuck()) return partition.StopFetching();
   room_.OnFetched(flow, has_records, cursor.offset() < readable_end, now);
-  // Until the target has confirmed a batch, it may be far.
-  cursor.wanted_bytes = partition.records == 0 ? 1 : room_.WantedBytes(flow);
+  choose_next_bytes();
 }
 
 void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {

@@ -2,6 +2,7 @@
 #include <memory>
 #include <vector>
 
+#include "fetcher/client/small_fetches.h"
 #include "mirror/records/record_pump.h"
 
 namespace slipstream {
@@ -19,13 +20,31 @@ void RecordPump::SetMemoryLimit(int64_t bytes) {
 }
 
 asio::awaitable<void> RecordPump::Run() {
-  auto looked_at = std::chrono::steady_clock::now();
+  // A paused partition joins the fetch for one response, which tells its end. It keeps its place in the turns.
+  const auto ask_for_ends = [this] {
+    if (is_drained_ || !(room_.is_busy() || room_.has_broker_over_budget())) return;
+    for (auto& [name, flow] : flows_) {
+      MirroredPartition& partition = flow.partition;
+      if (!flow.is_paused() || partition.cursor.is_fetched() || partition.state() != MirrorState::kRunning ||
+          flow.awaits_note || flow.is_drained)
+        continue;
+      partition.cursor.wanted_bytes = kWantsOnlyEnd;
+      if (consumer_.Assign(partition.cursor)) continue;
+      owner_.OnChanging(partition);
+      partition.ForgetSourceEnd();
+    }
+  };
+  auto looked_at = std::chrono::steady_clock::now(), asked_at = looked_at;
   while (!closed_) {
     co_await pause_.For(room_.is_busy() ? kBusyRoomPause : kStuckRoomPause);
     if (closed_) break;
     const auto now = std::chrono::steady_clock::now();
     room_.Tick(now);
     in_memory_->released.NotifyAll();
+    if (now - asked_at >= kEndsAgeMax) {
+      asked_at = now;
+      ask_for_ends();
+    }
     if (now - looked_at < kStuckRoomPause) continue;
     looked_at = now;
     FreeRoomOfStuck(now);
@@ -56,8 +75,11 @@ void RecordPump::PlaceInRoom(Flow& flow, TargetRoom::TimePoint now) {
   room_.Place(flow, partition.IsStuck() ? BrokerId{-1} : BatchSender::Leader(*partition.sender), now);
 }
 
+// After a long wait the Consumer fetches only the ends, so that the lags stay true. Run wakes this in time.
 asio::awaitable<void> RecordPump::WaitForRoom(size_t /*bytes*/) {
-  while (!closed_ && room_.IsFull(in_memory_->count)) co_await in_memory_->released.Wait();
+  const auto end = std::chrono::steady_clock::now() + kEndsAgeMax;
+  while (!closed_ && room_.IsFull(in_memory_->count) && std::chrono::steady_clock::now() < end)
+    co_await in_memory_->released.Wait();
 }
 
 std::shared_ptr<void> RecordPump::HoldRecords(const Flow& flow, const PartitionData& data, const ResponseMemory& memory,
@@ -82,9 +104,11 @@ void RecordPump::Resume(TargetRoom::Share& share) {
   MirroredPartition& partition = flow.partition;
   owner_.OnChanging(partition);
   partition.awaits_room = false;
-  if (partition.records > 0) partition.cursor.wanted_bytes = room_.WantedBytes(flow);
-  if (!is_drained_ && flow.MayBeFetched() && partition.sender != nullptr && !partition.IsStuck())
-    consumer_.Assign(partition.cursor);
+  const int32_t wanted_bytes = room_.WantedBytes(flow);
+  partition.cursor.wanted_bytes = partition.records == 0 && wanted_bytes >= 0 ? 1 : wanted_bytes;  // as in OnRecords
+  if (is_drained_ || !flow.MayBeFetched() || partition.sender == nullptr) return;
+  // Nothing tells the end of a partition that is neither fetched nor paused. UseLeaders assigns it again.
+  if (partition.IsStuck() || !consumer_.Assign(partition.cursor)) partition.StopFetching();
 }
 
 }  // namespace slipstream

@@ -67,6 +67,50 @@ class SilentBrokerTest(ProgramTestCase):
     def test_they_do_without_topic_ids_too(self):
         self.copy(release="2.4")
 
+    def lags_follow_the_source(self, brokers):
+        """Records arrive in busy and quiet partitions while those of the last broker wait for room."""
+        silent, responds = Proxy(), threading.Event()
+        self.addCleanup(responds.set)
+        source, _ = self.lead("source", "--generate", f"orders:{PARTITIONS}:48MB")
+        target, controller = self.lead("first", "--controller", proxy=silent if brokers == 1 else None)
+        if brokers == 2:
+            self.lead("second", "--join", target, "--broker-id", 2, proxy=silent)
+            controller.wait_for_output("broker 2 is alive")
+        for cluster, topic in ((source, "quiet"), (target, "quiet"), (target, "orders")):
+            Client(cluster).create(topic, PARTITIONS)
+        leaders = {(topic, index): partition.leader for topic in ("orders", "quiet")
+                   for index, partition in enumerate(Client(target).topics()[topic])}
+        silent.rules = {PRODUCE: lambda call: responds.wait() and call.forward()}
+        run = self.start("mirror", "--source", source, "--target", target, "--topic", "orders,quiet", "--memory", "16MiB",
+                         "--threads", 1, "--http", "127.0.0.1:0")
+        self.addCleanup(run.kill)
+        address = run.wait_for_output(r"status on (http://\S+/)")[1]
+
+        def wait_for_lags(silent_broker):
+            true = {f"{topic}-{index}": Client(source).offset(topic, index) if leader == silent_broker else 0
+                    for (topic, index), leader in leaders.items()}
+
+            def are_shown():
+                with urllib.request.urlopen(address + "status", timeout=60) as response:
+                    return {each["partition"]: each.get("lag") for each in json.load(response)["partition_states"]} == true
+
+            self.wait_while_running(run, are_shown, f"the lags {true}", step=0.05)
+
+        wait_for_lags(brokers)
+        for _ in range(2):
+            for topic, index in leaders:
+                Client(source).put(topic, index, [("key", "value")])
+            wait_for_lags(brokers)
+        responds.set()
+        wait_for_lags(None)
+        self.check(EXIT_DONE, "verify", "--records", f"kafka://{source}/orders", f"kafka://{target}/orders")
+
+    def test_lags_stay_true_while_all_fetches_wait(self):
+        self.lags_follow_the_source(brokers=1)
+
+    def test_lags_stay_true_while_partitions_are_paused(self):
+        self.lags_follow_the_source(brokers=2)
+
     def test_too_little_memory_is_refused(self):
         target, _ = self.lead("target")
         self.assert_one_line(EXIT_USAGE, ["--memory", "8388608"], "mirror", "--source", target, "--target", target, "--topic", "t", "--memory", "1MB")

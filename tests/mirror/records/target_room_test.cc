@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "fetcher/client/small_fetches.h"
+
 namespace slipstream {
 namespace {
 
@@ -145,6 +147,25 @@ TEST_F(TargetRoomTest, FarBrokersGetMoreWithinTheLimit) {
 TEST_F(TargetRoomTest, EachPartitionOfASlowBrokerGetsItsTurn) {
   Begin({{100'000}, {10'000}}, 80);
   Run(10'000);
+  for (const Partition& partition : partitions_) EXPECT_GT(partition.confirmed, 0);
+}
+
+TEST_F(TargetRoomTest, OnlyALateBrokersTurnsAreShort) {
+  Begin({{100'000}, {700}}, 8);
+  Run(10'000);
+  EXPECT_EQ(room_->WantedBytes(partitions_[0]), 0);
+  EXPECT_EQ(room_->WantedBytes(partitions_[1]), WantsAtMost(512 << 10)) << "a quarter of the least budget";
+}
+
+TEST_F(TargetRoomTest, TellingItsEndDoesNotCostAPartitionItsTurn) {
+  Begin({{100'000}, {1'000}}, 20);
+  for (int second = 0; second < 60; ++second) {
+    Run(1'000);
+    for (Partition& partition : partitions_)
+      if (partition.is_paused()) room_->OnFetched(partition, false, true, now_);
+    if (second == 39)
+      for (Partition& partition : partitions_) partition.confirmed = 0;
+  }
   for (const Partition& partition : partitions_) EXPECT_GT(partition.confirmed, 0);
 }
 
