@@ -37,7 +37,10 @@ class GroupsTest(MoveTestCase):
         self.target.proxy.rules = {OFFSET_FETCH: count}
         self.mirror("--group", "reader-.*")
         self.assertEqual({group: self.target.committed(group)["orders", 0][0] for group in groups}, groups)
-        self.assertEqual([size for size in sizes if size][:2], [200, 50])
+        # A request has 200 at most. A pass lets records flow in between, which may divide the rest.
+        first, *rest = (size for size in sizes if size)
+        self.assertEqual(first, 200)
+        self.assertIn(50, (rest[0], sum(rest[:2])), sizes)
 
 
 class MutationQuotaTest(MoveTestCase):
