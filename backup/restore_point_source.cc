@@ -12,7 +12,7 @@ namespace slipstream {
 namespace {
 
 constexpr BrokerId kOnlyBroker{0};
-constexpr size_t kResponsesKept = 14;  // a pump holds about so many for a near target
+constexpr size_t kResponsesKept = 14;  // about what a pump holds for a near target
 constexpr std::chrono::milliseconds kPauseAtEnd{50};
 
 }  // namespace

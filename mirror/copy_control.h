@@ -66,7 +66,7 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void ShareWith(std::function<bool()> is_heard) { is_heard_ = std::move(is_heard); }
   // Waits until nothing is on its way any more, and then notes where the next mirror continues.
   asio::awaitable<void> EndCopying();
-  // The same for these partitions, while the others go on. They send nothing more before LeaveToOthers.
+  // Ends copying for these partitions only. They send nothing more before LeaveToOthers.
   asio::awaitable<void> EndCopying(std::vector<MirroredPartition*> partitions);
   void LeaveToOthers(MirroredPartition& partition);  // makes it kElsewhere
 

@@ -61,7 +61,7 @@ bool FetchThreads::AddThread() {
   if (!threads_.empty()) {
     absl::StatusOr<std::unique_ptr<IoThread>> started = IoThread::Start(absl::StrCat("backup-", threads_.size()));
     if (!started.ok()) {
-      owner_.warn(absl::StrCat(started.status().message(), "; the backup goes on with fewer threads"));
+      owner_.warn(absl::StrCat(started.status().message(), "; the backup continues with fewer threads"));
       threads_max_ = threads_.size();
       return false;
     }

@@ -66,7 +66,7 @@ class Consumer {
     virtual void OnMetadataNeeded() = 0;
     // A broker has held this client back for 10 seconds. `line` says so to the user.
     virtual void OnHeldBack(const std::string& line) = 0;
-    // Waits until there is memory for a response. OnResponseEnd follows each call, also after a failure.
+    // Waits until there is memory for a response (or see small_fetches.h). OnResponseEnd follows, also after a failure.
     virtual asio::awaitable<void> WaitForRoom(size_t /*bytes*/) { co_return; }
     virtual void OnResponseEnd(size_t /*bytes*/) {}
     // Returns where in its file the partition's next records will go: see FetchExchange::landing.

@@ -48,7 +48,7 @@ class Cursor {
   bool is_leaving() const { return is_leaving_; }  // after WithdrawSoon
 
   void* owner = nullptr;     // for the command, to find its own state in a callback
-  int32_t wanted_bytes = 0;  // in one response, but at least ten batches; 0: any amount
+  int32_t wanted_bytes = 0;  // in one response, but at least ten batches; 0: any; negative: see small_fetches.h
 
  private:
   friend class ActivityOrder<Cursor>;

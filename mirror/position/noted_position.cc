@@ -342,7 +342,7 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindNotedPosition
   std::optional<ProducerStamp> next;
   if (*target_end > Offset{0}) {
     const absl::StatusOr<std::optional<ProducerStamp>> read = co_await ReadNextProducer(target, to, *target_end);
-    // Where the ends agree, a mirror that may not read the target goes on.
+    // Where the ends agree, a mirror resumes even if it may not read the target.
     if (!read.ok() && (*target_end != note.next.target || IsRetriable(read.status()))) co_return read.status();
     if (read.ok()) next = *read;
   }

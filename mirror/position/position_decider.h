@@ -55,7 +55,7 @@ class PositionDecider {
   void EndFirstStart() { is_first_start_ = false; }
 
  private:
-  // Adds the way back to the evidence, and meanwhile the noted position if the note is only outdated.
+  // Checks for a failback. If the note is only outdated, it finds the noted position at the same time.
   asio::awaitable<absl::Status> GatherAfterKill(const MirroredPartition& partition, EndsOfBothLogs ends,
                                                 PositionEvidence& evidence);
   // Adds the finding that `choice` needs to the evidence.

@@ -65,7 +65,7 @@ void RecordPump::FreeRoomOfStuck(TargetRoom::TimePoint now) {
   }
 }
 
-// A stuck partition counts for no broker, so that the other partitions of its broker go on.
+// A stuck partition counts for no broker, so that the other partitions of its broker continue.
 void RecordPump::PlaceInRoom(Flow& flow, TargetRoom::TimePoint now) {
   MirroredPartition& partition = flow.partition;
   if (partition.state() != MirrorState::kRunning) {

@@ -42,7 +42,7 @@ bool RecordPumps::AddThread() {
   if (!thread.ok()) {
     threads_max_ = thread_count();
     notice_({.severity = NoticeSeverity::kWarning,
-             .text = absl::StrCat(thread.status().message(), "; copying goes on with ", threads_max_)});
+             .text = absl::StrCat(thread.status().message(), "; copying continues with ", threads_max_)});
     return false;
   }
   threads_.push_back(

@@ -79,7 +79,7 @@ class TargetRoom {
   // Returns true if the partitions that count for no broker fill a buffer.
   bool is_full_of_unplaced() const { return unplaced_bytes_ >= buffer_bytes(); }
   bool is_busy() const;
-  // Returns how much of the partition one response should have; 0: any amount.
+  // Returns how much of the partition one response should have, as Cursor::wanted_bytes takes it.
   int32_t WantedBytes(const Share& share) const;
 
  private:

@@ -86,7 +86,7 @@ asio::awaitable<absl::Status> MirrorMakerTopics::WriteAll() {
     heartbeat.push_back(EncodeHeartbeat(source, config_.mirror_maker.target, std::chrono::system_clock::now()));
     SLIP_CO_RETURN_IF_ERROR(co_await Write(config_.names.prefix() + kHeartbeatsTopic, std::move(heartbeat)));
   }
-  // Not until none is left: with many groups new ones never stop coming, and the heartbeats must go on.
+  // It does not wait until none is left: many groups always bring new ones, and heartbeats must continue.
   for (size_t left = unwritten_.size(); left > 0;) {
     SLIP_CO_ASSIGN_OR_RETURN(const size_t written, co_await WriteCheckpoints());
     left -= std::min(left, written);

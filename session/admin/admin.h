@@ -131,7 +131,7 @@ class Admin {
   // Reads the offsets of all wanted groups. No broker lists a group whose coordinator is changing, so the `known` ones
   // are also asked for by name.
   asio::awaitable<GroupsWithOffsets> ReadGroups(const GroupFilter& is_wanted, std::set<std::string> known);
-  // The three steps of ReadGroups, for a caller that goes on with the groups of each broker at once.
+  // The three steps of ReadGroups, for a caller that uses each broker's groups as they arrive.
   asio::awaitable<absl::Status> ReadGroupsAt(BrokerId coordinator, const GroupFilter& is_wanted,
                                              std::vector<FetchedOffsetsOfGroup>& groups);
   absl::Status CheckCoordinators() const;
