@@ -29,8 +29,8 @@ constexpr std::chrono::seconds kQuotaWindow{10};  // Kafka's default for measuri
 // Kafka needs about this long for each partition of a session in each fetch. Fetching more often only keeps it busy.
 constexpr std::chrono::microseconds kIntervalPerCursor{5};
 constexpr std::chrono::milliseconds kIntervalMin{1}, kIntervalMax{100};
-// For the same reason a very large idle session has a longer poll. A record still ends it at once.
-constexpr std::chrono::microseconds kIdleWaitPerCursor{250};
+// For the same reason a large idle session has a longer poll. A record still ends it at once.
+constexpr std::chrono::milliseconds kIdleWaitPerCursor{1};
 constexpr std::chrono::milliseconds kIdleWaitMax{2'000};
 constexpr std::chrono::seconds kKeepOpenInterval{30};
 constexpr int32_t kFinalEpoch = -1;              // of a fetch session
@@ -105,7 +105,7 @@ std::chrono::milliseconds FetchChannel::WaitMax() const {
   if (role_ != Role::kIdle) return siblings_.WaitOf(*this);
   // Without topic ids a long poll must stay far below kTimeToReplaceTopic.
   if (config.fetch_bytes_min > 1 || !session_.built_with_topic_ids()) return config.fetch_wait_max;
-  const auto by_size = std::chrono::ceil<std::chrono::milliseconds>(kIdleWaitPerCursor * std::ssize(cursors_));
+  const std::chrono::milliseconds by_size = kIdleWaitPerCursor * std::ssize(cursors_);
   return std::max(config.fetch_wait_max, std::min(by_size, kIdleWaitMax));
 }
 
