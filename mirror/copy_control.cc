@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::chrono::microseconds kLeadersPausePerPartition{10};
 constexpr std::chrono::seconds kLeadersPauseMax{1};
+constexpr std::chrono::milliseconds kLookForFirstTimes{20};
 
 }  // namespace
 
@@ -158,9 +159,26 @@ void CopyControl::OnNoted(MirroredPartition& partition) {
     searches_.NoteFailure();
     return LookForPosition(partition, {.why = absl::UnavailableError("the group's coordinator does not respond")});
   }
+  if (tombstones_.AwaitsFirstTime(partition.source)) {
+    without_time_[partition.source] = &partition;
+    if (!std::exchange(awaits_times_, true)) tasks_.Spawn(AwaitFirstTimes());
+    return;
+  }
   pump_.Attach(partition, notes_.Find(partition)->producer);
   has_new_flows_ = true;
   partition.BecomeRunning();
+}
+
+asio::awaitable<void> CopyControl::AwaitFirstTimes() {
+  InterruptibleSleep pause(tasks_);
+  while (!without_time_.empty()) {
+    co_await pause.For(kLookForFirstTimes);
+    if (tasks_.cancelled()) break;
+    for (const auto& [name, partition] : std::exchange(without_time_, {}))
+      if (partition->state() == MirrorState::kFindingPosition) OnNoted(*partition);
+    StartNewFlows();
+  }
+  awaits_times_ = false;
 }
 
 void CopyControl::ReportDoubles(const MirroredPartition& partition, const MirrorPosition& position) {
@@ -244,6 +262,7 @@ void CopyControl::StopPartition(MirroredPartition& partition, MirrorState state,
 void CopyControl::Detach(MirroredPartition& partition) {
   Of(partition).found = std::nullopt;
   Of(partition).hold = Holding::kNone;
+  without_time_.erase(partition.source);
   if (partition.on_thread) pump_.Sync();
   notes_.BeforeDetach(partition);
   pump_.Detach(partition);
@@ -305,6 +324,7 @@ bool CopyControl::Forget(MirroredPartition& partition) {
   if (!searches_.Forget(partition)) return false;
   notes_.Forget(partition);
   pump_.Forget(partition);
+  without_time_.erase(partition.source);
   partitions_.erase(partition.source);
   return true;
 }

@@ -101,6 +101,7 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   void OnMetadataNeeded() override { clusters_.WantRefresh(); }
   bool IsHeardByGroup() const override { return !is_heard_ || is_heard_(); }
   void OnNoted(MirroredPartition& partition) override;
+  asio::awaitable<void> AwaitFirstTimes();
   // Calls UseLeaders at once, unless a large mirror has done so too often. One later call then serves all requests.
   void UseLeadersSoon() override;
   asio::awaitable<void> UseLeadersLater();
@@ -125,10 +126,13 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   PositionSearches searches_;
   TombstoneWatch tombstones_;
   std::map<TopicPartition, Controlled> partitions_;
+  // New copies that are noted, and wait for TombstoneWatch::AwaitsFirstTime.
+  std::map<TopicPartition, MirroredPartition*> without_time_;
   std::set<std::string> writable_, circled_;
   VisitPace leaders_pace_;
   bool has_new_flows_ = false;  // since UseLeaders
   bool awaits_pace_ = false;    // UseLeadersLater runs
+  bool awaits_times_ = false;   // AwaitFirstTimes runs
   bool reported_wait_ = false;  // for a mirror in the other direction
   bool reported_start_ = false;
 };

@@ -6,6 +6,7 @@
 #include <boost/asio/this_coro.hpp>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "log/deletion_settings.h"
@@ -20,6 +21,7 @@ constexpr std::chrono::minutes kDescribeCleaning{5};
 constexpr std::chrono::milliseconds kAwaitMarkMax{5'000}, kLookAtMark{5}, kUpdateMarksAgain{500};
 // For a copy that has moved to another process. Later, its time could replace a mark that this process has stored.
 constexpr std::chrono::milliseconds kStoreNewCopyMax{30'000};
+constexpr std::chrono::milliseconds kAwaitFirstTimeMax{10'000};
 
 }  // namespace
 
@@ -33,6 +35,13 @@ TombstoneWatch::TombstoneWatch(asio::io_context& io, const ClusterMetadata& sour
 void TombstoneWatch::OnNewCopy(const TopicPartition& partition) {
   partitions_[partition] = {.now = {.whole_at = SystemClock().WallTime()}, .is_read = true, .is_new = true};
   UpdateSoon();
+}
+
+bool TombstoneWatch::AwaitsFirstTime(const TopicPartition& partition) const {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end() || !found->second.is_new || is_refused_ || phase_ != Phase::kRunning) return false;
+  if (topics_.contains(partition.topic) && CleaningOf(partition, found->second) == nullptr) return false;
+  return std::abs(SystemClock().WallTime().value - found->second.now.whole_at.value) < kAwaitFirstTimeMax.count();
 }
 
 void TombstoneWatch::UpdateSoon() {
@@ -100,6 +109,7 @@ asio::awaitable<void> TombstoneWatch::Run() {
     is_update_wanted_ = false;
     LookAtCopies();
     const absl::Status updated = co_await Update();
+    is_refused_ = !updated.ok() && !IsRetriable(updated);
     failures = updated.ok() ? 0 : failures + 1;
     pause = updated.ok() ? kUpdateMarks : std::min(kUpdateMarks, kUpdateMarksAgain * failures);
   }

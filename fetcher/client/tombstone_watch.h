@@ -37,6 +37,9 @@ class TombstoneWatch {
 
   // Stores the time at once, for another process that takes the copy over.
   void OnNewCopy(const TopicPartition& partition);
+  // Returns true while that time is still to be stored, for 10 seconds at most. The first record should wait for it: a
+  // process that finds records without a time marks the copy at its first hole.
+  bool AwaitsFirstTime(const TopicPartition& partition) const;
   // Takes note that the source lacks offsets which the copy has not read. `open_producer`: of a transaction that is
   // open there in a byte-exact copy; -1: none is.
   void OnHole(const TopicPartition& partition, int64_t open_producer = -1);
@@ -88,6 +91,7 @@ class TombstoneWatch {
   std::map<std::string, Cleaning> topics_;
   Timestamp looked_at_;
   bool is_update_wanted_ = false;
+  bool is_refused_ = false;  // the last update has failed, and another try will not help
   InterruptibleSleep pause_, end_pause_;
   enum class Phase : uint8_t { kNew, kRunning, kFinishing, kClosed } phase_ = Phase::kNew;
 };
