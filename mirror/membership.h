@@ -64,6 +64,7 @@ class Membership {
   // partitions.
   bool is_heard() const;
   bool is_only_member() const { return is_only_member_; }  // when the partitions were last shared
+  bool has_others() const { return generation_ >= 0 && !is_only_member_; }
   // Returns true if each partition has its member, and they are not about to be shared again.
   bool has_share() const { return phase_ == Phase::kSettled && !share_again_; }
   // Returns true if this member copies a part of the partitions during a rebalance.

@@ -188,6 +188,10 @@ asio::awaitable<void> TopicOrigins::LookAtTarget() {
   if (knows_target_) co_return;
   const Attempt read = [this]() -> asio::awaitable<absl::Status> {
     SLIP_CO_ASSIGN_OR_RETURN(NotesByTopic found, co_await ReadTopicNotes(target_groups_, changes_nothing_));
+    for (const std::string& topic : newly_given_) {
+      found[topic].given = GivenSettings(topic);
+      found[topic].former = Combine(found[topic].former, FormerRetentionOf(topic));
+    }
     at_target_ = std::move(found);
     knows_target_ = true;
     co_return absl::OkStatus();
@@ -198,6 +202,7 @@ asio::awaitable<void> TopicOrigins::LookAtTarget() {
 void TopicOrigins::ForgetTarget(const std::string& topic_at_target) {
   at_target_.erase(topic_at_target);
   stored_.erase(topic_at_target);
+  newly_given_.erase(topic_at_target);
 }
 
 TopicOwners OwnersIn(const NotesByTopic& notes, const ClusterMetadata& source, const ClusterMetadata& target) {
@@ -219,6 +224,8 @@ void TopicOrigins::NoteGivenSettings(const std::string& topic_at_target, CopiedS
   TopicNote& note = at_target_[topic_at_target];
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
   note.former = Combine(note.former, RaisedLimits(LimitsIn(note.given), LimitsIn(given), now.count()));
+  note.given.erase(kChosenEntry);
+  if (note.given != given) newly_given_.insert(topic_at_target);
   note.given = std::move(given);
 }
 
@@ -315,7 +322,11 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
       merged.ended.insert(source_.cluster_id);
     else
       merged.ended.erase(source_.cluster_id);
-    if (at_target_.contains(topic)) merged.given = wanted[topic].given;  // else an earlier run may know more
+    // Without a note here an earlier run may know more. Another mirror of the group may have given newer settings.
+    if (at_target_.contains(topic) && merged.given != wanted[topic].given) {
+      const bool is_own_newer = newly_given_.contains(topic) || merged.given.empty();
+      merged.given = is_own_newer ? wanted[topic].given : WithChoicesOf(config_, merged.given);
+    }
     while (merged.origins.size() > kOriginsMax)
       merged.origins.erase(std::ranges::min_element(merged.origins, {}, &Origins::value_type::second));
     std::erase_if(merged.copy_of, [&](const auto& each) { return !merged.origins.contains(each.first); });
@@ -334,6 +345,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
   at_target_ = std::move(at_target);
   knows_target_ = true;
   stored_ = std::move(wanted);
+  for (const std::string& topic : changed) newly_given_.erase(topic);
   if (all_are_due) store_at_ = now + kStoreInterval;
   co_return absl::OkStatus();
 }

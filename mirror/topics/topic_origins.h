@@ -132,8 +132,9 @@ class TopicOrigins {
     std::chrono::steady_clock::time_point seen_at;
     bool has_changed = false;
   };
-  std::map<std::string, Sign> signs_;               // by the source's topics
-  NotesByTopic stored_;                             // by the target's topics
+  std::map<std::string, Sign> signs_;  // by the source's topics
+  NotesByTopic stored_;                // by the target's topics
+  std::set<std::string> newly_given_;  // topics whose given settings this run has changed, and not stored yet
   std::chrono::steady_clock::time_point store_at_;  // next, if nothing changes
   bool has_looked_ = false, has_looked_at_target_ = false, has_stored_ = false, knows_target_ = false;
   bool reported_ = false, changes_nothing_ = false;

@@ -117,6 +117,12 @@ void TopicPreparer::DoubtCopy(MirroredPartition& partition) {
 }
 
 asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topics, const Membership* membership) {
+  const auto now = std::chrono::steady_clock::now();
+  const bool settings_are_due = now >= settings_at_;
+  if (settings_are_due) settings_at_ = now + config_.intervals.settings;
+  has_had_others_ = has_had_others_ || (membership != nullptr && membership->has_others());
+  // This mirror may also take back the settings that the others have given.
+  if (settings_are_due && std::exchange(has_had_others_, false)) origins_.LookAtTargetAgain();
   co_await origins_.LookAtTarget();
   co_await LookAtFurtherPartitions(topics);
   const bool all_are_compared = std::ranges::none_of(partitions_, [this](const auto& entry) {
@@ -126,9 +132,6 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   const bool has_share = membership != nullptr && membership->has_share();
   const bool are_idle = control_.searches().all_have_ended();
   const bool all_have_begun = all_are_compared && (membership == nullptr || has_share) && are_idle;
-  const auto now = std::chrono::steady_clock::now();
-  const bool settings_are_due = now >= settings_at_;
-  if (settings_are_due) settings_at_ = now + config_.intervals.settings;
   MirroredTopics may_write, known_copies, may_change, to_change;
   SettingSync::TargetTopics known;
   bool has_new = false;

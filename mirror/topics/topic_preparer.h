@@ -71,6 +71,7 @@ class TopicPreparer {
   std::set<std::string> has_settings_;                         // topics of the target
   std::map<TopicPartition, CopyEvidence> further_partitions_;  // of the target; the source's topics lack them
   bool are_prepared_ = false;
+  bool has_had_others_ = false;  // in its group, since the settings were last compared
 };
 
 }  // namespace slipstream
