@@ -18,7 +18,7 @@ file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc ${CMAKE_
 slipstream_test_program(sim 10 OPTIMIZED SOURCES ${tests} LIBRARIES slipstream_sim_cluster)
 
 # The mirrors' simulator replaces the system's clocks, so it has programs of its own.
-slipstream_simulator(sim_mirror ${CMAKE_CURRENT_SOURCE_DIR}/mirror slipstream_mirror)
+slipstream_simulator(sim_mirror ${CMAKE_CURRENT_SOURCE_DIR}/mirror slipstream_mirror slipstream_broker)
 slipstream_simulator_program(slipstream-mirror-sim mirror/main.cc slipstream_sim_mirror)
 slipstream_test_program(sim_mirror 5 OPTIMIZED SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/mirror/simulation_test.cc LIBRARIES slipstream_sim_mirror)
 

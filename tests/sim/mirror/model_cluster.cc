@@ -4,6 +4,11 @@
 #include <chrono>
 
 #include "log/check.h"
+#include "session/wire/entry_of.h"
+#include "session/wire/messages/heartbeat.h"
+#include "session/wire/messages/join_group.h"
+#include "session/wire/messages/leave_group.h"
+#include "session/wire/messages/sync_group.h"
 
 namespace slipstream::mirror_sim {
 namespace {
@@ -12,8 +17,8 @@ constexpr BrokerId kBroker{1};
 constexpr size_t kFetchBytesMax = 4000;  // so that a copy takes several responses
 
 template <class... Requests>
-std::vector<ApiVersion> VersionsOf() {
-  return {ApiVersion{Requests::kApiKey, Requests::kVersionMin, Requests::kVersionMax}...};
+void Offer(ApiVersionsResponse& response) {
+  (response.api_keys.push_back({Requests::kApiKey, Requests::kVersionMin, Requests::kVersionMax}), ...);
 }
 
 }  // namespace
@@ -22,10 +27,12 @@ ModelCluster::ModelCluster(std::string name, int32_t partitions, Age age, bool i
     : name_(std::move(name)),
       endpoint_{name_, 9092},
       age_(age),
-      is_compacted_(is_compacted),
-      topic_id_{0x1234, static_cast<uint64_t>(name_.size())},
       events_(std::move(events)),
-      logs_(static_cast<size_t>(partitions)) {}
+      logs_(static_cast<size_t>(partitions)),
+      partitions_max_(partitions) {
+  if (is_compacted) defaults_ = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "0"}};
+  AddTopic(kTopic, partitions, {});
+}
 
 template <class Request>
 std::vector<std::byte> ModelCluster::AnswerTo(const RequestHeader& header, ByteSpan body) {
@@ -45,6 +52,9 @@ std::optional<std::vector<std::byte>> ModelCluster::Answer(ByteSpan frame, std::
     case ApiKey::kApiVersions: return AnswerTo<ApiVersionsRequest>(*header, body);
     case ApiKey::kMetadata: return AnswerTo<MetadataRequest>(*header, body);
     case ApiKey::kDescribeConfigs: return AnswerTo<DescribeConfigsRequest>(*header, body);
+    case ApiKey::kIncrementalAlterConfigs: return AnswerTo<IncrementalAlterConfigsRequest>(*header, body);
+    case ApiKey::kCreateTopics: return AnswerTo<CreateTopicsRequest>(*header, body);
+    case ApiKey::kCreatePartitions: return AnswerTo<CreatePartitionsRequest>(*header, body);
     case ApiKey::kProduce: return AnswerTo<ProduceRequest>(*header, body);
     case ApiKey::kListOffsets: return AnswerTo<ListOffsetsRequest>(*header, body);
     case ApiKey::kOffsetForLeaderEpoch: return AnswerTo<OffsetForLeaderEpochRequest>(*header, body);
@@ -71,10 +81,12 @@ std::optional<std::vector<std::byte>> ModelCluster::Answer(ByteSpan frame, std::
 }
 
 void ModelCluster::Fill(const ApiVersionsRequest&, ApiVersionsResponse& response) {
-  response.api_keys = VersionsOf<ApiVersionsRequest, MetadataRequest, FetchRequest, ProduceRequest, ListOffsetsRequest,
-                                 OffsetForLeaderEpochRequest, InitProducerIdRequest, FindCoordinatorRequest,
-                                 ListGroupsRequest, OffsetFetchRequest, OffsetCommitRequest>();
-  if (is_compacted_) response.api_keys.push_back(VersionsOf<DescribeConfigsRequest>().front());
+  Offer<ApiVersionsRequest, MetadataRequest, FetchRequest, ProduceRequest, ListOffsetsRequest,
+        OffsetForLeaderEpochRequest, InitProducerIdRequest, FindCoordinatorRequest, ListGroupsRequest,
+        OffsetFetchRequest, OffsetCommitRequest>(response);
+  if (!defaults_.empty()) Offer<DescribeConfigsRequest>(response);
+  if (topics_change_) Offer<CreateTopicsRequest, CreatePartitionsRequest, IncrementalAlterConfigsRequest>(response);
+  if (coordinator_ != nullptr) Offer<JoinGroupRequest, SyncGroupRequest, HeartbeatRequest, LeaveGroupRequest>(response);
   if (age_ == Age::kNew) return;
   for (ApiVersion& api : response.api_keys) {
     if (api.api_key == ApiKey::kFetch) api.max_version = 11;
@@ -89,23 +101,28 @@ void ModelCluster::Fill(const MetadataRequest& request, MetadataResponse& respon
   response.brokers = {{.node_id = kBroker, .host = endpoint_.host, .port = endpoint_.port}};
   response.cluster_id = name_;
   response.controller_id = kBroker;
-  if (request.topics && request.topics->empty()) return;
-  MetadataResponseTopic topic{.name = kTopic, .topic_id = topic_id_};
-  for (size_t i = 0; i < logs_.size(); ++i)
-    topic.partitions.push_back({.partition_index = static_cast<int32_t>(i),
-                                .leader_id = kBroker,
-                                .leader_epoch = logs_[i].leader_epoch(),
-                                .replica_nodes = {kBroker},
-                                .isr_nodes = {kBroker}});
-  response.topics.push_back(std::move(topic));
-}
-
-void ModelCluster::Fill(const DescribeConfigsRequest& request, DescribeConfigsResponse& response) {
-  for (const DescribeConfigsResource& resource : request.resources) {
-    DescribeConfigsResult& result = response.results.emplace_back();
-    result.resource_type = resource.resource_type;
-    result.resource_name = resource.resource_name;
-    result.configs = {{.name = "cleanup.policy", .value = "compact"}, {.name = "delete.retention.ms", .value = "0"}};
+  std::vector<std::string> names;
+  if (request.topics) {
+    for (const MetadataRequestTopic& asked : *request.topics)
+      names.push_back(NameOf(asked.name.value_or(""), asked.topic_id));
+  } else {
+    for (const auto& [name, topic] : topics_) names.push_back(name);
+  }
+  for (const std::string& name : names) {
+    MetadataResponseTopic& listed = response.topics.emplace_back();
+    listed.name = name;
+    const auto topic = topics_.find(name);
+    if (topic == topics_.end()) {
+      listed.error_code = KafkaError::kUnknownTopicOrPartition;
+      continue;
+    }
+    listed.topic_id = topic->second.id;
+    for (int32_t index = 0; index < topic->second.partitions; ++index)
+      listed.partitions.push_back({.partition_index = index,
+                                   .leader_id = kBroker,
+                                   .leader_epoch = FindLog(name, index)->leader_epoch(),
+                                   .replica_nodes = {kBroker},
+                                   .isr_nodes = {kBroker}});
   }
 }
 
@@ -115,10 +132,16 @@ void ModelCluster::Fill(const FetchRequest& request, FetchResponse& response) {
     FetchableTopicResponse& answer = response.responses.emplace_back();
     answer.topic = topic.topic;
     answer.topic_id = topic.topic_id;
+    const std::string name = NameOf(topic.topic, topic.topic_id);
     for (const FetchPartition& partition : topic.partitions) {
       PartitionData& data = answer.partitions.emplace_back();
       data.partition_index = partition.partition;
-      const ModelLog& log = logs_.at(static_cast<size_t>(partition.partition));
+      const ModelLog* const found = FindLog(name, partition.partition);
+      if (found == nullptr) {
+        data.error_code = KafkaError::kUnknownTopicOrPartition;
+        continue;
+      }
+      const ModelLog& log = *found;
       const size_t bytes_max = std::min<size_t>(kFetchBytesMax, static_cast<size_t>(partition.partition_max_bytes));
       const bool committed_only = request.isolation_level != 0;
       if (partition.current_leader_epoch >= LeaderEpoch{0} && partition.current_leader_epoch < log.leader_epoch()) {
@@ -145,9 +168,11 @@ void ModelCluster::Fill(const ProduceRequest& request, ProduceResponse& response
     answer.name = topic.name;
     answer.topic_id = topic.topic_id;
     for (const PartitionProduceData& data : topic.partition_data) {
-      ModelLog& log = logs_.at(static_cast<size_t>(data.index));
+      const std::optional<int32_t> index = LogOf({NameOf(topic.name, topic.topic_id), data.index});
+      SLIP_CHECK(index.has_value());  // a mirror writes only to partitions that it has seen
+      ModelLog& log = logs_.at(static_cast<size_t>(*index));
       const ModelLog::Appended appended = log.Produce(data.records.bytes);
-      events_.on_produced(data.index, data.records.bytes, appended);
+      events_.on_produced(*index, data.records.bytes, appended);
       answer.partition_responses.push_back({.index = data.index,
                                             .error_code = appended.error,
                                             .base_offset = appended.base_offset,
@@ -162,7 +187,13 @@ void ModelCluster::Fill(const ListOffsetsRequest& request, ListOffsetsResponse& 
     ListOffsetsTopicResponse& answer = response.topics.emplace_back();
     answer.name = topic.name;
     for (const ListOffsetsPartition& asked : topic.partitions) {
-      const ModelLog& log = logs_.at(static_cast<size_t>(asked.partition_index));
+      const ModelLog* const found = FindLog(topic.name, asked.partition_index);
+      if (found == nullptr) {
+        answer.partitions.push_back(
+            {.partition_index = asked.partition_index, .error_code = KafkaError::kUnknownTopicOrPartition});
+        continue;
+      }
+      const ModelLog& log = *found;
       const Offset local_start = tier_ == Tier::kLocal ? log.start() : log.end();
       const Offset offset = asked.timestamp == kEarliestTimestamp        ? log.start()
                             : asked.timestamp == kEarliestLocalTimestamp ? local_start
@@ -180,7 +211,9 @@ void ModelCluster::Fill(const OffsetForLeaderEpochRequest& request, OffsetForLea
     OffsetForLeaderTopicResult& answer = response.topics.emplace_back();
     answer.topic = topic.topic;
     for (const OffsetForLeaderPartition& asked : topic.partitions) {
-      const auto [epoch, end] = logs_.at(static_cast<size_t>(asked.partition)).EndOfEpoch(asked.leader_epoch);
+      const ModelLog* const log = FindLog(topic.topic, asked.partition);
+      SLIP_CHECK(log != nullptr);  // a mirror asks only about partitions that it has read
+      const auto [epoch, end] = log->EndOfEpoch(asked.leader_epoch);
       answer.partitions.push_back({.partition = asked.partition, .leader_epoch = epoch, .end_offset = end});
     }
   }
@@ -205,11 +238,14 @@ void ModelCluster::Fill(const OffsetFetchRequest& request, OffsetFetchResponse& 
     answer.group_id = group.group_id;
     const auto known = groups_.find(group.group_id);
     if (known == groups_.end()) continue;
-    FetchedOffsetsOfTopic& topic = answer.topics.emplace_back();
-    topic.name = kTopic;
-    for (const auto& [partition, committed] : known->second)
-      topic.partitions.push_back(
-          {.partition_index = partition, .committed_offset = committed.offset, .metadata = committed.metadata});
+    for (const auto& [log, committed] : known->second) {
+      const TopicPartition name = NameOf(log);
+      if (group.topics && std::ranges::count(*group.topics, name.topic, &OffsetFetchTopic::name) == 0) continue;
+      EntryOf(name.topic, answer.topics)
+          .partitions.push_back({.partition_index = name.partition,
+                                 .committed_offset = committed.offset,
+                                 .metadata = committed.metadata});
+    }
   }
 }
 
@@ -218,10 +254,13 @@ void ModelCluster::Fill(const OffsetCommitRequest& request, OffsetCommitResponse
     CommittedOffsetsOfTopic& answer = response.topics.emplace_back();
     answer.name = topic.name;
     for (const OffsetCommitPartition& partition : topic.partitions) {
-      GroupOffset& offset = groups_[request.group_id][partition.partition_index];
+      const std::optional<int32_t> log = LogOf({topic.name, partition.partition_index});
+      answer.partitions.push_back({.partition_index = partition.partition_index,
+                                   .error_code = log ? KafkaError::kNone : KafkaError::kUnknownTopicOrPartition});
+      if (!log) continue;
+      GroupOffset& offset = groups_[request.group_id][*log];
       offset = {partition.committed_offset, partition.committed_metadata.value_or("")};
-      events_.on_committed(request.group_id, partition.partition_index, offset);
-      answer.partitions.push_back({.partition_index = partition.partition_index});
+      events_.on_committed(request.group_id, *log, offset);
     }
   }
 }

@@ -1,21 +1,29 @@
-// A small model of a Kafka cluster: one broker, one topic, and the groups that it coordinates. It answers every request
+// A small model of a Kafka cluster: one broker, its topics, and the offsets of groups. It answers every request
 // that a mirror sends, with the product's own messages.
+//
+// Each partition that may ever exist has a log from the start, at the same index in both clusters. Logs, offsets and
+// events go by that index. With one topic it is the number of the partition.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "log/topic_partition.h"
 #include "log/uuid.h"
 #include "session/endpoint.h"
 #include "session/wire/codec.h"
 #include "session/wire/messages/api_versions.h"
+#include "session/wire/messages/create_partitions.h"
+#include "session/wire/messages/create_topics.h"
 #include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/fetch.h"
 #include "session/wire/messages/find_coordinator.h"
+#include "session/wire/messages/incremental_alter_configs.h"
 #include "session/wire/messages/init_producer_id.h"
 #include "session/wire/messages/list_groups.h"
 #include "session/wire/messages/list_offsets.h"
@@ -36,6 +44,16 @@ struct GroupOffset {
   std::string metadata;
 };
 
+using ModelSettings = std::map<std::string, std::string>;
+
+struct ModelTopic {
+  Uuid id;
+  int32_t first_log = 0, partitions = 0;
+  ModelSettings settings;  // its own
+};
+
+class ModelCoordinator;
+
 class ModelCluster {
  public:
   // What is reported as it happens.
@@ -44,13 +62,28 @@ class ModelCluster {
     std::function<void(const std::string& group, int32_t partition, const GroupOffset& offset)> on_committed;
   };
 
-  // `is_compacted`: it shows cleanup.policy=compact; else it shows no settings.
+  // It has the topic kTopic. `is_compacted`: it shows cleanup.policy=compact; else it shows no settings.
   ModelCluster(std::string name, int32_t partitions, Age age, bool is_compacted, Events events);
 
   const Endpoint& endpoint() const { return endpoint_; }
   std::vector<ModelLog>& logs() { return logs_; }
   std::map<int32_t, GroupOffset>& offsets(const std::string& group) { return groups_[group]; }
   void DeleteGroup(const std::string& group) { groups_.erase(group); }
+
+  // Removes kTopic, and divides the logs among this many topics. From now on clients may create and change them.
+  void LetTopicsChange(int32_t topics);
+  int32_t partitions_max() const { return partitions_max_; }                           // of each topic
+  void AddTopic(const std::string& name, int32_t partitions, ModelSettings settings);  // REQUIRES: a log has its name
+  std::map<std::string, ModelTopic>& topics() { return topics_; }
+  ModelSettings& defaults() { return defaults_; }  // all settings that it knows
+  const std::string& SettingOf(const std::string& topic, const std::string& name) const;
+  TopicPartition NameOf(int32_t log) const;
+  bool Has(int32_t log) const { return LogOf(NameOf(log)).has_value(); }
+  std::optional<int32_t> LogOf(const TopicPartition& partition) const;  // nullopt: it does not exist now
+
+  // Lets groups have members. `coordinator` outlives all requests.
+  void set_coordinator(ModelCoordinator& coordinator) { coordinator_ = &coordinator; }
+  ModelCoordinator* coordinator() const { return coordinator_; }
 
   // Where the records are for the next request.
   enum class Tier { kLocal, kRemote, kRemoteAndWithheld };
@@ -67,6 +100,9 @@ class ModelCluster {
   void Fill(const ApiVersionsRequest& request, ApiVersionsResponse& response);
   void Fill(const MetadataRequest& request, MetadataResponse& response);
   void Fill(const DescribeConfigsRequest& request, DescribeConfigsResponse& response);
+  void Fill(const IncrementalAlterConfigsRequest& request, IncrementalAlterConfigsResponse& response);
+  void Fill(const CreateTopicsRequest& request, CreateTopicsResponse& response);
+  void Fill(const CreatePartitionsRequest& request, CreatePartitionsResponse& response);
   void Fill(const FetchRequest& request, FetchResponse& response);
   void Fill(const ProduceRequest& request, ProduceResponse& response);
   void Fill(const ListOffsetsRequest& request, ListOffsetsResponse& response);
@@ -76,15 +112,21 @@ class ModelCluster {
   void Fill(const ListGroupsRequest& request, ListGroupsResponse& response);
   void Fill(const OffsetFetchRequest& request, OffsetFetchResponse& response);
   void Fill(const OffsetCommitRequest& request, OffsetCommitResponse& response);
+  // Returns the name of a topic that a request gives by its name or by its id; "": no topic has that id.
+  std::string NameOf(const std::string& name, const Uuid& id) const;
+  ModelLog* FindLog(const std::string& topic, int32_t partition);  // nullptr: it does not exist now
 
   const std::string name_;
   const Endpoint endpoint_;
   const Age age_;
-  const bool is_compacted_;
-  const Uuid topic_id_;
   const Events events_;
-  std::vector<ModelLog> logs_;                                    // by partition
-  std::map<std::string, std::map<int32_t, GroupOffset>> groups_;  // with their offsets in the topic
+  std::vector<ModelLog> logs_;
+  int32_t partitions_max_;
+  bool topics_change_ = false;
+  std::map<std::string, ModelTopic> topics_;
+  ModelSettings defaults_;
+  std::map<std::string, std::map<int32_t, GroupOffset>> groups_;  // with their offsets
+  ModelCoordinator* coordinator_ = nullptr;
   Tier tier_ = Tier::kLocal;
   int64_t next_producer_id_ = 1000;
   std::vector<std::vector<std::byte>> fetched_;  // records of the response that is made

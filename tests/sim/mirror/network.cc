@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "log/bytes.h"
+#include "tests/sim/mirror/model_coordinator.h"
 
 namespace slipstream::mirror_sim {
 
@@ -14,8 +15,9 @@ namespace slipstream::mirror_sim {
 struct Wire {
   explicit Wire(asio::io_context& io) : news(io.get_executor()) {}
 
-  std::vector<std::byte> request;               // as far as it is written
-  std::deque<std::vector<std::byte>> requests;  // without their sizes
+  std::vector<std::byte> request;                             // as far as it is written
+  std::deque<std::vector<std::byte>> requests;                // without their sizes
+  std::deque<std::chrono::steady_clock::time_point> sent_at;  // of each of them
   std::vector<std::byte> responses;
   bool is_closed = false;  // by one side; the other one notices at once
   AsyncEvent news;
@@ -28,7 +30,6 @@ struct Wire {
 
 namespace {
 
-constexpr std::chrono::milliseconds kLookAgain{20};  // for records that a fetch waits for
 constexpr size_t kSizeBytes = 4;
 
 class WireEnd final : public ByteStream {
@@ -57,6 +58,7 @@ class WireEnd final : public ByteStream {
       const size_t end = kSizeBytes + static_cast<size_t>(ReadBigEndian<int32_t>(request, 0));
       if (request.size() < end) break;
       wire_->requests.emplace_back(request.begin() + kSizeBytes, request.begin() + static_cast<ptrdiff_t>(end));
+      wire_->sent_at.push_back(std::chrono::steady_clock::now());
       request.erase(request.begin(), request.begin() + static_cast<ptrdiff_t>(end));
     }
     wire_->news.NotifyAll();
@@ -99,6 +101,8 @@ asio::awaitable<void> SimNetwork::Serve(std::shared_ptr<Wire> wire, ModelCluster
     if (wire->requests.empty()) co_return;
     const std::vector<std::byte> request = std::move(wire->requests.front());
     wire->requests.pop_front();
+    const auto sent_at = wire->sent_at.front();
+    wire->sent_at.pop_front();
     // Of a closed connection the system may have delivered all, or less.
     if (wire->is_closed && random_.Chance({1, 4})) co_return;
     co_await Sleep(random_.WaitUpTo(options_.delay_max));
@@ -106,17 +110,20 @@ asio::awaitable<void> SimNetwork::Serve(std::shared_ptr<Wire> wire, ModelCluster
     if (has_faults_ && random_.Chance(options_.lost_request)) co_return wire->Close();
     if (!client.is_killed()) client.on_request();
     is_request_late_ = wire->is_closed;
+    requester_ = &client;
+    request_sent_at_ = sent_at;
     std::optional<std::vector<std::byte>> response;
+    if (cluster.coordinator() != nullptr) response = co_await cluster.coordinator()->Answer(request);
     using Tier = ModelCluster::Tier;
     Tier tier = Tier::kLocal;
     if (has_faults_ && options_.withheld.part > 0)
       tier = random_.Chance(options_.withheld) ? Tier::kRemoteAndWithheld : Tier::kRemote;
-    for (std::chrono::milliseconds waited{0};; waited += kLookAgain) {
+    for (std::chrono::milliseconds waited{0}; !response; waited += options_.look_for_records_every) {
       cluster.set_tier(tier);
       response = cluster.Answer(request, waited);
       if (response) break;
       if (wire->is_closed) co_return;
-      co_await Sleep(kLookAgain);
+      co_await Sleep(options_.look_for_records_every);
     }
     if (!client.is_killed()) client.on_request();
     if (has_faults_ && random_.Chance(options_.lost_response)) wire->Close();

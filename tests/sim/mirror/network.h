@@ -1,6 +1,7 @@
 // Carries the requests of mirrors to the model's brokers: late, or never, also those of mirrors that are gone.
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -43,6 +44,10 @@ class SimNetwork {
     bool is_killed_ = false;
   };
 
+  // Of the request that a broker handles now.
+  const Client* requester() const { return requester_; }
+  std::chrono::steady_clock::time_point request_sent_at() const { return request_sent_at_; }
+
  private:
   asio::awaitable<void> Serve(std::shared_ptr<Wire> wire, ModelCluster& cluster, Client& client);
   asio::awaitable<void> Sleep(std::chrono::milliseconds duration);
@@ -54,6 +59,8 @@ class SimNetwork {
   TaskGroup serving_;
   bool has_faults_ = true;
   bool is_request_late_ = false;
+  const Client* requester_ = nullptr;
+  std::chrono::steady_clock::time_point request_sent_at_;
 };
 
 }  // namespace slipstream::mirror_sim

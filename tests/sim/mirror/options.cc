@@ -99,4 +99,42 @@ std::string MirrorOptions::ToString() const {
       " keys at once, positions deleted every ", delete_positions_every.count(), " ms, withheld ", Text(withheld));
 }
 
+SharingOptions SharingOptions::Draw(uint64_t seed) {
+  Random random(~seed);
+  SharingOptions o;
+  MirrorOptions& common = o.common = MirrorOptions::Draw(seed);
+  common.topics = static_cast<int32_t>(random.Between(2, 3));
+  common.partitions = common.topics * (common.topics == 2 ? 4 : 3);
+  common.quiet_partitions = 0;
+  common.records_before /= 4;
+  common.produce_every = Ms(random.Between(200, 2000));
+  common.tombstones = common.repairs = common.withheld = {0, 1};
+  common.delete_positions_every = Ms(0);
+  common.look_for_records_every = Ms(100);
+  // A dead member holds up the others for 10 seconds.
+  common.requests_until_kill_max *= 8;
+  common.stop_every *= 2;
+  common.faults_last = Ms(random.Between(10'000, 50'000));
+  o.mirrors = static_cast<int32_t>(random.Between(2, 3));
+  o.start_within = SometimesEvery(random, 100, 10'000);
+  o.freeze_every = SometimesEvery(random, 3000, 30'000);
+  o.freeze_max = Ms(random.Between(1000, 25'000));
+  o.change_every = Ms(random.Between(500, 8000));
+  o.request_timeout = Ms(random.Chance({1, 2}) ? 3000 : 30'000);
+  o.refresh_every = Ms(random.Between(1000, 5000));
+  o.compare_settings_every = o.refresh_every * random.Between(1, 3);
+  o.first_rebalance_delay = SometimesEvery(random, 100, 3000);
+  o.restart_together = random.Chance({1, 2});
+  return o;
+}
+
+std::string SharingOptions::ToString() const {
+  return absl::StrCat(common.ToString(), ", topics ", common.topics, ", mirrors ", mirrors, ", they start within ",
+                      start_within.count(), " ms, frozen every ", freeze_every.count(), " ms for up to ",
+                      freeze_max.count(), " ms, ms between: change of a topic ", change_every.count(), " refresh ",
+                      refresh_every.count(), " comparison of settings ", compare_settings_every.count(),
+                      ", request timeout ", request_timeout.count(), " ms, first rebalance after ",
+                      first_rebalance_delay.count(), " ms", restart_together ? ", they restart together" : "");
+}
+
 }  // namespace slipstream::mirror_sim

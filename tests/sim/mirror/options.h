@@ -24,7 +24,8 @@ struct MirrorOptions {
   using Ms = std::chrono::milliseconds;
 
   // The source's records. An interval of 0: never, here and below.
-  int32_t partitions = 1;
+  int32_t partitions = 1;        // of all topics, in the end
+  int32_t topics = 0;            // that appear and grow; 0: both clusters have one topic, which never changes
   int32_t quiet_partitions = 0;  // the last ones of them; they get records only now and then
   int32_t repeated_rows = 0;     // this many rows come again and again, with the same timestamps; 0: all differ
   int32_t keys = 10;
@@ -47,6 +48,7 @@ struct MirrorOptions {
   Ms delay_max{5};
   Ratio lost_request{0, 1}, lost_response{0, 1}, slow{0, 1};
   Ms slow_max{0};
+  Ms look_for_records_every{20};  // while a fetch waits
 
   // Mirrors.
   int32_t requests_until_kill_max = 0;  // 0: none is killed
@@ -62,6 +64,23 @@ struct MirrorOptions {
   bool has_tombstones() const { return tombstones.part > 0; }
 
   static MirrorOptions Draw(uint64_t seed);
+  std::string ToString() const;
+};
+
+// Mirrors that share the partitions, while topics appear, grow and change their settings.
+struct SharingOptions {
+  using Ms = std::chrono::milliseconds;
+
+  MirrorOptions common;
+  int32_t mirrors = 2;
+  Ms start_within{0};
+  Ms freeze_every{0}, freeze_max{0};  // each mirror, as by SIGSTOP
+  Ms change_every{2000};              // one of the source's topics
+  Ms request_timeout{3000}, refresh_every{5000}, compare_settings_every{10'000};
+  Ms first_rebalance_delay{0};
+  bool restart_together = false;  // when the faults have ended
+
+  static SharingOptions Draw(uint64_t seed);
   std::string ToString() const;
 };
 

@@ -19,5 +19,7 @@ struct Outcome {
 };
 
 Outcome SimulateMirrors(uint64_t seed, const MirrorOptions& options, bool echo = false);
+// The same with mirrors that share the partitions, and topics that appear, grow and change their settings.
+Outcome SimulateSharing(uint64_t seed, const SharingOptions& options, bool echo = false);
 
 }  // namespace slipstream::mirror_sim

@@ -15,6 +15,16 @@ TEST(MirrorSimulation, Inv28_TheSameSeedGivesTheSameHash) {
   }
 }
 
+TEST(MirrorSimulation, Inv28_MirrorsThatShareGiveTheSameHashToo) {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    const SharingOptions options = SharingOptions::Draw(seed);
+    const Outcome once = SimulateSharing(seed, options), again = SimulateSharing(seed, options);
+    EXPECT_FALSE(once.violation.has_value()) << "seed " << seed;
+    EXPECT_GT(once.records, 0u) << "seed " << seed;
+    EXPECT_EQ(once.hash, again.hash) << "seed " << seed;
+  }
+}
+
 // Compaction has removed the group's rows from the target, and equal ones follow.
 TEST(MirrorSimulation, AGroupSkipsNothingWhereRowsRepeat) {
   constexpr uint64_t kSeed = 3684;

@@ -91,7 +91,9 @@ asio::awaitable<void> SourceClients::Every(std::chrono::milliseconds interval,
   while (!has_ended_) {
     timer.expires_after(random_.WaitUpTo(2 * interval));
     (void)co_await timer.async_wait(kAwait);
-    if (!has_ended_) act(static_cast<int32_t>(random_.Below(static_cast<uint64_t>(options_.partitions))));
+    if (has_ended_) break;
+    const auto partition = static_cast<int32_t>(random_.Below(static_cast<uint64_t>(options_.partitions)));
+    if (source_.Has(partition)) act(partition);
   }
 }
 
@@ -105,7 +107,7 @@ asio::awaitable<void> SourceClients::Write(int32_t partition) {
     if (is_quiet) until_quiet = random_.WaitUpTo(2 * options_.quiet_every);
     timer.expires_after(is_quiet ? random_.WaitUpTo(options_.quiet_max) : pause);
     (void)co_await timer.async_wait(kAwait);
-    if (!has_ended_) WriteSome(partition);
+    if (!has_ended_ && source_.Has(partition)) WriteSome(partition);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <ctime>
@@ -19,8 +20,11 @@ namespace {
 
 constexpr std::chrono::hours kUptime{1};                           // at the start
 constexpr std::chrono::milliseconds kFirstDay{1'700'000'000'000};  // since 1970
+constexpr int kHandlersInTurn = 64;                                // one context may poll for the work of another
 
-bool is_virtual = false;
+bool is_virtual = false, is_stepping = false;
+asio::io_context* asked_context = nullptr;  // for its next timer
+int asked_timeout_ms = 0;
 std::chrono::nanoseconds virtual_passed{0};
 std::mt19937 virtual_chance;
 
@@ -28,6 +32,17 @@ std::chrono::nanoseconds ReadClock(clockid_t clock) {
   timespec now{};
   ::clock_gettime(clock, &now);
   return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
+}
+
+// Asio tells it only to epoll_wait. REQUIRES: no handler is ready.
+std::chrono::milliseconds TimeToNextTimer(asio::io_context& io) {
+  asked_context = &io;
+  asked_timeout_ms = 0;
+  const size_t handlers = io.run_one();
+  SLIP_CHECK(handlers == 0);
+  asked_context = nullptr;
+  io.restart();
+  return std::chrono::milliseconds(asked_timeout_ms);
 }
 
 }  // namespace
@@ -43,6 +58,27 @@ VirtualTime::~VirtualTime() { is_virtual = false; }
 
 std::chrono::milliseconds VirtualTime::passed() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(virtual_passed);
+}
+
+void VirtualTime::Step(const std::vector<asio::io_context*>& contexts) {
+  is_stepping = true;
+  bool has_run = false;
+  for (asio::io_context* const io : contexts) {
+    int handlers = 0;
+    while (handlers < kHandlersInTurn && io->poll_one() > 0) ++handlers;
+    if (handlers > 0) next_timers_[io] = {};
+    has_run = has_run || handlers > 0;
+  }
+  if (!has_run) {
+    std::chrono::nanoseconds earliest = std::chrono::nanoseconds::max();
+    for (asio::io_context* const io : contexts) {
+      std::chrono::nanoseconds& next = next_timers_[io];
+      if (next <= virtual_passed) next = virtual_passed + TimeToNextTimer(*io);
+      earliest = std::min(earliest, next);
+    }
+    virtual_passed = earliest;
+  }
+  is_stepping = false;
 }
 
 }  // namespace slipstream
@@ -76,6 +112,11 @@ extern "C" int epoll_wait(int epoll, epoll_event* events, int events_max, int ti
     return static_cast<int>(::syscall(SYS_epoll_pwait, epoll, events, events_max, at_most, nullptr, _NSIG / 8));
   };
   if (!slipstream::is_virtual) return wait(timeout);
+  if (slipstream::asked_context != nullptr) {
+    slipstream::asked_timeout_ms = timeout;
+    slipstream::asked_context->stop();
+  }
+  if (slipstream::is_stepping) return 0;
   const int found = wait(0);
   if (found == 0 && timeout > 0) slipstream::virtual_passed += std::chrono::milliseconds(timeout);
   return found;

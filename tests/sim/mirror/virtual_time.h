@@ -4,6 +4,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
+#include <vector>
+
+#include "log/asio.h"
 
 namespace slipstream {
 
@@ -17,6 +21,13 @@ class VirtualTime {
   VirtualTime& operator=(const VirtualTime&) = delete;
 
   std::chrono::milliseconds passed() const;
+
+  // Runs several contexts beside each other: some ready handlers of each, or else time jumps to their next timer. One
+  // that is left out stands still. REQUIRES: each has a timer and unfinished work, and waits for no real file.
+  void Step(const std::vector<asio::io_context*>& contexts);
+
+ private:
+  std::map<asio::io_context*, std::chrono::nanoseconds> next_timers_;  // of those that have run nothing since
 };
 
 }  // namespace slipstream
