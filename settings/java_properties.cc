@@ -161,9 +161,15 @@ int CountLineEnds(absl::string_view text) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<PropertyLine>> ParseJavaProperties(absl::string_view content, JavaReading reading) {
+absl::StatusOr<std::string> DecodeTypedText(absl::string_view content) {
   SLIP_ASSIGN_OR_RETURN(std::string text, ToUtf8(content));
-  if (reading == JavaReading::kAsMeant) ReplaceOddBlanks(text);
+  ReplaceOddBlanks(text);
+  return text;
+}
+
+absl::StatusOr<std::vector<PropertyLine>> ParseJavaProperties(absl::string_view content, JavaReading reading) {
+  SLIP_ASSIGN_OR_RETURN(const std::string text,
+                        reading == JavaReading::kAsMeant ? DecodeTypedText(content) : ToUtf8(content));
   std::vector<PropertyLine> lines;
   absl::string_view rest = text;
   int number = 1;

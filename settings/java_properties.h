@@ -22,6 +22,10 @@ enum class JavaReading {
   kExact,  // for passwords
 };
 
+// Returns the text of a file as UTF-8, without the special and invisible blanks of text that was copied from a web
+// page. The encodings and the error are those of ParseJavaProperties.
+absl::StatusOr<std::string> DecodeTypedText(absl::string_view content);
+
 // Returns the settings in the order of the file, which is in UTF-8, or in UTF-16 with a byte order mark.
 // kInvalidArgument: the encoding is unknown.
 absl::StatusOr<std::vector<PropertyLine>> ParseJavaProperties(absl::string_view content,

@@ -101,7 +101,8 @@ constexpr char kPromoteExamples[] =
     "  slipstream mirror promote --target-config server.properties --topic 'billing.*'\n";
 constexpr char kTranslateExamples[] =
     "Example, with files such as {\"orders\":{\"0\":1200}}:\n"
-    "  slipstream mirror translate --source east1:9092 --target west1:9092 < east.json > west.json\n";
+    "  slipstream mirror translate --source east1:9092 --target west1:9092 < east.json > west.json\n"
+    "\nIt also reads Spark's offsets/N, Flink's partition:0,offset:42 and Connect's JSON, up to 16 MiB.\n";
 constexpr char kVerifyExamples[] =
     "Examples:\n"
     "  slipstream verify 'kafka://broker1:9092/orders.*' /data/copy\n"

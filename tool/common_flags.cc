@@ -50,7 +50,8 @@ constexpr CommonFlagRule kCommonFlagRules[] = {
     {kLoginFlags, "restore", "", "--target-config for the cluster, and --config for the backup"},
     {kLoginFlags, "follow,backup,backup list,backup prune,produce,consume,lead,join", "", "--config"},
 
-    {"-t", "follow,mirror,mirror promote,backup,restore,verify,produce,consume,doctor,pause,resume", "--topic"},
+    {"-t", "follow,mirror,mirror promote,mirror translate,backup,restore,verify,produce,consume,doctor,pause,resume",
+     "--topic"},
     {"--exclude", "mirror promote,pause,resume", "", "--topic with a pattern such as '(?!test-).*'"},
     {"--exclude", "consume", "", "--topic, which names one topic"},
     {"-t,--topic", "lead", "", "--generate or --auto-create"},
@@ -62,7 +63,7 @@ constexpr CommonFlagRule kCommonFlagRules[] = {
      "the same command without it, which changes nothing"},
     {"--format", "lead,join", "", "--log-format"},
     {"--format", "mirror promote", "", "its exit code, and slipstream status --format json"},
-    {"--format", "mirror translate", "", "the same command without it, which prints JSON"},
+    {"--format", "mirror translate", "", "the same command without it, which prints the form that it reads"},
 
     {"", "status,pause,resume", "", "--http to name the running program, whose own flags count"},
     {"", "mirror promote", "", "--target-config to name the link, whose own flags count"},

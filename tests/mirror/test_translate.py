@@ -9,6 +9,63 @@ from two_leaders import TwoLeadersTestCase
 # isort: split
 from program_runs import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, program
 
+METADATA = '{"batchWatermarkMs":0,"batchTimestampMs":1790000000000,"conf":{"spark.sql.shuffle.partitions":"200"}}'
+TOPIC = ("--topic", "orders")
+BYTES_MAX = 16 << 20
+
+
+def of_connect(topic, *offsets, **options):
+    entries = [{"partition": {"kafka_topic": topic, "kafka_partition": partition}, "offset": offset and {"kafka_offset": offset}}
+               for partition, offset in enumerate(offsets)]
+    return json.dumps({"offsets": entries}, **(options or {"separators": (",", ":")}))
+
+
+def of_spark(*sources, version="v1"):
+    return "\n".join((version, METADATA, *sources))
+
+
+# (input, flags, output) where the copy is named east.orders, and its offsets are 40 lower.
+FORMS = (
+    ('{"orders": {"0": 100, "1": -2}, "more": {"0": -1}}', (), '{"east.more":{"0":-1},"east.orders":{"0":60,"1":-2}}'),
+    ('{"offsets": {"0": -1}}', (), '{"east.offsets":{"0":-1}}'),
+    ("{}", (), "{}"),
+    (of_spark('{"orders":{"0":100}}', "-", '{"logOffset":3}', "7", '{"orders":{"0":50}}'), (),
+     of_spark('{"east.orders":{"0":60}}', "-", '{"logOffset":3}', "7", '{"east.orders":{"0":10}}')),
+    (of_spark('0:{"orders":{"0":100}}', "files:-", version="v2"), (), of_spark('0:{"east.orders":{"0":60}}', "files:-", version="v2")),
+    ("partition:0,offset:100;partition:1,offset:-2", TOPIC, "partition:0,offset:60;partition:1,offset:-2"),
+    ("partition: 1, offset: -2;\npartition: 0, offset: 100;", ("-t", "orders"), "partition:0,offset:60;partition:1,offset:-2"),
+    ("  'scan.startup.specific-offsets' = 'partition:0,offset:100',", TOPIC, "partition:0,offset:60"),
+    ('scan.startup.specific-offsets: "partition:0,offset:100"', TOPIC, "partition:0,offset:60"),
+    (of_connect("orders", 100, None, indent=2), (), of_connect("east.orders", 60, None)),
+    (of_connect("orders", "100"), (), of_connect("east.orders", 60)))
+WAYS_TO_SAVE = (
+    str.encode,
+    lambda text: ("\n" + text + "\n\n").replace("\n", " \r\n").replace(" ", "\u00a0").encode("utf-8-sig"),
+    lambda text: (text + "\n").replace("\n", "\r\n").encode("utf-16"))  # by `>` in Windows PowerShell
+
+# (input, flags, words of the message)
+MISTAKES = (
+    ('{"orders":{"0":1,"0":2}}', (), "the key '0' twice"),
+    ('{"orders":{"0":1,"00":2}}', (), "two offsets for orders-0"),
+    ('{"orders":{"0":1}}\n{"orders":{"0":2}}', (), "is not one JSON object"),
+    ('{"orders":{"0":' + "[" * 200_000 + "]" * 200_000 + "}}", (), "more than 32 levels"),
+    ("{}".ljust(BYTES_MAX + 1), (), "more than 16 MiB"),
+    ('{"orders":{"0":1}}', TOPIC, "only that takes --topic"),
+    ('v1\n{"nextBatchWatermarkMs":0}', (), "folder offsets"),
+    ('\0v1\n{"orders":{"0":1}}', (), "at which a Spark query began"),
+    ('v1\n{"orders":{"0":1}}\n{"orders":{"0":2}}', (), "folder offsets"),
+    (of_spark('{"orders":{"0":1}}', version="v3"), (), "only v1 and v2"),
+    (of_spark('{"logOffset":3}'), (), "without offsets of Kafka"),
+    (of_spark('{"orders":{"0":1}}', '{"orders":{"0":1'), (), "source 2 is not one JSON object"),
+    ("partition:0,offset:1", (), "add --topic"),
+    ("partition:0,offset:1", ("--topic", "orders.*"), "has topic 'orders.*'"),
+    ("partition:0,offset:1,200", TOPIC, "has 'partition:0,offset:1,200'"),
+    ("partition:0,offset:1 200", TOPIC, "has offset 1 200"),
+    ("partition:0,offset:1;partition:0,offset:2", TOPIC, "two offsets for orders-0"),
+    (of_connect("orders", -1), (), "has offset -1"),
+    ('{"offsets":[1]}', (), "has the entry 1"),
+    ('{"offsets":[{"partition":{"filename":"a.txt"},"offset":{"position":30}}]}', (), "only a sink connector's"))
+
 
 class TranslateTest(TwoLeadersTestCase):
     def translate(self, offsets, *extra, expected=EXIT_DONE, with_source=True):
@@ -19,6 +76,13 @@ class TranslateTest(TwoLeadersTestCase):
                               capture_output=True, timeout=120)
         self.assertEqual((done.returncode, bool(done.stdout)), (expected, expected == EXIT_DONE), done.stderr)
         return json.loads(done.stdout or "null"), done.stderr
+
+    def text_of(self, content, *extra, expected=EXIT_DONE):
+        """Returns stdout, or stderr after a failure."""
+        done = subprocess.run([program(), "mirror", "translate", "--source", self.source.address, "--target", self.target.address, *extra],
+                              input=content, capture_output=True, timeout=120)
+        self.assertEqual((done.returncode, bool(done.stdout)), (expected, expected == EXIT_DONE), done.stderr)
+        return (done.stdout or done.stderr).decode()
 
     def place(self, *args, **options):
         return self.translate(*args, **options)[0]["orders"]["0"]
@@ -63,3 +127,20 @@ class TranslateTest(TwoLeadersTestCase):
         for text in ("", "[1]", '{"orders": 1}', '{"orders": {"x": 1}}', '{"orders": {"0": "1"}}', '{"orders": {"0": -3}}',
                      '{"orders": {"0": 18446744073709551615}}'):
             self.assertIn("offsets are written as", self.translate(text, expected=EXIT_USAGE)[1])
+
+    def test_each_form_comes_back_however_it_was_saved(self):
+        self.source.produce("orders", 0, range(200))
+        self.source.delete_records("orders", 0, 40)
+        self.mirror("--topic-prefix", "east.")
+        for text, flags, translated in FORMS:
+            for save in WAYS_TO_SAVE:
+                with self.subTest(save(text)):
+                    self.assertEqual(self.text_of(save(text), "--topic-prefix", "east.", *flags), translated + "\n")
+        self.assertEqual(self.text_of(b"{}".ljust(BYTES_MAX)), "{}\n")
+        beyond = of_spark('{"orders":{"0":100}}', '{"orders":{"0":201}}').encode()
+        self.assertIn("1 offset is not translated", self.text_of(beyond, "--topic-prefix", "east.", expected=EXIT_RUNTIME))
+
+    def test_each_mistake_is_named(self):
+        for text, flags, words in MISTAKES:
+            with self.subTest(text[:200]):
+                self.assertIn(words, self.text_of(text.encode(), *flags, expected=EXIT_USAGE))

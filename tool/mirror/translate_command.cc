@@ -1,19 +1,21 @@
 #include "tool/mirror/translate_command.h"
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <unistd.h>
 
-#include <iostream>
-#include <nlohmann/json.hpp>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <set>
+#include <system_error>
 #include <utility>
 
 #include "log/status.h"
 #include "mirror/offset_translator.h"
-#include "settings/printable.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/mirror/mirror_settings.h"
+#include "tool/mirror/saved_offsets.h"
 #include "tool/output/amounts.h"
 #include "tool/output/print.h"
 #include "tool/rename_flag.h"
@@ -25,30 +27,23 @@
 namespace slipstream {
 namespace {
 
-using SparkOffsets = OffsetTranslator::Offsets;  // -1 is the latest offset, and -2 the earliest
+constexpr size_t kSavedOffsetsMibMax = 16;
 
-absl::StatusOr<SparkOffsets> ReadSparkOffsets() {
-  const auto refuse = [](const auto&... what) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("stdin ", what..., R"(; offsets are written as {"orders":{"0":1200}})"));
-  };
-  if (::isatty(STDIN_FILENO) != 0) return refuse("is a terminal, not a file");
-  const nlohmann::json topics = nlohmann::json::parse(std::cin, nullptr, /*allow_exceptions=*/false);
-  if (!topics.is_object()) return refuse("is not one JSON object");
-  SparkOffsets offsets;
-  for (const auto& [topic, partitions] : topics.get_ref<const nlohmann::json::object_t&>()) {
-    if (!ValidateTopicName(topic).ok() || !partitions.is_object())
-      return refuse("has no topic with partitions at '", Printable(topic), "'");
-    for (const auto& [key, offset] : partitions.get_ref<const nlohmann::json::object_t&>()) {
-      int32_t number = -1;
-      if (!absl::SimpleAtoi(key, &number) || number < 0)
-        return refuse("has partition '", Printable(key), "' in topic ", topic);
-      if (!offset.is_number_integer() || offset.get<int64_t>() < (offset.is_number_unsigned() ? 0 : -2))
-        return refuse("has offset ", Printable(offset.dump()), " for ", topic, "-", number);
-      offsets[{topic, number}] = {offset.get<int64_t>()};
-    }
+absl::StatusOr<std::vector<SavedOffsets>> ReadOffsetsOfStdin(const std::string& flink_topic) {
+  const auto refuse = [](const auto&... what) { return absl::InvalidArgumentError(absl::StrCat("stdin ", what...)); };
+  if (::isatty(STDIN_FILENO) != 0)
+    return refuse(R"(is a terminal, not a file; offsets are written as {"orders":{"0":1200}})");
+  std::string content;
+  std::array<char, 4096> piece;
+  while (const size_t bytes = std::fread(piece.data(), 1, piece.size(), stdin)) {
+    content.append(piece.data(), bytes);
+    if (content.size() > kSavedOffsetsMibMax << 20)
+      return refuse("has more than ", kSavedOffsetsMibMax, " MiB; translate the offsets in several parts");
   }
-  return offsets;
+  if (std::ferror(stdin) != 0) return refuse("cannot be read: ", std::generic_category().message(errno));
+  absl::StatusOr<std::vector<SavedOffsets>> saved = ParseSavedOffsets(content, flink_topic);
+  if (!saved.ok()) return refuse(saved.status().message());
+  return saved;
 }
 
 absl::StatusOr<MirrorConfig> ReadTranslatedClusters(const TranslateFlags& flags) {
@@ -63,11 +58,12 @@ absl::StatusOr<MirrorConfig> ReadTranslatedClusters(const TranslateFlags& flags)
   return config;
 }
 
-absl::Status PrintTranslated(const SparkOffsets& offsets, const OffsetTranslator::Places& places,
-                             const TopicRenaming& names, const TranslateFlags& flags) {
-  nlohmann::json translated = nlohmann::json::object();
+// Gives `saved` the target's names and offsets. Prints why an offset has none, and returns how many these are.
+size_t ReplaceByPlaces(SavedOffsets& saved, const OffsetTranslator::Places& places, const TopicRenaming& names,
+                       const TranslateFlags& flags) {
+  OffsetTranslator::Offsets translated;
   size_t failed = 0;
-  for (const auto& [name, offset] : offsets) {
+  for (const auto& [name, offset] : saved.offsets) {
     const absl::StatusOr<TargetPlace> place = offset < Offset{0} ? TargetPlace{offset, true} : places.at(name);
     const std::string what = absl::StrCat(name.ToString(), ", offset ", offset.value, ": ");
     if (!place.ok())
@@ -77,26 +73,36 @@ absl::Status PrintTranslated(const SparkOffsets& offsets, const OffsetTranslator
                                ? "a consumer may read some records again"
                                : "its exact place is not known; --allow-repeats gives one that skips no record"));
     if (place.ok() && (place->is_exact || flags.allows_repeats))
-      translated[names.Of(name.topic)][absl::StrCat(name.partition)] = place->offset.value;
+      translated[{names.Of(name.topic), name.partition}] = place->offset;
     else
       ++failed;
   }
-  if (failed > 0)
-    return absl::FailedPreconditionError(Counted(failed, "offset is", "offsets are") +
-                                         " not translated, so none is printed");
-  PrintTo(stdout, "{}\n", translated.dump());
-  return absl::OkStatus();
+  saved.offsets = std::move(translated);
+  return failed;
 }
 
-asio::awaitable<absl::Status> OpenAndTranslate(OffsetTranslator& translator, const SparkOffsets& offsets,
-                                               const TopicRenaming& names, const TranslateFlags& flags) {
-  absl::Status result = CannotStart(co_await translator.Open());
-  if (result.ok()) {
-    SparkOffsets real = offsets;
+// Line by line, since two sources of a Spark query may read the same partition.
+asio::awaitable<absl::Status> TranslateAndPrint(OffsetTranslator& translator, std::vector<SavedOffsets>& lines,
+                                                const TopicRenaming& names, const TranslateFlags& flags) {
+  size_t failed = 0;
+  for (SavedOffsets& line : lines) {
+    if (line.offsets.empty()) continue;
+    OffsetTranslator::Offsets real = line.offsets;
     std::erase_if(real, [](const auto& each) { return each.second < Offset{0}; });
     const OffsetTranslator::Places places = co_await translator.Translate(std::move(real), TimeLimit(flags.timeout));
-    result = PrintTranslated(offsets, places, names, flags);
+    failed += ReplaceByPlaces(line, places, names, flags);
   }
+  if (failed > 0)
+    co_return absl::FailedPreconditionError(Counted(failed, "offset is", "offsets are") +
+                                            " not translated, so none is printed");
+  for (const SavedOffsets& line : lines) PrintTo(stdout, "{}\n", FormatSavedOffsets(line));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> OpenAndTranslate(OffsetTranslator& translator, std::vector<SavedOffsets>& lines,
+                                               const TopicRenaming& names, const TranslateFlags& flags) {
+  absl::Status result = CannotStart(co_await translator.Open());
+  if (result.ok()) result = co_await TranslateAndPrint(translator, lines, names, flags);
   translator.Close();
   co_return result;
 }
@@ -111,6 +117,7 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
       ->needs(source);
   AddPathFlag(command, "--target-config", flags.target_config, "file that says how to connect to the target");
   AddListFlag(command, "--property", flags.properties, kPropertyOfTwoClusters);
+  AddTextFlag(command, "--topic", flags.topic, "the source's topic, for Flink's partition:0,offset:42");
   AddTextFlag(command, "--topic-prefix", flags.topic_prefix, "the mirror's prefix; the output has the target's names");
   AddRenameFlag(command, flags.renames);
   command.add_flag("--allow-repeats", flags.allows_repeats,
@@ -122,15 +129,17 @@ void AddTranslateFlags(CLI::App& command, TranslateFlags& flags) {
 
 absl::Status RunTranslate(const TranslateFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const MirrorConfig config, WithExitCode(ReadTranslatedClusters(flags), ExitCode::kUsage));
-  SLIP_ASSIGN_OR_RETURN(const SparkOffsets offsets, WithExitCode(ReadSparkOffsets(), ExitCode::kUsage));
-  std::vector<std::string> topics;
-  for (const auto& [name, offset] : offsets)
-    if (topics.empty() || topics.back() != name.topic) topics.push_back(name.topic);
+  SLIP_ASSIGN_OR_RETURN(std::vector<SavedOffsets> lines,
+                        WithExitCode(ReadOffsetsOfStdin(flags.topic), ExitCode::kUsage));
+  std::set<std::string> named;
+  for (const SavedOffsets& line : lines)
+    for (const auto& [name, offset] : line.offsets) named.insert(name.topic);
+  const std::vector<std::string> topics(named.begin(), named.end());
   if (config.names.has_rules()) SLIP_RETURN_IF_ERROR(RenameAll(config.names, topics).status());
   asio::io_context io(1);
   const MirrorNotices notice = PrintNoticeLine;
   OffsetTranslator translator(io, config, notice);
-  return RunMain(io, OpenAndTranslate(translator, offsets, config.names, flags));
+  return RunMain(io, OpenAndTranslate(translator, lines, config.names, flags));
 }
 
 }  // namespace slipstream

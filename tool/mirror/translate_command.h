@@ -13,6 +13,7 @@ namespace slipstream {
 struct TranslateFlags {
   std::string source, target;  // HOST:PORT lists
   std::string source_config, target_config;
+  std::string topic;  // of Flink's text
   std::string topic_prefix;
   std::vector<std::string> renames, properties;
   std::string timeout = "30s";
