@@ -155,6 +155,11 @@ bool IsIgnoredInMetadata(RuleKind kind, absl::string_view name) {
   return how != Enforcement::kEnforced && how != Enforcement::kCannotMatter;
 }
 
+bool IsRefusedForThisBroker(absl::string_view name) {
+  // kafka-reassign-partitions sets the throttles on each broker, and gives up if one refuses.
+  return IsIgnoredInMetadata(RuleKind::kBrokerSetting, name) && !absl::EndsWith(name, ".replication.throttled.rate");
+}
+
 std::optional<QuotaType> QuotaTypeOf(absl::string_view name) {
   if (name == "producer_byte_rate") return QuotaType::kProduce;
   if (name == "consumer_byte_rate") return QuotaType::kFetch;

@@ -10,6 +10,7 @@
 #include "broker/requests/api_error.h"
 #include "broker/requests/configs_handler.h"
 #include "kraft/controller_connection.h"
+#include "kraft/kafka_rules.h"
 #include "kraft/member_settings.h"
 #include "kraft/requests/client_requests.h"
 #include "log/status.h"
@@ -96,6 +97,24 @@ absl::Status OnlyKafkaResponds(ApiKey api) {
       absl::StrCat(ApiKeyName(api), ": only Kafka's brokers respond, so the client has to look again"));
 }
 
+bool GivesValue(const AlterableConfig& change) { return change.value.has_value(); }
+bool GivesValue(const IncrementalAlterableConfig& change) {
+  return change.config_operation == ConfigOperation::kSet || change.config_operation == ConfigOperation::kAppend;
+}
+
+// The controller would store any setting of this broker, and the operator would rely on it.
+template <class Resource>
+ApiError CheckOwnSettings(const Resource& resource) {
+  for (const auto& change : resource.configs) {
+    if (!GivesValue(change) || !IsRefusedForThisBroker(change.name)) continue;
+    const bool is_of_file = EnforcementOf(RuleKind::kBrokerSetting, change.name) == Enforcement::kFromFile;
+    return {KafkaError::kInvalidConfig, absl::StrCat("broker ", resource.resource_name, " is Slipstream, which ",
+                                                     is_of_file ? "reads " : "does not enforce ", change.name,
+                                                     is_of_file ? " only from its file, at its start" : "")};
+  }
+  return {};
+}
+
 }  // namespace
 
 template <class Request>
@@ -108,8 +127,10 @@ asio::awaitable<absl::StatusOr<bool>> MemberRequests::RefusesSettings(ClientRequ
   typename Request::Response response, checked;
   for (const auto& resource : request.resources) {
     AlterConfigsResourceResponse& answer = response.responses.emplace_back(ResponseTo(resource));
-    if (resource.resource_type != ConfigResourceType::kBroker || resource.resource_name == OwnName()) continue;
-    if (resource.resource_name.empty())
+    if (resource.resource_type != ConfigResourceType::kBroker) continue;
+    if (resource.resource_name == OwnName())
+      SetError(answer, CheckOwnSettings(resource));
+    else if (resource.resource_name.empty())
       for_all_brokers.resources.push_back(resource);
     else
       SetError(answer, KafkaError::kInvalidRequest, absl::StrCat("this is broker ", OwnName()));

@@ -9,7 +9,7 @@ import time
 
 from harness import EXIT_DONE, USUAL_SESSIONS
 from kafka_cluster import SHORT_LIVED_JVM, kafka_script, wait_until
-from kafka_wire import PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
+from kafka_wire import INCREMENTAL_ALTER_CONFIGS, PRODUCE, WireClient, array, crc32c, data, int8, int16, int32, int64, request, string, varint
 from log_files import batches, read_log
 from test_join import AUTHORIZER, OURS, JoinTestCase, listener_port
 
@@ -17,6 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 KAFKAS = 1
 FETCH, CREATE_ACLS, ALTER_CLIENT_QUOTAS = 1, 30, 49
 INVALID_TIMESTAMP, INVALID_RECORD, MESSAGE_TOO_LARGE, TOPIC_AUTHORIZATION_FAILED = 32, 87, 10, 29
+INVALID_CONFIG = 40
 DENY, ALLOW = 2, 3
 HOUR = 3_600_000
 ACLS = {"authorizer.class.name": AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}
@@ -111,6 +112,19 @@ class JoinRulesTest(JoinTestCase):
         self.driver.create_topic("throttled", [[KAFKAS]], leader_replication_throttled_replicas="*", preallocate="true")
         self.addCleanup(self.driver.delete_topic, "throttled")
         self.member.wait_for_output(r"not enforced by this broker: leader.replication.throttled.replicas \(throttled\)\n")
+
+    def test_a_setting_that_this_broker_would_ignore_is_refused(self):
+        def change(name, value, operation=0):
+            setting = string(name) + int8(operation) + string(value)
+            body = array([int8(4) + string(str(OURS)) + array([setting])]) + int8(1)  # validate only
+            return self.once(OURS, WireClient.call, request(INCREMENTAL_ALTER_CONFIGS, 0, body))[8:]
+
+        for name, why in ("cordoned.log.dirs", b"does not enforce cordoned.log.dirs"), ("max.connections", b"only from its file"):
+            self.assertEqual(change(name, "*")[:2], int16(INVALID_CONFIG))
+            self.assertIn(why, change(name, "*"))
+        self.assertEqual(change("max.connections", "", operation=1)[:2], int16(0), "a value may be deleted")
+        for name in "log.retention.ms", "num.io.threads", "leader.replication.throttled.rate", "follower.replication.throttled.rate":
+            self.assertEqual(change(name, "8")[:2], int16(0), name)
 
     def test_records_are_checked_and_stored_alike(self):
         cases = [  # the topic's settings, a batch, the error, and the codec in the log
