@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <vector>
 
@@ -40,6 +41,8 @@ class CopiedOffsets {
 
   // Differs after each Begin, also between objects. While it stays, each record is copied once and keeps its place.
   uint32_t generation() const { return generation_; }
+  // True for a link, whose only run has all offsets.
+  bool is_one_to_one() const { return last_.count == std::numeric_limits<int64_t>::max(); }
   size_t allocated_bytes() const { return blocks_.capacity() * sizeof(Block) + pairs_.capacity() * sizeof(OffsetPair); }
 
  private:

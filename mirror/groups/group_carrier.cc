@@ -49,6 +49,9 @@ asio::awaitable<absl::Status> GroupCarrier::LeaveOutOlder(const std::string& gro
   std::erase_if(commits, [&](const GroupCommit& commit) {
     const GroupAtTarget::Committed* const there = at_target.Find(commit.target);
     if (there == nullptr) return false;
+    if (commit.replaces_metadata && there->offset == commit.offsets.target && !there->has_leader_epoch &&
+        there->metadata_hash != commit.offsets.metadata_hash)
+      return false;
     // Carried before: somebody may have reset the group at the target since.
     const MirroredGroup::Carried* const before = mirrored.offsets.Find(commit.source);
     const bool is_known = before != nullptr && before->IsFor(commit.offsets.source, commit.offsets.target_topic_id) &&

@@ -6,6 +6,9 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/match.h>
 
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "log/status.h"
@@ -44,6 +47,11 @@ inline bool IsMetadataOfStreams(const std::string& metadata) {
 // Some consumers keep distances from the offset there, so unknown metadata moves only if these stay the same.
 inline std::string MetadataAtTarget(const std::string& metadata, bool keeps_distances) {
   return keeps_distances || IsMetadataOfStreams(metadata) ? metadata : "";
+}
+
+// Returns 0 for a commit without metadata.
+inline uint32_t HashOfMetadata(const std::optional<std::string>& metadata) {
+  return !metadata || metadata->empty() ? 0 : static_cast<uint32_t>(std::hash<std::string>()(*metadata));
 }
 
 // Returns true if the group has members: only they may commit then.

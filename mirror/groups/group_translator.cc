@@ -20,6 +20,11 @@ Offset CopiedPartOf(const FetchedOffset& committed, const MirroredPartition& par
   return std::min(committed.committed_offset, partition.copied_to);
 }
 
+// A link follows the metadata too: a consumer may commit the same offset again with other metadata.
+bool FollowsMetadata(const FetchedOffset& committed, const MirroredPartition& partition) {
+  return partition.offsets.is_one_to_one() && committed.committed_offset <= partition.copied_to;
+}
+
 // `target` and `highest` are the place of `source`.
 GroupCommit CommitAt(const MirroredPartition& partition, const FetchedOffset& committed, Offset source, Offset target,
                      Offset highest) {
@@ -31,9 +36,14 @@ GroupCommit CommitAt(const MirroredPartition& partition, const FetchedOffset& co
   commit.offsets.target_topic_id = partition.target_topic_id;
   if (source != committed.committed_offset) return commit;
   commit.offsets.highest = highest;
-  if (committed.metadata && !committed.metadata->empty())
+  if (FollowsMetadata(committed, partition)) {
+    commit.metadata = committed.metadata.value_or("");
+    commit.offsets.metadata_hash = HashOfMetadata(committed.metadata);
+    commit.replaces_metadata = true;
+  } else if (committed.metadata && !committed.metadata->empty()) {
     commit.metadata =
         MetadataAtTarget(*committed.metadata, partition.target_end - target == partition.copied_to - source);
+  }
   return commit;
 }
 
@@ -112,7 +122,10 @@ bool GroupTranslator::TranslateFromMemory(const MirroredPartition& partition, co
   // With another exact place the copy has jumped since.
   if (before != nullptr && before->IsFor(source, partition.target_topic_id) &&
       exact.value_or(before->target) == before->target) {
-    if (!before->may_be_lost && std::chrono::steady_clock::now() - before->at < kCarryAgainAfter) return true;
+    const bool has_new_metadata =
+        FollowsMetadata(committed, partition) && before->metadata_hash != HashOfMetadata(committed.metadata);
+    if (!before->may_be_lost && !has_new_metadata && std::chrono::steady_clock::now() - before->at < kCarryAgainAfter)
+      return true;
     translated.commits.push_back(CommitAt(partition, committed, source, before->target, before->highest));
     translated.commits.back().offsets.generation = before->generation;
     return true;

@@ -44,6 +44,7 @@ struct MirroredGroup {
     Offset highest;  // a group at a later offset of the target may skip records
     std::chrono::steady_clock::time_point at;
     uint32_t generation = 0;              // of the CopiedOffsets that had the run; 0: none had it
+    uint32_t metadata_hash = 0;           // only a link has one
     std::optional<Uuid> target_topic_id;  // the topic may have been created again since
     bool may_be_lost = false;             // the target did not list it
 
@@ -60,7 +61,8 @@ using MirroredGroups = std::map<std::string, MirroredGroup>;
 struct GroupCommit {
   TopicPartition source, target;
   MirroredGroup::Carried offsets;
-  std::string metadata;  // that the consumer stored beside its offset
+  std::string metadata;            // that the consumer stored beside its offset
+  bool replaces_metadata = false;  // also if the target has this offset already
 };
 
 struct CopyLookup {

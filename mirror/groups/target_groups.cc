@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "mirror/groups/group_rules.h"
+
 namespace slipstream {
 
 void GroupAtTarget::TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics) {
@@ -13,7 +15,8 @@ void GroupAtTarget::TakeOffsets(const std::vector<FetchedOffsetsOfTopic>& topics
       name.partition = there.partition_index;
       const Committed* const before = Find(name);
       now[name] = {there.committed_offset, there.committed_leader_epoch >= LeaderEpoch{0},
-                   before != nullptr && (before->has_changed || before->offset != there.committed_offset)};
+                   before != nullptr && (before->has_changed || before->offset != there.committed_offset),
+                   HashOfMetadata(there.metadata)};
     }
   }
   offsets = std::move(now);

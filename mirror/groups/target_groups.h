@@ -16,6 +16,7 @@ struct GroupAtTarget {
     Offset offset;
     bool has_leader_epoch = false;  // consumers commit one, and mirrors do not
     bool has_changed = false;       // since this run saw or wrote another
+    uint32_t metadata_hash = 0;     // as TakeOffsets saw it
   };
   ByPartition<Committed> offsets;  // by the target's names
   bool has_members = false;
