@@ -9,4 +9,7 @@ inline constexpr char kChosenEntry[] = "chosen";
 inline constexpr char kAllAreChosen[] = "all";            // the mirror does not follow the source's settings
 inline constexpr char kDefaultsAreChosen[] = "defaults";  // it does not follow the defaults of the source's brokers
 
+// Another entry: the message.timestamp.type that a topic with records had before the mirror set CreateTime.
+inline constexpr char kReplacedTimestampEntry[] = "replaced-timestamp-type";
+
 }  // namespace slipstream

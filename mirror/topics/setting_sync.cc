@@ -8,6 +8,7 @@
 
 #include "log/deletion_settings.h"
 #include "log/status.h"
+#include "mirror/topics/chosen_settings.h"
 #include "session/admin/request_parts.h"
 
 namespace slipstream {
@@ -50,7 +51,7 @@ asio::awaitable<absl::Status> SettingSync::Sync(const MirroredTopics& topics, co
     result = co_await SyncSome(some, known, given, differences);
   }
   for (const auto& [text, named] : differences.longer) notice_({.text = absl::StrCat(NameSomeTopics(named), text)});
-  for (const auto* const warnings : {&differences.shorter, &differences.undescribed})
+  for (const auto* const warnings : {&differences.shorter, &differences.undescribed, &differences.replaced})
     for (const auto& [text, named] : *warnings)
       notice_({.severity = NoticeSeverity::kWarning, .text = absl::StrCat(NameSomeTopics(named), text)});
   co_return result;
@@ -91,6 +92,7 @@ asio::awaitable<absl::Status> SettingSync::SyncSome(const MirroredTopics& topics
   for (SyncedTopic& topic : synced) {
     SLIP_CO_RETURN_IF_ERROR(Conclude(topic, refused[topic.name], known.at(topic.name).given));
     NoteDifferences(topic, differences);
+    NoteReplacedTimestampType(topic, known.at(topic.name), differences);
     given[topic.name] = std::move(topic.plan.given);
   }
   co_return absl::OkStatus();
@@ -165,6 +167,21 @@ void SettingSync::ReportRefusals(const SyncedTopic& topic, const std::vector<Ref
 absl::Status SettingSync::CheckRetention(const std::string& topic) const {
   const auto reported = reported_.find(topic);
   return reported == reported_.end() ? absl::OkStatus() : reported->second.keeps_less;
+}
+
+void SettingSync::NoteReplacedTimestampType(SyncedTopic& topic, const TargetTopic& known, Differences& differences) {
+  const std::string name = "message.timestamp.type", stamping = "LogAppendTime";
+  const auto before = topic.target.find(name);
+  const bool is_replaced = !known.is_empty && before != topic.target.end() && before->second.value == stamping &&
+                           std::ranges::count(topic.plan.changes, name, &IncrementalAlterableConfig::name) > 0;
+  if (!is_replaced && !known.given.contains(kReplacedTimestampEntry)) return;
+  topic.plan.given[kReplacedTimestampEntry] = stamping;
+  if (std::exchange(reported_[topic.name].has_named_timestamp_type, true)) return;
+  differences
+      .replaced
+          [": the target had message.timestamp.type=LogAppendTime, and has CreateTime while a mirror writes to it. "
+           "Before producers move there, stop the mirror and set it again with kafka-configs.sh"]
+      .push_back(topic.name);
 }
 
 void SettingSync::NoteDifferences(const SyncedTopic& topic, Differences& differences) {

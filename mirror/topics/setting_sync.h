@@ -36,10 +36,11 @@ class SettingSync {
     std::set<std::string> refusals;
     absl::Status keeps_less;
     int failed_descriptions = 0;  // in a row
+    bool has_named_timestamp_type = false;
   };
   // Topics by what is to be said about them.
   struct Differences {
-    std::map<std::string, std::vector<std::string>> longer, shorter, undescribed;
+    std::map<std::string, std::vector<std::string>> longer, shorter, undescribed, replaced;
   };
   struct SyncedTopic {
     const std::string& name;
@@ -55,6 +56,8 @@ class SettingSync {
   absl::Status Conclude(SyncedTopic& topic, const std::vector<RefusedSetting>& refused,
                         const CopiedSettings& given_before);
   void ReportRefusals(const SyncedTopic& topic, const std::vector<RefusedSetting>& refused);
+  // Keeps in the plan that the mirror has replaced LogAppendTime, so that each run reminds the user.
+  void NoteReplacedTimestampType(SyncedTopic& topic, const TargetTopic& known, Differences& differences);
   void NoteDifferences(const SyncedTopic& topic, Differences& differences);
 
   const MirrorConfig& config_;

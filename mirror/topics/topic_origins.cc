@@ -52,6 +52,7 @@ CopiedSettings WithChoicesOf(const MirrorConfig& config, CopiedSettings given) {
   if (!config.copy_settings) chosen.insert(kAllAreChosen);
   if (rules.defaults_from == DefaultsFrom::kTarget) chosen.insert(kDefaultsAreChosen);
   for (const auto& [name, value] : given) {
+    if (name == kReplacedTimestampEntry) continue;
     const auto own = rules.of_target.find(name);
     if (own == rules.of_target.end() ? !IsCopied(name, rules).value_or(true)
                                      : !DeletesMore(name, value, AsValueOfKafka(name, own->second)))
@@ -103,7 +104,8 @@ TopicNote ParseNote(absl::string_view text) {
   TopicNote note{.origins = ParseOrigins(text), .given = {}, .ended = {}, .stopped = {}};
   for (const absl::string_view part : absl::StrSplit(text, ',', absl::SkipEmpty())) {
     const std::pair<absl::string_view, absl::string_view> setting = absl::StrSplit(part, absl::MaxSplits('=', 1));
-    if (DecidesAboutDeletion(setting.first) || setting.first == kChosenEntry)
+    if (DecidesAboutDeletion(setting.first) || setting.first == kChosenEntry ||
+        setting.first == kReplacedTimestampEntry)
       note.given[std::string(setting.first)] = absl::StrReplaceAll(setting.second, {{"+", ","}});
     if (setting.first == kEnded) note.ended.emplace(setting.second);
     if (const size_t at = setting.second.find('@'); setting.first == kCopyOf && at != absl::string_view::npos)
