@@ -61,8 +61,9 @@ class FailbackChoice {
   std::map<Uuid, Look> first_looks_;  // by the ids of the target's topics
 };
 
-// Returns OK if the target's partition is empty, or if the source has its last records at the same offsets.
-// kFailedPrecondition says what differs. Other errors are those of PartitionReader.
+// Returns OK if the target's partition is empty, or if the source has its last records at the same offsets, and both
+// have committed the same transactions. kFailedPrecondition says what differs. kUnavailable: one of these transactions
+// is still open. Other errors are those of PartitionReader.
 asio::awaitable<absl::Status> CheckCopy(PartitionReader& source, TopicPartition from, PartitionReader& target,
                                         TopicPartition to);
 

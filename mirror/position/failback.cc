@@ -1,15 +1,32 @@
 #include "mirror/position/failback.h"
 
+#include <absl/algorithm/container.h>
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 
 #include <utility>
+#include <vector>
 
 #include "fetcher/client/same_topic.h"
+#include "log/deletion_settings.h"
 #include "log/status.h"
 #include "log/trouble.h"
+#include "mirror/position/open_question.h"
+#include "mirror/position/same_offsets.h"
 #include "mirror/position/way_back.h"
+#include "mirror/topics/setting_changes.h"
 
 namespace slipstream {
+namespace {
+
+std::string AsShellWord(const std::string& text) {
+  const auto is_plain = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("+,-./:=@_", c); };
+  return absl::c_all_of(text, is_plain) ? text : absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
+}
+
+}  // namespace
 
 Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClusters& clusters, MirrorReaders& readers,
                    const MirrorNotices& notice)
@@ -17,6 +34,7 @@ Failback::Failback(TaskGroup& owner, const MirrorConfig& config, const MirrorClu
       clusters_(clusters),
       readers_(readers),
       notice_(notice),
+      source_(owner, config.source.client, clusters.source(), "source"),
       opposite_positions_(owner, config.source, clusters.target(), clusters.source(), no_notice_),
       read_ended_(owner.io().get_executor()),
       uncopied_(config.uncopied_dir) {}
@@ -57,14 +75,35 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUp(
   co_return back;
 }
 
+asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> Failback::LookUpAfterLink(
+    const MirroredPartition& partition) {
+  const TopicPartition from = partition.source;
+  ExactCopyCaller caller;
+  caller.on_open = [&](const absl::Status& why) { ReportWait(from, why); };
+  caller.may_be_compacted = [&] { return MayBeCompacted(from.topic); };
+  co_return co_await FindExactCopy(readers_.source, from, readers_.target, partition.target, caller);
+}
+
+asio::awaitable<bool> Failback::MayBeCompacted(std::string topic) {
+  if (const auto known = are_compacted_.find(topic); known != are_compacted_.end()) co_return known->second;
+  std::vector<std::string> names(1, topic);
+  const absl::StatusOr<SettingsByTopic> described = co_await ReadSettingsOf(source_, std::move(names));
+  if (!described.ok() || !described->contains(topic)) co_return true;
+  const DescribedSettings& settings = described->at(topic);
+  const auto policy = settings.find(kCleanupPolicy);
+  co_return are_compacted_[topic] = policy == settings.end() || IsCompacting(policy->second.value.value_or(""));
+}
+
 asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& partition, MirrorPosition position) {
   const TopicPartition name = partition.source;
-  const Offset start = position.ahead_from, end = position.target_end;
+  const Offset end = position.target_end;
   UncopiedRange range{.cluster_id = clusters_.target().cluster_id,
                       .partition = partition.target,
+                      .other_name = name.topic,
                       .topic_id = partition.target_topic_id.value_or(Uuid{}),
-                      .start = start,
-                      .end = end};
+                      .start = position.ahead_from,
+                      .end = end,
+                      .lost_commits = position.lost_commits};
   const absl::StatusOr<KeptRecords> kept = co_await uncopied_.Keep(readers_.target, std::move(range));
   if (absl::IsFailedPrecondition(kept.status()))
     co_return Restate(
@@ -84,15 +123,17 @@ asio::awaitable<absl::Status> Failback::KeepUncopied(const MirroredPartition& pa
   notice_({.kind = NoticeKind::kPartition,
            .text = absl::StrCat(name.ToString(), ": ", kept->records,
                                 kept->records == 1 ? " record of the target was" : " records of the target were",
-                                " never copied, offsets ", start.value, " to ", end.value - 1,
-                                "; the target keeps them, and so does ", (kept->log_dir / name.ToString()).string()),
+                                " never copied, ", DescribeUncopied(position), "; the target keeps them, and so does ",
+                                (kept->log_dir / partition.target.ToString()).string()),
            .partitions = {name}});
   if (!reported_.insert(kept->log_dir.string()).second) co_return absl::OkStatus();
   const std::map<BrokerId, Endpoint>& brokers = clusters_.source().brokers;
+  const bool has_login = config_.source.client.security.protocol != SecurityProtocol::kPlaintext;
   notice_({.kind = NoticeKind::kPartition,
            .text = absl::StrCat("to write such records to the source too: slipstream produce --bootstrap-server ",
-                                brokers.empty() ? "SOURCE" : brokers.begin()->second.ToString(), " --from-log-dir ",
-                                kept->log_dir.string()),
+                                brokers.empty() ? "SOURCE" : AsShellWord(brokers.begin()->second.ToString()),
+                                " --from-log-dir ", AsShellWord(kept->log_dir.string()),
+                                has_login ? " --config FILE  # with the TLS and SASL settings for the source" : ""),
            .partitions = {name}});
   co_return absl::OkStatus();
 }

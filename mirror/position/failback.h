@@ -1,6 +1,7 @@
 // After a failover the old source becomes the target. Finds where it continues, and keeps the records that only it has.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,6 +12,7 @@
 #include "mirror/position/mirror_position.h"
 #include "mirror/position/position_store.h"
 #include "mirror/position/uncopied_records.h"
+#include "session/admin/admin.h"
 
 namespace slipstream {
 
@@ -29,12 +31,15 @@ class Failback {
   // other direction has copied the partition later.
   asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUp(const MirroredPartition& partition,
                                                                         Offset noted);
+  // Returns nullopt unless both logs have the same batches at the same offsets, as after a link.
+  asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> LookUpAfterLink(const MirroredPartition& partition);
   // Stores the records that only the target has. Nothing may be copied after them before.
   asio::awaitable<absl::Status> KeepUncopied(const MirroredPartition& partition, MirrorPosition position);
   bool lacks_notes() const { return opposite_positions_.is_refused(); }
 
  private:
   asio::awaitable<absl::Status> ReadOppositeNotes();                          // calls that overlap share one read
+  asio::awaitable<bool> MayBeCompacted(std::string topic);                    // of the source; true if it does not say
   void ReportWait(const TopicPartition& partition, const absl::Status& why);  // once
 
   const MirrorConfig& config_;
@@ -42,6 +47,8 @@ class Failback {
   MirrorReaders& readers_;
   const MirrorNotices& notice_;
   const MirrorNotices no_notice_ = [](const FollowNotice&) {};
+  Admin source_;
+  std::map<std::string, bool> are_compacted_;  // the source's topics
   PositionStore opposite_positions_;  // those of a mirror from the target to the source, which lie in the source
   absl::Status opposite_read_ = absl::UnavailableError("they were not read yet");  // the result of the last read
   bool is_reading_ = false;

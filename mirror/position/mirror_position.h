@@ -4,6 +4,7 @@
 #include <absl/status/status.h>
 
 #include <cstdint>
+#include <vector>
 
 #include "log/offset.h"
 #include "log/record_batch.h"
@@ -34,6 +35,12 @@ struct LostPosition {
   bool has_batches_in_doubt = false;            // they were sent, and may lie anywhere in the target's log
 };
 
+// A transaction that begins before the common end of a failback, and that only the old source has committed.
+struct LostCommit {
+  int64_t producer_id = -1;
+  Offset first_offset;
+};
+
 // Invariants, whatever the clusters have sent:
 // 1. A position that breaks the pairs is a jump.
 // 2. Doubled records, records that may be doubled, and has_own_behind break the pairs.
@@ -58,6 +65,10 @@ struct MirrorPosition {
   int64_t foreign = 0;  // records of others after the note; after comparing compacted logs, 1 if the last is unknown
   int64_t lacking = 0;  // with kTargetLacksRecords: at least this many; 0: they may not have been a mirror's
   Offset ahead_from;    // with kAhead: where the target's own records begin
+  // With kAhead, after a link.
+  std::vector<LostCommit> lost_commits;  // the oldest first
+  bool has_only_lost_commits = false;    // consumers see no record from ahead_from on
+  bool has_own_end = false;              // no mirror has written the target's last records
   OpenQuestion question = OpenQuestion::kNone;
   // With kOthersWrote: the mirror has written after them, so the last records prove nothing.
   bool has_own_behind = false;

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+
 #include "log/check.h"
 #include "mirror/advice.h"
 
@@ -9,6 +11,7 @@ namespace slipstream {
 namespace {
 
 constexpr char kTroubleshooting[] = "docs/operate/troubleshooting.md";
+constexpr size_t kLostCommitsNamedMax = 20;
 
 std::string Describe(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target) {
   const int64_t next = position.source_next.value, end = position.target_end.value;
@@ -38,14 +41,31 @@ std::string Describe(const MirrorPosition& position, const TopicPartition& sourc
 
 // After a failover. No advice to delete anything: these records may be nowhere else.
 std::string DescribeAhead(const MirrorPosition& position, const TopicPartition& target) {
-  return absl::StrCat("the target's ", target.ToString(), " has records from offset ", position.ahead_from.value,
-                      " to ", position.target_end.value - 1,
-                      " that were never copied. After a failover, --start-at common-end keeps them and resumes at ",
-                      "offset ", position.source_next.value,
-                      " of the source; if source and target are swapped, exchange them");
+  const std::string records = position.lost_commits.empty()
+                                  ? absl::StrCat("from offset ", position.ahead_from.value, " to ",
+                                                 position.target_end.value - 1, " that were never copied")
+                                  : absl::StrCat("that were never copied: ", DescribeUncopied(position));
+  return absl::StrCat("the target's ", target.ToString(), " has records ", records,
+                      ". After a failover, --start-at common-end keeps them and resumes at offset ",
+                      position.source_next.value, " of the source; if source and target are swapped, exchange them");
 }
 
 }  // namespace
+
+std::string DescribeUncopied(const MirrorPosition& position) {
+  std::string text;
+  if (!position.has_only_lost_commits)
+    text = absl::StrCat("offsets ", position.ahead_from.value, " to ", position.target_end.value - 1);
+  const size_t count = position.lost_commits.size();
+  if (count == 0) return text;
+  absl::StrAppend(&text, text.empty() ? "" : ", and ", count, count == 1 ? " transaction" : " transactions",
+                  " that only the target has committed (");
+  for (size_t i = 0; i < std::min(count, kLostCommitsNamedMax); ++i)
+    absl::StrAppend(&text, i == 0 ? "" : ", ", "producer ", position.lost_commits[i].producer_id, " from offset ",
+                    position.lost_commits[i].first_offset.value);
+  if (count > kLostCommitsNamedMax) absl::StrAppend(&text, ", and ", count - kLostCommitsNamedMax, " more");
+  return text + ")";
+}
 
 std::string DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
                              const ClusterMetadata& target_cluster) {

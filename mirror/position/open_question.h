@@ -13,4 +13,7 @@ namespace slipstream {
 std::string DescribeQuestion(const MirrorPosition& position, const TopicPartition& source, const TopicPartition& target,
                              const ClusterMetadata& target_cluster);
 
+// Returns where the records are that were never copied, such as "offsets 7 to 9". REQUIRES: the question is kAhead.
+std::string DescribeUncopied(const MirrorPosition& position);
+
 }  // namespace slipstream

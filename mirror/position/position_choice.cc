@@ -20,6 +20,8 @@ struct CopyEnd {
 // Returns false if MirrorMaker 2 or an earlier release may have copied more, with a producer of its own.
 bool IsSure(const CopyEnd& end) {
   if (end.follows_note) return end.position.question != OpenQuestion::kOthersWrote || end.position.has_own_behind;
+  // Applications may have produced the target's last records again, which would pass for their copies.
+  if (end.position.has_own_end) return true;
   // In a failback without a gap the notes are sufficient. Batches may be equal at the logs' beginning by chance.
   return end.position.question != OpenQuestion::kAhead || (end.is_way_back && !end.position.has_gap);
 }
@@ -29,8 +31,9 @@ bool IsBetter(const MirrorPosition& compared, const CopyEnd& end) {
   if (compared.question != OpenQuestion::kNone) return false;
   // Others have written after the note. They were a mirror only if the source has their last record.
   if (end.follows_note) return !compared.has_gap && compared.foreign == 0;
+  const bool must_be_later = end.is_way_back || !end.position.lost_commits.empty();
   return !compared.has_gap && !compared.is_jump && !compared.is_empty &&
-         (!end.is_way_back || compared.source_next > end.position.source_next);
+         (!must_be_later || compared.source_next > end.position.source_next);
 }
 
 // Returns true if the records after the note end as copies do, but are more than the source has had since. Two mirrors

@@ -12,7 +12,6 @@
 #include "mirror/position/open_question.h"
 #include "mirror/position/position_finder.h"
 #include "mirror/position/repair_header.h"
-#include "mirror/position/same_offsets.h"
 
 namespace slipstream {
 namespace {
@@ -192,7 +191,7 @@ asio::awaitable<absl::Status> PositionDecider::Gather(PositionSearch search, con
       break;
     }
     case PositionFinding::kSameOffsets: {
-      SLIP_CO_ASSIGN_OR_RETURN(evidence.same_offsets, co_await FindExactCopy(source, from, target, to));
+      SLIP_CO_ASSIGN_OR_RETURN(evidence.same_offsets, co_await failback_.LookUpAfterLink(partition));
       break;
     }
     case PositionFinding::kRepaired: {

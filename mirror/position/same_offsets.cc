@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "fetcher/client/committed_batches.h"
 #include "fetcher/client/fetched_batches.h"
 #include "log/check.h"
 #include "log/status.h"
+#include "mirror/position/lost_commits.h"
 #include "mirror/position/way_back.h"
 
 namespace slipstream {
@@ -17,9 +19,22 @@ struct BatchPrint {
   Offset base, next;
   uint32_t crc = 0;
   ProducerStamp producer;
-  bool is_control = false;
+  Timestamp timestamp;
+  bool is_transactional = false, is_control = false, is_commit = false;
   bool has_lost_records = false;  // to compaction, which changes the CRC
 };
+
+BatchPrint PrintOfBatch(const RecordBatchView& batch) {
+  return {.base = batch.base_offset(),
+          .next = batch.next_offset(),
+          .crc = batch.crc(),
+          .producer = {batch.producer_id(), batch.producer_epoch(), batch.base_sequence()},
+          .timestamp = batch.max_timestamp(),
+          .is_transactional = batch.is_transactional(),
+          .is_control = batch.is_control(),
+          .is_commit = IsCommitMarker(batch),
+          .has_lost_records = WasCleaned(batch)};
+}
 
 enum class Likeness : uint8_t { kSame, kUnclear, kDifferent };
 
@@ -28,9 +43,13 @@ Likeness Compare(const BatchPrint& a, const BatchPrint& b) {
   SLIP_CHECK(a.base < b.next && b.base < a.next);
   if (a.base != b.base || a.next != b.next) return Likeness::kDifferent;
   if (a.crc == b.crc) return Likeness::kSame;
-  // Each cluster has written its own end of a transaction that was open at a cut-over.
-  if (a.is_control && b.is_control) return Likeness::kUnclear;
-  if (!a.has_lost_records && !b.has_lost_records) return Likeness::kDifferent;
+  const bool is_cleaned = a.has_lost_records || b.has_lost_records;
+  if (a.is_control && b.is_control) {
+    // Otherwise each cluster has written its own end of a transaction that was open at a cut-over.
+    const bool is_one = is_cleaned && a.producer.producer_id == b.producer.producer_id && a.timestamp == b.timestamp;
+    return is_one ? Likeness::kSame : Likeness::kUnclear;
+  }
+  if (!is_cleaned) return Likeness::kDifferent;
   if (a.producer.producer_id < 0 && b.producer.producer_id < 0) return Likeness::kUnclear;
   const bool is_same = a.producer.producer_id == b.producer.producer_id &&
                        a.producer.producer_epoch == b.producer.producer_epoch &&
@@ -49,13 +68,12 @@ class BatchRow {
     if (first_) co_return &*first_;
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches_.Next());
     if (next == nullptr) co_return nullptr;
-    const RecordBatchView batch = next->view;
-    first_ = BatchPrint{batch.base_offset(), batch.next_offset(),
-                        batch.crc(),         {batch.producer_id(), batch.producer_epoch(), batch.base_sequence()},
-                        batch.is_control(),  WasCleaned(batch)};
+    first_ = PrintOfBatch(next->view);
     co_return &*first_;
   }
   void Pop() { first_.reset(); }
+  // REQUIRES: First has returned nullptr.
+  absl::Status CheckNoneIsOpenBelow(Offset end) const { return batches_.CheckNoneIsOpenBelow(end); }
 
  private:
   static constexpr int32_t kFirstBytes = 16 << 10;  // mostly the first batch shows that the logs differ here
@@ -64,35 +82,68 @@ class BatchRow {
   std::optional<BatchPrint> first_;
 };
 
-// Returns the end of the last batch from `start` on that both logs have, before the first one that differs; nullopt:
-// there is none.
-asio::awaitable<absl::StatusOr<std::optional<Offset>>> SameTo(BatchRow source, BatchRow target) {
-  std::optional<Offset> same_to;
+struct ComparedRows {
+  std::optional<Offset> same_to;  // the end of the last batch that both logs have, before the first one that differs
+  // The source has aborted a transaction whose batches only the target has: compaction has removed them.
+  bool has_cleaned_abort = false;
+  absl::Status undecided;  // an open transaction hides the rest
+};
+
+asio::awaitable<absl::StatusOr<ComparedRows>> CompareRows(BatchRow source, BatchRow target, Offset target_end) {
+  ComparedRows rows;
+  std::set<std::pair<int64_t, int16_t>> only_at_target;  // producers of transactions, with their epochs
   for (;;) {
     SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const here, co_await source.First());
     SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const there, co_await target.First());
-    if (here == nullptr || there == nullptr) co_return same_to;
+    if (there == nullptr)
+      rows.undecided = target.CheckNoneIsOpenBelow(target_end);
+    else if (here == nullptr && rows.same_to && there->is_transactional && !there->is_control)
+      rows.undecided = source.CheckNoneIsOpenBelow(there->next);  // promote may have left it open
+    if (here != nullptr && here->is_control && !here->is_commit &&
+        only_at_target.contains({here->producer.producer_id, here->producer.producer_epoch}))
+      rows.has_cleaned_abort = true;
+    if (here == nullptr || there == nullptr) co_return rows;
     // One of the logs may have been compacted.
     if (here->next <= there->base) {
       source.Pop();
     } else if (there->next <= here->base) {
+      if (there->is_transactional) only_at_target.emplace(there->producer.producer_id, there->producer.producer_epoch);
       target.Pop();
     } else {
       const Likeness likeness = Compare(*here, *there);
-      if (likeness == Likeness::kDifferent) co_return same_to;
-      if (likeness == Likeness::kSame) same_to = here->next;
+      if (likeness == Likeness::kDifferent) co_return rows;
+      if (likeness == Likeness::kSame) rows.same_to = here->next;
       source.Pop();
       target.Pop();
     }
   }
 }
 
+// Returns the position at the common end, with all that only the target has.
+asio::awaitable<absl::StatusOr<MirrorPosition>> PositionAtCommonEnd(const PartedLogs& logs) {
+  MirrorPosition position{
+      .source_next = logs.common_end, .last_epoch = {}, .target_end = logs.target_end, .producer = {}};
+  position.is_jump = true;
+  SLIP_CO_ASSIGN_OR_RETURN(const bool has_more,
+                           co_await HasRecords(logs.target, logs.to, logs.common_end, logs.target_end));
+  SLIP_CO_ASSIGN_OR_RETURN(position.lost_commits, co_await FindLostCommits(logs));
+  if (!has_more && position.lost_commits.empty()) co_return position;
+  position.question = OpenQuestion::kAhead;
+  position.ahead_from = logs.common_end;
+  position.has_only_lost_commits = position.has_own_end = !has_more;
+  if (!has_more) co_return position;
+  BatchRow end(logs.target, logs.to, logs.target_end + -1);
+  SLIP_CO_ASSIGN_OR_RETURN(const BatchPrint* const last, co_await end.First());
+  position.has_own_end = last != nullptr && (last->is_commit || (last->is_control && !position.lost_commits.empty()));
+  co_return position;
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(PartitionReader& source,
                                                                              TopicPartition from,
-                                                                             PartitionReader& target,
-                                                                             TopicPartition to) {
+                                                                             PartitionReader& target, TopicPartition to,
+                                                                             const ExactCopyCaller& caller) {
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_start, co_await source.StartOf(from));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset source_end, co_await source.EndOf(from));
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_start, co_await target.StartOf(to));
@@ -102,21 +153,23 @@ asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(Par
   // What only one of them has is mostly short, so look near the end first.
   for (int64_t back = 1; !same_to && start < end; back *= 8) {
     const Offset at = std::max(start, end + -back);
-    const absl::StatusOr<std::optional<Offset>> compared =
-        co_await SameTo(BatchRow(source, from, at), BatchRow(target, to, at));
-    if (!compared.ok()) co_return compared.status();
-    same_to = *compared;
-    if (at == start) break;
+    const absl::StatusOr<ComparedRows> rows =
+        co_await CompareRows(BatchRow(source, from, at), BatchRow(target, to, at), target_end);
+    if (!rows.ok()) co_return rows.status();
+    if (!rows->undecided.ok()) {
+      caller.on_open(rows->undecided);
+      co_return rows->undecided;
+    }
+    same_to = rows->same_to;
+    if (at > start) continue;
+    if (!same_to && rows->has_cleaned_abort) same_to = start;
+    break;
   }
   if (!same_to) co_return std::nullopt;
-  MirrorPosition position{.source_next = *same_to, .last_epoch = {}, .target_end = target_end, .producer = {}};
-  position.is_jump = true;
-  SLIP_CO_ASSIGN_OR_RETURN(const bool has_more, co_await HasRecords(target, to, *same_to, target_end));
-  if (has_more) {
-    position.question = OpenQuestion::kAhead;
-    position.ahead_from = *same_to;
-  }
-  co_return position;
+  const PartedLogs logs{source,     target,       std::move(from), std::move(to),          *same_to,
+                        source_end, target_start, target_end,      caller.may_be_compacted};
+  SLIP_CO_ASSIGN_OR_RETURN(MirrorPosition position, co_await PositionAtCommonEnd(logs));
+  co_return std::optional(std::move(position));
 }
 
 }  // namespace slipstream

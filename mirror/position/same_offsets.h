@@ -4,6 +4,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <functional>
 #include <optional>
 
 #include "fetcher/client/partition_reader.h"
@@ -11,11 +12,17 @@
 
 namespace slipstream {
 
-// Returns where the target continues after the last batch that both logs have at the same offsets, with
-// OpenQuestion::kAhead if the target has records behind it. nullopt: they have no such batch.
+struct ExactCopyCaller {
+  std::function<void(const absl::Status&)> on_open;         // gets the error about an open transaction
+  std::function<asio::awaitable<bool>()> may_be_compacted;  // says that of the source's topic
+};
+
+// Returns where the target continues after the last batch that both logs have at the same offsets. The question is
+// kAhead if the target has records after it, or lost commits. nullopt: they have no such batch.
+// kUnavailable also while an open transaction hides where they part. `caller` outlives the call.
 asio::awaitable<absl::StatusOr<std::optional<MirrorPosition>>> FindExactCopy(PartitionReader& source,
                                                                              TopicPartition from,
-                                                                             PartitionReader& target,
-                                                                             TopicPartition to);
+                                                                             PartitionReader& target, TopicPartition to,
+                                                                             const ExactCopyCaller& caller);
 
 }  // namespace slipstream

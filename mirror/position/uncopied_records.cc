@@ -5,16 +5,31 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <utility>
 
 #include "fetcher/client/aborted_batches.h"
 #include "fetcher/client/same_topic.h"
+#include "log/checkpoint_text.h"
 #include "log/directory_lock.h"
 #include "log/log_offsets.h"
+#include "log/meta_properties.h"
 #include "log/status.h"
 #include "log/trouble.h"
 
 namespace slipstream {
 namespace {
+
+constexpr char kRenamedTopicsFile[] = "renamed-topics";  // in a log dir; each entry is a topic and its other name
+
+absl::StatusOr<OtherTopicNames> ReadOtherNames(const std::filesystem::path& log_dir) {
+  OtherTopicNames names;
+  SLIP_RETURN_IF_ERROR(
+      ReadCheckpointText(SystemFileIo(), log_dir / kRenamedTopicsFile, 2, [&](CheckpointFields fields) {
+        names[std::string(fields[0])] = std::string(fields[1]);
+        return absl::OkStatus();
+      }));
+  return names;
+}
 
 bool IsEmptyLog(const PartitionLog& log) { return log.log_end_offset() == log.local_log_start_offset(); }
 
@@ -36,12 +51,15 @@ absl::StatusOr<bool> HasBatch(PartitionLog& log, const RecordBatchView& batch) {
 class RangeWriter {
  public:
   RangeWriter(LogManager& logs, PartitionLog& log, IoQueue& queue, const UncopiedRange& range)
-      : logs_(logs), log_(log), queue_(queue), range_(range) {}
+      : logs_(logs), log_(log), queue_(queue), range_(range) {
+    for (const LostCommit& lost : range.lost_commits) first_offsets_[lost.producer_id] = lost.first_offset;
+  }
 
   // Returns the number of records; nullopt: the log has others at these offsets, so they belong elsewhere.
   asio::awaitable<absl::StatusOr<std::optional<int64_t>>> Write(PartitionReader& reader) {
     FetchExchange exchange;
-    for (Offset at = range_.start; at < range_.end;) {
+    const Offset first = range_.lost_commits.empty() ? range_.start : range_.lost_commits.front().first_offset;
+    for (Offset at = first; at < range_.end;) {
       const absl::StatusOr<const PartitionData*> data =
           co_await reader.Read(range_.partition, at, exchange, kReadBytes);
       if (!data.ok()) co_return data.status();
@@ -70,17 +88,27 @@ class RangeWriter {
                    absl::StrCat("cannot write to ", log_.directory().native(), ": ", why.message()));
   }
 
+  bool IsInRange(const RecordBatchView& batch) const {
+    if (batch.next_offset() > range_.start) return true;
+    const auto first = first_offsets_.find(batch.producer_id());
+    return batch.is_transactional() && first != first_offsets_.end() && batch.next_offset() > first->second;
+  }
+
   // Returns the batches of a response that are still to be appended; nullopt: the log has others in their place.
   absl::StatusOr<std::optional<ByteSpan>> Choose(const PartitionData& data, Offset& at) {
     AbortedBatches aborted(data);
-    ByteSpan chosen;
+    chosen_.clear();
     Offset log_end = log_.log_end_offset();
     BatchWalker walker(data.records.bytes);
     while (at < range_.end && walker.Next()) {
       const RecordBatchView batch = walker.batch();
       const bool is_copied = !aborted.Contains(batch) && !batch.is_control();
       if (batch.next_offset() <= at) continue;
-      if (IsEmptyLog(log_) && chosen.empty()) {
+      if (!IsInRange(batch)) {
+        at = batch.next_offset();
+        continue;
+      }
+      if (IsEmptyLog(log_) && chosen_.empty()) {
         SLIP_RETURN_IF_ERROR(StartAt(batch.base_offset()));
         log_end = batch.base_offset();
       }
@@ -92,9 +120,9 @@ class RangeWriter {
       } else {
         const bool is_first = log_.local_log_start_offset() == batch.base_offset();
         // Part of it was copied. Only a log start offset can tell that.
-        if (batch.base_offset() < range_.start && !is_first) return std::nullopt;
+        if (batch.base_offset() < range_.start && !is_first && first_offsets_.empty()) return std::nullopt;
         const ByteSpan bytes = batch.bytes();
-        chosen = chosen.empty() ? bytes : ByteSpan(chosen.data(), chosen.size() + bytes.size());
+        chosen_.insert(chosen_.end(), bytes.begin(), bytes.end());
         log_end = batch.next_offset();
       }
       if (is_copied)
@@ -102,7 +130,7 @@ class RangeWriter {
       at = batch.next_offset();
     }
     SLIP_RETURN_IF_ERROR(walker.status());
-    return chosen;
+    return ByteSpan(chosen_);
   }
 
   absl::Status StartAt(Offset offset) {
@@ -131,10 +159,20 @@ class RangeWriter {
   PartitionLog& log_;
   IoQueue& queue_;
   const UncopiedRange& range_;
+  std::map<int64_t, Offset> first_offsets_;  // of the lost commits, by producer
+  std::vector<std::byte> chosen_;
   int64_t records_ = 0;
 };
 
 }  // namespace
+
+absl::StatusOr<OtherTopicNames> ReadTopicNamesIn(const std::string& cluster_id, const std::filesystem::path& log_dir) {
+  SLIP_ASSIGN_OR_RETURN(OtherTopicNames names, ReadOtherNames(log_dir));
+  if (names.empty()) return names;
+  SLIP_ASSIGN_OR_RETURN(const std::optional<MetaProperties> properties, ReadMetaProperties(SystemFileIo(), log_dir));
+  if (properties && properties->cluster_id == cluster_id) names.clear();
+  return names;
+}
 
 asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::Keep(PartitionReader& reader, UncopiedRange range) {
   ++callers_;
@@ -160,6 +198,8 @@ asio::awaitable<absl::StatusOr<KeptRecords>> UncopiedRecords::KeepInOrder(Partit
     if (const PartitionLog* const there = (*logs)->Find(range.partition);
         there != nullptr && there->topic_id() && AreDifferentTopics(*there->topic_id(), range.topic_id))
       continue;
+    if (const absl::Status noted = NoteOtherName(log_dir, range); !noted.ok())
+      co_return Restate(noted, absl::StatusCode::kFailedPrecondition);
     const absl::StatusOr<PartitionLog*> log = (*logs)->GetOrCreate(range.partition, range.topic_id);
     if (!log.ok()) co_return Restate(log.status(), absl::StatusCode::kFailedPrecondition);
     RangeWriter writer(**logs, **log, queue_, range);
@@ -178,11 +218,30 @@ absl::StatusOr<LogManager*> UncopiedRecords::Open(const std::filesystem::path& l
   return logs.get();
 }
 
+absl::Status UncopiedRecords::NoteOtherName(const std::filesystem::path& log_dir, const UncopiedRange& range) {
+  if (!other_names_.contains(log_dir)) {
+    SLIP_ASSIGN_OR_RETURN(OtherTopicNames stored, ReadOtherNames(log_dir));
+    other_names_[log_dir] = std::move(stored);
+  }
+  OtherTopicNames& names = other_names_[log_dir];
+  const std::string& topic = range.partition.topic;
+  const auto noted = names.find(topic);
+  if (range.other_name == (noted == names.end() ? topic : noted->second)) return absl::OkStatus();
+  names[topic] = range.other_name;
+  std::vector<std::string> entries;
+  entries.reserve(names.size());
+  for (const auto& [name, other] : names) entries.push_back(absl::StrCat(name, " ", other));
+  const absl::Status written = WriteCheckpointText(SystemFileIo(), log_dir / kRenamedTopicsFile, entries);
+  if (!written.ok()) other_names_.erase(log_dir);
+  return written;
+}
+
 absl::Status UncopiedRecords::CloseAll() {
   absl::Status closed;
   for (const auto& [log_dir, logs] : open_)
     if (logs != nullptr) closed.Update(logs->Close());
   open_.clear();
+  other_names_.clear();
   return closed;
 }
 

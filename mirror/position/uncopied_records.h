@@ -10,11 +10,13 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "fetcher/client/partition_reader.h"
 #include "log/append_turn.h"
 #include "log/io/threaded_queue.h"
 #include "log/log_manager.h"
+#include "mirror/position/mirror_position.h"
 
 namespace slipstream {
 
@@ -22,9 +24,17 @@ namespace slipstream {
 struct UncopiedRange {
   std::string cluster_id;  // of the cluster that has them
   TopicPartition partition;
-  Uuid topic_id;  // zero: unknown
+  std::string other_name;  // of its topic, in the cluster that lacks them
+  Uuid topic_id;           // zero: unknown
   Offset start, end;
+  std::vector<LostCommit> lost_commits;  // their batches before `start` belong to it too
 };
+
+// The names that renamed topics have in the cluster that lacks the records, by their names in the log dir.
+using OtherTopicNames = std::map<std::string, std::string>;
+// Returns the names that differ in this cluster: none if the log dir's records came from it, or no failback has written
+// it.
+absl::StatusOr<OtherTopicNames> ReadTopicNamesIn(const std::string& cluster_id, const std::filesystem::path& log_dir);
 
 struct KeptRecords {
   std::filesystem::path log_dir;
@@ -46,6 +56,7 @@ class UncopiedRecords {
  private:
   asio::awaitable<absl::StatusOr<KeptRecords>> KeepInOrder(PartitionReader& reader, const UncopiedRange& range);
   absl::StatusOr<LogManager*> Open(const std::filesystem::path& log_dir, const std::string& cluster_id);
+  absl::Status NoteOtherName(const std::filesystem::path& log_dir, const UncopiedRange& range);
   absl::Status CloseAll();
 
   const std::filesystem::path directory_;
@@ -53,6 +64,7 @@ class UncopiedRecords {
   AppendTurn turn_;
   int callers_ = 0;  // the log dirs are closed after the last one
   std::map<std::filesystem::path, std::unique_ptr<LogManager>> open_;
+  std::map<std::filesystem::path, OtherTopicNames> other_names_;  // of open log dirs
 };
 
 }  // namespace slipstream

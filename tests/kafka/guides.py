@@ -10,6 +10,7 @@ from program_runs import ROOT, program
 PROGRAMS = {
     "slipstream": [program()],
     "kafka-configs": [KAFKA, "--version", "4.4.0", "configs"],
+    "kafka-topics": [KAFKA, "--version", "4.4.0", "topics"],
     "kafka-streams-application-reset": [KAFKA, "--version", "4.4.0", "run", "org.apache.kafka.tools.StreamsResetter"]}
 
 

@@ -20,6 +20,7 @@
 #include "log/control_record.h"
 #include "log/record.h"
 #include "log/status.h"
+#include "mirror/position/uncopied_records.h"
 #include "session/cluster_client.h"
 #include "session/cluster_id.h"
 #include "session/producer/producer.h"
@@ -111,6 +112,12 @@ class Progress {
   int64_t records_ = 0;
 };
 
+// Returns the cluster's partition for one of the log dir.
+TopicPartition InCluster(const TopicPartition& partition, const OtherTopicNames& names) {
+  const auto other = names.find(partition.topic);
+  return other == names.end() ? partition : TopicPartition{other->second, partition.partition};
+}
+
 ProducerRecord CopyOf(const Record& record, const TopicPartition& partition) {
   const auto text = [](const std::optional<ByteSpan>& bytes) {
     return bytes ? std::optional<std::string>(AsText(*bytes)) : std::nullopt;
@@ -125,10 +132,11 @@ ProducerRecord CopyOf(const Record& record, const TopicPartition& partition) {
 
 class LogDirRun {
  public:
-  LogDirRun(BatchSource& source, std::vector<TopicPartition> partitions, bool skips_open_transactions,
-            Producer& producer, Progress& progress)
+  LogDirRun(BatchSource& source, std::vector<TopicPartition> partitions, const OtherTopicNames& names,
+            bool skips_open_transactions, Producer& producer, Progress& progress)
       : source_(source),
         partitions_(std::move(partitions)),
+        names_(names),
         skips_open_transactions_(skips_open_transactions),
         producer_(producer),
         progress_(progress),
@@ -197,11 +205,12 @@ class LogDirRun {
 
   absl::Status SendBatch(const TopicPartition& partition, const RecordBatchView& batch, Offset start) {
     SLIP_ASSIGN_OR_RETURN(const ByteSpan plain, PlainRecords(batch, kPlainBytesMax, storage_));
+    const TopicPartition there = InCluster(partition, names_);
     RecordCursor cursor(batch, plain);
     while (cursor.Next()) {
       const Offset offset = cursor.record().offset;
       if (offset < start) continue;
-      SLIP_RETURN_IF_ERROR(producer_.Send(CopyOf(cursor.record(), partition),
+      SLIP_RETURN_IF_ERROR(producer_.Send(CopyOf(cursor.record(), there),
                                           [this, partition, offset](const absl::StatusOr<RecordMetadata>& result) {
                                             progress_.OnResult(partition, offset, result.status());
                                           }));
@@ -211,6 +220,7 @@ class LogDirRun {
 
   BatchSource& source_;
   const std::vector<TopicPartition> partitions_;
+  const OtherTopicNames& names_;
   const bool skips_open_transactions_;
   Producer& producer_;
   Progress& progress_;
@@ -225,13 +235,17 @@ class LogDirRun {
 // keys.
 absl::StatusOr<std::vector<TopicPartition>> PartitionsToWrite(const BatchSource& source, const std::string& topic,
                                                               const TopicPatterns& exclude,
+                                                              const OtherTopicNames& names,
                                                               const ClusterMetadata& cluster) {
   std::vector<TopicPartition> chosen;
   for (const TopicPartition& partition : source.partitions()) {
     SLIP_ASSIGN_OR_RETURN(const bool is_excluded, exclude.Matches(partition.topic));
-    if (is_excluded || (!topic.empty() && partition.topic != topic)) continue;
-    if (!cluster.LeaderOf(partition))
-      return absl::NotFoundError(absl::StrCat("the cluster has no partition ", partition.ToString(),
+    const TopicPartition there = InCluster(partition, names);
+    SLIP_ASSIGN_OR_RETURN(const bool is_excluded_there, exclude.Matches(there.topic));
+    if (is_excluded || is_excluded_there || (!topic.empty() && partition.topic != topic && there.topic != topic))
+      continue;
+    if (!cluster.LeaderOf(there))
+      return absl::NotFoundError(absl::StrCat("the cluster has no partition ", there.ToString(),
                                               ", or does not show it to this user; nothing was written"));
     chosen.push_back(partition);
   }
@@ -240,13 +254,15 @@ absl::StatusOr<std::vector<TopicPartition>> PartitionsToWrite(const BatchSource&
   return chosen;
 }
 
-void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const Progress& progress, bool json) {
+void PrintPartitionsToWrite(const std::vector<TopicPartition>& partitions, const OtherTopicNames& names,
+                            const Progress& progress, bool json) {
   for (const TopicPartition& partition : partitions) {
     const int64_t from = progress.WrittenTo(partition).value;
+    const std::string name = partition.ToString(), there = InCluster(partition, names).ToString();
     if (json)
-      PrintJsonLine({{"type", "partition"}, {"partition", partition.ToString()}, {"from_offset", from}});
+      PrintJsonLine({{"type", "partition"}, {"partition", name}, {"from_offset", from}});
     else
-      PrintTo(stdout, "{} would be written from offset {}\n", partition.ToString(), from);
+      PrintTo(stdout, "{} would be written{} from offset {}\n", name, there == name ? "" : " to " + there, from);
   }
 }
 
@@ -264,22 +280,28 @@ absl::Status ProduceLogDir(const ProduceFlags& flags, ProducerConfig config) {
   ClusterClient cluster(io, config.bootstrap, config.client);
   const absl::StatusOr<std::string> cluster_id = FindClusterId(io, cluster, config.on_trouble);
   if (!cluster_id.ok()) return CannotStart(cluster_id.status());
-  SLIP_ASSIGN_OR_RETURN(
-      auto partitions,
-      WithExitCode(PartitionsToWrite(*source, flags.topic, exclude, cluster.metadata()), ExitCode::kCannotStart));
+  OtherTopicNames names;
+  for (const std::string& log_dir : SplitPaths(SystemFileIo(), flags.from_log_dir)) {
+    SLIP_ASSIGN_OR_RETURN(OtherTopicNames more,
+                          WithExitCode(ReadTopicNamesIn(*cluster_id, log_dir), ExitCode::kCannotStart));
+    names.merge(more);
+  }
+  SLIP_ASSIGN_OR_RETURN(auto partitions,
+                        WithExitCode(PartitionsToWrite(*source, flags.topic, exclude, names, cluster.metadata()),
+                                     ExitCode::kCannotStart));
   const std::filesystem::path path = std::filesystem::path(SplitPaths(SystemFileIo(), flags.from_log_dir).front()) /
                                      absl::StrCat("produced-to-", *cluster_id, "-offset-checkpoint");
   SLIP_ASSIGN_OR_RETURN(OffsetCheckpoint before,
                         WithExitCode(ReadOffsetCheckpoint(SystemFileIo(), path), ExitCode::kCannotStart));
   Progress progress(path, std::move(before));
   if (flags.dry_run) {
-    PrintPartitionsToWrite(partitions, progress, flags.format == "json");
+    PrintPartitionsToWrite(partitions, names, progress, flags.format == "json");
     return absl::OkStatus();
   }
   if (const absl::Status saved = progress.Save(); !saved.ok())
     return WithExitCode(Annotate(saved, "cannot note what is written"), ExitCode::kCannotStart);
   SLIP_ASSIGN_OR_RETURN(const auto producer, WithExitCode(Producer::Create(std::move(config)), ExitCode::kUsage));
-  LogDirRun run(*source, std::move(partitions), flags.skips_open_transactions, *producer, progress);
+  LogDirRun run(*source, std::move(partitions), names, flags.skips_open_transactions, *producer, progress);
   SLIP_RETURN_IF_ERROR(run.Run());
   const int64_t records = progress.records();
   if (flags.format == "json")

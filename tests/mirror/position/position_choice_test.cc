@@ -81,6 +81,10 @@ MirrorPosition WithoutLastRecord(MirrorPosition position) {
   position.foreign = 1;
   return position;
 }
+MirrorPosition WithLostCommit(MirrorPosition position) {
+  position.lost_commits.push_back({7, Offset{150}});
+  return position;
+}
 const Choices kWaysBack = {{"back", Finds(&PositionEvidence::way_back, JumpTo(600))},
                            {"back-ahead", Finds(&PositionEvidence::way_back, JumpTo(600, kAhead))},
                            {"back-ahead-gap", Finds(&PositionEvidence::way_back, With(JumpTo(600, kAhead), {kGap}))}};
@@ -93,8 +97,12 @@ const Choices kNotes = {
     {"note-others-own", Noted(With(JumpTo(500, kOthersWrote), {kBreak, &MirrorPosition::has_own_behind}))},
     {"note-others-51", Noted(AfterOthers(51))},
     {"note-outdated", Noted(std::nullopt)}};
-const Choices kOffsets = {{"same", Finds(&PositionEvidence::same_offsets, JumpTo(300))},
-                          {"same-ahead", Finds(&PositionEvidence::same_offsets, JumpTo(200, kAhead))}};
+const Choices kOffsets = {
+    {"same", Finds(&PositionEvidence::same_offsets, JumpTo(300))},
+    {"same-ahead", Finds(&PositionEvidence::same_offsets, JumpTo(200, kAhead))},
+    {"same-lost-commit", Finds(&PositionEvidence::same_offsets, WithLostCommit(JumpTo(550, kAhead)))},
+    {"same-own-end",
+     Finds(&PositionEvidence::same_offsets, With(JumpTo(200, kAhead), {&MirrorPosition::has_own_end}))}};
 const Choices kRepairs = {{"repair", Finds(&PositionEvidence::repaired, With(JumpTo(400), {kBreak}))}};
 const Choices kRecords = {{"equal", Compared(At(550))},
                           {"equal-late", Compared(At(700))},
@@ -236,6 +244,9 @@ TEST(PositionChoice, EachSituationHasItsPosition) {
       {{"same-ahead", "equal-compacted"}, "200 jump ahead?"},
       {{"same-ahead", "equal-gap"}, "200 jump ahead?"},
       {{"same-ahead", "expired"}, "200 jump ahead?"},
+      {{"same-lost-commit", "equal"}, "550 jump ahead?"},
+      {{"same-lost-commit", "equal-late"}, "700"},
+      {{"same-own-end", "equal-late"}, "200 jump ahead?"},
       // Topics without ids.
       {{"note", "last-same"}, "500 by-note"},
       {{"note", "last-gone"}, "500 by-note unproved"},

@@ -1,0 +1,198 @@
+"""A failback after a link. The source is the promoted copy, and the target has the original."""
+
+import itertools
+import re
+import shlex
+from typing import NamedTuple
+
+from test_runs import ABORT, COMMIT, CONTROL, TRANSACTIONAL
+from two_leaders import TwoLeadersTestCase
+
+# isort: split
+from kafka_wire import crc32c, data, int8, int16, int32, int64, varint
+from messages import FETCH
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from records import TIMESTAMP
+
+# What becomes of a producer's transaction at the old source. The link has copied it, half of it, or nothing.
+FATES = [None, ("whole", COMMIT), ("whole", ABORT), ("half", COMMIT), ("half", ABORT), ("nothing", COMMIT), ("half", "undecided")]
+# What compaction has left of the transactions that promote has aborted.
+LEFT = ["all", "later batches", "markers", "nothing"]
+
+
+class Batch(NamedTuple):
+    key: bytes
+    value: bytes
+    producer: int = -1
+    sequence: int = -1
+    attributes: int = 0
+    time_ms: int = TIMESTAMP
+
+    def at(self, offset):
+        record = int8(0) + varint(0) + varint(0) + varint(len(self.key)) + self.key + varint(len(self.value)) + self.value + varint(0)
+        producer = int64(self.producer) + int16(min(self.producer, 0)) + int32(self.sequence)
+        content = int16(self.attributes) + int32(0) + 2 * int64(self.time_ms) + producer + int32(1) + varint(len(record)) + record
+        return int64(offset) + data(int32(0) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
+
+
+def plain(value):
+    return Batch(value.encode(), value.encode())
+
+
+def row(producer, sequence):
+    value = b"row %d of %d" % (sequence, producer)
+    return Batch(value, value, producer, sequence, TRANSACTIONAL)
+
+
+def marker(producer, outcome, time_ms=TIMESTAMP):
+    return Batch(outcome, int16(0) + int32(0), producer, -1, TRANSACTIONAL | CONTROL, time_ms)
+
+
+def aborted_by_promote(producer):
+    return marker(producer, ABORT, TIMESTAMP + 1)
+
+
+def committed(log):
+    """Returns the values that a consumer with read_committed gets. None in a log is an offset without a batch."""
+    batches = [batch for batch in log if batch]
+
+    def is_committed(at):
+        ends = (later.key for later in batches[at:] if later.attributes & CONTROL and later.producer == batches[at].producer)
+        return not batches[at].attributes or next(ends) == COMMIT
+
+    return [batch.value.decode() for at, batch in enumerate(batches) if not batch.attributes & CONTROL and is_committed(at)]
+
+
+class Failover:
+    """The two logs of a partition. Each producer has committed one transaction before, so its sequence does not begin at 0."""
+
+    def __init__(self, fates, left, ends_with_plain):
+        self.name = f"{fates}, {left} left, {ends_with_plain=}"
+        fates = {producer: fate for producer, fate in enumerate(fates, 7) if fate}
+        self.copied = [producer for producer, (part, _) in fates.items() if part != "nothing"]
+        self.lost = [producer for producer in self.copied if fates[producer][1] != ABORT]
+        before = [plain("first"), *(batch for producer in fates for batch in (row(producer, 0), marker(producer, COMMIT)))]
+        first, second = ([row(producer, sequence) for producer in self.copied] for sequence in (1, 2))
+        common = [*before, *first, plain("between"), *second, *[plain("last")] * ends_with_plain]
+        rest = [row(producer, 3 if part == "half" else 1) for producer, (part, _) in fates.items() if part != "whole"]
+        self.old = [*common, *rest, *(marker(producer, end) for producer, (_, end) in fates.items() if end != "undecided")]
+        self.decisions = [marker(producer, COMMIT) for producer, (_, end) in fates.items() if end == "undecided"]
+        aborts = [aborted_by_promote(producer) for producer in reversed(self.copied)]
+        removed = {"all": [], "later batches": first, "markers": first + second, "nothing": first + second + aborts}[left]
+        self.new = [None if batch in removed else batch for batch in (*common, *aborts, plain("after"))]
+        self.uncopied = [value for value in committed(self.old + self.decisions) if value not in committed(self.new)]
+
+
+class FailbackTest(TwoLeadersTestCase):
+    def with_logs(self, cluster, topics, *flags):
+        """Returns the cluster after a restart. `topics` has a list of logs for each name."""
+        for topic in set(topics) - set(cluster.topics()):
+            cluster.create(topic, len(topics[topic]))
+        cluster.run.terminate()
+        (cluster.log_dir / ".kafka_cleanshutdown").unlink()
+        (cluster.log_dir / "recovery-point-offset-checkpoint").unlink()
+        for topic, logs in topics.items():
+            for number, log in enumerate(logs):
+                directory = cluster.log_dir / f"{topic}-{number}"
+                for snapshot in directory.glob("*.snapshot"):
+                    snapshot.unlink()
+                (directory / f"{0:020}.log").write_bytes(b"".join(batch.at(offset) for offset, batch in enumerate(log) if batch))
+        return self.lead(cluster.log_dir.name, *flags)
+
+    def fail_over(self, old, new):
+        self.target, self.source = self.with_logs(self.target, {"orders": [old]}), self.with_logs(self.source, {"orders": [new]})
+
+    def mirror_args(self, *extra):
+        return super().mirror_args("--uncopied-dir", self.work / self._testMethodName / "it's saved", *extra)
+
+    def replay(self, run, *extra):
+        """Runs the command that the mirror has printed."""
+        (command,) = re.findall(r"too: slipstream (.*)", run.stderr)
+        return self.check(EXIT_DONE, *shlex.split(command), *extra)
+
+    def test_each_committed_record_reaches_both_clusters(self):
+        cases = {"kept": [], "compacted": []}
+        for fates, left, ends_with_plain in itertools.product(itertools.combinations_with_replacement(FATES, 2), LEFT, (False, True)):
+            cases["kept" if left == "all" else "compacted"].append(Failover(fates, left, ends_with_plain))
+        partitions = [(topic, number, case) for topic in cases for number, case in enumerate(cases[topic])]
+
+        def logs(of):
+            return {topic: [of(case) for case in cases[topic]] for topic in cases}
+
+        self.source = self.with_logs(self.source, logs(lambda case: case.new))
+        self.source.set("compacted", "cleanup.policy", "compact")
+        self.target = self.with_logs(self.target, logs(lambda case: case.old))
+        waiting = self.start(*self.mirror_args("--start-at", "common-end"))
+        undecided = {f"{topic}-{number}" for topic, number, case in partitions if case.decisions}
+        wait_until(lambda: set(re.findall(r"(\S+) waits: a transaction is still open", waiting.stderr)) == undecided
+                   and "never copied" in waiting.stderr, lambda: f"a wait for each undecided transaction: {waiting}")
+        waiting.kill()
+        self.target = self.with_logs(self.target, logs(lambda case: case.old + case.decisions))
+        run = self.mirror("--start-at", "common-end")
+        self.replay(run)
+        said = dict(re.findall(r"(\S+): (\d+ records? of the target .*)", run.stderr))
+        for topic, number, case in partitions:
+            with self.subTest(case.name):
+                self.assertEqual(list(self.source.read(topic, number).values())[sum(map(bool, case.new)):], case.uncopied)
+                self.assertEqual(list(self.target.read(topic, number).values())[len(case.old + case.decisions):], ["after"])
+                line = said.get(f"{topic}-{number}", "0")
+                self.assertEqual(int(line.split()[0]), len(case.uncopied))
+                self.assertEqual([int(producer) for producer in re.findall(r"producer (\d+) from offset", line)], case.lost)
+
+    def gate(self, expected, source, target):
+        return self.check(expected, "verify", "--complete", "--source", source.proxy.address, "--target", target.proxy.address,
+                          "--topic", "orders").stdout
+
+    def test_a_lost_commit_stops_the_mirror_and_is_never_proven(self):
+        """The last records of both logs are the same, or an application has produced the transaction again."""
+        common = [row(7, 0), *(plain(f"common {number}") for number in range(20))]
+        self.fail_over([*common, marker(7, COMMIT)], [*common, aborted_by_promote(7), plain("after")])
+        self.assertIn("orders-0 has records that were never copied: 1 transaction that only the target has committed "
+                      "(producer 7 from offset 0). ", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.gate(EXIT_DIVERGENCE, self.source, self.target)
+        self.mirror("--start-at", "common-end")
+        self.assertRegex(self.gate(EXIT_DONE, self.source, self.target), "excused +1 partition")
+        self.gate(EXIT_DIVERGENCE, self.target, self.source)
+
+    def test_records_that_were_produced_again_pass_for_no_copies(self):
+        rows = [row(7, sequence) for sequence in range(20)]
+        again = [batch._replace(producer=8) for batch in (*rows, marker(7, COMMIT))]
+        self.fail_over([*rows, marker(7, COMMIT)], [*rows[:2], aborted_by_promote(7), plain("after"), *again])
+        self.assertIn("never copied: offsets 2 to 20, and 1 transaction", self.mirror(expected=EXIT_RUNTIME).stderr)
+
+    def test_an_abort_marker_alone_shows_the_copy(self):
+        self.fail_over([row(7, 0), row(7, 1), marker(7, COMMIT)], [None, None, aborted_by_promote(7), plain("after")])
+        self.assertIn("2 records written", self.replay(self.mirror("--start-at", "common-end")).stdout)
+
+    def test_older_records_are_not_read(self):
+        """The producer's previous transaction lies before them."""
+        common = [row(7, 0), marker(7, COMMIT), *(plain(f"{number:100}") for number in range(1000)), row(7, 1), plain("last")]
+        self.fail_over([*common, marker(7, COMMIT)], [*common, aborted_by_promote(7), plain("after")])
+        offsets = []
+
+        def note(call):
+            offsets.extend(partition["offset"] for topic in call.request["topics"] for partition in topic["partitions"])
+            return call.forward()
+
+        self.source.proxy.rules = self.target.proxy.rules = {FETCH: note}
+        self.assertIn("(producer 7 from offset 1002)", self.mirror(expected=EXIT_RUNTIME).stderr)
+        self.assertGreater(min(offsets), 900)
+
+    def test_saved_records_know_both_names(self):
+        self.target = self.with_logs(self.target, {"sales": [[plain("common"), plain("lost")]]})
+        self.source = self.with_logs(self.source, {"orders": [[plain("common"), plain("after")]], "sales": [[plain("unrelated")]]})
+        run = self.mirror("--exclude", "sales", "--rename", "orders=sales", "--start-at", "common-end")
+        self.assertIn("lost", self.check(EXIT_DONE, "dump", "--deep", re.search("and so does (.*)", run.stderr)[1]).stdout)
+        for name in "sales", "orders":
+            self.assertIn("sales-0 would be written to orders-0", self.replay(run, "--dry-run", "--topic", name).stdout)
+        self.replay(run)
+        self.assertEqual([list(self.source.read(topic, 0).values()) for topic in ("orders", "sales")], [["common", "after", "lost"], ["unrelated"]])
+        log_dir = shlex.split(re.search("--from-log-dir (.*)", run.stderr)[1])[0]
+        self.check(EXIT_DONE, "produce", "--bootstrap-server", self.target.proxy.address, "--from-log-dir", log_dir)
+        self.assertEqual(list(self.target.read("sales", 0).values()), ["common", "lost", "after", "lost"], "its own cluster knows the old name")
+
+    def test_each_run_names_a_replaced_timestamp_type(self):
+        self.fail_over([plain("common")], [plain("common"), plain("after")])
+        self.target.set("orders", "message.timestamp.type", "LogAppendTime")
+        for _ in range(3):
+            self.assertEqual(self.mirror().stderr.count("orders: the target had message.timestamp.type=LogAppendTime"), 1)
