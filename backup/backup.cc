@@ -197,9 +197,9 @@ asio::awaitable<absl::Status> Backup::Watch() {
 }
 
 bool Backup::ReportTroubledPartitions() {
-  if (troubles_ended_ == parts_->source.troubles()) return false;
   bool any_has_trouble = false;
-  for (const auto& [name, partition] : partitions()) {
+  for (SourcePartition* const partition : parts_->source.TakeTroubled()) {
+    const TopicPartition& name = partition->name;
     const absl::Status& trouble = partition->trouble;
     any_has_trouble |= !trouble.ok();
     const bool is_due = !trouble.ok() && Steady::now() - partition->trouble_since >= kQuietTrouble &&
@@ -211,7 +211,6 @@ bool Backup::ReportTroubledPartitions() {
     if (trouble.ok() && std::exchange(partition->trouble_is_reported, false))
       reporter_.Report(name, {NoticeKind::kLeader, NoticeSeverity::kInfo, "backed up again"});
   }
-  if (!any_has_trouble) troubles_ended_ = parts_->source.troubles();
   return any_has_trouble;
 }
 

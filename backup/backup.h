@@ -92,7 +92,6 @@ class Backup {
   size_t moments_held_ = 0;
   int failed_audits_ = 0;
   uint64_t lost_ranges_ = 0;
-  uint64_t troubles_ended_ = 0;                                    // SourceTopics::troubles when no partition had one
   absl::Status recheck_;                                           // why it has not read all objects
   int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing

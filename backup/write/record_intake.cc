@@ -57,8 +57,9 @@ absl::Status ReadFromStore(ObjectStore& store, LastRecords& records) {
 }  // namespace
 
 RecordIntake::RecordIntake(asio::io_context& io, const BackupConfig& config, const ClusterMetadata& source, Sinks sinks,
-                           std::function<void()> on_trouble)
+                           FailureSink on_failure, std::function<void()> on_trouble)
     : sinks_(sinks),
+      on_failure_(std::move(on_failure)),
       on_trouble_(std::move(on_trouble)),
       consumers_(io, ConsumerOfBackup(config), config.threads, source,
                  {.events = *this,
@@ -133,7 +134,7 @@ void RecordIntake::Warn(const std::string& line) {
 }
 
 void RecordIntake::Fail(SourcePartition& partition, const absl::Status& why) {
-  partition.NoteTrouble(why);
+  on_failure_(partition, why);
   partition.cursor.Withdraw();
   partition.DoubtLeader();
   on_trouble_();

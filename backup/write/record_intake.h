@@ -26,9 +26,12 @@ class RecordIntake : private Consumer::Events {
     asio::thread_pool& pool;  // for the calls of the store
   };
 
+  using FailureSink = std::function<void(SourcePartition&, const absl::Status&)>;
+
+  // `on_failure`: why a partition is not copied.
   // `on_trouble`: partitions were withdrawn. Their owner refreshes the metadata, and assigns them again.
   RecordIntake(asio::io_context& io, const BackupConfig& config, const ClusterMetadata& source, Sinks sinks,
-               std::function<void()> on_trouble);
+               FailureSink on_failure, std::function<void()> on_trouble);
 
   // Fetches the partition from its leader. One that was withdrawn begins by comparing its last batch.
   void Assign(SourcePartition& partition);
@@ -52,6 +55,7 @@ class RecordIntake : private Consumer::Events {
   asio::awaitable<void> ReadLastRecords();
 
   const Sinks sinks_;
+  const FailureSink on_failure_;
   const std::function<void()> on_trouble_;
   FetchThreads consumers_;
   std::vector<std::shared_ptr<SourcePartition>> unread_;  // they wait for ReadLastRecords

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "backup/topic_history.h"
@@ -11,6 +12,7 @@ namespace slipstream {
 namespace {
 
 constexpr std::chrono::hours kMonth{31 * 24};
+constexpr std::chrono::milliseconds kLeaderlessPausePerPartition{1};
 
 void ApplySettings(const DescribedTopic& topic, SourcePartition& partition) {
   std::vector<std::string> problems;
@@ -43,14 +45,14 @@ SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscri
                            RecordIntake::Sinks sinks)
     : tasks_(owner),
       source_(source),
+      refresh_interval_(config.client.metadata_max_age),
       spool_(sinks.spool),
       reporter_(sinks.reporter),
       describer_(owner.io(), config.client, source.metadata()),
-      intake_(owner.io(), config, source.metadata(), sinks,
-              [this] {
-                ++troubles_;
-                source_.RefreshSoon();
-              }),
+      intake_(
+          owner.io(), config, source.metadata(), sinks,
+          [this](SourcePartition& partition, const absl::Status& why) { NoteTrouble(partition, why); },
+          [this] { source_.RefreshSoon(); }),
       offsets_(tasks_, config.client, source.metadata(), "source") {
   tasks_.CloseOnCancel(describer_);
   tasks_.CloseOnCancel(intake_);
@@ -105,8 +107,7 @@ asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update
   if (absl::IsFailedPrecondition(refreshed)) {  // another cluster responds
     for (const auto& [name, partition] : partitions_) {
       if (partition->cursor.is_fetched() || partition->trouble == refreshed) continue;
-      ++troubles_;
-      partition->NoteTrouble(refreshed);
+      NoteTrouble(*partition, refreshed);
       partition->trouble_is_reported = false;
     }
   }
@@ -117,6 +118,7 @@ asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update
   const absl::Status described = co_await Describe(with_settings);
   wants_settings_ |= with_settings && !described.ok();
   if (tasks_.cancelled()) co_return described;
+  source_.SetRefreshInterval(refresh_interval_);
   for (const auto& [name, partition] : partitions_) Assign(*partition);
   co_return described;
 }
@@ -237,13 +239,12 @@ void SourceTopics::Assign(SourcePartition& partition) {
     // Without DESCRIBE fetches may still work, but no restore point can have the topic.
     if (source_.FateOf(topic) == TopicFate::kForbidden) partition.cursor.Withdraw();
     if (partition.cursor.is_fetched()) return;  // its leader still responds, so the metadata is behind
-    source_.RefreshSoon();
+    AskForLeaderAgain(partition);
     if (absl::IsPermissionDenied(partition.trouble)) return;  // the first reason stays
-    ++troubles_;
-    partition.NoteTrouble(
-        source_.FateOf(topic) == TopicFate::kForbidden
-            ? source_.Forbidden(topic)
-            : absl::UnavailableError(leader ? "it has no leader" : "the source does not list it now"));
+    NoteTrouble(partition,
+                source_.FateOf(topic) == TopicFate::kForbidden
+                    ? source_.Forbidden(topic)
+                    : absl::UnavailableError(leader ? "it has no leader" : "the source does not list it now"));
     return;
   }
   if (partition.leader != leader->leader || partition.leader_epoch != leader->leader_epoch) {
@@ -254,6 +255,33 @@ void SourceTopics::Assign(SourcePartition& partition) {
   partition.leader = leader->leader;
   partition.leader_epoch = leader->leader_epoch;
   intake_.Assign(partition);
+}
+
+// A refresh visits all partitions. So once an election would have ended, refreshes are 10 s apart for 10,000
+// partitions. Moments and the trouble of other partitions still get theirs at once.
+void SourceTopics::AskForLeaderAgain(const SourcePartition& partition) {
+  const std::chrono::milliseconds pause = kLeaderlessPausePerPartition * std::ssize(partitions_);
+  const bool may_be_election =
+      partition.trouble.ok() || std::chrono::steady_clock::now() - partition.trouble_since < kElectionPatience;
+  if (may_be_election || pause <= kRetryBackoffMax)
+    source_.RefreshSoon();
+  else
+    source_.SetRefreshInterval(std::min(pause, refresh_interval_));
+}
+
+void SourceTopics::NoteTrouble(SourcePartition& partition, const absl::Status& why) {
+  partition.NoteTrouble(why);
+  troubled_.insert(partition.name);
+}
+
+std::vector<SourcePartition*> SourceTopics::TakeTroubled() {
+  std::vector<SourcePartition*> troubled;
+  for (auto name = troubled_.begin(); name != troubled_.end();) {
+    const auto found = partitions_.find(*name);
+    if (found != partitions_.end()) troubled.push_back(found->second.get());
+    name = found == partitions_.end() || found->second->trouble.ok() ? troubled_.erase(name) : std::next(name);
+  }
+  return troubled;
 }
 
 }  // namespace slipstream

@@ -2,10 +2,12 @@
 // from its leader.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "backup/backup_config.h"
 #include "backup/source_describer.h"
@@ -45,7 +47,8 @@ class SourceTopics final : private Subscription::Events {
   // epoch.
   uint64_t changes() const { return changes_; }
   uint64_t elections() const { return elections_; }
-  uint64_t troubles() const { return troubles_; }  // grows whenever a partition may have got trouble
+  // Returns the partitions that have trouble, and once more those whose trouble has ended. Visits no others.
+  std::vector<SourcePartition*> TakeTroubled();
   // Returns kOutOfRange if a topic was deleted while this run still lacked some of its records.
   const absl::Status& loss() const { return loss_; }
   SourceDescriber& describer() { return describer_; }
@@ -60,19 +63,23 @@ class SourceTopics final : private Subscription::Events {
   void LeaveOutUnreadable();
   asio::awaitable<absl::Status> Describe(bool all);
   void Assign(SourcePartition& partition);
+  void NoteTrouble(SourcePartition& partition, const absl::Status& why);
+  void AskForLeaderAgain(const SourcePartition& partition);
 
   TaskGroup tasks_;
   Subscription& source_;
+  const std::chrono::milliseconds refresh_interval_;  // while each partition has a leader
   Spool& spool_;
   NoticeReporter& reporter_;
   SourceDescriber describer_;
   std::map<std::string, DescribedTopic> topics_;
   SourcePartitions partitions_;
-  std::set<std::string> described_;   // in this run, with success or not
-  std::set<std::string> unreadable_;  // internal topics
+  std::set<std::string> described_;    // in this run, with success or not
+  std::set<std::string> unreadable_;   // internal topics
+  std::set<TopicPartition> troubled_;  // for TakeTroubled
   RecordIntake intake_;
   PartitionReader offsets_;
-  uint64_t changes_ = 0, elections_ = 0, deletions_ = 0, troubles_ = 0;
+  uint64_t changes_ = 0, elections_ = 0, deletions_ = 0;
   absl::Status loss_;
   bool wants_settings_ = false;
 };
