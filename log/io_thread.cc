@@ -3,11 +3,8 @@
 #include <absl/strings/str_cat.h>
 #include <pthread.h>
 
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include <condition_variable>
-#include <mutex>
 #include <stdexcept>
 #include <utility>
 
@@ -33,20 +30,6 @@ absl::StatusOr<std::unique_ptr<IoThread>> IoThread::Start(std::string name) {
 void IoThread::Join() {
   io_.stop();
   if (thread_.joinable()) thread_.join();
-}
-
-void IoThread::Call(const std::function<void()>& work) {
-  std::mutex mutex;
-  std::condition_variable returned;
-  bool has_returned = false;
-  asio::post(io_, [&] {
-    work();
-    const std::scoped_lock lock(mutex);
-    has_returned = true;
-    returned.notify_one();
-  });
-  std::unique_lock lock(mutex);
-  returned.wait(lock, [&] { return has_returned; });
 }
 
 }  // namespace slipstream

@@ -6,7 +6,6 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -24,9 +23,6 @@ class IoThread {
   IoThread& operator=(const IoThread&) = delete;
 
   asio::io_context& io() { return io_; }  // other threads may only post to it
-  // Runs `work` on the thread, and blocks until it has returned. So it may use the caller's data.
-  // REQUIRES: another thread calls this, and the thread never waits for that one.
-  void Call(const std::function<void()>& work);
   // Ends the thread after its present handler, and drops the others. So end all coroutines on it first.
   void Join();
 

@@ -9,7 +9,8 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kNeededThreadsMax = 16;  // each has its own connections to all brokers
+constexpr size_t kNeededThreadsMax = 16;    // each has its own connections to all brokers
+constexpr double kShareWithRoomMax = 0.55;  // a thread with more takes no partitions
 
 std::chrono::nanoseconds CpuTimeOfThisThread() {
   timespec time{};
@@ -33,6 +34,20 @@ double ThreadLoad::TakeShare() {
   const std::chrono::duration<double> passed = now - std::exchange(since_, now);
   const std::chrono::duration<double> worked = used - std::exchange(used_, used);
   return passed.count() > 0 ? std::min(1.0, worked / passed) : 0;
+}
+
+std::optional<ThreadRelief> PlanRelief(std::span<const ThreadWork> threads, size_t threads_max) {
+  const auto need = [](const ThreadWork& thread) {
+    return std::pair<size_t, double>(ThreadLoad::IsOverloaded(thread.share) ? thread.partitions : 0, thread.share);
+  };
+  const auto most = std::ranges::max_element(threads, {}, need);
+  if (need(*most).first < 2) return std::nullopt;
+  const auto from = static_cast<size_t>(most - threads.begin());
+  const auto least = std::ranges::min_element(threads, {}, &ThreadWork::share);
+  if (least->share <= kShareWithRoomMax)
+    return ThreadRelief{from, static_cast<size_t>(least - threads.begin()), least->share};
+  if (threads.size() < threads_max) return ThreadRelief{from, threads.size(), 0};
+  return std::nullopt;
 }
 
 }  // namespace slipstream

@@ -4,6 +4,9 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
 
 namespace slipstream {
 
@@ -28,5 +31,21 @@ class ThreadLoad {
   std::chrono::steady_clock::time_point since_;
   std::chrono::nanoseconds used_;
 };
+
+struct ThreadWork {
+  double share = 0;                                        // of a core
+  size_t partitions = std::numeric_limits<size_t>::max();  // that are busy, if the caller counts them
+};
+
+struct ThreadRelief {
+  size_t from = 0, to = 0;  // `to` may be a thread that does not run yet: the next one
+  double to_share = 0;      // of a core, that `to` uses already
+  bool operator==(const ThreadRelief&) const = default;
+};
+
+// Returns which overloaded thread gives partitions to which other one: the one with the most partitions, and then with
+// the highest share. nullopt: no thread with two partitions is overloaded, or none could take more.
+// REQUIRES: there is a thread.
+std::optional<ThreadRelief> PlanRelief(std::span<const ThreadWork> threads, size_t threads_max);
 
 }  // namespace slipstream

@@ -11,7 +11,6 @@
 namespace slipstream {
 namespace {
 
-constexpr double kShareWithRoomMax = 0.55;
 // A thread looks idle while it connects, and compares the last batches.
 constexpr int kWindowsAfterTransfer = 1;
 
@@ -26,20 +25,9 @@ bool MayChangeThread(const SourcePartition& partition) {
 
 }  // namespace
 
-std::optional<FetchTransfer> PlanFetchTransfer(std::span<const FetchThreadLoad> loads, size_t threads_max) {
-  const auto relievable = [](const FetchThreadLoad& load) {
-    return ThreadLoad::IsOverloaded(load.share) ? load.partitions : 0;
-  };
-  const auto from = std::ranges::max_element(loads, {}, relievable);
-  if (relievable(*from) < 2) return std::nullopt;
-  auto to = std::ranges::min_element(loads, {}, &FetchThreadLoad::share);
-  if (to->share > kShareWithRoomMax) {
-    if (loads.size() >= threads_max) return std::nullopt;
-    to = loads.end();
-  }
-  const double part = (1 - (to == loads.end() ? 0 : to->share) / from->share) / 2;
-  return FetchTransfer{static_cast<size_t>(from - loads.begin()), static_cast<size_t>(to - loads.begin()),
-                       std::max<size_t>(static_cast<size_t>(part * static_cast<double>(from->partitions)), 1)};
+size_t CountForRelief(const ThreadWork& overloaded, double other_share) {
+  const double part = (1 - other_share / overloaded.share) / 2;
+  return std::max<size_t>(static_cast<size_t>(part * static_cast<double>(overloaded.partitions)), 1);
 }
 
 FetchThreads::FetchThreads(asio::io_context& io, ConsumerConfig consumer, int32_t threads,
@@ -108,11 +96,11 @@ asio::awaitable<void> FetchThreads::Tend() {
   InterruptibleSleep pause(tasks_);
   int windows_to_skip = 1;  // the first measurement reaches back to before the records
   while (std::exchange(has_full_response_, false)) {
-    std::vector<FetchThreadLoad> loads;
+    std::vector<ThreadWork> loads;
     for (Thread& thread : threads_) {
       asio::io_context& io = thread.other == nullptr ? io_ : thread.other->io();
       const double share = co_await asio::co_spawn(io, MeasureFetchThread(thread.load), asio::use_awaitable);
-      loads.push_back({.share = share});
+      loads.push_back({.share = share, .partitions = 0});
     }
     if (tasks_.cancelled()) break;
     for (auto busy = busy_.begin(); busy != busy_.end();) {
@@ -126,8 +114,8 @@ asio::awaitable<void> FetchThreads::Tend() {
     }
     if (windows_to_skip > 0) {
       --windows_to_skip;
-    } else if (const std::optional<FetchTransfer> transfer = PlanFetchTransfer(loads, threads_max_)) {
-      Transfer(*transfer);
+    } else if (const std::optional<ThreadRelief> relief = PlanRelief(loads, threads_max_)) {
+      Transfer(*relief, CountForRelief(loads[relief->from], relief->to_share));
       windows_to_skip = kWindowsAfterTransfer;
     }
     for (auto& [partition, busy] : busy_) busy.bytes = 0;
@@ -138,16 +126,16 @@ asio::awaitable<void> FetchThreads::Tend() {
 }
 
 // The busiest partition stays. Otherwise one that takes a whole core would change threads for ever.
-void FetchThreads::Transfer(const FetchTransfer& transfer) {
-  if (transfer.to == threads_.size() && !AddThread()) return;
+void FetchThreads::Transfer(const ThreadRelief& relief, size_t partitions) {
+  if (relief.to == threads_.size() && !AddThread()) return;
   std::vector<const BusyPartition*> candidates;
   for (const auto& [partition, busy] : busy_)
-    if (*partition->thread == transfer.from) candidates.push_back(&busy);
+    if (*partition->thread == relief.from) candidates.push_back(&busy);
   std::ranges::sort(candidates, std::greater(), &BusyPartition::bytes);
-  for (size_t i = 0; i < transfer.partitions; ++i) {
-    SourcePartition& partition = *candidates[1 + i * candidates.size() / transfer.partitions]->partition;
+  for (size_t i = 0; i < partitions; ++i) {
+    SourcePartition& partition = *candidates[1 + i * candidates.size() / partitions]->partition;
     partition.cursor.Withdraw();
-    partition.thread = static_cast<uint8_t>(transfer.to);
+    partition.thread = static_cast<uint8_t>(relief.to);
     owner_.assign_again(partition);
   }
 }

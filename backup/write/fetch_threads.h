@@ -11,7 +11,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 
 #include "backup/write/source_partition.h"
@@ -21,17 +20,8 @@
 
 namespace slipstream {
 
-struct FetchThreadLoad {
-  double share = 0;       // of a core
-  size_t partitions = 0;  // that have had records lately, or are behind
-};
-struct FetchTransfer {
-  size_t from = 0, to = 0;  // threads; `to` may be the next new one
-  size_t partitions = 0;
-  bool operator==(const FetchTransfer&) const = default;
-};
-// Returns how to relieve a thread that is the limit of the backup. nullopt: none is, or nothing would help.
-std::optional<FetchTransfer> PlanFetchTransfer(std::span<const FetchThreadLoad> loads, size_t threads_max);
+// Returns how many of its partitions an overloaded thread gives away, so that both threads have about the same work.
+size_t CountForRelief(const ThreadWork& overloaded, double other_share);
 
 // Used on the backup's thread.
 class FetchThreads {
@@ -67,7 +57,7 @@ class FetchThreads {
 
   bool AddThread();
   asio::awaitable<void> Tend();
-  void Transfer(const FetchTransfer& transfer);
+  void Transfer(const ThreadRelief& relief, size_t partitions);
 
   asio::io_context& io_;
   ConsumerConfig config_;

@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "mirror/records/thread_balance.h"
+
 namespace slipstream {
 namespace {
 
@@ -154,21 +156,21 @@ asio::awaitable<void> RecordPumps::Balance() {
   while (!tasks_.cancelled()) {
     for (const auto& thread : threads_) thread->MeasureLoad();
     co_await pause_.For(ThreadLoad::kWindow);
-    std::vector<double> shares{load.TakeShare()};
-    for (const auto& thread : threads_) shares.push_back(thread->last_share());
-    const std::optional<ThreadRelief> relief = PlanRelief(shares, threads_max_);
+    std::vector<ThreadWork> work(thread_count());
+    work[0].share = load.TakeShare();
+    for (size_t i = 1; i < work.size(); ++i) work[i].share = threads_[i - 1]->last_share();
+    const std::optional<ThreadRelief> relief = PlanRelief(work, threads_max_);
     if (!std::exchange(has_rates, relief.has_value()) || !relief) {
       if (relief)
         for (auto& [name, placed] : placed_) placed.bytes_before = placed.partition->bytes;
       continue;
     }
-    const double other_share = relief->to < shares.size() ? shares[relief->to] : 0;
-    co_await Relieve(*relief, other_share);
+    co_await Relieve(*relief);
     has_rates = false;
   }
 }
 
-asio::awaitable<void> RecordPumps::Relieve(ThreadRelief relief, double other_share) {
+asio::awaitable<void> RecordPumps::Relieve(ThreadRelief relief) {
   std::vector<MirroredPartition*> running;
   std::vector<uint64_t> bytes;
   for (const auto& [name, placed] : placed_) {
@@ -180,7 +182,7 @@ asio::awaitable<void> RecordPumps::Relieve(ThreadRelief relief, double other_sha
   }
   std::vector<MirroredPartition*> chosen;
   std::vector<TopicPartition> names;
-  for (const size_t index : ChooseForRelief(bytes, other_share)) {
+  for (const size_t index : ChooseForRelief(bytes, relief.to_share)) {
     chosen.push_back(running[index]);
     names.push_back(running[index]->source);
   }

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "log/thread_load.h"
 #include "mirror/records/pump_thread.h"
-#include "mirror/records/thread_balance.h"
 
 namespace slipstream {
 
@@ -55,7 +55,7 @@ class RecordPumps {
   bool AddThread();
   size_t ChooseFirstThread();
   asio::awaitable<void> Balance();
-  asio::awaitable<void> Relieve(ThreadRelief relief, double other_share);
+  asio::awaitable<void> Relieve(ThreadRelief relief);
 
   const MirrorConfig& config_;
   const RecordPump::Clusters clusters_;

@@ -3,25 +3,13 @@
 #include <algorithm>
 #include <numeric>
 
-#include "log/thread_load.h"
-
 namespace slipstream {
 namespace {
 
-constexpr double kSpareThreadShare = 0.5;  // a thread with less can take partitions
 // A thread that has copied less than this is busy with something else, such as a start.
 constexpr uint64_t kWorthReliefBytes = 1 << 20;
 
 }  // namespace
-
-std::optional<ThreadRelief> PlanRelief(const std::vector<double>& shares, size_t threads_max) {
-  const auto [least, most] = std::ranges::minmax_element(shares);
-  if (!ThreadLoad::IsOverloaded(*most)) return std::nullopt;
-  const auto from = static_cast<size_t>(most - shares.begin());
-  if (*least < kSpareThreadShare) return ThreadRelief{from, static_cast<size_t>(least - shares.begin())};
-  if (shares.size() < threads_max) return ThreadRelief{from, shares.size()};
-  return std::nullopt;
-}
 
 std::vector<size_t> ChooseForRelief(const std::vector<uint64_t>& bytes, double other_share) {
   const uint64_t all = std::accumulate(bytes.begin(), bytes.end(), uint64_t{0});

@@ -14,22 +14,14 @@
 namespace slipstream {
 namespace {
 
-TEST(FetchThreadsTest, AThreadIsAddedOnlyIfNoneHasRoom) {
-  struct Case {
-    std::vector<FetchThreadLoad> loads;
-    size_t threads_max;
-    std::optional<FetchTransfer> expected;
-  };
-  const std::vector<Case> cases = {{{{0.7, 64}}, 4, std::nullopt},
-                                   {{{1, 64}}, 1, std::nullopt},
-                                   {{{1, 1}}, 4, std::nullopt},
-                                   {{{1, 64}}, 4, FetchTransfer{0, 1, 32}},
-                                   {{{1, 1}, {0.9, 3}}, 4, FetchTransfer{1, 2, 1}},
-                                   {{{1, 8}, {0.7, 8}}, 2, std::nullopt},
-                                   {{{0.5, 8}, {1, 8}}, 4, FetchTransfer{1, 0, 2}}};
-  for (size_t i = 0; i < cases.size(); ++i)
-    EXPECT_EQ(PlanFetchTransfer(cases[i].loads, cases[i].threads_max), cases[i].expected) << i;
+TEST(FetchThreadsTest, ATransferEvensOutBothThreads) {
+  EXPECT_EQ(CountForRelief({1, 64}, 0), 32U);
+  EXPECT_EQ(CountForRelief({0.9, 3}, 0), 1U);
+  EXPECT_EQ(CountForRelief({1, 8}, 0.5), 2U);
+  EXPECT_EQ(CountForRelief({1, 2}, 0.5), 1U);
 }
+
+asio::awaitable<std::thread::id> IdOfThread() { co_return std::this_thread::get_id(); }
 
 // Notes on which threads it has fetched, and its frame was released.
 struct ThreadNotingLeader final : NoQuestionsLeader {
@@ -72,7 +64,9 @@ TEST(FetchThreadsTest, TheOtherThreadFetchesChecksAndReleases) {
     EXPECT_EQ(exchange.response.responses.at(0).partitions.at(0).records.bytes.size(), leader.batches.size());
     EXPECT_EQ(HasValidCrcs(exchange.frame), !is_corrupt);
     exchange.frame.reset();
-    thread->Call([&] { EXPECT_EQ(leader.threads, std::vector(2, std::this_thread::get_id())); });
+    const std::thread::id other =
+        asio::co_spawn(thread->io(), IdOfThread(), asio::use_future).get();  // after the release
+    EXPECT_EQ(leader.threads, std::vector(2, other));
   }
 }
 

@@ -9,24 +9,6 @@
 namespace slipstream {
 namespace {
 
-TEST(ThreadBalance, AddsThreadOnlyIfNoneHasTimeToSpare) {
-  struct Case {
-    std::vector<double> shares;
-    size_t threads_max;
-    std::optional<ThreadRelief> relief;
-  };
-  const Case cases[] = {
-      {{0.7}, 4, std::nullopt},
-      {{0.9}, 1, std::nullopt},
-      {{0.9}, 2, ThreadRelief{0, 1}},
-      {{0.1, 1.0}, 4, ThreadRelief{1, 0}},
-      {{0.7, 1.0}, 4, ThreadRelief{1, 2}},
-      {{0.7, 1.0}, 2, std::nullopt},
-  };
-  for (const Case& each : cases)
-    EXPECT_EQ(PlanRelief(each.shares, each.threads_max), each.relief) << testing::PrintToString(each.shares);
-}
-
 TEST(ThreadBalance, TransfersNothingWithoutGain) {
   constexpr uint64_t kMuch = 100 << 20;
   EXPECT_TRUE(ChooseForRelief({}, 0).empty());
