@@ -4,6 +4,7 @@
 #include <absl/status/status.h>
 
 #include <chrono>
+#include <cstdint>
 #include <list>
 #include <optional>
 #include <utility>
@@ -18,6 +19,13 @@ namespace slipstream {
 class FetchChannel;
 template <typename Partition>
 class ActivityOrder;
+
+// How strictly a response keeps to Cursor::wanted_bytes.
+enum class FetchLimit : uint8_t {
+  kLoose,    // it has room for ten batches at least
+  kTight,    // for two batches at least
+  kOnlyEnd,  // it names the partition's end, and has one batch only if no partition before it has any
+};
 
 // A command owns it, and must withdraw it, or close the Consumer, before it ends.
 class Cursor {
@@ -48,7 +56,8 @@ class Cursor {
   bool is_leaving() const { return is_leaving_; }  // after WithdrawSoon
 
   void* owner = nullptr;     // for the command, to find its own state in a callback
-  int32_t wanted_bytes = 0;  // in one response, but at least ten batches; 0: any; negative: see small_fetches.h
+  int32_t wanted_bytes = 0;  // in one response; 0: any
+  FetchLimit limit = FetchLimit::kLoose;
 
  private:
   friend class ActivityOrder<Cursor>;

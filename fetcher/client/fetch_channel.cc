@@ -3,7 +3,6 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "fetcher/client/broker_channels.h"
@@ -79,11 +78,11 @@ int32_t FetchChannel::PartitionBytesOf(const Cursor& cursor) const {
   const ConsumerConfig& config = consumer_.config_;
   if (config.partition_bytes_max > 0) return config.partition_bytes_max;
   int64_t bytes_max = LargestResponseOf(config);
-  if (cursor.wanted_bytes == kWantsOnlyEnd) return 1;
+  if (cursor.limit == FetchLimit::kOnlyEnd) return 1;
   if (cursor.wanted_bytes != 0) {
     const int64_t batch = std::max(cursor.batch_bytes_, 0) + int64_t{kBatchOverheadBytes};
-    const int64_t batches = std::max(std::max<int64_t>(std::abs(cursor.wanted_bytes), kShareBytesMin) / batch,
-                                     cursor.wanted_bytes > 0 ? kWantedBatchesMin : kTightBatchesMin);
+    const int64_t batches = std::max(std::max<int64_t>(cursor.wanted_bytes, kShareBytesMin) / batch,
+                                     cursor.limit == FetchLimit::kTight ? kTightBatchesMin : kWantedBatchesMin);
     bytes_max = std::min(bytes_max, batches * batch);
   }
   if (!config.shares_responses || !cursor.is_behind_ || behind_ < 2) return static_cast<int32_t>(bytes_max);

@@ -73,6 +73,7 @@ void RecordPump::Seek(MirroredPartition& partition, const MirrorPosition& positi
   flow.allowed_epoch = LeaderEpoch{-1};
   partition.cursor.owner = &flow;
   partition.cursor.wanted_bytes = 1;
+  partition.cursor.limit = FetchLimit::kLoose;
   partition.cursor.Seek(partition.source_topic_id, position.source_next, position.last_epoch);
   partition.copied_to = position.source_next;
   partition.copied_epoch = position.last_epoch;
@@ -174,21 +175,16 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   const bool has_records = !data.records.bytes.empty();
   const auto takes_records = [&] {
     if (memory.asked_bytes == kOnlyEndsBytes && room_.IsFull(in_memory_->count)) return false;
-    if (flow.is_paused() && cursor.wanted_bytes == kWantsOnlyEnd) return false;
+    if (flow.is_paused() && cursor.limit == FetchLimit::kOnlyEnd) return false;
     // A response that was under way when the partition paused is taken.
     if (cursor.is_leaving() || room_.Takes(flow)) return true;
     // The few records of a quiet partition need not wait for the busy ones while half of the memory is free.
     return has_records && data.records.bytes.size() <= kFewRecordBytes && flow.IsAllConfirmed() &&
            !room_.IsFull(2 * in_memory_->count);
   };
-  const auto choose_next_bytes = [&] {
-    const int32_t wanted_bytes = room_.WantedBytes(flow);
-    // Until the target has confirmed a batch, it may be far.
-    cursor.wanted_bytes = partition.records == 0 && wanted_bytes >= 0 ? 1 : wanted_bytes;
-  };
   if (cursor.offset() < readable_end && !takes_records()) {  // they come again later
     room_.OnFetched(flow, /*has_records=*/false, /*has_backlog=*/true, now);
-    return choose_next_bytes();
+    return LimitNextFetch(flow);
   }
   std::optional<PartitionData> copy;
   const std::shared_ptr<void> held = has_records ? HoldRecords(flow, data, memory, copy) : nullptr;
@@ -215,7 +211,7 @@ void RecordPump::OnRecords(Cursor& cursor, const PartitionData& data, const Resp
   PlaceInRoom(flow, now);
   if (partition.IsStuck()) return partition.StopFetching();
   room_.OnFetched(flow, has_records, cursor.offset() < readable_end, now);
-  choose_next_bytes();
+  LimitNextFetch(flow);
 }
 
 void RecordPump::OnEvent(Cursor& cursor, const ReadEvent& event) {

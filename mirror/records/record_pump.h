@@ -120,6 +120,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   void Resume(TargetRoom::Share& share) override;
   std::chrono::nanoseconds RoundTripTo(BrokerId broker) const override { return sender_.RoundTripTo(broker); }
   void PlaceInRoom(Flow& flow, TargetRoom::TimePoint now);  // REQUIRES: attached
+  void LimitNextFetch(Flow& flow);
   void FreeRoomOfStuck(TargetRoom::TimePoint now);
   // Returns what keeps the records in memory. If it copies them out of the response, `copy` has the new place.
   std::shared_ptr<void> HoldRecords(const Flow& flow, const PartitionData& data, const ResponseMemory& memory,

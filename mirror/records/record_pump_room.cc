@@ -28,7 +28,7 @@ asio::awaitable<void> RecordPump::Run() {
       if (!flow.is_paused() || partition.cursor.is_fetched() || partition.state() != MirrorState::kRunning ||
           flow.awaits_note || flow.is_drained)
         continue;
-      partition.cursor.wanted_bytes = kWantsOnlyEnd;
+      partition.cursor.limit = FetchLimit::kOnlyEnd;
       if (consumer_.Assign(partition.cursor)) continue;
       owner_.OnChanging(partition);
       partition.ForgetSourceEnd();
@@ -75,6 +75,14 @@ void RecordPump::PlaceInRoom(Flow& flow, TargetRoom::TimePoint now) {
   room_.Place(flow, partition.IsStuck() ? BrokerId{-1} : BatchSender::Leader(*partition.sender), now);
 }
 
+void RecordPump::LimitNextFetch(Flow& flow) {
+  Cursor& cursor = flow.partition.cursor;
+  const bool is_tight = room_.HasShortTurns(flow);
+  cursor.limit = is_tight ? FetchLimit::kTight : FetchLimit::kLoose;
+  // Until the target has confirmed a batch, it may be far.
+  cursor.wanted_bytes = flow.partition.records == 0 && !is_tight ? 1 : room_.WantedBytes(flow);
+}
+
 // After a long wait the Consumer fetches only the ends, so that the lags stay true. Run wakes this in time.
 asio::awaitable<void> RecordPump::WaitForRoom(size_t /*bytes*/) {
   const auto end = std::chrono::steady_clock::now() + kEndsAgeMax;
@@ -104,8 +112,7 @@ void RecordPump::Resume(TargetRoom::Share& share) {
   MirroredPartition& partition = flow.partition;
   owner_.OnChanging(partition);
   partition.awaits_room = false;
-  const int32_t wanted_bytes = room_.WantedBytes(flow);
-  partition.cursor.wanted_bytes = partition.records == 0 && wanted_bytes >= 0 ? 1 : wanted_bytes;  // as in OnRecords
+  LimitNextFetch(flow);
   if (is_drained_ || !flow.MayBeFetched() || partition.sender == nullptr) return;
   // Nothing tells the end of a partition that is neither fetched nor paused. UseLeaders assigns it again.
   if (partition.IsStuck() || !consumer_.Assign(partition.cursor)) partition.StopFetching();

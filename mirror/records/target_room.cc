@@ -1,12 +1,9 @@
 #include "mirror/records/target_room.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <limits>
 #include <utility>
 #include <vector>
-
-#include "fetcher/client/small_fetches.h"
 
 namespace slipstream {
 namespace {
@@ -130,7 +127,7 @@ void TargetRoom::ResumeSome(Account& account, size_t count) {
   if (IsOverBudget(account, kResumePart)) return;
   // A broker with enough to do gets no more partitions than fill its budget with one response each.
   if (IsOverBudget(account, kSuppliedPart) && !account.paused.empty()) {
-    const int64_t each = std::max<int64_t>(std::abs(WantedBytes(*account.paused.front())), kResponsePartBytesMin);
+    const int64_t each = std::max<int64_t>(WantedBytes(*account.paused.front()), kResponsePartBytesMin);
     const auto fitting = static_cast<size_t>((account.budget_bytes - account.budget.used_bytes()) / each + 1);
     count = std::min(count, fitting - std::min(fitting, account.fetched.size()));
   }
@@ -206,16 +203,17 @@ bool TargetRoom::has_broker_over_budget() const {
 
 bool TargetRoom::is_busy() const { return total_bytes_ >= std::min(kBusyBytesMin, buffer_bytes()); }
 
-// A partition has only five batches on their way, so a long link needs a little of many partitions. A near broker
-// that is late gets short turns (WantsAtMost), since all its other partitions wait until a turn is confirmed.
+// A partition has only five batches on their way, so a long link needs a little of many partitions.
 int32_t TargetRoom::WantedBytes(const Share& share) const {
   const Account* const account = share.account_;
   if (account == nullptr || !(account->budget.is_far() || account->is_late)) return 0;
   const int64_t partitions = std::ssize(account->fetched) + std::ssize(account->paused);
-  const auto bytes =
-      static_cast<int32_t>(std::clamp<int64_t>(account->budget_bytes / std::max<int64_t>(partitions, 1),
-                                               kResponsePartBytesMin, std::numeric_limits<int32_t>::max()));
-  return account->budget.is_far() ? bytes : WantsAtMost(bytes);
+  return static_cast<int32_t>(std::clamp<int64_t>(account->budget_bytes / std::max<int64_t>(partitions, 1),
+                                                  kResponsePartBytesMin, std::numeric_limits<int32_t>::max()));
+}
+
+bool TargetRoom::HasShortTurns(const Share& share) const {
+  return share.account_ != nullptr && share.account_->is_late && !share.account_->budget.is_far();
 }
 
 }  // namespace slipstream

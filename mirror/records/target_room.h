@@ -81,6 +81,8 @@ class TargetRoom {
   bool is_busy() const;
   // Returns how much of the partition one response should have, as Cursor::wanted_bytes takes it.
   int32_t WantedBytes(const Share& share) const;
+  // Returns true if its broker is near and late. All its other partitions wait until a turn is confirmed.
+  bool HasShortTurns(const Share& share) const;
 
  private:
   struct Account {

@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "fetcher/client/small_fetches.h"
-
 namespace slipstream {
 namespace {
 
@@ -154,7 +152,9 @@ TEST_F(TargetRoomTest, OnlyALateBrokersTurnsAreShort) {
   Begin({{100'000}, {700}}, 8);
   Run(10'000);
   EXPECT_EQ(room_->WantedBytes(partitions_[0]), 0);
-  EXPECT_EQ(room_->WantedBytes(partitions_[1]), WantsAtMost(512 << 10)) << "a quarter of the least budget";
+  EXPECT_FALSE(room_->HasShortTurns(partitions_[0]));
+  EXPECT_EQ(room_->WantedBytes(partitions_[1]), 512 << 10) << "a quarter of the least budget";
+  EXPECT_TRUE(room_->HasShortTurns(partitions_[1]));
 }
 
 TEST_F(TargetRoomTest, TellingItsEndDoesNotCostAPartitionItsTurn) {
