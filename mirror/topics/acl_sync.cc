@@ -92,15 +92,12 @@ asio::awaitable<absl::StatusOr<AccessWithoutAcl>> ReadAccessWithoutAcl(Admin& cl
   const std::vector<std::string> names = {"allow.everyone.if.no.acl.found", "super.users"};
   const std::vector<BrokerId> brokers = cluster.LiveBrokers();
   if (brokers.empty()) co_return absl::UnavailableError("the target lists no broker");
-  const BrokerId broker = brokers.front();
-  DescribeConfigsRequest request;
-  request.resources.push_back({ConfigResourceType::kBroker, absl::StrCat(broker.value), names});
-  DescribeConfigsResponse response;
-  const absl::Status called = co_await CallVia(cluster.ConnectTo(broker), request, response);
-  if (absl::IsUnimplemented(called)) co_return AccessWithoutAcl::kSuperUsers;
-  SLIP_CO_RETURN_IF_ERROR(called);
+  const absl::StatusOr<DescribeConfigsResponse> response =
+      co_await cluster.DescribeBrokerConfigs(brokers.front(), names);
+  if (absl::IsUnimplemented(response.status())) co_return AccessWithoutAcl::kSuperUsers;
+  if (!response.ok()) co_return response.status();
   bool may_be_open = false, has_super_users = false;
-  for (const DescribeConfigsResult& result : response.results) {
+  for (const DescribeConfigsResult& result : response->results) {
     // A super user is never refused.
     if (result.error_code == KafkaError::kClusterAuthorizationFailed) co_return AccessWithoutAcl::kEveryone;
     if (result.error_code != KafkaError::kNone) co_return AccessWithoutAcl::kHidden;

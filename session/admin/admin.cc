@@ -137,12 +137,18 @@ asio::awaitable<absl::Status> Admin::UnregisterBroker(BrokerId broker) {
   co_return Refusal("unregistering a broker", response.error_code);
 }
 
-Admin::Result<std::map<std::string, std::string>> Admin::DescribeBroker(BrokerId broker,
-                                                                        std::vector<std::string> names) {
+Admin::Result<DescribeConfigsResponse> Admin::DescribeBrokerConfigs(BrokerId broker, std::vector<std::string> names) {
   DescribeConfigsRequest request;
   request.resources.push_back({ConfigResourceType::kBroker, absl::StrCat(broker.value), std::move(names)});
   DescribeConfigsResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await CallVia(brokers_.To(broker), request, response));
+  co_return response;
+}
+
+Admin::Result<std::map<std::string, std::string>> Admin::DescribeBroker(BrokerId broker,
+                                                                        std::vector<std::string> names) {
+  SLIP_CO_ASSIGN_OR_RETURN(const DescribeConfigsResponse response,
+                           co_await DescribeBrokerConfigs(broker, std::move(names)));
   std::map<std::string, std::string> values;
   for (const DescribeConfigsResult& result : response.results)
     for (const DescribeConfigsResourceResult& setting : result.configs)

@@ -156,6 +156,8 @@ class Admin {
   Result<KafkaError> AbortTransaction(BrokerId leader, TopicPartition partition, ProducerStamp producer,
                                       int32_t coordinator_epoch);
   asio::awaitable<absl::Status> UnregisterBroker(BrokerId broker);
+  // Returns the broker's response about these settings, with its errors and the settings whose values it hides.
+  Result<DescribeConfigsResponse> DescribeBrokerConfigs(BrokerId broker, std::vector<std::string> names);
   // Returns the values of those settings that the broker shows to this client.
   Result<std::map<std::string, std::string>> DescribeBroker(BrokerId broker, std::vector<std::string> names);
   // Returns the bytes on the broker's disks, for those partitions that it shows.
