@@ -1,5 +1,6 @@
 #include "fetcher/client/partition_reader.h"
 
+#include <absl/functional/function_ref.h>
 #include <gtest/gtest.h>
 
 #include <map>
@@ -50,25 +51,36 @@ asio::awaitable<void> AskAboutMissingPartition(PartitionReader& reader) {
   EXPECT_TRUE(absl::IsUnavailable(start.status()));
 }
 
-TEST_F(FollowerFixture, SimultaneousQuestionsShareARequest) {
+class CountedReader : public FollowerFixture {
+ protected:
+  // Calls `use` with a reader of the topics that exist now. `cluster_` counts its requests.
+  void WithReader(absl::FunctionRef<void(PartitionReader&)> use) {
+    Serve();
+    service_->JoinCluster(cluster_);
+    ClusterClient client(io_, {server_->endpoint()}, follow_.client);
+    EXPECT_TRUE(Await(client.Refresh()).ok());
+    PartitionReader reader(io_, follow_.client, client.metadata(), "source");
+    use(reader);
+    reader.Close();
+    client.Close();
+    StopServing();  // it uses `cluster_`
+  }
+
+  CountsQuestions cluster_;
+};
+
+TEST_F(CountedReader, SimultaneousQuestionsShareARequest) {
   constexpr int32_t kPartitions = 10;
   HostedTopic& topic = Create("t", kPartitions);
   for (int32_t index = 0; index < kPartitions; ++index) Append(*topic.Find(index), index + 1);
-  Serve();
-  CountsQuestions cluster;
-  service_->JoinCluster(cluster);
-  ClusterClient client(io_, {server_->endpoint()}, follow_.client);
-  EXPECT_TRUE(Await(client.Refresh()).ok());
-  PartitionReader reader(io_, follow_.client, client.metadata(), "source");
-  TaskGroup askers(io_);
-  askers.Spawn(AskAboutMissingPartition(reader));
-  for (int32_t asker = 0; asker < 2 * kPartitions; ++asker) askers.Spawn(AskAboutPartition(reader, asker / 2));
-  Await(askers.WaitForAll());
-  EXPECT_EQ(cluster.requests[ApiKey::kListOffsets], 3);
-  EXPECT_EQ(cluster.requests[ApiKey::kOffsetForLeaderEpoch], 1);
-  reader.Close();
-  client.Close();
-  StopServing();  // it uses `cluster`
+  WithReader([&](PartitionReader& reader) {
+    TaskGroup askers(io_);
+    askers.Spawn(AskAboutMissingPartition(reader));
+    for (int32_t asker = 0; asker < 2 * kPartitions; ++asker) askers.Spawn(AskAboutPartition(reader, asker / 2));
+    Await(askers.WaitForAll());
+  });
+  EXPECT_EQ(cluster_.requests[ApiKey::kListOffsets], 3);
+  EXPECT_EQ(cluster_.requests[ApiKey::kOffsetForLeaderEpoch], 1);
 }
 
 struct OneRead {
@@ -97,7 +109,7 @@ asio::awaitable<void> ReadAndKeep(PartitionReader& reader, OneRead read, SeenRea
     if (seen.first_batch.empty()) seen.first_batch.assign(walker.batch().bytes().begin(), walker.batch().bytes().end());
 }
 
-class SharedReads : public FollowerFixture {
+class SharedReads : public CountedReader {
  protected:
   // Each partition gets two batches of one record.
   void Fill(const std::string& name, int32_t partitions, size_t value_bytes) {
@@ -109,26 +121,20 @@ class SharedReads : public FollowerFixture {
 
   // Expects that the reads get the same together as one after the other. Returns how many requests they took together.
   int CountFetchesOf(const std::vector<OneRead>& reads) {
-    Serve();
-    CountsQuestions cluster;
-    service_->JoinCluster(cluster);
-    ClusterClient client(io_, {server_->endpoint()}, follow_.client);
-    EXPECT_TRUE(Await(client.Refresh()).ok());
-    PartitionReader reader(io_, follow_.client, client.metadata(), "source");
-    std::vector<SeenRead> together(reads.size());
-    TaskGroup readers(io_);
-    for (size_t i = 0; i < reads.size(); ++i) readers.Spawn(ReadAndKeep(reader, reads[i], together[i]));
-    Await(readers.WaitForAll());
-    const int fetches = cluster.requests[ApiKey::kFetch];
-    for (size_t i = 0; i < reads.size(); ++i) {
-      SeenRead alone;
-      Await(ReadAndKeep(reader, reads[i], alone));
-      EXPECT_EQ(alone.status.ok(), reads[i].offset <= Offset{2}) << alone.status;
-      EXPECT_TRUE(together[i] == alone) << reads[i].partition.ToString() << " at " << reads[i].offset.value;
-    }
-    reader.Close();
-    client.Close();
-    StopServing();  // it uses `cluster`
+    int fetches = 0;
+    WithReader([&](PartitionReader& reader) {
+      std::vector<SeenRead> together(reads.size());
+      TaskGroup readers(io_);
+      for (size_t i = 0; i < reads.size(); ++i) readers.Spawn(ReadAndKeep(reader, reads[i], together[i]));
+      Await(readers.WaitForAll());
+      fetches = cluster_.requests[ApiKey::kFetch];
+      for (size_t i = 0; i < reads.size(); ++i) {
+        SeenRead alone;
+        Await(ReadAndKeep(reader, reads[i], alone));
+        EXPECT_EQ(alone.status.ok(), reads[i].offset <= Offset{2}) << alone.status;
+        EXPECT_TRUE(together[i] == alone) << reads[i].partition.ToString() << " at " << reads[i].offset.value;
+      }
+    });
     return fetches;
   }
 };
