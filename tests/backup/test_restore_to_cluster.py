@@ -5,8 +5,10 @@ import pathlib
 import sys
 import time
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "released"))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
 
+from client import EARLIEST, Client
 from kafka_wire import WireClient, array, int32, request, string
 from leader_backups import LeaderBackupTestCase
 from program_runs import EXIT_CANNOT_START, EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE
@@ -23,7 +25,11 @@ class RestoreTestCase(LeaderBackupTestCase):
         return self.check(expected, "restore", self.location, "--target", self.address, *extra)
 
     def consume(self, topic):
-        run = self.check(EXIT_DONE, "consume", "--bootstrap-server", self.address, "--topic", topic, "--from-beginning", "--timeout-ms", 300)
+        """Returns all records of a topic with one partition."""
+        cluster = Client(self.address)
+        self.assertEqual(len(cluster.topics()[topic]), 1)
+        count = cluster.offset(topic, 0) - cluster.offset(topic, 0, EARLIEST)
+        run = self.check(EXIT_DONE, "consume", "--bootstrap-server", self.address, "--topic", topic, "--from-beginning", "--max-messages", count)
         return run.stdout.splitlines()
 
     def committed(self, group, topic):

@@ -7,15 +7,32 @@ from two_leaders import TwoLeadersTestCase
 
 # isort: split
 from client import array, int32, string
-from messages import PRODUCE
+from messages import CREATE_TOPICS, METADATA, PRODUCE
 from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_RUNTIME, wait_until
+from proxy import Proxy
 
 DELETE_TOPICS = 20
 COPIED = 10
 LOSS = "orders-0 has lost records before others that were copied"
 
 
+class HoldingProxy(Proxy):
+    """While a test holds `topics_lock`, no client learns which topics exist, or creates one."""
+
+    def __init__(self):
+        self.topics_lock = threading.Lock()
+        super().__init__()
+
+    def _respond(self, frame, broker):
+        if int.from_bytes(frame[:2], "big") not in (METADATA, CREATE_TOPICS):
+            return super()._respond(frame, broker)
+        with self.topics_lock:
+            return super()._respond(frame, broker)
+
+
 class EmptiedLogTest(TwoLeadersTestCase):
+    proxy_type = HoldingProxy
+
     def delete_copy(self):
         self.target._call(DELETE_TOPICS, 1, array([string("orders")]) + int32(10_000))
         wait_until(lambda: "orders" not in self.target.topics(), lambda: "the deletion")
@@ -30,8 +47,9 @@ class EmptiedLogTest(TwoLeadersTestCase):
     def empty_before_next_batch(self):
         def rule(call):
             self.target.proxy.rules = {}
-            self.create_copy_again()
-            return call.forward()
+            with self.target.proxy.topics_lock:  # else the mirror may create the topic, or begin again before the batch lands
+                self.create_copy_again()
+                return call.forward()
 
         self.target.proxy.rules = {PRODUCE: rule}
 

@@ -14,9 +14,13 @@ class RepairKeysTest(TwoLeadersTestCase):
     source_flags = ("--property", "log.cleaner.backoff.ms=100")
 
     def records(self, cluster):
-        run = self.check(EXIT_DONE, "consume", "--bootstrap-server", cluster.proxy.address, "--topic", "orders", "--from-beginning",
-                         "--timeout-ms", 500, "--property", "print.key=true")
-        pairs = (line.split("\t") for line in run.stdout.splitlines())
+        """Reads up to the last record, which compaction never removes here."""
+        last = cluster.offset("orders", 0) - 1
+        run = self.start("consume", "--bootstrap-server", cluster.proxy.address, "--topic", "orders", "--from-beginning",
+                         "--property", "print.offset=true", "--property", "print.key=true")
+        run.wait_for_output(rf"(?m)^Offset:{last}\t.*\n")
+        self.assertEqual(run.terminate(), EXIT_DONE, str(run))
+        pairs = (line.split("\t")[1:] for line in run.stdout.splitlines())
         return [(key, None if value == "null" else value) for key, value in pairs]
 
     def live(self, cluster):

@@ -1,6 +1,7 @@
 // Partitions that move between the log dirs of a copy while they are followed.
 #include "fetcher/moves/log_dir_moves.h"
 
+#include <absl/strings/str_replace.h>
 #include <gmock/gmock.h>
 
 #include <atomic>
@@ -187,7 +188,9 @@ class ThreadsOfMovesTest : public SlowMovesTest, public testing::WithParamInterf
  protected:
   bool Moving(int32_t number) const {
     return std::ranges::any_of(told_of_copy_, [&](const std::string& line) {
-      return absl::StrContains(line, "moving to") && absl::StrContains(line, absl::StrCat("t-", number));
+      // The random name of the log dir may have "t-2" too.
+      const std::string text = absl::StrReplaceAll(line, {{copy_.path().native(), ""}});
+      return absl::StrContains(text, "moving to") && absl::StrContains(text, absl::StrCat("t-", number));
     });
   }
 };
