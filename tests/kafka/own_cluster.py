@@ -1,9 +1,13 @@
 """A test case with a cluster of three brokers of ours."""
 
+import sys
 
-from kafka_cluster import Driver, free_port_range
-from program_runs import ProgramTestCase
+from kafka_cluster import HERE, Driver, free_port_range
+from program_runs import ProgramTestCase, wait_until
 from random_faults import fault_seconds
+
+sys.path.append(str(HERE.parent / "released"))
+from client import Client
 
 ALL = {1, 2, 3}
 
@@ -43,5 +47,20 @@ class OwnClusterTestCase(ProgramTestCase):
                                         "--advertise", cls.address(broker), *role, *settings)
         cls.brokers[broker].wait_for_output("listening on")
 
-    def isrs(self, topic):
-        return [set(partition["isr"]) for partition in self.driver.describe(topic)]
+    def wait_until_in_sync(self, topic, isr=None):
+        """Waits until each partition has this ISR, or else all its replicas in it, and returns the leaders of that description.
+
+        One broker may still describe the time before a restart, so all running brokers must agree. The restarted one
+        describes nothing until it has registered."""
+        def describe():
+            try:
+                return [Client(self.listen_address(broker)).topics().get(topic) for broker, run in self.brokers.items() if run.running]
+            except ConnectionResetError:  # a broker has not heard from the controller yet
+                return [None]
+
+        def leaders():
+            first, *others = describe()
+            is_in_sync = first and all(each.leader in each.isr and each.isr == sorted(isr or each.replicas) for each in first)
+            return is_in_sync and all(other == first for other in others) and [each.leader for each in first]
+
+        return wait_until(leaders, lambda: f"{topic} in sync at all brokers: {describe()}")

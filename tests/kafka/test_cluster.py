@@ -24,7 +24,7 @@ class ClusterTest(OwnClusterTestCase):
         wait_until(lambda: self.driver.leaders("calm") == [2, 1], "broker 1 leads instead")
         self.driver.produce("calm", 1000, first=1000)
         self.start_broker(3)
-        wait_until(lambda: self.isrs("calm") == [ALL] * 2, "all in sync again")
+        self.assertEqual(self.wait_until_in_sync("calm", ALL), [2, 1])
         self.assertEqual(sum(self.driver.end_offsets("calm")), 2000)
 
     # What happened: the new leaders waited for the broker that had gone, for a minute.
@@ -34,7 +34,7 @@ class ClusterTest(OwnClusterTestCase):
         self.assertEqual(self.brokers[1].terminate(), EXIT_DONE, str(self.brokers[1]))
         self.driver.produce("left", 1000, first=1000, properties={"delivery.timeout.ms": "40000"})  # fails before that minute is over
         self.start_broker(1)
-        wait_until(lambda: self.isrs("left") == [ALL] * 12, "all in sync again")
+        self.wait_until_in_sync("left", ALL)
 
     def reassign(self, flag, topic, *replicas):
         """What kafka-reassign-partitions says with this flag."""
@@ -68,7 +68,7 @@ class ClusterTest(OwnClusterTestCase):
         self.brokers[3].kill()  # Kafka's admin client would wait for a paused broker for as long as it is paused
         self.assertEqual(self.brokers[1].terminate(), EXIT_DONE, str(self.brokers[1]))
         self.start_broker(1)
-        wait_until(lambda: self.isrs("stuck") == [{1, 2}], lambda: f"both in sync after the restart: {self.isrs('stuck')}")
+        self.wait_until_in_sync("stuck", {1, 2})
         self.assertIn("stuck-0: replicas: 3,1,2. adding: 3. removing: 2.", self.reassign("--list", "stuck"))
         self.assertIn("Successfully cancelled", self.reassign("--cancel", "stuck", [3, 1]))
         self.start_broker(3)
@@ -79,7 +79,7 @@ class ClusterTest(OwnClusterTestCase):
     def test_4_topics_have_settings_of_their_own(self):
         self.driver.create_topic("settled", [[2, 3]], segment_bytes=16384)
         self.driver.produce("settled", 1000, size=100)
-        wait_until(lambda: self.isrs("settled") == [{2, 3}], "both in sync")
+        self.wait_until_in_sync("settled", {2, 3})
         for broker in (2, 3):
             segments = len(list((self.work / f"broker{broker}" / "settled-0").glob("*.log")))
             self.assertGreater(segments, 1, f"broker {broker}")
@@ -101,8 +101,7 @@ class ClusterTest(OwnClusterTestCase):
         self.assertTrue(all(len(brokers) == 2 for brokers in self.replicas("grown")))
         self.brokers[3].terminate()
         self.start_broker(3)
-        wait_until(lambda: self.isrs("grown")[0] == {2, 3}, "broker 3 in sync again")
-        self.assertEqual(self.driver.leaders("grown")[0], 2)
+        self.assertEqual(self.wait_until_in_sync("grown")[0], 2)
         kafka_script("elect", "--bootstrap-server", self.address(2), "--election-type", "preferred", "--topic", "grown", "--partition", 0)
         wait_until(lambda: self.driver.leaders("grown")[0] == 3, "broker 3 leads again")
         self.assertIn("partition grown-0: leader 3", (self.work / "broker1" / "state-change.log").read_text())
@@ -116,7 +115,7 @@ class ClusterTest(OwnClusterTestCase):
         obstacle.unlink()
         self.brokers[3].kill()
         self.start_broker(3)
-        wait_until(lambda: self.isrs("blocked") == [{2, 3}], "broker 3 in sync after its restart")
+        self.assertEqual(self.wait_until_in_sync("blocked", {2, 3}), [2])
 
     def test_7_flags_that_contradict_each_other(self):
         for words, flags in ((["--broker-id"], ["--join", "127.0.0.1:1"]), (["exclude each other"], ["--controller", "--join", "127.0.0.1:1"])):
@@ -141,7 +140,7 @@ class ClusterThroughKillsTest(OwnClusterTestCase):
             else:
                 self.brokers[victim].kill()
                 self.start_broker(victim)
-            wait_until(lambda: self.isrs("storm") == [ALL] * 4, lambda: f"all in sync again: {self.isrs('storm')}")
+            self.wait_until_in_sync("storm", ALL)
         acknowledged = self.driver.stop_load("storm")
         self.assertGreater(acknowledged, 0)
         self.assertEqual(sum(self.driver.end_offsets("storm")), acknowledged)

@@ -14,7 +14,6 @@ from harness import EXIT_DONE
 from kafka_cluster import KAFKA, free_port_range
 from log_files import read_log
 from own_cluster import ALL, OwnClusterTestCase
-from program_runs import wait_until
 from random_faults import fault_chance
 from tcp_proxy import TcpProxy
 
@@ -107,7 +106,7 @@ class ClientsThroughFaultsTest(OwnClusterTestCase):
             time.sleep(chance.uniform(0.5, 4))  # any moment will do
             self.disturb(chance)
             for topic in topics:
-                wait_until(lambda: self.isrs(topic) == [ALL] * 4, lambda: f"all in sync again: {topic} {self.isrs(topic)}")  # noqa: B023
+                self.wait_until_in_sync(topic, ALL)
         self.assertIn(f"{performed} records sent", self.result("performance", clients["performance"]))
         sent = [json.loads(line) for line in self.result("verifiable", clients["verifiable"]).splitlines() if line.startswith("{")]
         confirmed = sorted(int(event["value"]) for event in sent if event["name"] == "producer_send_success")

@@ -307,6 +307,7 @@ class LostLogDirTest(JoinTestCase):
 
     def test_other_replica_stops_afterwards(self):
         self.ours.kill()
+        wait_until(lambda: self.isr(self.topic) == [[2]] * self.partitions, "ours out of every ISR")  # so that a full ISR is a new one
         self.replace_a_log_dir()
         self.ours = self.join(self.file, "--mode", "member")
         self.driver.wait_for_full_isr(self.topic)
@@ -350,6 +351,7 @@ class JoinThroughKillsTest(JoinTestCase):
                 time.sleep(pause)
                 os.kill(pid, signal.SIGCONT)
             self.assertTrue(ours.running, str(ours))
+        ours.wait_for_output("joined cluster")  # until then the ISR may name its earlier process
         acknowledged = self.driver.stop_load("storm")
         self.driver.wait_for_full_isr("storm")
         self.assertEqual(sum(self.driver.end_offsets("storm")), acknowledged)
