@@ -67,22 +67,43 @@ absl::Status StaleRegistrationError(BrokerId broker) {
                    "check that no other process has the id before you start it again"));
 }
 
-BrokerLease::BrokerLease(BrokerLeaseConfig config, std::function<void()> changed,
+BrokerLease::BrokerLease(asio::io_context* io, BrokerLeaseConfig config, std::function<void()> changed,
                          std::function<void(const std::string&)> notice)
     : config_(std::move(config)),
       changed_(std::move(changed)),
       notice_(std::move(notice)),
+      io_(io == nullptr ? own_io_ : *io),
       controller_(io_, config_.controllers, config_.client, config_.cluster_id),
-      pause_(io_.get_executor()),
-      thread_([this] { Run(); }) {}
+      pause_(io_.get_executor()) {}
+
+BrokerLease::BrokerLease(BrokerLeaseConfig config, std::function<void()> changed,
+                         std::function<void(const std::string&)> notice)
+    : BrokerLease(nullptr, std::move(config), std::move(changed), std::move(notice)) {
+  thread_ = std::thread([this] { Run(); });
+}
+
+std::shared_ptr<BrokerLease> BrokerLease::StartOn(asio::io_context& io, BrokerLeaseConfig config,
+                                                  std::function<void()> changed,
+                                                  std::function<void(const std::string&)> notice) {
+  // Its coroutine keeps it, since nobody can wait for that on the same thread.
+  const std::shared_ptr<BrokerLease> lease(
+      new BrokerLease(&io, std::move(config), std::move(changed), std::move(notice)));
+  asio::co_spawn(io, lease->KeepRegistered(), [lease](const std::exception_ptr& thrown) {
+    if (thrown) std::rethrow_exception(thrown);
+  });
+  return {lease.get(), [lease](BrokerLease*) { asio::post(lease->io_, [lease] { lease->Close(); }); }};
+}
 
 BrokerLease::~BrokerLease() {
-  asio::post(io_, [this] {
-    closed_ = true;
-    pause_.Interrupt();
-    controller_.Close();
-  });
+  if (!thread_.joinable()) return;
+  asio::post(io_, [this] { Close(); });
   thread_.join();
+}
+
+void BrokerLease::Close() {
+  closed_ = true;
+  pause_.Interrupt();
+  controller_.Close();
 }
 
 void BrokerLease::Run() {

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -62,6 +63,10 @@ class BrokerLease {
   ~BrokerLease();  // ends the heartbeats: the controller fences this broker after broker.session.timeout.ms
   BrokerLease(const BrokerLease&) = delete;
   BrokerLease& operator=(const BrokerLease&) = delete;
+  // Starts a lease that runs on `io` instead of a thread of its own, for a simulation. It ends with the last pointer.
+  static std::shared_ptr<BrokerLease> StartOn(asio::io_context& io, BrokerLeaseConfig config,
+                                              std::function<void()> changed,
+                                              std::function<void(const std::string&)> notice);
 
   // Any thread may call these.
   void SetWantedState(WantedState state);
@@ -76,7 +81,11 @@ class BrokerLease {
     Offset applied;
   };
 
+  // `io`: nullptr for one of its own. Starts nothing.
+  BrokerLease(asio::io_context* io, BrokerLeaseConfig config, std::function<void()> changed,
+              std::function<void(const std::string&)> notice);
   void Run();
+  void Close();
   asio::awaitable<void> KeepRegistered();
   asio::awaitable<absl::Status> Register();
   asio::awaitable<absl::Status> CheckFeatures();
@@ -94,7 +103,8 @@ class BrokerLease {
   Wanted wanted_;  // under the mutex
   State state_;    // likewise; written on the thread of the lease only
 
-  asio::io_context io_{1};
+  asio::io_context own_io_{1};
+  asio::io_context& io_;
   ControllerConnection controller_;
   InterruptibleSleep pause_;
   std::chrono::steady_clock::time_point refused_since_;

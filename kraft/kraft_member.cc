@@ -184,7 +184,9 @@ void KraftMember::StartLease() {
     });
   };
   const auto notice = [this](const std::string& text) { asio::post(io_, [this, text] { notice_(text); }); };
-  lease_ = std::make_unique<BrokerLease>(std::move(lease), on_change, notice);
+  const bool is_simulated = config_.controller_client.network != nullptr;  // a simulation has one thread
+  lease_ = is_simulated ? BrokerLease::StartOn(io_, std::move(lease), on_change, notice)
+                        : std::make_shared<BrokerLease>(std::move(lease), on_change, notice);
 }
 
 // Before that it would say that no topic exists, and know no ACLs.

@@ -119,7 +119,7 @@ class KraftMember final : public Cluster {
   MemberRequests requests_;
   std::unique_ptr<ReplicaManager> replicas_;
   std::optional<ConsumerReads> consumer_reads_;  // nullopt: before Join
-  std::unique_ptr<BrokerLease> lease_;
+  std::shared_ptr<BrokerLease> lease_;
   std::function<void()> cluster_changed_ = [] {}, failed_ = [] {};
   AsyncEvent changed_;  // notified when metadata was applied, or the lease has changed
   absl::Status failure_;
