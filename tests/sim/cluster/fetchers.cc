@@ -2,8 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include <boost/asio/co_spawn.hpp>
-
 #include <algorithm>
 
 #include "log/io/direct_appender.h"
@@ -84,78 +82,41 @@ asio::awaitable<absl::StatusOr<std::optional<OffsetAnswer>>> NodeLeader::ListOff
   co_return OffsetAnswer{answer.error_code, answer.offset, answer.leader_epoch};
 }
 
-SimFetchers::SimFetchers(World& world, int32_t node, asio::io_context& io, const sim::Options& disk_options,
-                         FetchEvents& events)
-    : world_(world), node_(node), io_(io), disk_options_(disk_options), events_(events), removed_(io.get_executor()) {
-  config_.replica_id = BrokerId{node};
-  config_.gap_policy = GapPolicy::kRestart;
-  config_.clock = &world.scheduler.clock();
-  config_.replica_fetch_wait_max = world.options.fetch_wait_max;
-  config_.replica_fetch_backoff = world.options.fetch_backoff;
-  config_.replica_fetch_response_max_bytes = config_.replica_fetch_max_bytes = disk_options.response_max_bytes;
+namespace {
+
+FetcherConfig ConfigOfFetchers(const World& world, int32_t node, const sim::Options& disk_options) {
+  FetcherConfig config;
+  config.replica_id = BrokerId{node};
+  config.gap_policy = GapPolicy::kRestart;
+  config.clock = &world.scheduler.clock();
+  config.replica_fetch_wait_max = world.options.fetch_wait_max;
+  config.replica_fetch_backoff = world.options.fetch_backoff;
+  config.replica_fetch_response_max_bytes = config.replica_fetch_max_bytes = disk_options.response_max_bytes;
+  return config;
 }
 
-SimFetchers::Fetcher& SimFetchers::To(BrokerId leader) {
-  const auto [at, added] = fetchers_.try_emplace(leader);
-  Fetcher& fetcher = at->second;
-  if (!added) return fetcher;
-  fetcher.queue = std::make_unique<sim::SimQueue>(
+}  // namespace
+
+SimFetchers::SimFetchers(World& world, int32_t node, asio::io_context& io, const sim::Options& disk_options,
+                         FetchEvents& events)
+    : LaneFetchers(io, ConfigOfFetchers(world, node, disk_options), events),
+      world_(world),
+      node_(node),
+      disk_options_(disk_options) {}
+
+std::unique_ptr<IoQueue> SimFetchers::MakeQueue(BrokerId leader) {
+  return std::make_unique<sim::SimQueue>(
       disk_options_, world_.random, world_.scheduler, world_.trace, disk_full_,
       [this, leader](const std::filesystem::path& file) {
         const auto name = ParsePartitionDirectoryName(file.parent_path().filename().native());
-        if (!name.ok()) return true;  // the log dir's own
-        const auto owner = owners_.find(*name);
-        return owner != owners_.end() && owner->second == leader;
+        return !name.ok() || IsFetchedFrom(*name, leader);  // not OK: the log dir's own
       });
-  fetcher.lanes = std::make_unique<LaneGroup>(
-      io_, [this, leader] { return std::make_unique<NodeLeader>(world_, node_, leader); }, *fetcher.queue, config_,
-      events_, counters_, fetcher.counters);
-  asio::co_spawn(io_, fetcher.lanes->Run(), [&fetcher](const std::exception_ptr& thrown) {
-    if (thrown) std::rethrow_exception(thrown);
-    fetcher.ended = true;
-  });
-  return fetcher;
 }
 
-asio::awaitable<void> SimFetchers::Add(BrokerId leader, Endpoint, std::vector<InitialFetchState> partitions) {
-  std::vector<TopicPartition> elsewhere;
-  for (const InitialFetchState& partition : partitions)
-    if (const auto owner = owners_.find(partition.partition); owner != owners_.end() && owner->second != leader)
-      elsewhere.push_back(partition.partition);
-  co_await Remove(std::move(elsewhere));
-  if (closed_) co_return;
-  for (InitialFetchState& partition : partitions) {
-    owners_[partition.partition] = leader;
-    To(leader).lanes->Add(std::move(partition));
-  }
+std::unique_ptr<LeaderEndpoint> SimFetchers::MakeLeader(BrokerId leader, const Endpoint&) {
+  return std::make_unique<NodeLeader>(world_, node_, leader);
 }
 
-asio::awaitable<void> SimFetchers::Remove(std::vector<TopicPartition> partitions) {
-  const auto left = std::make_shared<int>(0);
-  for (const TopicPartition& partition : partitions) {
-    const auto owner = owners_.find(partition);
-    if (owner == owners_.end()) continue;
-    ++*left;
-    To(owner->second).lanes->Remove({partition}, [this, left, partition] {
-      owners_.erase(partition);
-      --*left;
-      removed_.NotifyAll();
-    });
-  }
-  while (*left > 0 && !closed_) co_await removed_.Wait();
-}
-
-void SimFetchers::Close() {
-  closed_ = true;
-  for (auto& [leader, fetcher] : fetchers_) {
-    fetcher.queue->Hurry();
-    fetcher.lanes->Stop();
-  }
-  removed_.NotifyAll();
-}
-
-bool SimFetchers::ended() const {
-  return std::ranges::all_of(fetchers_, [](const auto& entry) { return entry.second.ended; });
-}
+void SimFetchers::Hurry(IoQueue& queue) { static_cast<sim::SimQueue&>(queue).Hurry(); }
 
 }  // namespace slipstream::cluster

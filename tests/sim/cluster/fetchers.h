@@ -1,15 +1,12 @@
 // The fetchers of a broker, with the product's lanes, on one thread; and a leader as they reach it.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <vector>
 
-#include "broker/replicas/partition_fetchers.h"
-#include "fetcher/lane/lane_group.h"
-#include "log/async_event.h"
 #include "session/leader_endpoint.h"
 #include "tests/sim/cluster/network.h"
+#include "tests/sim/lane_fetchers.h"
 #include "tests/sim/sim_queue.h"
 
 namespace slipstream::cluster {
@@ -40,40 +37,20 @@ class NodeLeader final : public LeaderEndpoint {
   Caller caller_;
 };
 
-class SimFetchers final : public PartitionFetchers {
+class SimFetchers final : public sim::LaneFetchers {
  public:
   // All outlive it.
   SimFetchers(World& world, int32_t node, asio::io_context& io, const sim::Options& disk_options, FetchEvents& events);
 
-  asio::awaitable<void> Add(BrokerId leader, Endpoint endpoint, std::vector<InitialFetchState> partitions) override;
-  asio::awaitable<void> Remove(std::vector<TopicPartition> partitions) override;
-  bool LookAt(const TopicPartition&, LogOwner::Look&) override { return false; }
-  void Tend() override {}
-  void Close() override;
-  bool ended() const;                  // after Close
-  void Clear() { fetchers_.clear(); }  // REQUIRES: ended()
-
  private:
-  struct Fetcher {  // what a thread would be
-    std::unique_ptr<sim::SimQueue> queue;
-    ThreadCounters counters;
-    std::unique_ptr<LaneGroup> lanes;
-    bool ended = false;
-  };
-  Fetcher& To(BrokerId leader);
+  std::unique_ptr<IoQueue> MakeQueue(BrokerId leader) override;
+  std::unique_ptr<LeaderEndpoint> MakeLeader(BrokerId leader, const Endpoint& endpoint) override;
+  void Hurry(IoQueue& queue) override;
 
   World& world_;
   const int32_t node_;
-  asio::io_context& io_;
   const sim::Options& disk_options_;
-  FetchEvents& events_;
-  FetcherConfig config_;
-  FetchCounters counters_;
   const bool disk_full_ = false;
-  std::map<BrokerId, Fetcher> fetchers_;
-  std::map<TopicPartition, BrokerId> owners_;
-  AsyncEvent removed_;
-  bool closed_ = false;
 };
 
 }  // namespace slipstream::cluster

@@ -7,18 +7,9 @@
 #include <utility>
 
 #include "log/status.h"
+#include "tests/sim/serve_frame.h"
 
 namespace slipstream::cluster {
-namespace {
-
-// Its requests are served to the end, also when it has left.
-class PatientClient final : public WaitingClient {
- public:
-  void Watch(std::function<void()>) override {}
-  void Unwatch() override {}
-};
-
-}  // namespace
 
 Process::Process(World& world, int32_t node, asio::io_context& io, std::shared_ptr<SimulatedDisk> disk,
                  const sim::Options& disk_options)
@@ -110,32 +101,10 @@ void Process::Serve(std::shared_ptr<PendingCall> call) {
 
 asio::awaitable<void> Process::ServeCall(std::shared_ptr<PendingCall> call) {
   if (over_) co_return;
-  absl::StatusOr<Frame> response = co_await Handle(call->request);
+  absl::StatusOr<Frame> response = co_await sim::ServeFrame(broker_->service(), call->request);
+  if (absl::IsOutOfRange(response.status()) && !disk_->crashed())
+    world_.trace.Report("INV-02", absl::StrCat("node ", node_, ": ", response.status().message()));
   if (!over_ && !disk_->crashed()) world_.network.Respond(std::move(call), std::move(response));
-}
-
-asio::awaitable<absl::StatusOr<Frame>> Process::Handle(Frame request) {
-  ByteCursor cursor(ByteSpan(request).subspan(sizeof(int32_t)));
-  SLIP_CO_ASSIGN_OR_RETURN(RequestHeader header, DecodeRequestHeader(cursor));
-  PatientClient client;
-  ServerResponse response;
-  const std::span<std::byte> body = std::span(request).subspan(sizeof(int32_t) + cursor.position());
-  SLIP_CO_RETURN_IF_ERROR(co_await broker_->service().Handle(std::move(header), body, client, response));
-  std::vector<std::vector<std::byte>> records;
-  records.reserve(response.regions.size());
-  for (size_t i = 0; i < response.regions.size(); ++i) {
-    const FileRegion& region = response.regions[i];
-    std::vector<std::byte>& bytes = records.emplace_back(region.in_memory.begin(), region.in_memory.end());
-    if (bytes.empty()) {
-      bytes.resize(region.bytes);
-      const absl::StatusOr<size_t> read = region.file->ReadAt(bytes, region.position);
-      if (!disk_->crashed() && (!read.ok() || *read < bytes.size()))
-        world_.trace.Report("INV-02",
-                            absl::StrCat("node ", node_, ": records end early in ", region.file->path().native()));
-    }
-    response.frame.splices[i].bytes = bytes;
-  }
-  co_return Join(response.frame);
 }
 
 absl::Status Process::CloseLogs() {

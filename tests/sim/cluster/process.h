@@ -60,7 +60,6 @@ class Process {
   absl::Status Open(const std::string& log_dir);
   asio::awaitable<void> Run();
   asio::awaitable<void> ServeCall(std::shared_ptr<PendingCall> call);
-  asio::awaitable<absl::StatusOr<Frame>> Handle(Frame request);
 
   World& world_;
   const int32_t node_;
