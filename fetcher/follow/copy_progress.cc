@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "session/wire/error_status.h"
+
 namespace slipstream {
 namespace {
 
@@ -10,6 +12,15 @@ namespace {
 std::optional<int64_t> LagIn(PartitionState state, const PartitionProgress& progress) {
   const std::optional<int64_t> lag = progress.LastKnownLag();
   return lag == 0 && !IsBeingCopied(state) ? std::nullopt : lag;
+}
+
+// A new leader epoch fails the fetches only until the next metadata. A failure whose cause has not arrived from the
+// fetcher thread yet may be such a one.
+PartitionHealth HealthOf(const PartitionCopy& copy) {
+  const PartitionHealth health = copy.progress->health.load();
+  if (health != PartitionHealth::kFailed || copy.trouble.lasting()) return health;
+  const bool passes = !copy.trouble.any() || KafkaErrorOf(copy.trouble.why()) == KafkaError::kFencedLeaderEpoch;
+  return passes ? PartitionHealth::kDelayed : health;
 }
 
 }  // namespace
@@ -27,8 +38,7 @@ FollowSnapshot CopyProgress::Count(bool until_caught_up) const {
   snapshot.partitions = copies_.size();
   for (const auto& [partition, copy] : copies_) {
     const PartitionState state = StateOf(partition, copy);
-    const PartitionHealth health =
-        state == PartitionState::kFailed ? PartitionHealth::kFailed : copy.progress->health.load();
+    const PartitionHealth health = state == PartitionState::kFailed ? PartitionHealth::kFailed : HealthOf(copy);
     const bool known = LeaderResponds(copy);
     const std::optional<int64_t> lag = LagIn(state, *copy.progress);
     // A run until caught up ends at what the leader had when the run began.
@@ -68,7 +78,7 @@ std::vector<PartitionSnapshot> CopyProgress::Describe(bool rate_used_up) const {
 PartitionState CopyProgress::StateOf(const TopicPartition& partition, const PartitionCopy& copy) const {
   if (log_dirs_.IsOffline(partition, copy)) return PartitionState::kOffline;
   if (absl::IsOutOfRange(copy.trouble.why())) return PartitionState::kStoppedByGap;
-  const PartitionHealth health = copy.progress->health.load();
+  const PartitionHealth health = HealthOf(copy);
   const bool is_replaced =
       leaders_.TroubleAt(copy.leader.leader) == TroubleKind::kOtherCluster && !LeaderResponds(copy);
   if (health == PartitionHealth::kFailed || is_replaced) return PartitionState::kFailed;
