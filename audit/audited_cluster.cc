@@ -28,7 +28,7 @@ constexpr int64_t kAuditedTimeMax = std::numeric_limits<int64_t>::max() - kClock
 // All that a verdict depends on. Kafka has over 30 settings for each topic, and would send their synonyms too.
 constexpr const char* kJudgedSettings[] = {kCleanupPolicy,        "delete.retention.ms",   "min.compaction.lag.ms",
                                            "min.insync.replicas", "remote.storage.enable", "retention.bytes",
-                                           "retention.ms"};
+                                           "retention.ms", "unclean.leader.election.enable"};
 
 // A question for the first offset from a time on.
 struct OffsetByTime {

@@ -216,6 +216,7 @@ asio::awaitable<absl::Status> BrokerLease::Register() {
   for (const KnownFeature& known : kFeatures)
     request.features.push_back({std::string(known.name), known.min, known.max});
   if (config_.is_standby) request.features.push_back({kStandbyFeature, 0, 1});
+  if (config_.is_link) request.features.push_back({kLinkFeature, 0, 1});
   SLIP_CO_RETURN_IF_ERROR(co_await CheckFeatures());
   BrokerRegistrationResponse response;
   SLIP_CO_RETURN_IF_ERROR(co_await controller_.Call(request, response));

@@ -26,6 +26,7 @@ struct BrokerLeaseConfig {
   std::vector<BrokerListener> listeners;  // none: neither clients nor brokers connect to this one
   std::optional<std::string> rack;
   bool is_standby = false;
+  bool is_link = false;
   std::vector<Uuid> log_dirs;
   // Returns those that have failed since. Called on the thread of the lease.
   std::function<std::vector<Uuid>()> offline_log_dirs;

@@ -13,11 +13,11 @@ namespace {
 
 constexpr int16_t kAclRangesFrom = 32;  // metadata.version
 
-void NoteReassignment(std::set<int32_t>& partitions, int32_t partition, const std::vector<BrokerId>& replicas) {
+void NoteReassignment(std::map<int32_t, std::vector<BrokerId>>& partitions, int32_t partition, const std::vector<BrokerId>& replicas) {
   if (replicas.empty())
     partitions.erase(partition);
   else
-    partitions.insert(partition);
+    partitions[partition] = replicas;
 }
 
 void Set(TopicSettings& settings, const std::string& name, std::optional<std::string> value) {
@@ -61,10 +61,11 @@ void ClusterImage::Change(const FeatureLevelRecord& record) {
 }
 
 void ClusterImage::Change(RegisterBrokerRecord record) {
-  const bool is_standby =
-      std::ranges::find(record.features, kStandbyFeature, &BrokerFeature::name) != record.features.end();
+  const auto has = [&record](const char* feature) {
+    return std::ranges::find(record.features, feature, &BrokerFeature::name) != record.features.end();
+  };
   brokers_[record.broker_id] = {record.broker_epoch,           std::move(record.endpoints), record.fenced,
-                                record.in_controlled_shutdown, std::move(record.rack),      is_standby};
+                                record.in_controlled_shutdown, std::move(record.rack), has(kStandbyFeature), has(kLinkFeature)};
   changes_.brokers = true;
 }
 
@@ -250,7 +251,7 @@ TopicSettings ClusterImage::SettingsOf(const std::string& topic) const {
 std::vector<BrokerId> LiveBrokerIds(const ClusterImage& image, BrokerId except) {
   std::vector<BrokerId> live;
   for (const auto& [id, broker] : image.brokers())
-    if (id != except && image.IsAlive(id)) live.push_back(id);
+    if (id != except && image.IsAlive(id) && !broker.is_link) live.push_back(id);
   return live;
 }
 
@@ -258,7 +259,7 @@ std::map<BrokerId, Endpoint> LiveBrokers(const ClusterImage& image, const std::s
   std::map<BrokerId, Endpoint> live;
   for (const auto& [id, broker] : image.brokers())
     if (const BrokerListener* const found = broker.Find(listener);
-        id != except && image.IsAlive(id) && found != nullptr)
+        id != except && image.IsAlive(id) && !broker.is_link && found != nullptr)
       live[id] = {found->host, found->port};
   return live;
 }

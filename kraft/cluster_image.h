@@ -25,6 +25,8 @@ namespace slipstream {
 
 // A standby registers this feature, which Kafka ignores. So two standbys do not hand a partition back and forth.
 inline constexpr char kStandbyFeature[] = "slipstream.standby";
+// The broker of a link registers this one. It is in the cluster only for its copies, so others give it no work.
+inline constexpr char kLinkFeature[] = "slipstream.link";
 
 struct RegisteredBroker {
   int64_t epoch = 0;  // of the registration
@@ -33,6 +35,7 @@ struct RegisteredBroker {
   bool leaving = false;  // in a controlled shutdown
   std::optional<std::string> rack;
   bool is_standby = false;
+  bool is_link = false;
 
   const BrokerListener* Find(const std::string& listener) const;  // nullptr: it has no listener of this name
 };
@@ -41,7 +44,8 @@ struct ClusterTopic {
   std::string name;
   Uuid id;
   std::map<int32_t, AssignedPartition> partitions;
-  std::set<int32_t> adding, removing;  // partitions that get or lose replicas: somebody reassigns them right now
+  // The replicas that partitions get or lose, for those that somebody reassigns right now.
+  std::map<int32_t, std::vector<BrokerId>> adding, removing;
 
   bool IsReassigned(int32_t partition) const { return adding.contains(partition) || removing.contains(partition); }
 };
@@ -122,6 +126,7 @@ class ClusterImage {
   ClusterChanges changes_;
 };
 
+// Both leave out links.
 std::vector<BrokerId> LiveBrokerIds(const ClusterImage& image, BrokerId except);
 // Returns where all live brokers but `except` are reached at `listener`.
 std::map<BrokerId, Endpoint> LiveBrokers(const ClusterImage& image, const std::string& listener, BrokerId except);

@@ -166,6 +166,7 @@ void KraftMember::StartLease() {
                           .listeners = config_.listeners,
                           .rack = config_.rack,
                           .is_standby = config_.mode == MemberMode::kStandby,
+                          .is_link = config_.is_link,
                           .log_dirs = logs_.directory_ids(),
                           .offline_log_dirs = [this] { return logs_.offline_directory_ids(); },
                           .previous_epoch = logs_.previous_broker_epoch(),
@@ -271,7 +272,7 @@ asio::awaitable<bool> KraftMember::Apply(CommittedMetadata metadata) {
   if (SeesOwnRegistration()) directories_.Look(image_, changes);
   if (changes.settings.contains("")) changes.settings = {""};  // those of all topics
   for (const std::string& topic : changes.settings) co_await replicas_->Configure(topic);
-  co_return changes.brokers || !changes.partitions.empty() || !changes.removed.empty();
+  co_return changes.brokers || !changes.partitions.empty() || !changes.removed.empty() || !changes.settings.empty();
 }
 
 MetadataDelta KraftMember::DeltaOf(const ClusterChanges& changes, bool is_whole) {

@@ -62,13 +62,13 @@ class KraftMember final : public Cluster {
   const ClusterImage& image() const { return image_; }
   // Returns the names of the cluster's rules that this broker does not enforce, sorted.
   std::vector<std::string> NotEnforced() const { return NotEnforcedRules(config_, image_.rules()); }
-  // Returns where the other live brokers are reached.
+  // Returns where the other live brokers are reached. Links do not count.
   std::map<BrokerId, Endpoint> OtherBrokers() const {
     return LiveBrokers(image_, config_.inter_broker_listener, config_.broker);
   }
   // Returns true once the metadata that was applied has the current registration of this broker.
   bool SeesOwnRegistration() const;
-  // Calls `changed` when brokers or partitions of the cluster have changed, and this broker's replicas with them.
+  // Calls `changed` when brokers, partitions or settings have changed, and this broker's replicas with them.
   void OnClusterChanged(std::function<void()> changed) { cluster_changed_ = std::move(changed); }
   int64_t epoch() const { return epoch_; }  // of this broker's registration
   const KraftMemberConfig& config() const { return config_; }
@@ -84,7 +84,7 @@ class KraftMember final : public Cluster {
   asio::awaitable<absl::Status> FindCluster();
   void StartLease();
   asio::awaitable<void> FollowMetadata();
-  // Returns true if brokers or partitions have changed.
+  // Returns true if brokers, partitions or settings have changed.
   asio::awaitable<bool> Apply(CommittedMetadata metadata);
   // Returns why this process must not act on the image.
   absl::Status CheckImage() const;

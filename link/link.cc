@@ -281,7 +281,8 @@ std::vector<TombstoneWatch::Copy> Link::ListCopies() const {
 
 // A topic that was taken over goes back as it was if it turns out to be no copy, until the link has written to it.
 bool Link::MayChangeSettings(const std::string& copy) const {
-  if (!IsCopying(copy)) return false;
+  const AssignedPartition* const first = parts_.member.image().Find(TopicPartition{copy, 0});
+  if (!IsCopying(copy) || first == nullptr || !first->HasReplica(parts_.self)) return false;  // it may be another's
   return !parts_.linked.own_settings().contains(copy) || partitions_.HasChanged(parts_.linked.Find(copy)->source_topic);
 }
 

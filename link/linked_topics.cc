@@ -188,6 +188,17 @@ absl::Status LinkedTopics::KeepSettings(std::map<std::string, TopicSettings> top
   return Replace(std::move(changed));
 }
 
+bool LinkedTopics::IsBeingTakenOver(const std::string& topic) const {
+  const auto own = content_.own_settings.find(topic);
+  return own != content_.own_settings.end() && own->second.contains(kWasEmpty) && content_.topics.contains(topic);
+}
+
+absl::Status LinkedTopics::ForgetSettings(const std::vector<std::string>& topics) {
+  Content changed = content_;
+  for (const std::string& name : topics) changed.own_settings.erase(name);
+  return Replace(std::move(changed));
+}
+
 absl::Status LinkedTopics::GiveBack(const std::string& topic) {
   Content changed = content_;
   changed.topics.erase(topic);

@@ -51,6 +51,11 @@ class LinkedTopics {
   // Removes the topic, but not its own settings: the caller restores them, and then removes it again.
   absl::Status GiveBack(const std::string& topic);
   const std::map<std::string, TopicSettings>& own_settings() const { return content_.own_settings; }
+  // Among the own settings of a topic that seemed empty. Once that is proven they are forgotten, and it is like a copy
+  // that the link has created.
+  static constexpr char kWasEmpty[] = "slipstream.was-empty";
+  bool IsBeingTakenOver(const std::string& topic) const;  // it is linked, and still needs that proof
+  absl::Status ForgetSettings(const std::vector<std::string>& topics);
 
   // Where the partitions of a topic started when a failback had taken it over. Add and Remove forget it.
   using Starts = std::map<int32_t, Offset>;

@@ -47,6 +47,7 @@ class CopyControl final : private RecordPumps::Owner, private PositionNotes::Own
   bool AwaitsTopic(MirroredPartition& partition) {
     return partition.state() == MirrorState::kFindingPosition && Of(partition).found;
   }
+  const std::optional<MirrorPosition>& FoundPosition(const MirroredPartition& partition) { return Of(partition).found; }
   void Begin(MirroredPartition& partition);
 
   // Stops fetching a running partition for a repair. The hold ends with Release, or when anything else detaches or

@@ -200,6 +200,15 @@ asio::awaitable<void> MemberRequests::HandleInitProducerId(const ClientRights& r
   response.producer_id = next_producer_id_++;
 }
 
+asio::awaitable<absl::StatusOr<bool>> MemberRequests::RelayInitProducerId(ClientRequest& from) {
+  InitProducerIdRequest request;
+  SLIP_CO_RETURN_IF_ERROR(CheckSize(from));
+  SLIP_CO_RETURN_IF_ERROR(from.Decode(request));
+  if (request.transactional_id || !MayGetProducerId(from.rights)) co_return false;
+  SLIP_CO_RETURN_IF_ERROR(co_await relay_.Forward(from.header, from.body, from.response.frame));
+  co_return true;
+}
+
 void MemberRequests::CreateMissing(const MetadataRequest& request, const ClientIdentity& client,
                                    MetadataResponse& response) {
   if (!config_.auto_create_topics || !request.allow_auto_topic_creation || !request.topics) return;
@@ -276,6 +285,8 @@ void MemberRequests::AddTo(RequestTable& requests) {
   requests.Serve<InitProducerIdRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
     return HandleInitProducerId(from.rights, request, response);
   });
+  if (config_.is_link)
+    requests.Precede(ApiKey::kInitProducerId, [this](ClientRequest& from) { return RelayInitProducerId(from); });
   requests.Serve<ShareFetchRequest>([this](const auto& request, auto& response, const ClientRequest& from) {
     return share_.Handle(request, from.rights, response);
   });

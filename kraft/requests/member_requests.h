@@ -72,6 +72,9 @@ class MemberRequests {
                                               const ClientRequest& from);
   asio::awaitable<void> HandleInitProducerId(const ClientRights& rights, const InitProducerIdRequest& request,
                                              InitProducerIdResponse& response);
+  // A link keeps no block of ids, because the cut-over of another link could not use it up. Returns true if another
+  // broker has responded.
+  asio::awaitable<absl::StatusOr<bool>> RelayInitProducerId(ClientRequest& from);
   // Lets the controller create the topics that the client has asked for and that are not there.
   void CreateMissing(const MetadataRequest& request, const ClientIdentity& client, MetadataResponse& response);
   asio::awaitable<void> Create(CreateTopicsRequest request, ClientIdentity client);

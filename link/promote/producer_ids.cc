@@ -38,7 +38,7 @@ ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts) {
 
 absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self) {
   for (const auto& [id, broker] : image.brokers())
-    if (id != self && broker.fenced && !broker.leaving)
+    if (id != self && !broker.is_link && broker.fenced && !broker.leaving)
       return absl::FailedPreconditionError(absl::StrCat(
           "broker ", id.value, " of the target is down or cut off. If it came back after the cut-over without a ",
           "restart, new producers could lose records. Start it again first. If it is lost for good, remove it: ",

@@ -67,9 +67,11 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
   topic.was_copied = linked.source_cluster == link_.source_metadata().cluster_id;
   topic.is_handed_over = order_.moment == Moment::kAfterCutOver;
   topic.source_id = linked.source_topic_id;
-  if (const size_t others = link_.placement().CreatedReplicasOf(copy); others > 0) {
+  // A topic that a failback has taken over keeps its replicas.
+  if (const int16_t others = link_.config().replication_factor;
+      others > 0 && !parts_.linked.own_settings().contains(copy)) {
     const bool is_replica = !topic.is_handed_over && !parts_.linked.HasCutOverBegun(copy);  // this broker
-    topic.replicas = static_cast<int16_t>(others + (is_replica ? 1 : 0));
+    topic.replicas = static_cast<int16_t>(std::min<int>(others + (is_replica ? 1 : 0), INT16_MAX));
   }
   AddSettings(topic);
   if (parts_.linked.own_settings().contains(copy)) taken_over_[copy] = parts_.linked.StartsOf(copy);

@@ -73,11 +73,15 @@ void LinkedPartitions::Stop(LinkedPartition& partition, MirrorState state, absl:
       other->copy.BecomeTroubled(state, absl::FailedPreconditionError(absl::StrCat("the target has other records in ",
                                                                                    partition.copy.target.ToString())));
   }
-  if (const absl::Status given_back = target_.placement().GiveBack(topic); !given_back.ok()) {
+  GiveBack(topic);
+}
+
+void LinkedPartitions::GiveBack(const std::string& target_topic) {
+  if (const absl::Status given_back = target_.placement().GiveBack(target_topic); !given_back.ok()) {
     notice_({.severity = NoticeSeverity::kError, .text = std::string(given_back.message())});
     return;
   }
-  notice_({.text = absl::StrCat("topic ", topic, " goes back to its brokers, as it was")});
+  notice_({.text = absl::StrCat("topic ", target_topic, " goes back to its brokers, as it was")});
   on_given_back_();
 }
 

@@ -32,6 +32,7 @@ class LinkedPartitions {
   // Copies the partition no more, and tells the user. In a failback, a diverged topic that this run has not written to
   // goes back to its brokers.
   void Stop(LinkedPartition& partition, MirrorState state, absl::Status why);
+  void GiveBack(const std::string& target_topic);  // which was taken over, and has turned out to be no copy
   std::string HowToCopyAgain(const std::string& target_topic) const;
   void ForgetPromoted(const LinkedTopics& linked);  // except partitions that a task still uses
 

@@ -10,7 +10,6 @@
 
 #include "link/promote/promoted_topic.h"
 #include "link/topics/source_settings.h"
-#include "log/deletion_settings.h"
 #include "log/status.h"
 #include "mirror/topics/topic_origins.h"
 
@@ -26,10 +25,10 @@ bool HasOnlyFirstInSync(const MetadataResponsePartition& partition) {
 }
 
 bool HasSettingsOfCopy(const DescribedSettings& topic) {
-  return std::ranges::all_of(SettingsOfCopies(), [&](const auto& wanted) {
-    const auto found = topic.find(wanted.first);
-    return wanted.first == kCleanupPolicy || (found != topic.end() && found->second.value == wanted.second);
-  });
+  TopicSettings values;
+  for (const auto& [name, setting] : topic)
+    if (setting.value) values.emplace(name, *setting.value);
+  return LooksLikeCopy(values);
 }
 
 }  // namespace

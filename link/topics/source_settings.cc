@@ -55,8 +55,16 @@ asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector
 
 const TopicSettings& SettingsOfCopies() {
   static const TopicSettings kSettings = {
-      {kCleanupPolicy, "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"min.insync.replicas", "1"}};
+      {kCleanupPolicy, "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"min.insync.replicas", "1"}, {kUncleanElections, "false"}};
   return kSettings;
+}
+
+bool LooksLikeCopy(const TopicSettings& topic) {
+  return std::ranges::all_of(SettingsOfCopies(), [&topic](const auto& wanted) {
+    const auto found = topic.find(wanted.first);
+    return wanted.first == kCleanupPolicy || wanted.first == kUncleanElections ||
+           (found != topic.end() && found->second == wanted.second);
+  });
 }
 
 std::vector<IncrementalAlterableConfig> SettingsToPutBack(const TopicSettings& own, const DescribedSettings* source) {
@@ -68,6 +76,7 @@ std::vector<IncrementalAlterableConfig> SettingsToPutBack(const TopicSettings& o
                           (name == kCleanupPolicy ? may_compact || !IsCompacting(has->second) : has->second == wanted);
     if (!is_right) changes.push_back({name, ConfigOperation::kSet, wanted});
   }
+  if (own.contains("segment.bytes")) changes.push_back({"segment.bytes", ConfigOperation::kDelete, std::nullopt});
   return changes;
 }
 
@@ -94,6 +103,11 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
       changes.push_back({name, ConfigOperation::kDelete, std::nullopt});
     }
   }
+  // Stored settings lack most inherited ones, and some sources describe only a few. Limits stay, since they keep records.
+  for (const auto& [name, value] : SettingsOfCopies())
+    if (const auto found = copy.find(name);
+        !source.contains(name) && !DecidesAboutDeletion(name) && found != copy.end() && found->second.is_own)
+      changes.push_back({name, ConfigOperation::kDelete, std::nullopt});
   return changes;
 }
 

@@ -13,10 +13,15 @@
 
 namespace slipstream {
 
-// While the link's broker alone has all records, nothing may delete them, and one member of the ISR is enough.
+inline constexpr char kUncleanElections[] = "unclean.leader.election.enable";
+
+// While the link's broker alone has all records, nothing may delete them, nobody else may lead, and one member of the
+// ISR is enough.
 const TopicSettings& SettingsOfCopies();
-// Returns what gives a copy these settings again. Pure. `own`: those of the copy itself. It may be compacted unless
-// `source` is known, and is not.
+// Returns true if a topic has those of them that the copies of all releases have, compacted or not.
+bool LooksLikeCopy(const TopicSettings& topic);
+// Returns what gives a copy these settings again, and no segment.bytes (README.md). Pure. `own`: those of the copy
+// itself. It may be compacted unless `source` is known, and is not.
 std::vector<IncrementalAlterableConfig> SettingsToPutBack(const TopicSettings& own, const DescribedSettings* source);
 // Returns the settings by which a copy may remove records before the cut-over: only compaction, as at the source. Pure.
 TopicSettings DeletionAllowedInCopy(const DescribedSettings& source);

@@ -6,11 +6,15 @@
 #include <chrono>
 #include <map>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include "mirror/records/source_consumer.h"
 
 namespace slipstream {
 namespace {
+
+constexpr std::chrono::seconds kTakeOverPatience{30};
 
 void StopAt(const CopyObstacle& obstacle, LinkedPartition& partition) {
   if (partition.copy.state() == obstacle.state && partition.copy.reason() == obstacle.why) return;
@@ -64,7 +68,50 @@ MirroredTopics TopicRoster::WithoutHeld(MirroredTopics topics) const {
   return topics;
 }
 
+CopyObstacles TopicRoster::ProveEmpty(const MirroredTopics& topics) {
+  const auto now = std::chrono::steady_clock::now();
+  std::vector<std::string> proven;
+  std::map<std::string, std::chrono::steady_clock::time_point> unproven;
+  for (const auto& [from, to] : topics) {
+    const ClusterTopic* const there = linked_.IsBeingTakenOver(to) ? image_.FindTopic(to) : nullptr;
+    if (there == nullptr) continue;
+    bool leads_alone = true, has_records = false;
+    for (const auto& [number, partition] : there->partitions) {
+      const HostedPartition* const hosted = leadership_.Led(partition.partition);
+      const bool leads = hosted != nullptr && hosted->log.topic_id() == there->id;
+      leads_alone = leads_alone && leads && leadership_.IsAloneInIsr(partition.partition);
+      has_records = has_records || (leads && hosted->log.log_end_offset() > Offset{0});
+    }
+    if (has_records)
+      partitions_.GiveBack(to);
+    else if (leads_alone)
+      proven.push_back(to);
+    else
+      unproven[to] = taken_over_at_.try_emplace(to, now).first->second;
+  }
+  taken_over_at_ = std::move(unproven);
+  CopyObstacles waiting;
+  bool is_in_hurry = false;
+  for (const auto& [copy, since] : taken_over_at_) {
+    const bool is_late = now - since > kTakeOverPatience;
+    is_in_hurry = is_in_hurry || !is_late;
+    waiting[copy] = {MirrorState::kFindingPosition,
+                     is_late ? absl::UnavailableError("not taken over yet: the link does not lead all its partitions")
+                             : absl::OkStatus()};
+  }
+  const absl::Status noted = proven.empty() ? absl::OkStatus() : linked_.ForgetSettings(proven);
+  for (const std::string& copy : proven) {
+    if (noted.ok())
+      notice_({.text = absl::StrCat("took over the empty topic ", copy, " at the target")});
+    else
+      waiting[copy] = {MirrorState::kFindingPosition, noted};
+  }
+  if (is_in_hurry || (noted.ok() && !proven.empty())) source_.RefreshSoon();  // each refresh takes the next step
+  return waiting;
+}
+
 void TopicRoster::AddPartitions(const MirroredTopics& topics) {
+  const CopyObstacles waiting = ProveEmpty(topics);
   for (const auto& [from, to] : topics) {
     const auto topic = source_.metadata().topics.find(from);
     if (topic == source_.metadata().topics.end()) continue;
@@ -78,6 +125,10 @@ void TopicRoster::AddPartitions(const MirroredTopics& topics) {
       LinkedPartition* const partition = &partitions_.FindOrAdd({from, number}, to);
       if (obstacle != nullptr && (linked == nullptr || image_.Find(partition->copy.target) == nullptr)) {
         StopAt(*obstacle, *partition);  // reported already
+        continue;
+      }
+      if (const auto waits = waiting.find(to); waits != waiting.end()) {
+        StopAt(waits->second, *partition);
         continue;
       }
       if (!partition->copy.is_copied_here()) partition->SearchAgain(absl::OkStatus());

@@ -1,7 +1,9 @@
 // Decides which of the source's topics a link copies, and gives them their partitions.
 #pragma once
 
+#include <chrono>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "fetcher/source/subscription.h"
@@ -44,6 +46,9 @@ class TopicRoster {
   absl::Status CheckTopics(const std::function<bool(const std::string&)>& counts) const;
 
  private:
+  // Ends the take-over of the topics that seemed empty, once nobody else can write to them: they become copies, or go
+  // back to their brokers. Returns what the partitions of the others wait for.
+  CopyObstacles ProveEmpty(const MirroredTopics& topics);
   // Adds the partitions of copies whose topics the source has hidden since the start, so that they can fail.
   void AddForbidden();
   // Stores the id that an upgrade has given a topic of the source, once all its partitions are compared.
@@ -58,6 +63,7 @@ class TopicRoster {
   LinkedPartitions& partitions_;
   const std::function<void(const FollowNotice&)>& notice_;
   CopyNaming naming_;
+  std::map<std::string, std::chrono::steady_clock::time_point> taken_over_at_;  // of topics that await that proof
 };
 
 }  // namespace slipstream

@@ -94,8 +94,8 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
   std::vector<CreatableTopic> missing;
   for (const RestoredTopic* const topic : topics) {
     if (target_.metadata().topics.contains(topic->target)) continue;
-    const bool keeps_replicas = std::cmp_less_equal(topic->replicas, target_.metadata().brokers.size()) &&
-                                !with_default_replicas_.contains(topic->target);
+    // Only the controller knows how many brokers there are: the metadata lacks those that are restarting.
+    const bool keeps_replicas = !with_default_replicas_.contains(topic->target);
     missing.push_back(CreationOf(*topic, keeps_replicas ? topic->replicas : int16_t{-1}));
   }
   if (missing.empty()) co_return absl::OkStatus();
@@ -103,7 +103,7 @@ asio::awaitable<absl::Status> RestoredTopics::Create(const Topics& topics) {
                            co_await CreateWithAcceptedSettings(target_.admin(), std::move(missing)));
   for (const auto& [topic, error, why] : creations) {
     if (error == KafkaError::kNone || error == KafkaError::kTopicAlreadyExists || IsRetriable(error)) continue;
-    // Hosted clusters refuse all but one number of replicas.
+    // The target may have too few brokers, and hosted clusters refuse all but one number of replicas.
     if (!with_default_replicas_.insert(topic.name).second)
       co_return absl::FailedPreconditionError(absl::StrCat("the target refuses to create topic ", topic.name, ": ",
                                                            WordsOfRefusal(error, why),

@@ -208,6 +208,11 @@ absl::StatusOr<bool> IsCopied(const std::string& setting, const SettingRules& ru
 absl::StatusOr<SettingPlan> PlanSettings(const DescribedSettings& source, const DescribedSettings& target,
                                          const TargetTopic& topic, const SettingRules& rules) {
   Planner planner(target, topic, rules.defaults_from);
+  if (topic.may_be_original) {
+    SettingPlan plan = std::move(planner).Finish();
+    plan.given = topic.given;
+    return plan;
+  }
   for (const auto& [name, at_source] : source) {
     if (rules.of_target.contains(name) || IsSettled(name, at_source, target)) continue;
     SLIP_ASSIGN_OR_RETURN(const bool is_copied, IsCopied(name, rules));

@@ -67,6 +67,7 @@ struct SettingPlan {
 struct TargetTopic {
   CopiedSettings given;   // SettingPlan::given of the last time
   bool is_empty = false;  // nothing can be lost there
+  bool may_be_original = false;  // so it gets only the timestamp type, without which no record can be copied
 };
 
 // Returns the changes that give the target's topic the source's settings. Errors are those of TopicPatterns::Matches.

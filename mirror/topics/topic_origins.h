@@ -79,6 +79,11 @@ class TopicOrigins {
   bool IsNotedCopy(const std::string& topic_at_target) const {
     return NoteOf(topic_at_target).origins.contains(source_.cluster_id);
   }
+  // Returns true if a mirror has noted in the source that records of this topic came from the target.
+  bool CameFromTarget(const std::string& topic) const {
+    const auto note = at_source_.find(topic);
+    return note != at_source_.end() && note->second.origins.contains(target_.cluster_id);
+  }
   TopicOwners NotedOwners() const { return OwnersIn(at_target_, source_, target_); }
   const NotesByTopic& at_target() const { return at_target_; }
   // From now on it reads only notes that are listed. Asking for others would make a new cluster create a topic.

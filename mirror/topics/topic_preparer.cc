@@ -6,6 +6,7 @@
 #include <iterator>
 #include <limits>
 #include <utility>
+#include <vector>
 
 #include "fetcher/client/same_topic.h"
 #include "log/status.h"
@@ -22,10 +23,12 @@ TopicPreparer::TopicPreparer(TaskGroup& owner, const MirrorConfig& config, Mirro
       origins_(origins),
       partitions_(partitions),
       control_(control),
+      notice_(notice),
       topics_(config, clusters.source_admin(), clusters.target_admin(), notice),
       settings_(config, clusters.source_admin(), clusters.target_admin(), notice),
       acls_(clusters.source_admin(), clusters.target_admin(), notice),
       directions_(tasks_, config, clusters, partitions, control.notes()),
+      source_partitions_(tasks_, config.source.client, clusters.source(), "source"),
       target_partitions_(tasks_, config.target.client, clusters.target(), "target") {}
 
 asio::awaitable<absl::Status> TopicPreparer::Create(MirroredTopics topics) {
@@ -91,6 +94,39 @@ asio::awaitable<void> TopicPreparer::LookAtFurtherPartitions(const MirroredTopic
                                      : *end > Offset{0} ? CopyEvidence::kForeign
                                                         : CopyEvidence::kEmpty;
   }
+}
+
+asio::awaitable<std::set<std::string>> TopicPreparer::FindPossibleOriginals(const MirroredTopics& topics) {
+  MirroredTopics suspects;
+  std::map<TopicPartition, Offset> positions;  // of the partitions that have not begun
+  std::vector<TopicPartition> names;
+  for (const auto& [from, to] : topics) {
+    if (!origins_.CameFromTarget(from) || topics_.HasCreated(to)) continue;
+    bool has_records = false;
+    for (auto each = partitions_.lower_bound({from, 0}); each != partitions_.end() && each->first.topic == from; ++each) {
+      has_records = has_records || each->second->records > 0 || each->second->lag() > 0;
+      if (const std::optional<MirrorPosition>& found = control_.FoundPosition(*each->second)) {
+        positions[each->first] = found->source_next;
+        names.push_back(each->first);
+      }
+    }
+    if (!has_records) suspects.emplace(from, to);
+  }
+  std::set<std::string> originals;
+  if (suspects.empty()) co_return originals;
+  const PartitionReader::Offsets ends = co_await source_partitions_.EndsOf(std::move(names));
+  for (const auto& [partition, end] : ends)
+    if (end.ok() && *end > positions.at(partition)) suspects.erase(partition.topic);
+  std::vector<std::string> news;
+  for (const auto& [from, to] : suspects) {
+    if (const absl::Status proven = co_await directions_.Prove(from, to); proven.ok()) continue;
+    originals.insert(to);
+    if (config_.copy_settings && !has_settings_.contains(to)) news.push_back(to);
+  }
+  if (!news.empty())
+    notice_({.text = absl::StrCat("the target may have the original of ", NameSomeTopics(news),
+                                  ", so its settings stay until there is a record to copy, or --confirm-direction")});
+  co_return originals;
 }
 
 void TopicPreparer::ForgetCopies(const std::set<std::string>& topics) {
@@ -161,6 +197,8 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
     known[to] = {.given = is_new && topics_.HasCreated(to) ? topics_.FirstSettingsOf(to) : origins_.GivenSettings(to),
                  .is_empty = evidence.is_empty()};
   }
+  const std::set<std::string> originals = co_await FindPossibleOriginals(to_change);
+  for (const std::string& topic : originals) known.at(topic).may_be_original = true;
   // Before the first record is copied, because the settings decide whether it keeps its timestamp.
   SettingSync::GivenSettings given;
   const absl::Status synced = co_await settings_.Sync(to_change, known, given);

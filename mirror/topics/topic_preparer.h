@@ -52,6 +52,9 @@ class TopicPreparer {
   void BeginWaiting(const std::string& topic, bool is_copied);
   // Finds out whether partitions of the target that the source's topics lack hold records.
   asio::awaitable<void> LookAtFurtherPartitions(const MirroredTopics& topics);
+  // Returns the target's topics that may be the originals of the source's: those came from the target, no note shows
+  // the way back, and there is no record to copy.
+  asio::awaitable<std::set<std::string>> FindPossibleOriginals(const MirroredTopics& topics);
   // Compares the topic's partitions that other mirrors of the group copy, if their evidence is unknown. `also_foreign`:
   // or if they were no copies, which the user may have fixed since.
   void LookAtOthers(const std::string& topic, bool also_foreign);
@@ -62,11 +65,12 @@ class TopicPreparer {
   TopicOrigins& origins_;
   const MirroredPartitions& partitions_;
   CopyControl& control_;
+  const MirrorNotices& notice_;
   TopicSync topics_;
   SettingSync settings_;
   AclSync acls_;
   CopyDirections directions_;
-  PartitionReader target_partitions_;
+  PartitionReader source_partitions_, target_partitions_;
   std::chrono::steady_clock::time_point settings_at_;          // when the topics' settings are compared next
   std::set<std::string> has_settings_;                         // topics of the target
   std::map<TopicPartition, CopyEvidence> further_partitions_;  // of the target; the source's topics lack them

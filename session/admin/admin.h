@@ -109,6 +109,7 @@ class Admin {
                                                               std::span<const char* const> names);
   // Sets or deletes these settings. All others stay, also before Kafka 2.3.
   Result<std::vector<AlterConfigsResourceResponse>> ChangeSettings(SettingChanges changes, bool only_check = false);
+  // An empty list cancels the partition's reassignment.
   Result<std::vector<RefusedPartition>> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);
   Result<std::vector<RefusedPartition>> ElectLeaders(ElectionType type, std::vector<TopicPartition> partitions);
   // Moves log start offsets forward. The leader deletes at once, and waits up to 5 seconds for its followers.

@@ -114,7 +114,16 @@ Admin::Result<int16_t> Admin::DefaultReplicationFactor() {
   if (int32_t factor = 0; values.ok() && absl::SimpleAtoi((*values)[name.front()], &factor))
     co_return static_cast<int16_t>(factor);
   constexpr size_t kUsualFactor = 3;  // for a client that may not read the brokers' settings
-  co_return static_cast<int16_t>(std::min(kUsualFactor, brokers.size()));
+  std::set<BrokerId> known(brokers.begin(), brokers.end());
+  if (known.size() < kUsualFactor) {  // a broker that is restarting shows only as a replica
+    const MetadataRequest all_topics;
+    MetadataResponse response;
+    SLIP_CO_RETURN_IF_ERROR(co_await any->Call(all_topics, response));
+    for (const MetadataResponseTopic& topic : response.topics)
+      for (const MetadataResponsePartition& partition : topic.partitions)
+        known.insert(partition.replica_nodes.begin(), partition.replica_nodes.end());
+  }
+  co_return static_cast<int16_t>(std::min(kUsualFactor, known.size()));
 }
 
 Admin::Result<std::vector<CreatableTopicResult>> Admin::CreateTopics(std::vector<CreatableTopic> topics,
@@ -206,8 +215,11 @@ Admin::Result<std::vector<RefusedPartition>> Admin::Reassign(std::map<TopicParti
   for (const auto& [partition, brokers] : replicas) partitions.push_back(partition);
   for (const std::vector<TopicPartition>& some : DivideAmongRequests(std::move(partitions))) {
     AlterPartitionReassignmentsRequest request;
-    for (const TopicPartition& partition : some)
-      EntryOf(partition.topic, request.topics).partitions.push_back({partition.partition, replicas.at(partition)});
+    for (const TopicPartition& partition : some) {
+      const std::vector<BrokerId>& brokers = replicas.at(partition);
+      EntryOf(partition.topic, request.topics)
+          .partitions.push_back({partition.partition, brokers.empty() ? std::nullopt : std::optional(brokers)});
+    }
     AlterPartitionReassignmentsResponse response;
     SLIP_CO_RETURN_IF_ERROR(co_await CallController(request, response));
     SLIP_CO_RETURN_IF_ERROR(Refusal("reassigning partitions", response.error_code, response.error_message));

@@ -154,6 +154,7 @@ class PromoteByTopicTest(TopicsTestCase):
         self.driver.produce("audited-fresh", 100)
         self.driver.commit_offset("audited-fresh", "rehearsed", 40)
         self.target.driver.create_topic("audited-taken", [[1]])
+        self.target.driver.produce("audited-taken", 1)
         config = self.config("audited")
         flags = ("--group", "rehearsed", "--http", "127.0.0.1:0")
         plan = self.check(EXIT_DONE, "mirror", "--mode", "link", "--source", self.cluster.bootstrap, "--target-config", config,

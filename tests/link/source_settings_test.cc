@@ -60,6 +60,24 @@ TEST(StoredSettings, IncludeInheritedOnesThatACompactedCopyGets) {
               ElementsAre(IncrementalAlterableConfig{"segment.ms", ConfigOperation::kDelete, std::nullopt}));
 }
 
+TEST(SettingsAfterCutOver, LeaveNoProtectionButLimitsIfTheSourceSaysNothing) {
+  DescribedSettings copy;
+  for (const auto& [name, value] : SettingsOfCopies()) copy[name] = {.value = value, .is_own = true, .inherited = "2"};
+  const IncrementalAlterableConfig in_sync{"min.insync.replicas", ConfigOperation::kDelete, std::nullopt};
+  EXPECT_THAT(SettingsAfterCutOver({}, copy),
+              ElementsAre(in_sync, IncrementalAlterableConfig{kUncleanElections, ConfigOperation::kDelete, std::nullopt}));
+  EXPECT_THAT(SettingsAfterCutOver({{kUncleanElections, {.value = "true", .is_own = true}}}, copy),
+              ElementsAre(IncrementalAlterableConfig{kUncleanElections, ConfigOperation::kSet, "true"}, in_sync));
+}
+
+TEST(SettingsToPutBack, CompleteTheCopyOfAnEarlierRelease) {
+  TopicSettings own = SettingsOfCopies();
+  own.erase(kUncleanElections);
+  EXPECT_TRUE(LooksLikeCopy(own));
+  EXPECT_THAT(SettingsToPutBack(own, nullptr),
+              ElementsAre(IncrementalAlterableConfig{kUncleanElections, ConfigOperation::kSet, "false"}));
+}
+
 TEST(SettingsToPutBack, AreThoseThatWereChangedOrRemoved) {
   EXPECT_THAT(SettingsToPutBack(SettingsOfCopies(), nullptr), ElementsAre());
   for (const auto& [name, value] : SettingsOfCopies()) {

@@ -50,6 +50,19 @@ class DirectionTest(TwoLeadersTestCase):
             if before == 60:
                 self.delete_notes(DIRECTIONS)
 
+    def test_only_a_record_or_the_user_lets_settings_go_back(self):
+        self.copy_records(range(100))
+        for turn, flags in enumerate(((), CONFIRM), 1):
+            self.swap()
+            before = self.target.settings("orders")
+            self.source.set("orders", "max.message.bytes", 2_000_000 + turn)
+            self.assertIn("the target may have the original of orders", self.mirror().stderr)
+            self.assertEqual(self.target.settings("orders"), before)
+            if not flags:
+                self.source.produce("orders", 0, range(100, 110))
+            self.mirror(*flags)
+            self.assertEqual(self.target.settings("orders")["max.message.bytes"], str(2_000_000 + turn))
+
     def test_a_swapped_run_withdraws_nothing(self):
         self.copy_records(range(100))
         self.swap()

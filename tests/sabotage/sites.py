@@ -214,7 +214,7 @@ class Kafkas(contextlib.ExitStack):
 
     @contextlib.contextmanager
     def link_target(self):
-        """Lends the name of a cluster. Each has one link at a time, since a link would place its replicas on another link."""
+        """Lends the name of a cluster. Each has one link at a time."""
         name = self._free_link_targets.get()
         try:
             yield name

@@ -133,8 +133,7 @@ asio::awaitable<absl::Status> WarnOfTakenNames(LostLink& target, const LinkConfi
   SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> others, co_await target.ListOtherTopics());
   for (const std::string& topic : topics)
     if (const std::string copy = config.names.Of(topic); others.contains(copy))
-      PrintTrouble(Printable(absl::StrCat("topic ", topic, " would not be copied: the target has a topic ", copy,
-                                          " already; if that is empty, delete it, or use --failback to take it over")));
+      PrintTrouble(Printable(absl::StrCat("topic ", topic, " would not be copied unless it is empty at the target, which has a topic ", copy, " already")));
   co_return absl::OkStatus();
 }
 
@@ -171,6 +170,7 @@ absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConf
     if (!checked.ok()) return CannotStart(checked);
   }
   auto task = std::make_unique<LinkTask>(std::move(config), settings.member.broker, run.format == "json");
+  settings.member.is_link = true;
   settings.member.transfers_leaders = false;  // the link gives away whatever it does not copy
   settings.member.lost_log_dirs.all = true;   // a copy gets the same records again from its source
   settings.member.replicas.leads_alone = [&task](const std::string& topic) { return task->LeadsAlone(topic); };

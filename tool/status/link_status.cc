@@ -41,6 +41,7 @@ void AddSourceStatus(const LinkedPartition& linked, TimePoint listening_since, T
   const PartitionStatus of_copy = StatusOf(linked.copy, now);
   status.awaits_leader = of_copy.awaits_leader;
   status.source_offset = of_copy.source_offset;
+  status.high_watermark = of_copy.high_watermark;
   status.lag = of_copy.lag;
   status.lag_bytes = of_copy.lag_bytes;
   status.lag_seconds = of_copy.lag_seconds;
@@ -117,6 +118,7 @@ RunStatus LinkStatus::Status() {
     if (partition->copy.name_refusal.ok()) copies.emplace(partition->copy.target, partition.get());
   for (const auto& [name, copy] : copies) status.source_topics.try_emplace(name.topic, copy->copy.source.topic);
   for (PartitionStatus& shown : status.partitions) {
+    if (link_.IsLinked(shown.partition.topic)) shown.high_watermark = std::nullopt;  // a copy shows the source's
     if (const auto copy = copies.find(shown.partition); copy != copies.end()) {
       // During a cut-over nothing is copied, and the source is not asked.
       if (link_.IsCopying(shown.partition.topic) || !link_.IsLinked(shown.partition.topic))

@@ -31,6 +31,7 @@ class LinkStatusTest : public testing::Test {
 
 TEST_F(LinkStatusTest, ShowsTheLagWhileTheSourceResponds) {
   EXPECT_EQ(After(seconds(5)).lag, 7);
+  EXPECT_EQ(After(seconds(5)).high_watermark, linked_.copy.copied_to.value + 7);
   EXPECT_NE(After(seconds(5)).severity, NoticeSeverity::kError);
 }
 

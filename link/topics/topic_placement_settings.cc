@@ -1,0 +1,119 @@
+// TopicPlacement: the settings that protect copies, and those that a topic had before it was taken over.
+#include <absl/algorithm/container.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <array>
+#include <utility>
+
+#include "link/topics/source_settings.h"
+#include "link/topics/topic_placement.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+// What topics that existed before must not keep: copies have these settings or the defaults.
+constexpr std::array<absl::string_view, 6> kReplaced = {
+    "cleanup.policy", "retention.ms", "retention.bytes", "min.insync.replicas", "segment.bytes", kUncleanElections};
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ReplaceSettings(const MirroredTopics& topics) {
+  std::vector<std::string> names;
+  for (const auto& [from, to] : topics) names.push_back(to);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto described, co_await target_.DescribeSettings(std::move(names)));
+  std::set<std::string> refused;
+  std::map<std::string, TopicSettings> own, of_copies;
+  for (const DescribeConfigsResult& result : described) {
+    if (result.error_code != KafkaError::kNone) {
+      refused.insert(result.resource_name);
+      NoteRefusal("describe topic", result.resource_name, result.error_code, result.error_message);
+      continue;
+    }
+    of_copies[result.resource_name] = SettingsOfCopies();
+    TopicSettings& settings = own[result.resource_name];
+    if (!config_.failback) settings.emplace(LinkedTopics::kWasEmpty, "true");
+    for (const DescribeConfigsResourceResult& config : result.configs)
+      if (config.config_source == static_cast<int8_t>(ConfigSource::kTopic) &&
+          absl::c_linear_search(kReplaced, config.name))
+        settings.emplace(config.name, config.value.value_or(""));
+  }
+  SLIP_CO_RETURN_IF_ERROR(linked_.KeepSettings(std::move(own)));
+  absl::StatusOr<std::set<std::string>> unchanged = co_await ChangeSettings(std::move(of_copies));
+  if (unchanged.ok()) unchanged->merge(refused);
+  co_return unchanged;
+}
+
+asio::awaitable<absl::Status> TopicPlacement::RestoreSettings() {
+  std::map<std::string, TopicSettings> topics;
+  std::vector<std::string> done;
+  for (const auto& [name, settings] : linked_.own_settings()) {
+    if (linked_.Find(name) != nullptr) continue;
+    done.push_back(name);
+    const ClusterTopic* const there = image_.FindTopic(name);
+    if (there == nullptr || FindOtherLinkOf(*there)) continue;  // it was deleted, or another link was faster
+    topics[name] = settings;
+    if (IsReplicaIn(*there)) restored_.insert(there->id);
+  }
+  const absl::StatusOr<std::set<std::string>> refused = co_await ChangeSettings(std::move(topics));
+  if (!refused.ok()) co_return refused.status();
+  std::erase_if(done, [&refused](const std::string& name) { return refused->contains(name); });
+  co_return linked_.Remove(done);
+}
+
+asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::ChangeSettings(
+    std::map<std::string, TopicSettings> topics) {
+  std::set<std::string> refused;
+  Admin::SettingChanges changes;
+  for (const auto& [topic, settings] : topics) {
+    for (const absl::string_view name : kReplaced) {
+      const auto wanted = settings.find(name);
+      if (wanted == settings.end())
+        changes[topic].push_back({std::string(name), ConfigOperation::kDelete, std::nullopt});
+      else
+        changes[topic].push_back({std::string(name), ConfigOperation::kSet, wanted->second});
+    }
+  }
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(std::move(changes)));
+  for (const AlterConfigsResourceResponse& result : results) {
+    if (result.error_code == KafkaError::kNone) continue;
+    refused.insert(result.resource_name);
+    NoteRefusal("change settings of topic", result.resource_name, result.error_code, result.error_message);
+  }
+  co_return refused;
+}
+
+asio::awaitable<absl::Status> TopicPlacement::PutSettingsBack(Admin::SettingChanges changes) {
+  if (changes.empty()) co_return absl::OkStatus();
+  std::set<std::string> older;  // copies that lack only what earlier releases did not set
+  for (const auto& [topic, settings] : changes)
+    if (settings.size() == 1 && settings.front().name == kUncleanElections &&
+        !image_.OwnSettingsOf(topic).contains(kUncleanElections))
+      older.insert(topic);
+  SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.ChangeSettings(changes));
+  const auto print = [](std::string* text, const IncrementalAlterableConfig& setting) {
+    absl::StrAppend(text, setting.value ? absl::StrCat(setting.name, "=", *setting.value)
+                                        : absl::StrCat("the default of ", setting.name));
+  };
+  std::vector<std::string> completed;
+  for (const AlterConfigsResourceResponse& result : results) {
+    const std::string& topic = result.resource_name;
+    if (result.error_code != KafkaError::kNone)
+      TellRefusal("restore the protecting settings of topic", topic, result.error_code, result.error_message);
+    else if (older.contains(topic))
+      completed.push_back(topic);
+    else
+      notice_(
+          {.severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat("settings that protect the copy ", topic, " were changed, so the link has put back ",
+                                absl::StrJoin(changes[topic], ", ", print),
+                                "; let no tool manage the settings of this topic before promote")});
+  }
+  if (!completed.empty())
+    notice_({.text = absl::StrCat("set ", kUncleanElections, "=false for ", NameSomeTopics(completed),
+                                  ", so that no other broker leads a copy while the link is down")});
+  co_return absl::OkStatus();
+}
+
+}  // namespace slipstream
