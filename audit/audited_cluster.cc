@@ -26,9 +26,9 @@ constexpr size_t kAgesReadAtOnce = 16;    // each holds a response
 constexpr int64_t kClockSkewMs = 60'000;  // by which the copy's clock may be ahead of ours
 constexpr int64_t kAuditedTimeMax = std::numeric_limits<int64_t>::max() - kClockSkewMs;
 // All that a verdict depends on. Kafka has over 30 settings for each topic, and would send their synonyms too.
-constexpr const char* kJudgedSettings[] = {kCleanupPolicy,        "delete.retention.ms",   "min.compaction.lag.ms",
-                                           "min.insync.replicas", "remote.storage.enable", "retention.bytes",
-                                           "retention.ms", "unclean.leader.election.enable"};
+constexpr const char* kJudgedSettings[] = {
+    kCleanupPolicy,          "delete.retention.ms", "min.compaction.lag.ms", "min.insync.replicas",
+    "remote.storage.enable", "retention.bytes",     "retention.ms",          "unclean.leader.election.enable"};
 
 // A question for the first offset from a time on.
 struct OffsetByTime {

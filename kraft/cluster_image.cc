@@ -13,7 +13,8 @@ namespace {
 
 constexpr int16_t kAclRangesFrom = 32;  // metadata.version
 
-void NoteReassignment(std::map<int32_t, std::vector<BrokerId>>& partitions, int32_t partition, const std::vector<BrokerId>& replicas) {
+void NoteReassignment(std::map<int32_t, std::vector<BrokerId>>& partitions, int32_t partition,
+                      const std::vector<BrokerId>& replicas) {
   if (replicas.empty())
     partitions.erase(partition);
   else
@@ -64,8 +65,9 @@ void ClusterImage::Change(RegisterBrokerRecord record) {
   const auto has = [&record](const char* feature) {
     return std::ranges::find(record.features, feature, &BrokerFeature::name) != record.features.end();
   };
-  brokers_[record.broker_id] = {record.broker_epoch,           std::move(record.endpoints), record.fenced,
-                                record.in_controlled_shutdown, std::move(record.rack), has(kStandbyFeature), has(kLinkFeature)};
+  brokers_[record.broker_id] = {
+      record.broker_epoch,    std::move(record.endpoints), record.fenced,    record.in_controlled_shutdown,
+      std::move(record.rack), has(kStandbyFeature),        has(kLinkFeature)};
   changes_.brokers = true;
 }
 

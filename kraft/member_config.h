@@ -37,7 +37,7 @@ struct KraftMemberConfig {
   int32_t num_partitions = -1;                             // of these topics; -1: as the controller says
   int32_t default_replication_factor = -1;                 // the same
   bool transfers_leaders = true;                           // see kraft/leader_transfers.h
-  bool is_link = false;  // see kLinkFeature
+  bool is_link = false;                                    // see kLinkFeature
   LostLogDirs lost_log_dirs;
   std::optional<StandardAuthorizerConfig> authorizer;  // nullopt: clients may do everything
   ReplicaManagerConfig replicas;                       // without `broker` and the functions

@@ -27,10 +27,10 @@ EmptyTopics::EmptyTopics(TaskGroup& tasks, const MirrorConfig& config, const Clu
       target_reader_(target_reader) {}
 
 CopyObstacle EmptyTopics::Refusal(const std::string& from, const std::string& to, absl::string_view why) const {
-  return {MirrorState::kFailed,
-          absl::FailedPreconditionError(absl::StrCat(
-              "topic ", from, " is not copied: the target has another topic ", to, ", ", why,
-              "; leave the topic out with --exclude, use --topic-prefix, or ", HowToCopyAgain(to, target_.metadata())))};
+  return {MirrorState::kFailed, absl::FailedPreconditionError(absl::StrCat(
+                                    "topic ", from, " is not copied: the target has another topic ", to, ", ", why,
+                                    "; leave the topic out with --exclude, use --topic-prefix, or ",
+                                    HowToCopyAgain(to, target_.metadata())))};
 }
 
 asio::awaitable<CopyObstacles> EmptyTopics::FindObstacles(MirroredTopics topics) {
@@ -38,8 +38,7 @@ asio::awaitable<CopyObstacles> EmptyTopics::FindObstacles(MirroredTopics topics)
   for (const auto& [from, to] : topics) {
     const size_t here = image_.FindTopic(to)->partitions.size(),
                  there = source_.metadata().topics.at(from).partitions.size();
-    if (here > there)
-      obstacles[to] = Refusal(from, to, absl::StrCat("with ", here, " partitions instead of ", there));
+    if (here > there) obstacles[to] = Refusal(from, to, absl::StrCat("with ", here, " partitions instead of ", there));
   }
   SetAside(topics, obstacles);
   if (!topics.empty()) co_await LookAtEnds(topics, obstacles);

@@ -54,8 +54,11 @@ asio::awaitable<absl::Status> TryToGiveSettings(Admin& target, const std::vector
 }  // namespace
 
 const TopicSettings& SettingsOfCopies() {
-  static const TopicSettings kSettings = {
-      {kCleanupPolicy, "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"min.insync.replicas", "1"}, {kUncleanElections, "false"}};
+  static const TopicSettings kSettings = {{kCleanupPolicy, "delete"},
+                                          {"retention.ms", "-1"},
+                                          {"retention.bytes", "-1"},
+                                          {"min.insync.replicas", "1"},
+                                          {kUncleanElections, "false"}};
   return kSettings;
 }
 
@@ -103,7 +106,8 @@ std::vector<IncrementalAlterableConfig> SettingsAfterCutOver(const DescribedSett
       changes.push_back({name, ConfigOperation::kDelete, std::nullopt});
     }
   }
-  // Stored settings lack most inherited ones, and some sources describe only a few. Limits stay, since they keep records.
+  // Stored settings lack most inherited ones, and some sources describe only a few. Limits stay, since they keep
+  // records.
   for (const auto& [name, value] : SettingsOfCopies())
     if (const auto found = copy.find(name);
         !source.contains(name) && !DecidesAboutDeletion(name) && found != copy.end() && found->second.is_own)

@@ -39,7 +39,8 @@ class TopicPlacement {
   // Creates what the target lacks of these topics, and takes over those that it may.
   asio::awaitable<absl::Status> Create(const MirroredTopics& topics);
   // Takes the lead of linked partitions that another broker leads, once this one is in sync: topics that were taken
-  // over, and partitions that somebody has added. It leaves promoted ones alone, because clients may write there already.
+  // over, and partitions that somebody has added. It leaves promoted ones alone, because clients may write there
+  // already.
   asio::awaitable<absl::Status> ClaimLeadership();
   // Takes this broker off the replicas of all partitions that are no copies; of `copies` too, for a cut-over.
   // Another replica leads as soon as it is in the ISR. Topics that were given back first get their own settings.
@@ -78,7 +79,7 @@ class TopicPlacement {
   asio::awaitable<absl::StatusOr<std::set<std::string>>> ChangeSettings(std::map<std::string, TopicSettings> topics);
 
   // --- whose a topic is, and reports (topic_placement.cc)
-  ReplicaPlacer Placer() const { return {image_, self_}; }  // for the brokers as they are now
+  ReplicaPlacer Placer() const { return {image_, self_}; }                   // for the brokers as they are now
   std::optional<BrokerId> FindOtherLinkOf(const ClusterTopic& topic) const;  // nullopt: it is no other link's copy
   bool IsReplicaIn(const ClusterTopic& topic) const;                         // this broker, in any partition
   absl::Status UnlinkTopicsOfOthers(const MirroredTopics& topics);

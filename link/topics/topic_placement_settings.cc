@@ -14,8 +14,8 @@ namespace slipstream {
 namespace {
 
 // What topics that existed before must not keep: copies have these settings or the defaults.
-constexpr std::array<absl::string_view, 6> kReplaced = {
-    "cleanup.policy", "retention.ms", "retention.bytes", "min.insync.replicas", "segment.bytes", kUncleanElections};
+constexpr std::array<absl::string_view, 6> kReplaced = {"cleanup.policy",      "retention.ms",  "retention.bytes",
+                                                        "min.insync.replicas", "segment.bytes", kUncleanElections};
 
 }  // namespace
 

@@ -65,8 +65,8 @@ struct SettingPlan {
 
 // What is known of the target's topic besides its settings.
 struct TargetTopic {
-  CopiedSettings given;   // SettingPlan::given of the last time
-  bool is_empty = false;  // nothing can be lost there
+  CopiedSettings given;          // SettingPlan::given of the last time
+  bool is_empty = false;         // nothing can be lost there
   bool may_be_original = false;  // so it gets only the timestamp type, without which no record can be copied
 };
 

@@ -103,7 +103,8 @@ asio::awaitable<std::set<std::string>> TopicPreparer::FindPossibleOriginals(cons
   for (const auto& [from, to] : topics) {
     if (!origins_.CameFromTarget(from) || topics_.HasCreated(to)) continue;
     bool has_records = false;
-    for (auto each = partitions_.lower_bound({from, 0}); each != partitions_.end() && each->first.topic == from; ++each) {
+    for (auto each = partitions_.lower_bound({from, 0}); each != partitions_.end() && each->first.topic == from;
+         ++each) {
       has_records = has_records || each->second->records > 0 || each->second->lag() > 0;
       if (const std::optional<MirrorPosition>& found = control_.FoundPosition(*each->second)) {
         positions[each->first] = found->source_next;

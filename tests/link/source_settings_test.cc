@@ -64,8 +64,9 @@ TEST(SettingsAfterCutOver, LeaveNoProtectionButLimitsIfTheSourceSaysNothing) {
   DescribedSettings copy;
   for (const auto& [name, value] : SettingsOfCopies()) copy[name] = {.value = value, .is_own = true, .inherited = "2"};
   const IncrementalAlterableConfig in_sync{"min.insync.replicas", ConfigOperation::kDelete, std::nullopt};
-  EXPECT_THAT(SettingsAfterCutOver({}, copy),
-              ElementsAre(in_sync, IncrementalAlterableConfig{kUncleanElections, ConfigOperation::kDelete, std::nullopt}));
+  EXPECT_THAT(
+      SettingsAfterCutOver({}, copy),
+      ElementsAre(in_sync, IncrementalAlterableConfig{kUncleanElections, ConfigOperation::kDelete, std::nullopt}));
   EXPECT_THAT(SettingsAfterCutOver({{kUncleanElections, {.value = "true", .is_own = true}}}, copy),
               ElementsAre(IncrementalAlterableConfig{kUncleanElections, ConfigOperation::kSet, "true"}, in_sync));
 }

@@ -133,7 +133,9 @@ asio::awaitable<absl::Status> WarnOfTakenNames(LostLink& target, const LinkConfi
   SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> others, co_await target.ListOtherTopics());
   for (const std::string& topic : topics)
     if (const std::string copy = config.names.Of(topic); others.contains(copy))
-      PrintTrouble(Printable(absl::StrCat("topic ", topic, " would not be copied unless it is empty at the target, which has a topic ", copy, " already")));
+      PrintTrouble(Printable(absl::StrCat("topic ", topic,
+                                          " would not be copied unless it is empty at the target, which has a topic ",
+                                          copy, " already")));
   co_return absl::OkStatus();
 }
 
