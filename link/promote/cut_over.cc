@@ -12,6 +12,13 @@
 #include "log/status.h"
 
 namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kFindSourceWait{5};  // for a link that has just started
+constexpr std::chrono::seconds kPassingWait{15};    // for a trouble that may pass, such as an election at the source
+constexpr int kPausesMax = 5;
+
+}  // namespace
 
 CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell tell)
     : parts_(parts),
@@ -63,7 +70,10 @@ absl::Status CutOver::CheckPartitions() const {
 asio::awaitable<absl::Status> CutOver::Run() {
   SLIP_CO_RETURN_IF_ERROR(co_await Choose());
   if (chosen_.empty()) co_return absl::OkStatus();
-  if (!has_begun()) SLIP_CO_RETURN_IF_ERROR(co_await Begin());
+  for (int pauses = 1; !has_begun(); ++pauses) {
+    const absl::Status begun = co_await Begin();
+    if (!absl::IsAborted(begun) || pauses == kPausesMax) SLIP_CO_RETURN_IF_ERROR(begun);
+  }
   if (const absl::Status handed_over = co_await HandOver(); !handed_over.ok())
     co_return Annotate(handed_over, "the cut-over is not complete, run promote again");
   tell_("the target's own brokers lead: clients may write there now");
@@ -77,16 +87,33 @@ asio::awaitable<absl::Status> CutOver::Run() {
   co_return absl::OkStatus();
 }
 
+std::chrono::seconds CutOver::TimeToSettle() const {
+  std::chrono::seconds longest{0};
+  if (order_.without_source) return longest;
+  if (!link_.has_partitions()) return link_.has_source() ? kPassingWait : kFindSourceWait;
+  const std::map<std::string, TopicMetadata>& at_source = link_.source_metadata().topics;
+  for (const auto& [name, partition] : link_.partitions()) {
+    const bool is_searching = partition->copy.state() == MirrorState::kFindingPosition;
+    if (is_searching && parts_.linked.topics().empty()) longest = kPassingWait;  // it may become the first copy
+    if (!IsAwaited(*partition)) continue;
+    if (is_searching && partition->copy.reason().ok()) return kPatience;
+    const auto topic = name.partition == 0 ? at_source.find(name.topic) : at_source.end();
+    const bool has_grown = topic != at_source.end() && !topic->second.partitions.empty() &&
+                           !link_.partitions().contains({name.topic, topic->second.partitions.rbegin()->first});
+    if (is_searching || has_grown) longest = kPassingWait;
+  }
+  return longest;
+}
+
+asio::awaitable<absl::Status> CutOver::WaitUntilSettled() {
+  const TimePoint start = std::chrono::steady_clock::now();
+  const std::function<bool()> is_over = [&] { return std::chrono::steady_clock::now() - start >= TimeToSettle(); };
+  const absl::Status waited = co_await WaitUntil(is_over, "a partition has not begun");
+  co_return absl::IsCancelled(waited) ? waited : absl::OkStatus();  // CheckPartitions names a partition that is late
+}
+
 asio::awaitable<absl::Status> CutOver::Begin() {
-  const std::function<bool()> have_new_partitions_begun = [this] {
-    return order_.without_source || !link_.has_source() ||
-           std::ranges::none_of(link_.partitions(), [this](const auto& entry) {
-             const MirroredPartition& copy = entry.second->copy;
-             return IsAwaited(*entry.second) && copy.state() == MirrorState::kFindingPosition && copy.reason().ok();
-           });
-  };
-  const absl::Status waited = co_await WaitUntil(have_new_partitions_begun, "a partition has not begun");
-  if (absl::IsCancelled(waited)) co_return waited;  // CheckPartitions names a partition that is late
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
   if (order_.without_source) {
     SLIP_CO_RETURN_IF_ERROR(co_await TellWhatMayBeLost());
@@ -119,6 +146,8 @@ asio::awaitable<absl::Status> CutOver::Prepare() {
   if (!order_.without_source) {
     const absl::Status refreshed = co_await link_.RefreshSource();  // there may be new topics and partitions
     if (!refreshed.ok()) co_return Annotate(refreshed, "source");
+    // A paused partition does not look for its position.
+    if (TimeToSettle().count() > 0) co_return absl::AbortedError("the source's partitions keep changing: try again");
     SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
     SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
     TellOfUnknown(transactions);

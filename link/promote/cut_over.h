@@ -48,6 +48,10 @@ class CutOver {
 
   // --- the steps (cut_over.cc)
   bool has_begun() const;  // an earlier call has done all that can be taken back
+  // Returns how long to wait for a state that passes by itself, such as a partition that looks for its position after
+  // the source has deleted records. 0: there is none.
+  std::chrono::seconds TimeToSettle() const;
+  asio::awaitable<absl::Status> WaitUntilSettled();  // fails only if the link is stopped
   absl::Status CheckPartitions() const;
   // Lists the open transactions as the source's coordinators know them. Only they know whether one is committed
   // already: its end reaches the partitions later.

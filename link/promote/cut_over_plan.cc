@@ -27,6 +27,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     tell_(absl::StrCat("the cut-over of ", NameSomeTopics(handed_.Names()), " has begun, and would be completed"));
     co_return absl::OkStatus();
   }
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
   SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
   AuditReport report;
   if (!order_.without_source) {
