@@ -14,6 +14,11 @@ bool CopyLeadership::IsAloneInIsr(const TopicPartition& target) const {
   return assigned != nullptr && assigned->isr.size() == 1 && assigned->isr.front() == self_;
 }
 
+bool CopyLeadership::IsFinished(const std::string& topic) const {
+  const auto finished = linked_.finished().find(topic);
+  return !failback_ && finished != linked_.finished().end() && image_.FindTopic(finished->second.topic_id) != nullptr;
+}
+
 void CopyLeadership::GiveAway(const ChosenCopies& copies) {
   for (const std::string& topic : copies.names) SLIP_CHECK(!IsLinked(topic) || linked_.HasCutOverBegun(topic));
   given_away_.all = given_away_.all || copies.all;

@@ -14,9 +14,10 @@ namespace slipstream {
 // Used on the thread of the catalog. Topics and partitions have the target's names.
 class CopyLeadership {
  public:
-  // All outlive this.
-  CopyLeadership(BrokerId self, const ClusterImage& image, TopicCatalog& catalog, const LinkedTopics& linked)
-      : self_(self), image_(image), catalog_(catalog), linked_(linked) {}
+  // All outlive this. `failback`: see LinkConfig.
+  CopyLeadership(BrokerId self, const ClusterImage& image, TopicCatalog& catalog, const LinkedTopics& linked,
+                 bool failback = false)
+      : self_(self), image_(image), catalog_(catalog), linked_(linked), failback_(failback) {}
 
   HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
   // Returns true if the controller has this broker as the only member of the ISR.
@@ -29,7 +30,11 @@ class CopyLeadership {
   // Returns true for a copy that no cut-over has stopped. Only this broker may be in the ISR of its partitions.
   bool IsCopying(const std::string& topic) const { return IsLinked(topic) && !IsHeld(topic); }
   // Returns true if a cut-over has stopped the topic, for now or for good.
-  bool IsHeld(const std::string& topic) const { return is_ending() || paused_.Has(topic) || linked_.IsPromoted(topic); }
+  bool IsHeld(const std::string& topic) const {
+    return is_ending() || paused_.Has(topic) || linked_.IsPromoted(topic) || IsFinished(topic);
+  }
+  // Returns true for a topic that an earlier link in this log dir has ended with. Only a failback continues it.
+  bool IsFinished(const std::string& topic) const;
   // Returns true while a cut-over of all topics runs, and after it.
   bool is_ending() const { return paused_.all || given_away_.all || linked_.has_cut_over_begun(); }
 
@@ -45,6 +50,7 @@ class CopyLeadership {
   const ClusterImage& image_;
   TopicCatalog& catalog_;
   const LinkedTopics& linked_;
+  const bool failback_;
   ChosenCopies paused_, given_away_;
 };
 

@@ -34,7 +34,7 @@ Link::Link(const LinkParts& parts, LinkConfig config, NoticeSink notice)
       config_(std::move(config)),
       notice_(std::move(notice)),
       tasks_(parts.io),
-      leadership_(parts.self, parts.member.image(), parts.catalog, parts.linked),
+      leadership_(parts.self, parts.member.image(), parts.catalog, parts.linked, config_.failback),
       source_(tasks_, SubscriptionOfLink(config_), notice_),
       target_(tasks_, config_, parts.member, source_.metadata(), parts.linked, notice_,
               [this] { source_.RefreshSoon(); }),
@@ -77,6 +77,7 @@ asio::awaitable<absl::Status> Link::Run() {
   result_ = co_await FindTarget();
   if (has_target() && !stopping()) tasks_.Spawn(FollowSource());
   TellOfBegunCutOver();
+  TellOfFinishedTopics();
   parts_.member.OnClusterChanged([this] {
     wake_.Interrupt();
     source_.Wake();
@@ -210,7 +211,8 @@ asio::awaitable<void> Link::TendTarget() {
       protect_at = std::chrono::steady_clock::now() + kLookAnyway;
     }
     leadership_.ForgetUnlinked();
-    const bool hands_over = leadership_.is_ending() || !leadership_.given_away().empty();
+    const bool hands_over =
+        leadership_.is_ending() || !leadership_.given_away().empty() || !parts_.linked.wanted_replicas().empty();
     if (hands_over) co_await HandOver();
     if (!has_source() && std::chrono::steady_clock::now() >= place_at) {
       ForgetPromoted();
@@ -297,6 +299,17 @@ void Link::TellOfBegunCutOver() {
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat("the cut-over of ", NameSomeTopics(begun),
                                   " has begun: run slipstream mirror promote --topic again to end it")});
+}
+
+void Link::TellOfFinishedTopics() {
+  std::vector<std::string> finished;
+  for (const auto& [name, topic] : parts_.linked.finished())
+    if (IsFinished(name) && !IsLinked(name) && IsWanted(topic.link.source_topic, config_).value_or(true))
+      finished.push_back(name);
+  if (!finished.empty())
+    notice_({.severity = NoticeSeverity::kWarning,
+             .text = absl::StrCat("the cut-over of ", NameSomeTopics(finished), " is complete, so these topics ",
+                                  "are not copied any more; stop the link unless it has others")});
 }
 
 void Link::ForgetPromoted() {

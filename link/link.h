@@ -63,6 +63,7 @@ class Link final : private Subscription::Events {
   bool IsCopying(const std::string& target_topic) const { return leadership_.IsCopying(target_topic); }
   bool IsLinked(const std::string& target_topic) const { return leadership_.IsLinked(target_topic); }
   bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.copy.target.topic); }
+  bool IsFinished(const std::string& target_topic) const { return leadership_.IsFinished(target_topic); }
   HostedPartition* Led(const TopicPartition& target) const { return leadership_.Led(target); }
 
   // For audits and the cut-over.
@@ -119,6 +120,7 @@ class Link final : private Subscription::Events {
   // Creates what the target lacks of these topics, takes the lead of the copies, and gives other partitions away.
   asio::awaitable<void> PlaceTopics(MirroredTopics topics);
   void TellOfBegunCutOver();
+  void TellOfFinishedTopics();
   // Forgets the partitions of promoted topics, and promoted topics that were deleted at the target.
   void ForgetPromoted();
   std::vector<TombstoneWatch::Copy> ListCopies() const;

@@ -11,6 +11,7 @@
 #include <limits>
 #include <utility>
 
+#include "link/promote/chosen_topics.h"
 #include "log/check.h"
 #include "log/directory_health.h"
 #include "log/status.h"
@@ -26,7 +27,18 @@ constexpr char kHandingOver[] = "handing-over";  // a line of its own: a cut-ove
 constexpr char kPromotedLine[] = "promoted";
 // Then TOPIC NAME=VALUE... Releases that do not know such lines take them for comments.
 constexpr char kOwnSettings[] = "#own-settings ";
-constexpr char kStartsLine[] = "#starts ";  // then TOPIC PARTITION=OFFSET...; likewise
+constexpr char kStartsLine[] = "#starts ";      // then TOPIC PARTITION=OFFSET...; likewise
+constexpr char kFinishedLine[] = "#finished ";  // then TOPIC and the words of PrintPromotedTopic; likewise
+constexpr char kReplicasLine[] = "#replicas ";  // then TOPIC PARTITION BROKER...; likewise
+
+void ParseReplicasLine(const std::vector<std::string>& words, LinkedTopics::WantedReplicas& wanted) {
+  TopicPartition partition{words[0], 0};
+  if (words.size() < 3 || !absl::SimpleAtoi(words[1], &partition.partition)) return;
+  std::vector<BrokerId> replicas(words.size() - 2);
+  for (size_t i = 0; i < replicas.size(); ++i)
+    if (!absl::SimpleAtoi(words[i + 2], &replicas[i].value)) return;
+  wanted[partition] = std::move(replicas);
+}
 
 std::optional<PromotedTopic> ParsePromotedLine(const std::vector<std::string>& words) {
   std::optional<PromotedTopic> topic = ParsePromotedTopic(absl::StrJoin(words.begin() + 3, words.end(), " "));
@@ -71,6 +83,16 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
       }
       continue;
     }
+    if (absl::ConsumePrefix(&line, kFinishedLine)) {
+      const std::pair<std::string, std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 1));
+      if (std::optional<PromotedTopic> topic = ParsePromotedTopic(words.second))
+        found.content.finished[words.first] = *std::move(topic);
+      continue;
+    }
+    if (absl::ConsumePrefix(&line, kReplicasLine)) {
+      ParseReplicasLine(absl::StrSplit(line, ' '), found.content.wanted_replicas);
+      continue;
+    }
     if (line.empty() || line.front() == '#') continue;
     if (line == kHandingOver) {
       found.content.has_cut_over_begun = true;
@@ -110,6 +132,16 @@ absl::StatusOr<bool> LinkedTopics::AnyIn(FileIo& io, const std::vector<std::file
 absl::Status LinkedTopics::Open(FileIo& io, const std::vector<std::filesystem::path>& log_dirs) {
   SLIP_CHECK(!log_dirs.empty());
   io_ = &io;
+  SLIP_ASSIGN_OR_RETURN(const bool all_have_it, Load(io, log_dirs));
+  const absl::Status copied = all_have_it ? absl::OkStatus() : Write(content_);
+  return absl::IsResourceExhausted(copied) ? absl::OkStatus() : copied;  // the next start tries again
+}
+
+absl::Status LinkedTopics::Read(FileIo& io, const std::vector<std::filesystem::path>& log_dirs) {
+  return Load(io, log_dirs).status();
+}
+
+absl::StatusOr<bool> LinkedTopics::Load(FileIo& io, const std::vector<std::filesystem::path>& log_dirs) {
   std::vector<Version> versions;
   for (const std::filesystem::path& log_dir : log_dirs) {
     paths_.push_back(log_dir / kFile);
@@ -118,7 +150,7 @@ absl::Status LinkedTopics::Open(FileIo& io, const std::vector<std::filesystem::p
     SLIP_ASSIGN_OR_RETURN(Version version, Parse(paths_.back(), text));
     versions.push_back(std::move(version));
   }
-  if (versions.empty()) return absl::OkStatus();
+  if (versions.empty()) return true;
   const auto newest = std::ranges::max_element(versions, {}, &Version::changes);
   content_ = newest->content;
   bool all_have_it = versions.size() == paths_.size();
@@ -130,8 +162,7 @@ absl::Status LinkedTopics::Open(FileIo& io, const std::vector<std::filesystem::p
       return absl::DataLossError(absl::StrCat(newest->path.string(), " and ", version.path.string(),
                                               " differ, and none is newer: remove the one that is wrong"));
   }
-  const absl::Status copied = all_have_it ? absl::OkStatus() : Write(content_);
-  return absl::IsResourceExhausted(copied) ? absl::OkStatus() : copied;  // the next start tries again
+  return all_have_it;
 }
 
 absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics) {
@@ -139,6 +170,7 @@ absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics)
   for (const auto& [name, topic] : topics) {
     changed.topics[name] = topic;
     changed.starts.erase(name);
+    changed.finished.erase(name);
   }
   return Replace(std::move(changed));
 }
@@ -152,7 +184,41 @@ absl::Status LinkedTopics::BeginCutOver(bool of_all, const PromotedTopics& promo
 
 absl::Status LinkedTopics::EndCutOver() {
   Content changed{.own_settings = content_.own_settings};  // of topics that are still to be given back
+  changed.finished = content_.finished;
+  changed.wanted_replicas = content_.wanted_replicas;
   for (const auto& [name, link] : content_.topics) changed.own_settings.erase(name);
+  return Replace(std::move(changed));
+}
+
+absl::Status LinkedTopics::NoteFinished(const PromotedTopics& topics) {
+  Content changed = content_;
+  for (const auto& [name, topic] : topics) (changed.finished[name] = topic).ends.clear();
+  return Replace(std::move(changed));
+}
+
+PromotedTopics LinkedTopics::HandedOver() const {
+  PromotedTopics all = content_.promoted;
+  all.insert(content_.finished.begin(), content_.finished.end());
+  return all;
+}
+
+std::optional<std::string> LinkedTopics::DescribeCompleted(const TopicPatterns& patterns) const {
+  if (patterns.size() > 0) {
+    const absl::StatusOr<ChoiceToPromote> choice = ChooseTopics(patterns, content_.topics, HandedOver());
+    if (!choice.ok() || !choice->copies.empty()) return std::nullopt;
+    return absl::StrCat("promoted already: ", ListSomeNames(choice->promoted_before));
+  }
+  if (!content_.topics.empty() || content_.finished.empty()) return std::nullopt;
+  std::vector<std::string> names;
+  names.reserve(content_.finished.size());
+  for (const auto& [name, topic] : content_.finished) names.push_back(name);
+  return absl::StrCat("the cut-over is complete: an earlier promote has handed over ", ListSomeNames(names));
+}
+
+absl::Status LinkedTopics::SetWantedReplicas(WantedReplicas wanted) {
+  if (wanted == content_.wanted_replicas) return absl::OkStatus();
+  Content changed = content_;
+  changed.wanted_replicas = std::move(wanted);
   return Replace(std::move(changed));
 }
 
@@ -249,6 +315,13 @@ absl::Status LinkedTopics::Write(const Content& content) {
   for (const auto& [name, starts] : content.starts) {
     absl::StrAppend(&text, kStartsLine, name);
     for (const auto& [partition, start] : starts) absl::StrAppend(&text, " ", partition, "=", start.value);
+    absl::StrAppend(&text, "\n");
+  }
+  for (const auto& [name, topic] : content.finished)
+    absl::StrAppend(&text, kFinishedLine, name, " ", PrintPromotedTopic(topic), "\n");
+  for (const auto& [partition, replicas] : content.wanted_replicas) {
+    absl::StrAppend(&text, kReplicasLine, partition.topic, " ", partition.partition);
+    for (const BrokerId replica : replicas) absl::StrAppend(&text, " ", replica.value);
     absl::StrAppend(&text, "\n");
   }
   absl::Status lost;

@@ -7,12 +7,15 @@
 
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/topic_settings.h"
+#include "fetcher/topic_patterns.h"
 #include "link/promote/promoted_topic.h"
 #include "log/io/file_io.h"
+#include "log/topic_partition.h"
 
 namespace slipstream {
 
@@ -24,6 +27,8 @@ class LinkedTopics {
   // Reads the newest file, if there is one, and copies it to the log dirs that lack it. kDataLoss names the place and
   // the remedy. REQUIRES: there is a log dir.
   absl::Status Open(FileIo& io, const std::vector<std::filesystem::path>& log_dirs);
+  // Only reads the newest file, so a link may be starting meanwhile. No change may follow.
+  absl::Status Read(FileIo& io, const std::vector<std::filesystem::path>& log_dirs);
   // Returns whether a file in one of the log dirs names topics. Log dirs that are missing, or whose disk has failed,
   // have none. Other errors are returned.
   static absl::StatusOr<bool> AnyIn(FileIo& io, const std::vector<std::filesystem::path>& log_dirs);
@@ -42,6 +47,18 @@ class LinkedTopics {
   bool IsPromoted(const std::string& topic) const { return content_.promoted.contains(topic); }
   absl::Status AddPromoted(const PromotedTopics& complete, const PromotedTopics& begun);
   absl::Status ForgetPromoted(const std::vector<std::string>& topics);
+
+  // The topics that links in this log dir have ended with, without their `ends`. Add forgets a topic.
+  const PromotedTopics& finished() const { return content_.finished; }
+  absl::Status NoteFinished(const PromotedTopics& topics);
+  PromotedTopics HandedOver() const;  // the promoted and the finished ones
+  // Returns what to tell the user if a promote with these patterns, or with none, has nothing left to do.
+  std::optional<std::string> DescribeCompleted(const TopicPatterns& patterns) const;
+
+  // The replicas that partitions get once this broker has left them, if that needs others to be left out for a moment.
+  using WantedReplicas = std::map<TopicPartition, std::vector<BrokerId>>;
+  const WantedReplicas& wanted_replicas() const { return content_.wanted_replicas; }
+  absl::Status SetWantedReplicas(WantedReplicas wanted);
 
   const LinkedTopic* Find(const std::string& topic) const;  // nullptr: it is not linked
   const std::map<std::string, LinkedTopic>& topics() const { return content_.topics; }
@@ -67,12 +84,15 @@ class LinkedTopics {
     std::map<std::string, LinkedTopic> topics;
     std::map<std::string, TopicSettings> own_settings;  // by topic; of linked ones and others
     std::map<std::string, Starts> starts;               // of linked topics
-    PromotedTopics promoted;
+    PromotedTopics promoted, finished;
+    WantedReplicas wanted_replicas;
     bool has_cut_over_begun = false;
     bool operator==(const Content&) const = default;
   };
   struct Version;
   static absl::StatusOr<Version> Parse(const std::filesystem::path& path, absl::string_view text);
+  // Returns whether all log dirs have the newest file.
+  absl::StatusOr<bool> Load(FileIo& io, const std::vector<std::filesystem::path>& log_dirs);
   absl::Status Replace(Content content);
   absl::Status Write(const Content& content);
 

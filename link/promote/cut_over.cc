@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "audit/judge.h"
 #include "broker/requests/txn_markers_handler.h"
 #include "link/topics/noted_origins.h"
 #include "link/topics/source_settings.h"
@@ -14,9 +13,7 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kFindSourceWait{5};  // for a link that has just started
-constexpr std::chrono::seconds kPassingWait{15};    // for a trouble that may pass, such as an election at the source
-constexpr int kPausesMax = 5;
+constexpr int kRepeatsMax = 10;  // of one step in one call
 
 }  // namespace
 
@@ -33,105 +30,104 @@ CutOver::CutOver(const LinkParts& parts, Link& link, CutOverOrder order, Tell te
       source_(link.ConnectToSource(tasks_)),
       producer_ids_(parts.io, parts.member.config(), [this] { return link_.stopping(); }) {}
 
-bool CutOver::has_begun() const {
-  return parts_.linked.has_cut_over_begun() || (!chosen_.all && fresh_.Names().empty());
+CutOverKind CutOver::kind() const {
+  if (order_.without_source) return CutOverKind::kWithoutSource;
+  return is_by_topic() ? CutOverKind::kByTopic : CutOverKind::kAll;
 }
 
-absl::Status CutOver::CheckPartitions() const {
-  if (parts_.linked.topics().empty())
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the link has no topics",
-        order_.without_source ? "; if its log dir was lost, stop the link, then run promote --without-source again"
-                              : ""));
-  SLIP_RETURN_IF_ERROR(handed_.CheckLogDirs());
-  if (order_.without_source) return absl::OkStatus();
-  if (!link_.has_source())
-    return absl::UnavailableError(absl::StrCat("the source does not respond; if it is lost, use --without-source ",
-                                               is_by_topic() ? "instead of --topic " : "",
-                                               "to hand the copies over as they are"));
-  SLIP_RETURN_IF_ERROR(CheckChoice());
-  const auto counts = [this](const std::string& topic) {
-    AuditItem item;
-    item.name = topic;
-    return (chosen_.all || order_.topics.Matches(topic).value_or(true)) &&
-           std::ranges::none_of(order_.excused, [&item](const std::string& excuse) { return IsExcused(item, excuse); });
-  };
-  SLIP_RETURN_IF_ERROR(link_.topics().CheckTopics(counts));
-  // An audit reads no records, so it does not see that those of the source differ.
-  for (const auto& [name, partition] : link_.partitions())
-    if (IsAwaited(*partition) && partition->copy.state() != MirrorState::kRunning)
-      return absl::FailedPreconditionError(
-          absl::StrCat(name.ToString(), " is not being copied (", NameOf(partition->copy.state()), ")",
-                       partition->copy.reason().ok() ? "" : absl::StrCat(": ", partition->copy.reason().message()),
-                       "; solve that, or hand it over as it is with --excuse partition:", name.ToString()));
-  return absl::OkStatus();
+CutOverState CutOver::state() const {
+  if (is_complete_) return CutOverState::kComplete;
+  const bool has_begun = parts_.linked.has_cut_over_begun() || (!chosen_.all && fresh_.Names().empty());
+  return has_begun ? CutOverState::kBegun : CutOverState::kLinked;
+}
+
+CutOverFacts CutOver::GatherFacts() const {
+  return {.is_settled = TimeToSettle().count() == 0,
+          .leads_all = !fresh_.FirstNotLed(),
+          .has_safe_producer_ids = producer_ids_.knows_next() && !PlanProducerIds().skip_to,
+          .followers_have_all = !handed_.FirstWithFollowersBehind(),
+          .has_open_transactions = !fresh_.OpenTransactions().empty(),
+          .is_giving_away = link_.gives_all_copies_away(),
+          .has_left = !FirstNotLeft()};
 }
 
 asio::awaitable<absl::Status> CutOver::Run() {
   SLIP_CO_RETURN_IF_ERROR(co_await Choose());
-  if (chosen_.empty()) co_return absl::OkStatus();
-  for (int pauses = 1; !has_begun(); ++pauses) {
-    const absl::Status begun = co_await Begin();
-    if (!absl::IsAborted(begun) || pauses == kPausesMax) SLIP_CO_RETURN_IF_ERROR(begun);
+  StepsTaken taken;
+  std::map<CutOverStep, int> repeats;
+  for (;;) {
+    const std::optional<CutOverStep> step = NextCutOverStep(kind(), state(), taken, GatherFacts());
+    if (!step) co_return absl::OkStatus();
+    absl::Status result = absl::UnavailableError("leaders, replicas or partitions keep changing: try again");
+    if (++repeats[*step] <= kRepeatsMax) result = co_await Take(*step);
+    if (!result.ok()) co_return GiveUp(result);
+    taken.Add(*step);
   }
-  if (const absl::Status handed_over = co_await HandOver(); !handed_over.ok())
-    co_return Annotate(handed_over, "the cut-over is not complete, run promote again");
-  tell_("the target's own brokers lead: clients may write there now");
-  co_await RestoreSettings();
-  std::optional<LinkAudit> audit;  // End forgets the topics
-  if (link_.has_target()) audit.emplace(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kAfterCutOver));
-  SLIP_CO_RETURN_IF_ERROR(co_await End());
-  if (!audit) co_return absl::OkStatus();
-  const AuditReport report = co_await audit->Run();
-  if (!link_.stopping()) TellOfFindings(report, "after the cut-over: ");
+}
+
+asio::awaitable<absl::Status> CutOver::Take(CutOverStep step) {
+  switch (step) {
+    case CutOverStep::kCheck: co_return co_await Check();
+    case CutOverStep::kProve: co_return co_await Prove();
+    case CutOverStep::kTellLoss: co_return co_await TellWhatMayBeLost();
+    case CutOverStep::kAwaitLead: co_return co_await WaitForLead();
+    case CutOverStep::kSkipProducerIds: co_return co_await UseUpProducerIds();
+    case CutOverStep::kPause: co_return co_await Pause();
+    case CutOverStep::kRefreshSource: co_return co_await RefreshSource();
+    case CutOverStep::kResume: EndPause(); break;
+    case CutOverStep::kCheckAgain: co_return co_await CheckAgain();
+    case CutOverStep::kAwaitFollowers: co_return co_await WaitForFollowers();
+    case CutOverStep::kProveAgain: co_return co_await ProveAgain();
+    case CutOverStep::kBegin: co_return Begin();
+    case CutOverStep::kStoreNotes: co_return co_await SyncNotes();
+    case CutOverStep::kAbortTransactions: co_return co_await AbortTransactions();
+    case CutOverStep::kGiveAway: co_return co_await GiveAway();
+    case CutOverStep::kRestoreSettings: co_await RestoreSettings(); break;
+    case CutOverStep::kAwaitReplicas: co_return co_await WaitForReplicas();
+    case CutOverStep::kEnd: co_return co_await End();
+  }
   co_return absl::OkStatus();
 }
 
-std::chrono::seconds CutOver::TimeToSettle() const {
-  std::chrono::seconds longest{0};
-  if (order_.without_source) return longest;
-  if (!link_.has_partitions()) return link_.has_source() ? kPassingWait : kFindSourceWait;
-  const std::map<std::string, TopicMetadata>& at_source = link_.source_metadata().topics;
-  for (const auto& [name, partition] : link_.partitions()) {
-    const bool is_searching = partition->copy.state() == MirrorState::kFindingPosition;
-    if (is_searching && parts_.linked.topics().empty()) longest = kPassingWait;  // it may become the first copy
-    if (!IsAwaited(*partition)) continue;
-    if (is_searching && partition->copy.reason().ok()) return kPatience;
-    const auto topic = name.partition == 0 ? at_source.find(name.topic) : at_source.end();
-    const bool has_grown = topic != at_source.end() && !topic->second.partitions.empty() &&
-                           !link_.partitions().contains({name.topic, topic->second.partitions.rbegin()->first});
-    if (is_searching || has_grown) longest = kPassingWait;
-  }
-  return longest;
+absl::Status CutOver::GiveUp(const absl::Status& why) {
+  if (state() == CutOverState::kBegun) return Annotate(why, "the cut-over is not complete, run promote again");
+  if (!is_paused_) return why;
+  EndPause();
+  return Annotate(why, "the link goes on");
 }
 
-asio::awaitable<absl::Status> CutOver::WaitUntilSettled() {
-  const TimePoint start = std::chrono::steady_clock::now();
-  const std::function<bool()> is_over = [&] { return std::chrono::steady_clock::now() - start >= TimeToSettle(); };
-  const absl::Status waited = co_await WaitUntil(is_over, "a partition has not begun");
-  co_return absl::IsCancelled(waited) ? waited : absl::OkStatus();  // CheckPartitions names a partition that is late
+asio::awaitable<absl::Status> CutOver::Prove() {
+  if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
+  const absl::StatusOr<AuditReport> proof = co_await WaitForProof(/*is_paused=*/false);
+  SLIP_CO_RETURN_IF_ERROR(proof.status());
+  if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());
+  co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> CutOver::Begin() {
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
-  SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
-  if (order_.without_source) {
-    SLIP_CO_RETURN_IF_ERROR(co_await TellWhatMayBeLost());
-  } else {
-    if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await WaitForSilence());
-    const absl::StatusOr<AuditReport> proof = co_await WaitForProof(/*is_paused=*/false);
-    SLIP_CO_RETURN_IF_ERROR(proof.status());
-    if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await CheckNoTransactionIsOpen());
-  }
+asio::awaitable<absl::Status> CutOver::Pause() {
   co_await TellOfLateRecords();
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
-  SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());
   if (is_by_topic()) co_await TellOfGroups();
+  is_paused_ = true;
   link_.PauseCopying(chosen_);
-  absl::Status begun = co_await Prepare();
-  if (begun.ok()) begun = parts_.linked.BeginCutOver(chosen_.all, DescribePromoted());
+  co_return co_await WaitUntil([this] { return link_.has_stopped_copying(); }, "the link still copies");
+}
+
+void CutOver::EndPause() {
+  is_paused_ = false;
   link_.ResumeCopying();
-  co_return Annotate(begun, "the link goes on");
+}
+
+// There may be new topics and partitions.
+asio::awaitable<absl::Status> CutOver::RefreshSource() {
+  const absl::Status refreshed = co_await link_.RefreshSource();
+  co_return Annotate(refreshed, "source");
+}
+
+asio::awaitable<absl::Status> CutOver::CheckAgain() {
+  SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+  SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
+  TellOfUnknown(transactions);
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransactions() {
@@ -141,48 +137,65 @@ asio::awaitable<absl::StatusOr<TransactionsByProducer>> CutOver::ListTransaction
   co_return co_await source_.ListTransactions(std::move(producers));
 }
 
-asio::awaitable<absl::Status> CutOver::Prepare() {
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil([this] { return link_.has_stopped_copying(); }, "the link still copies"));
-  if (!order_.without_source) {
-    const absl::Status refreshed = co_await link_.RefreshSource();  // there may be new topics and partitions
-    if (!refreshed.ok()) co_return Annotate(refreshed, "source");
-    // A paused partition does not look for its position.
-    if (TimeToSettle().count() > 0) co_return absl::AbortedError("the source's partitions keep changing: try again");
-    SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
-    SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
-    TellOfUnknown(transactions);
-    SLIP_CO_RETURN_IF_ERROR(co_await UseUpProducerIds());  // the last records may have brought new ones
-  }
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
-  SLIP_CO_RETURN_IF_ERROR(
-      co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); }, "the target's brokers lack records"));
-  if (order_.without_source) co_return absl::OkStatus();
+asio::awaitable<absl::Status> CutOver::ProveAgain() {
   SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost());
-  // Last, so that it sees the logs of the followers as they will be handed over.
   SLIP_CO_ASSIGN_OR_RETURN(const AuditReport proof, co_await WaitForProof(/*is_paused=*/true));
   TellOfProof(proof);
   co_return absl::OkStatus();
 }
 
-// Topics of `promote --topic` had no open transaction. One that they have now is of a producer that has moved.
-asio::awaitable<absl::Status> CutOver::HandOver() {
-  if (is_by_topic()) SLIP_CO_RETURN_IF_ERROR(co_await SyncNotes());
-  if (link_.gives_all_copies_away()) SLIP_CO_RETURN_IF_ERROR(co_await AbortTransactions());
-  // Another broker may lead for a moment: only the leader can abort transactions.
-  while (!link_.gives_all_copies_away() && (fresh_.FirstNotLed() || !fresh_.OpenTransactions().empty())) {
-    SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
-    SLIP_CO_RETURN_IF_ERROR(co_await AbortTransactions());
-  }
-  SLIP_CO_RETURN_IF_ERROR(
-      co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); }, "the target's brokers lack records"));
+absl::Status CutOver::Begin() {
+  SLIP_RETURN_IF_ERROR(CheckBrokers());  // one may have died since
+  SLIP_RETURN_IF_ERROR(parts_.linked.BeginCutOver(chosen_.all, DescribePromoted()));
+  EndPause();
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::GiveAway() {
   tell_("the target's own brokers have them too");
   link_.GiveCopiesAway(chosen_);
-  co_return co_await WaitForAll([this] { return handed_.FirstNotGivenAway(); },
-                                "the target's own brokers do not lead it");
+  SLIP_CO_RETURN_IF_ERROR(
+      co_await WaitForAll([this] { return handed_.FirstNotGivenAway(); }, "the target's own brokers do not lead it"));
+  tell_("the target's own brokers lead: clients may write there now");
+  TellOfAbsentBrokers();
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::WaitForReplicas() {
+  const std::function<std::optional<TopicPartition>()> first_not_left = [this] { return FirstNotLeft(); };
+  co_return co_await WaitForAll(first_not_left, "the target has not given it its final replicas");
+}
+
+std::optional<TopicPartition> CutOver::FirstNotLeft() const {
+  for (const auto& [partition, replicas] : parts_.linked.wanted_replicas())
+    if (chosen_.Has(partition.topic)) return partition;
+  return handed_.FirstNotLeft();
 }
 
 asio::awaitable<absl::Status> CutOver::End() {
+  std::optional<LinkAudit> audit;  // first, as it needs the topics
+  if (link_.has_target()) audit.emplace(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kAfterCutOver));
+  SLIP_CO_RETURN_IF_ERROR(co_await ForgetTopics());
+  is_complete_ = true;
+  if (!audit) co_return absl::OkStatus();
+  const AuditReport report = co_await audit->Run();
+  if (!link_.stopping()) TellOfFindings(report, "after the cut-over: ");
+  co_return absl::OkStatus();
+}
+
+PromotedTopics CutOver::DescribeFinished() const {
+  PromotedTopics finished = parts_.linked.promoted();
+  for (const auto& [name, link] : parts_.linked.topics()) {
+    const ClusterTopic* const there = parts_.member.image().FindTopic(name);
+    finished[name] = {
+        .link = link, .topic_id = there == nullptr ? Uuid() : there->id, .broker = parts_.self, .ends = {}};
+  }
+  return finished;
+}
+
+asio::awaitable<absl::Status> CutOver::ForgetTopics() {
   const std::vector<std::string> names = handed_.Names();
+  if (chosen_.all) SLIP_CO_RETURN_IF_ERROR(parts_.linked.NoteFinished(DescribeFinished()));
   if (chosen_.all && !order_.without_source && !parts_.linked.promoted().empty()) {
     const std::function<asio::awaitable<absl::Status>()> remove = [this] { return link_.notes().RemoveAll(); };
     if (const absl::Status removed = co_await Persist(remove); !removed.ok())
@@ -225,6 +238,12 @@ asio::awaitable<absl::Status> CutOver::WaitForLead() {
                                 "this broker does not lead it (it must be the first replica of each copy)");
 }
 
+asio::awaitable<absl::Status> CutOver::WaitForFollowers() {
+  co_return co_await WaitForAll([this] { return handed_.FirstWithFollowersBehind(); },
+                                "the target's brokers lack records");
+}
+
+// Topics of `promote --topic` had no open transaction. One that they have now is of a producer that has moved.
 asio::awaitable<absl::Status> CutOver::AbortTransactions() {
   const std::vector<UnendedTransaction> open = fresh_.OpenTransactions();
   for (const UnendedTransaction& transaction : open) {

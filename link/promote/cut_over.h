@@ -1,5 +1,5 @@
 // Hands copies over for good: the target's own brokers lead them from then on, and clients may write to them. The link
-// ends with its last copy.
+// ends with its last copy. NextCutOverStep decides the order; this gathers the facts and takes the steps.
 #pragma once
 
 #include <absl/status/status.h>
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "link/link.h"
+#include "link/promote/cut_over_steps.h"
 #include "link/promote/link_copies.h"
 #include "link/promote/producer_ids.h"
 #include "link/proof/link_audit.h"
@@ -37,7 +38,7 @@ class CutOver {
   // Checks what can be checked, tells what Run would do, and changes nothing but the target's next producer id.
   asio::awaitable<absl::Status> Plan();
   // The producers at the source must have stopped. After an error the link goes on, or the message says that another
-  // call does the rest, also after a restart.
+  // call does the rest, also after a restart. A cut-over that is complete already is no error.
   asio::awaitable<absl::Status> Run();
   bool ends_link() const { return chosen_.all; }  // once Run has succeeded
 
@@ -47,22 +48,30 @@ class CutOver {
   static constexpr std::chrono::milliseconds kLookAgain{10};
 
   // --- the steps (cut_over.cc)
-  bool has_begun() const;  // an earlier call has done all that can be taken back
-  // Returns how long to wait for a state that passes by itself, such as a partition that looks for its position after
-  // the source has deleted records. 0: there is none.
-  std::chrono::seconds TimeToSettle() const;
-  asio::awaitable<absl::Status> WaitUntilSettled();  // fails only if the link is stopped
-  absl::Status CheckPartitions() const;
+  CutOverKind kind() const;
+  CutOverState state() const;
+  CutOverFacts GatherFacts() const;
+  asio::awaitable<absl::Status> Take(CutOverStep step);
+  absl::Status GiveUp(const absl::Status& why);  // takes back what it can, and says how things stand
+  asio::awaitable<absl::Status> Prove();
+  asio::awaitable<absl::Status> Pause();
+  void EndPause();
+  asio::awaitable<absl::Status> RefreshSource();
+  asio::awaitable<absl::Status> CheckAgain();
   // Lists the open transactions as the source's coordinators know them. Only they know whether one is committed
   // already: its end reaches the partitions later.
   asio::awaitable<absl::StatusOr<TransactionsByProducer>> ListTransactions();
-  // Does all that can be taken back, and then notes in the link's files that the cut-over has begun.
-  asio::awaitable<absl::Status> Begin();
-  asio::awaitable<absl::Status> Prepare();  // the part of it in which nothing is copied
-  asio::awaitable<absl::Status> HandOver();
+  asio::awaitable<absl::Status> WaitForFollowers();
+  asio::awaitable<absl::Status> ProveAgain();
+  absl::Status Begin();
   asio::awaitable<absl::Status> AbortTransactions();
+  asio::awaitable<absl::Status> GiveAway();
   asio::awaitable<void> RestoreSettings();
+  asio::awaitable<absl::Status> WaitForReplicas();
+  std::optional<TopicPartition> FirstNotLeft() const;  // see CutOverFacts::has_left
   asio::awaitable<absl::Status> End();
+  PromotedTopics DescribeFinished() const;
+  asio::awaitable<absl::Status> ForgetTopics();
   // Waits until `is_done`. kDeadlineExceeded, with `what`: not in time.
   asio::awaitable<absl::Status> WaitUntil(std::function<bool()> is_done, std::string what);
   // Waits until `first_without` returns no partition any more. An error names the partition.
@@ -70,6 +79,21 @@ class CutOver {
                                            std::string what);
   // Waits until this broker leads all of `fresh_`, but those that it has given away.
   asio::awaitable<absl::Status> WaitForLead();
+
+  // --- checks (cut_over_checks.cc)
+  // Returns how long to wait for a state that passes by itself, such as a partition that looks for its position after
+  // the source has deleted records. 0: there is none.
+  std::chrono::seconds TimeToSettle() const;
+  asio::awaitable<absl::Status> WaitUntilSettled();  // fails only if the link is stopped
+  // Returns true if an earlier link has ended with a cut-over, and this one has nothing else to copy.
+  asio::awaitable<absl::StatusOr<bool>> WasCompleted();
+  asio::awaitable<absl::Status> Check();
+  absl::Status CheckPartitions() const;
+  // Names a partition that has too few live replicas for clients to write to it; nullopt: there is none.
+  std::optional<std::string> DescribeUnwritable() const;
+  absl::Status CheckBrokers() const;
+  asio::awaitable<absl::Status> CheckMayReassign();
+  void TellOfAbsentBrokers();  // once of each
 
   // --- audits (cut_over_audit.cc)
   LinkAuditOrder AuditOrder(LinkAuditOrder::Moment moment) const;
@@ -99,6 +123,10 @@ class CutOver {
   // Lets the target's brokers give out no producer id that the copied logs know: a new producer's first records would
   // be taken for repetitions, and dropped.
   asio::awaitable<absl::Status> UseUpProducerIds();
+  // Returns OK also once the controller has noticed that the broker is down.
+  asio::awaitable<absl::Status> UseUpIdsOfBroker(BrokerId broker, int64_t highest);
+  // Refuses a broker that is cut off, unless the source is lost: the applications have no other cluster then.
+  absl::Status CheckCutOffBrokers() const;
   TimePoint LastArrival() const;  // when the source last got a record in a chosen topic
   // Waits until no record has come for some seconds, and fails if they keep coming.
   asio::awaitable<absl::Status> WaitForSilence();
@@ -138,6 +166,9 @@ class CutOver {
   int64_t used_up_to_ = -1;                       // the last producer id that the target will not give out
   std::map<TopicPartition, Offset> ends_before_;  // of the chosen partitions at the source, by the target's names
   TimePoint silent_since_;
+  std::set<BrokerId> told_absent_;
+  bool is_paused_ = false;
+  bool is_complete_ = false;  // by this call or an earlier one
 };
 
 }  // namespace slipstream

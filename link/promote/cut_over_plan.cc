@@ -22,13 +22,12 @@ std::string DescribeAge(std::chrono::seconds age) {
 
 asio::awaitable<absl::Status> CutOver::Plan() {
   SLIP_CO_RETURN_IF_ERROR(co_await Choose());
-  if (chosen_.empty()) co_return absl::OkStatus();
-  if (has_begun()) {
+  if (state() == CutOverState::kComplete) co_return absl::OkStatus();
+  if (state() == CutOverState::kBegun) {
     tell_(absl::StrCat("the cut-over of ", NameSomeTopics(handed_.Names()), " has begun, and would be completed"));
     co_return absl::OkStatus();
   }
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
-  SLIP_CO_RETURN_IF_ERROR(CheckPartitions());
+  SLIP_CO_RETURN_IF_ERROR(co_await Check());
   AuditReport report;
   if (!order_.without_source) {
     SLIP_CO_RETURN_IF_ERROR(co_await AskForEnds(/*producers_have_stopped=*/false));
@@ -36,9 +35,12 @@ asio::awaitable<absl::Status> CutOver::Plan() {
     SLIP_CO_RETURN_IF_ERROR(Refusal(report, /*counts_lag=*/false));
     SLIP_CO_RETURN_IF_ERROR(co_await CheckNothingIsLost());
   }
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForLead());
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitForAll([this] { return handed_.FirstWithSilentFollower(); },
+                                              "a broker of the target does not fetch it from the link"));
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.FindNext(parts_.member.epoch()));
   const ProducerIdPlan ids = PlanProducerIds();
-  if (ids.skip_to) SLIP_CO_RETURN_IF_ERROR(CheckNoneIsCutOff(parts_.member.image(), parts_.self));
+  if (ids.skip_to) SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   SLIP_CO_ASSIGN_OR_RETURN(const TransactionsByProducer transactions, co_await ListTransactions());
   int64_t lag = 0;
   for (const auto& [name, partition] : link_.partitions())
@@ -66,6 +68,7 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   co_await TellOfLateRecords();
   if (ids.skip_to) tell_(absl::StrCat("new producers at the target would get ids above ", *ids.skip_to));
   if (ids.is_distance_used_up) tell_(kDistanceIsUsedUp);
+  TellOfAbsentBrokers();
   if (chosen_.all)
     tell_(absl::StrCat("broker ", parts_.self.value, " would leave the cluster"));
   else
@@ -102,6 +105,8 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
                        " partitions since the link was started: nobody knows how many records they lack"));
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
   TellOfFindings(report, "handed over as it is: ");
+  if (const std::optional<std::string> unwritable = DescribeUnwritable())
+    tell_(absl::StrCat(*unwritable, "; start that broker if producers with acks=all have to wait"));
   co_return absl::OkStatus();
 }
 

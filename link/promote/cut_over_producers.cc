@@ -55,17 +55,33 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
   const ProducerIdPlan plan = PlanProducerIds();
   if (!plan.skip_to) co_return absl::OkStatus();
   const int64_t highest = *plan.skip_to;
-  SLIP_CO_RETURN_IF_ERROR(CheckNoneIsCutOff(parts_.member.image(), parts_.self));
+  SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtController(parts_.member.epoch(), highest));
   // Each broker still has a block of lower ids, this one too.
   parts_.member.BeginProducerIdsAt(highest + 1);
-  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
-  for (const auto& [id, endpoint] : others)
-    SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtBroker(id, endpoint, highest));
+  const std::vector<BrokerId> others = LiveBrokerIds(parts_.member.image(), parts_.self);
+  for (const BrokerId broker : others) {
+    const std::function<asio::awaitable<absl::Status>()> use_up = [&] { return UseUpIdsOfBroker(broker, highest); };
+    SLIP_CO_RETURN_IF_ERROR(co_await Persist(use_up));
+  }
+  SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
+  TellOfAbsentBrokers();
   tell_(absl::StrCat("new producers at the target get ids above ", highest));
   if (plan.is_distance_used_up) tell_(kDistanceIsUsedUp);
   used_up_to_ = highest;
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> CutOver::UseUpIdsOfBroker(BrokerId broker, int64_t highest) {
+  const std::map<BrokerId, Endpoint> others = parts_.member.OtherBrokers();
+  if (!others.contains(broker)) co_return absl::OkStatus();
+  const std::function<bool()> is_gone = [this, broker] { return !parts_.member.image().IsAlive(broker); };
+  const absl::Status skipped = co_await producer_ids_.SkipAtBroker(broker, others.at(broker), highest, is_gone);
+  co_return is_gone() ? absl::OkStatus() : skipped;
+}
+
+absl::Status CutOver::CheckCutOffBrokers() const {
+  return order_.without_source ? absl::OkStatus() : CheckNoneIsCutOff(parts_.member.image(), parts_.self);
 }
 
 CutOver::TimePoint CutOver::LastArrival() const {

@@ -40,14 +40,21 @@ asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& s
 }  // namespace
 
 asio::awaitable<absl::Status> CutOver::Choose() {
+  SLIP_CO_ASSIGN_OR_RETURN(const bool was_completed, co_await WasCompleted());
+  if (const auto line = was_completed ? parts_.linked.DescribeCompleted(order_.topics) : std::nullopt) {
+    tell_(*line);
+    chosen_.all = is_complete_ = true;
+    co_return absl::OkStatus();
+  }
   chosen_.all = !is_by_topic();
   if (chosen_.all) co_return absl::OkStatus();
   // First: a cut-over that has begun cannot go on without its note.
   if (const absl::Status synced = co_await SyncNotes(); !synced.ok())
     co_return Annotate(synced, "promote --topic cannot note its topics in the target");
   SLIP_CO_ASSIGN_OR_RETURN(ChoiceToPromote choice,
-                           ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.promoted()));
+                           ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.HandedOver()));
   chosen_ = std::move(choice.copies);
+  is_complete_ = chosen_.empty();
   if (!choice.promoted_before.empty())
     tell_(absl::StrCat("promoted already: ", NameSomeTopics(choice.promoted_before)));
   if (parts_.linked.has_cut_over_begun() && !chosen_.all)
@@ -58,7 +65,7 @@ asio::awaitable<absl::Status> CutOver::Choose() {
 absl::Status CutOver::CheckChoice() const {
   if (!is_by_topic()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const ChoiceToPromote now,
-                        ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.promoted()));
+                        ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.HandedOver()));
   if (now.copies == chosen_) return absl::OkStatus();
   return absl::FailedPreconditionError("the link's topics have just changed: try again");
 }

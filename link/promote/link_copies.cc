@@ -83,6 +83,11 @@ std::optional<TopicPartition> LinkCopies::FirstWithFollowersBehind() const {
   std::optional<TopicPartition> first;
   ForEachLed([&](const HostedPartition& partition) {
     const InSyncReplicas& replicas = partition.replicas;
+    const auto is_live_follower = [&](BrokerId replica) {
+      return replica != parts_.self && parts_.member.image().IsAlive(replica);
+    };
+    // Another broker gets the partition then, and leads only once it is in sync.
+    if (std::ranges::none_of(replicas.set().replicas, is_live_follower)) return;
     const bool all_in_sync = std::ranges::all_of(replicas.set().replicas, [&](BrokerId replica) {
       return replicas.IsInSync(replica) || !parts_.member.image().IsAlive(replica);
     });
@@ -91,6 +96,20 @@ std::optional<TopicPartition> LinkCopies::FirstWithFollowersBehind() const {
     if (!have_everything && !first) first = partition.log.partition();
   });
   return first;
+}
+
+std::optional<TopicPartition> LinkCopies::FirstWithSilentFollower() const {
+  std::optional<TopicPartition> first;
+  ForEachLed([&](const HostedPartition& partition) {
+    for (const auto& [follower, end] : partition.replicas.LogEnds())
+      if (!first && end < Offset{0} && parts_.member.image().IsAlive(follower)) first = partition.log.partition();
+  });
+  return first;
+}
+
+std::optional<TopicPartition> LinkCopies::FirstNotLeft() const {
+  return FirstWithout(
+      [this](const ClusterTopic&, const AssignedPartition& partition) { return !partition.HasReplica(parts_.self); });
 }
 
 // After a kill of the link another broker leads although the partition was not reassigned yet.

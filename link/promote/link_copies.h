@@ -36,8 +36,11 @@ class LinkCopies {
 
   // These return the first partition for which something is not true yet; nullopt: it is true for all.
   std::optional<TopicPartition> FirstNotLed() const;
-  std::optional<TopicPartition> FirstWithFollowersBehind() const;
+  std::optional<TopicPartition> FirstWithFollowersBehind() const;  // of those that are alive
+  std::optional<TopicPartition> FirstWithSilentFollower()
+      const;  // which is alive, and has not fetched from this leader
   std::optional<TopicPartition> FirstNotGivenAway() const;
+  std::optional<TopicPartition> FirstNotLeft() const;  // this broker is still a replica
 
  private:
   // `holds`: whatever the cluster's metadata says.

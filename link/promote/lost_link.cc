@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "link/promote/leaving_replica.h"
 #include "link/promote/promoted_notes.h"
 #include "link/topics/source_settings.h"
 #include "link/topics/topic_placement.h"
@@ -63,12 +64,12 @@ asio::awaitable<absl::Status> LostLink::Run(bool dry_run) {
   if (orphans_.empty())
     co_return absl::NotFoundError(
         absl::StrCat("broker ", config_.broker.value, " has left no topic of the target without a leader"));
-  SLIP_CO_RETURN_IF_ERROR(CheckNoneIsCutOff(image_, config_.broker));
-  SLIP_CO_RETURN_IF_ERROR(co_await ChooseLeaders());
+  SLIP_CO_RETURN_IF_ERROR(co_await Persist(&LostLink::ChooseLeaders));
   SLIP_CO_RETURN_IF_ERROR(co_await FindProducers());
   TellPlan();
+  if (!dry_run) SLIP_CO_RETURN_IF_ERROR(co_await Persist(&LostLink::SkipProducerIds));
+  for (const BrokerId broker : AbsentBrokers(image_, config_.broker)) tell_(DescribeAbsentBroker(broker));
   if (dry_run) co_return absl::OkStatus();
-  SLIP_CO_RETURN_IF_ERROR(co_await SkipProducerIds());
   SLIP_CO_RETURN_IF_ERROR(co_await Elect());
   tell_("the target's own brokers lead: clients may write there now");
   const absl::Status aborted = co_await AbortTransactions();
@@ -88,6 +89,14 @@ asio::awaitable<absl::Status> LostLink::CheckNothingIsLost() {
             partition.partition.ToString(), " of the target. If its disk is not mounted, mount it. If the log dir is ",
             "lost, run slipstream mirror promote --without-source: then the target's other replicas lead"));
   co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<bool>> LostLink::HasCopies() {
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kDryRunWait));
+  for (const auto& [id, topic] : image_.topics())
+    for (const auto& [number, partition] : topic.partitions)
+      if (DependsOnLink(partition)) co_return true;
+  co_return false;
 }
 
 asio::awaitable<absl::StatusOr<std::set<std::string>>> LostLink::ListOtherTopics() {
@@ -143,6 +152,7 @@ void LostLink::FindOrphans() {
   for (const auto& [id, topic] : image_.topics()) {
     for (const auto& [number, partition] : topic.partitions) {
       if (partition.leader >= BrokerId{0} || !DependsOnLink(partition)) continue;
+      NoteHandedOver(topic.name);
       Orphan& orphan = orphans_.emplace_back(partition.partition);
       for (const BrokerId replica : partition.replicas)
         if (replica != config_.broker && image_.brokers().contains(replica)) orphan.replicas.push_back(replica);
@@ -151,10 +161,29 @@ void LostLink::FindOrphans() {
   std::ranges::sort(orphans_, {}, &Orphan::partition);
 }
 
+void LostLink::NoteHandedOver(const std::string& topic) {
+  handed_over_[topic] = {.link = {"unknown", topic, Uuid()},
+                         .topic_id = image_.FindTopic(topic)->id,
+                         .broker = config_.broker,
+                         .ends = {}};
+}
+
+asio::awaitable<absl::Status> LostLink::Persist(asio::awaitable<absl::Status> (LostLink::*step)()) {
+  const auto end = std::chrono::steady_clock::now() + kStepMax;
+  InterruptibleSleep pause(io_.get_executor());
+  while (true) {
+    const absl::Status result = co_await (this->*step)();
+    if (!IsRetriable(result) || std::chrono::steady_clock::now() > end) co_return result;
+    co_await pause.For(kTryAgain);
+    SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
+  }
+}
+
 asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
   std::map<BrokerId, ListOffsetsRequest> requests;
   for (const Orphan& orphan : orphans_) {
     for (const BrokerId replica : orphan.replicas) {
+      if (!image_.IsAlive(replica)) continue;
       ListOffsetsRequest& request = requests[replica];
       request.replica_id = kDebuggingReplica;
       EntryOf(orphan.partition.topic, request.topics)
@@ -174,6 +203,11 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
     std::map<BrokerId, Offset>& of_replicas = ends[orphan.partition];
     std::ranges::stable_sort(orphan.replicas, std::greater<>(), [&](BrokerId replica) { return of_replicas[replica]; });
     if (!orphan.replicas.empty()) orphan.end = of_replicas[orphan.replicas.front()];
+    const auto absent = std::ranges::find_if(orphan.replicas, [this](BrokerId id) { return !image_.IsAlive(id); });
+    if (orphan.end < Offset{0} && absent != orphan.replicas.end())
+      co_return absl::FailedPreconditionError(absl::StrCat("no live broker of the target has a log of ",
+                                                           orphan.partition.ToString(), ": start broker ",
+                                                           absent->value, ", then try again"));
     if (orphan.end < Offset{0})
       co_return absl::FailedPreconditionError(
           absl::StrCat("no broker of the target has a log of ", orphan.partition.ToString(),
@@ -241,39 +275,50 @@ asio::awaitable<absl::Status> LostLink::SkipProducerIds() {
 
 // The controller elects the first live replica, so the one with the most records becomes the first.
 asio::awaitable<absl::Status> LostLink::Elect() {
-  SLIP_CO_RETURN_IF_ERROR(co_await Reassign());
+  std::map<TopicPartition, std::vector<BrokerId>> wanted;
   std::vector<TopicPartition> partitions;
-  for (const Orphan& orphan : orphans_) partitions.push_back(orphan.partition);
+  partitions.reserve(orphans_.size());
+  for (const Orphan& orphan : orphans_) {
+    wanted[orphan.partition] = orphan.replicas;
+    partitions.push_back(orphan.partition);
+  }
+  SLIP_CO_RETURN_IF_ERROR(co_await Reassign(wanted));
   SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
                            co_await target_.ElectLeaders(ElectionType::kUnclean, std::move(partitions)));
   SLIP_CO_RETURN_IF_ERROR(FirstRefusal("elect a leader of", refused));
+  co_return co_await Leave(std::move(wanted));
+}
+
+asio::awaitable<absl::Status> LostLink::Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas) {
+  SLIP_CO_ASSIGN_OR_RETURN(auto refused, co_await target_.Reassign(std::move(replicas)));
+  std::erase_if(refused,
+                [](const RefusedPartition& one) { return one.error == KafkaError::kNoReassignmentInProgress; });
+  co_return FirstRefusal("reassign", refused);
+}
+
+asio::awaitable<absl::Status> LostLink::Leave(std::map<TopicPartition, std::vector<BrokerId>> wanted) {
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   InterruptibleSleep pause(io_.get_executor());
-  while (!HaveLeaders()) {
+  while (true) {
+    std::map<TopicPartition, std::vector<BrokerId>> next;
+    bool is_done = true;
+    for (const auto& [name, replicas] : wanted) {
+      const AssignedPartition* const partition = image_.Find(name);
+      if (partition == nullptr) continue;  // deleted
+      const LeavingReplica leaving = LeavingReplica::Of(image_, *partition, config_.broker, replicas);
+      if (leaving.is_done()) continue;
+      if (auto step = leaving.NextReassignment()) next[name] = *std::move(step);
+      // The failover must not wait for a promoted topic whose own brokers are down.
+      is_done = is_done && partition->leader < BrokerId{0} && !DependsOnLink(*partition);
+    }
+    SLIP_CO_RETURN_IF_ERROR(co_await Reassign(std::move(next)));
+    if (is_done) co_return absl::OkStatus();
     if (std::chrono::steady_clock::now() > end)
       co_return absl::DeadlineExceededError(absl::StrCat(
           "after ", kStepMax.count(), " s there are still topics without a new leader: run promote again"));
     co_await pause.For(kTryAgain);
     SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
-    // Until there was a leader, the lost replica could not be removed.
-    if (!HaveLeaders()) SLIP_CO_RETURN_IF_ERROR(co_await Reassign());
   }
-  co_return absl::OkStatus();
-}
-
-asio::awaitable<absl::Status> LostLink::Reassign() {
-  std::map<TopicPartition, std::vector<BrokerId>> replicas;
-  for (const Orphan& orphan : orphans_) replicas[orphan.partition] = orphan.replicas;
-  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await target_.Reassign(std::move(replicas)));
-  co_return FirstRefusal("reassign", refused);
-}
-
-bool LostLink::HaveLeaders() const {
-  return std::ranges::all_of(orphans_, [this](const Orphan& orphan) {
-    const AssignedPartition* const now = image_.Find(orphan.partition);
-    if (now == nullptr) return true;  // deleted
-    return now->leader >= BrokerId{0} && !now->HasReplica(config_.broker);
-  });
 }
 
 asio::awaitable<absl::Status> LostLink::AbortTransactions() {
@@ -327,6 +372,7 @@ asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
   std::map<TopicPartition, std::vector<BrokerId>> replicas;
   for (auto& [name, note] : *notes) {
     names.push_back(name);
+    handed_over_[name] = note.topic;
     note.is_complete = true;
     for (const auto& [number, partition] : image_.FindTopic(name)->partitions) {
       if (!partition.HasReplica(config_.broker) || DependsOnLink(partition)) continue;
@@ -337,8 +383,7 @@ asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
   }
   tell_(absl::StrCat("the cut-over of ", NameSomeTopics(names), " has begun, and is completed too"));
   if (dry_run) co_return true;
-  SLIP_CO_ASSIGN_OR_RETURN(const auto refused, co_await target_.Reassign(std::move(replicas)));
-  SLIP_CO_RETURN_IF_ERROR(FirstRefusal("reassign", refused));
+  SLIP_CO_RETURN_IF_ERROR(co_await Leave(std::move(replicas)));
   co_await GiveSourceSettings(brokers_, std::move(names), SettingsByTopic(), tell_);
   if (const absl::Status stored = co_await StorePromotedNotes(brokers_, *std::move(notes)); !stored.ok())
     tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));

@@ -18,6 +18,7 @@
 #include "kraft/member_config.h"
 #include "kraft/metadata_log.h"
 #include "link/promote/producer_ids.h"
+#include "link/promote/promoted_topic.h"
 #include "session/admin/admin.h"
 
 namespace slipstream {
@@ -33,6 +34,10 @@ class LostLink {
   // Tells what it is about to do, and does it unless `dry_run`. After an error another call elects the leaders that are
   // still missing. kNotFound: this broker has left no partition without one.
   asio::awaitable<absl::Status> Run(bool dry_run);
+  // The topics that Run has found. It knows their sources only by the names of the copies.
+  const PromotedTopics& handed_over() const { return handed_over_; }
+  // Instead of Run. Returns true if a link with this broker id has copies in the target, whether it runs or not.
+  asio::awaitable<absl::StatusOr<bool>> HasCopies();
   // For a link that is about to start with an empty log dir, instead of Run. Returns kFailedPrecondition if its broker
   // is the only in-sync replica of a partition that others have too: it could be elected, and they would delete what it
   // lacks.
@@ -65,13 +70,17 @@ class LostLink {
   void FindOrphans();
   // Completes the cut-overs of `promote --topic` that the link had begun. Returns whether there were any.
   asio::awaitable<absl::StatusOr<bool>> CompletePromoted(bool dry_run);
+  // Calls `step` until its result is no error that may pass: the controller notices a dead broker only after seconds.
+  asio::awaitable<absl::Status> Persist(asio::awaitable<absl::Status> (LostLink::*step)());
+  void NoteHandedOver(const std::string& topic);
   asio::awaitable<absl::Status> ChooseLeaders();
   asio::awaitable<absl::Status> FindProducers();
   void TellPlan() const;
   asio::awaitable<absl::Status> SkipProducerIds();
   asio::awaitable<absl::Status> Elect();
-  asio::awaitable<absl::Status> Reassign();
-  bool HaveLeaders() const;
+  asio::awaitable<absl::Status> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);
+  // Takes the link's broker off these partitions, and gives them these replicas. See LeavingReplica.
+  asio::awaitable<absl::Status> Leave(std::map<TopicPartition, std::vector<BrokerId>> wanted);
   asio::awaitable<absl::Status> AbortTransactions();
   asio::awaitable<absl::Status> Abort(const KnownProducer& producer);
   asio::awaitable<void> RestoreSettings();
@@ -90,6 +99,7 @@ class LostLink {
   Admin brokers_;  // for groups and settings: a controller knows no groups
   std::vector<Orphan> orphans_;
   std::vector<KnownProducer> producers_;
+  PromotedTopics handed_over_;
 };
 
 }  // namespace slipstream

@@ -25,6 +25,30 @@ constexpr int64_t kBlocksOfConnection = 4;  // at least, else the connection is 
 constexpr std::chrono::seconds kSkipAtBrokerMax{60};
 constexpr std::chrono::milliseconds kAskAgain{10};
 
+asio::awaitable<absl::Status> TakeIdsOfBroker(TaskGroup& tasks, Connection& connection, BrokerId id, int64_t highest) {
+  SLIP_CO_RETURN_IF_ERROR(co_await connection.Open());
+  const auto end = std::chrono::steady_clock::now() + kSkipAtBrokerMax;
+  InterruptibleSleep pause(tasks);
+  InitProducerIdResponse response;
+  while (response.producer_id <= highest) {
+    SLIP_CO_RETURN_IF_ERROR(co_await connection.Call(InitProducerIdRequest{}, response));
+    if (response.error_code == KafkaError::kNone) continue;
+    if (!IsRetriable(response.error_code) || std::chrono::steady_clock::now() >= end)
+      co_return WithKafkaError(
+          absl::FailedPreconditionError(
+              absl::StrCat("broker ", id.value, " gives out no producer ids: ", KafkaErrorName(response.error_code))),
+          response.error_code);
+    co_await pause.For(kAskAgain);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<void> CancelGroupWhen(TaskGroup& tasks, std::function<bool()> is_over) {
+  InterruptibleSleep pause(tasks);
+  while (!tasks.cancelled() && !is_over()) co_await pause.For(kAskAgain);
+  tasks.Cancel();
+}
+
 }  // namespace
 
 ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts) {
@@ -44,6 +68,18 @@ absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self) {
           "restart, new producers could lose records. Start it again first. If it is lost for good, remove it: ",
           "kafka-cluster.sh unregister --id ", id.value));
   return absl::OkStatus();
+}
+
+std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self) {
+  std::vector<BrokerId> absent;
+  for (const auto& [id, broker] : image.brokers())
+    if (id != self && !broker.is_link && !broker.listeners.empty() && !image.IsAlive(id)) absent.push_back(id);
+  return absent;
+}
+
+std::string DescribeAbsentBroker(BrokerId broker) {
+  return absl::StrCat("broker ", broker.value, " of the target is absent: restart it before it serves producers, or ",
+                      "they could lose records. It gets its replicas back when it returns");
 }
 
 asio::awaitable<absl::Status> TargetProducerIds::TakeBlock(ControllerConnection& controller, int64_t broker_epoch) {
@@ -86,25 +122,17 @@ asio::awaitable<absl::Status> TargetProducerIds::SkipAtController(int64_t broker
   co_return is_stopping_() ? absl::CancelledError("stopped") : failure_;
 }
 
-asio::awaitable<absl::Status> TargetProducerIds::SkipAtBroker(BrokerId id, Endpoint broker, int64_t highest) {
+asio::awaitable<absl::Status> TargetProducerIds::SkipAtBroker(BrokerId id, Endpoint broker, int64_t highest,
+                                                              std::function<bool()> is_gone) {
   const std::shared_ptr<Connection> connection =
       Connection::Create(io_.get_executor(), std::move(broker), config_.replicas.client);
-  SLIP_CO_RETURN_IF_ERROR(co_await connection->Open());
-  const auto end = std::chrono::steady_clock::now() + kSkipAtBrokerMax;
-  InterruptibleSleep pause(io_.get_executor());
-  InitProducerIdResponse response;
-  while (response.producer_id <= highest) {
-    SLIP_CO_RETURN_IF_ERROR(co_await connection->Call(InitProducerIdRequest{}, response));
-    if (response.error_code == KafkaError::kNone) continue;
-    if (!IsRetriable(response.error_code) || std::chrono::steady_clock::now() >= end)
-      co_return WithKafkaError(
-          absl::FailedPreconditionError(
-              absl::StrCat("broker ", id.value, " gives out no producer ids: ", KafkaErrorName(response.error_code))),
-          response.error_code);
-    co_await pause.For(kAskAgain);
-  }
-  connection->Close();
-  co_return absl::OkStatus();
+  TaskGroup tasks(io_);
+  tasks.CloseOnCancel(*connection);
+  tasks.Spawn(CancelGroupWhen(tasks, [&] { return is_stopping_() || (is_gone && is_gone()); }));
+  const absl::Status taken = co_await TakeIdsOfBroker(tasks, *connection, id, highest);
+  tasks.Cancel();
+  co_await tasks.WaitForAll();
+  co_return taken;
 }
 
 }  // namespace slipstream

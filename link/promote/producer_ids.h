@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "kraft/cluster_image.h"
 #include "kraft/controller_connection.h"
@@ -52,6 +54,9 @@ ProducerIdPlan PlanSkippedIds(const ProducerIdFacts& facts);  // pure
 // Returns an error if a broker of the target may later give out producer ids that the copied logs know: one that is cut
 // off keeps its block of ids. One that was shut down, or starts again, gets a new block. `self`: the link's broker.
 absl::Status CheckNoneIsCutOff(const ClusterImage& image, BrokerId self);
+// Returns the brokers that would serve clients and are not alive, and the line that says what to do about one.
+std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self);
+std::string DescribeAbsentBroker(BrokerId broker);
 
 // Used on one thread, one call at a time.
 class TargetProducerIds {
@@ -63,6 +68,7 @@ class TargetProducerIds {
   // Learns which ids the target gives out now. Uses up 1,000 of them, as the start of a broker does. `broker_epoch`: of
   // the broker's registration.
   asio::awaitable<absl::Status> FindNext(int64_t broker_epoch);
+  bool knows_next() const { return first_ >= 0; }
   // Returns whether a new producer could get this id while a log still knows it. REQUIRES: FindNext has succeeded.
   bool IsWithinReach(int64_t id) const {
     SLIP_CHECK_GE(first_, 0);
@@ -70,8 +76,9 @@ class TargetProducerIds {
   }
   // Lets the controller give out only ids above `highest`, which is at most kProducerIdDistance beyond reach.
   asio::awaitable<absl::Status> SkipAtController(int64_t broker_epoch, int64_t highest);
-  // The same for a broker, which still has a block of lower ids.
-  asio::awaitable<absl::Status> SkipAtBroker(BrokerId id, Endpoint broker, int64_t highest);
+  // The same for a broker, which still has a block of lower ids. Fails at once when `is_gone` returns true.
+  asio::awaitable<absl::Status> SkipAtBroker(BrokerId id, Endpoint broker, int64_t highest,
+                                             std::function<bool()> is_gone = nullptr);
 
  private:
   asio::awaitable<absl::Status> TakeBlock(ControllerConnection& controller, int64_t broker_epoch);

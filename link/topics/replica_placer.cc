@@ -108,8 +108,7 @@ std::optional<ReplicaPlacer::Replicas> ReplicaPlacer::SendAway(const ForeignPart
   Replicas wanted = WithoutLinks(heading);
   const bool is_moving = !partition.adding.empty() || !partition.removing.empty();
   if (!is_moving) {
-    const size_t count = partition.keeps_number ? heading.size() : std::max<size_t>(wanted.size(), 1);
-    wanted = Fill(std::move(wanted), count, turn);
+    wanted = Fill(std::move(wanted), heading.size(), turn);
     if (wanted.empty()) return std::nullopt;
   } else if (std::ranges::any_of(heading, [this](BrokerId replica) { return IsLink(replica); })) {
     return std::nullopt;  // somebody else's reassignment ends first

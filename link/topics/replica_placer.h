@@ -31,7 +31,6 @@ struct ForeignPartition {
   std::vector<BrokerId> replicas, isr;
   BrokerId leader;
   std::vector<BrokerId> adding = {}, removing = {};  // of a reassignment that is under way; `replicas` has both
-  bool keeps_number = true;                          // false: the link was an extra replica, and gets no successor
 };
 
 // `turn` spreads the partitions over the brokers. The same arguments give the same result, so two links agree.

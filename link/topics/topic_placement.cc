@@ -126,7 +126,7 @@ asio::awaitable<absl::Status> TopicPlacement::GiveAway(const ChosenCopies& copie
     if (is_copy ? !copies.Has(topic.name) : !IsReplicaIn(topic) || FindOtherLinkOf(topic)) continue;
     PlanSendingAway(placer, topic, targets, to_elect);
   }
-  if (const auto refused = co_await Reassign(std::move(targets)); !refused.ok()) co_return refused.status();
+  SLIP_CO_RETURN_IF_ERROR(co_await Leave(std::move(targets)));
   // A reassignment waits for brokers that are down. Meanwhile this one must not lead: it coordinates no groups.
   const auto refused = co_await target_.ElectLeaders(ElectionType::kPreferred, std::move(to_elect));
   co_return refused.status();
@@ -141,18 +141,25 @@ void TopicPlacement::PlanSendingAway(const ReplicaPlacer& placer, const ClusterT
   std::string loss;
   for (const auto& [number, partition] : topic.partitions) {
     if (!partition.HasReplica(self_)) continue;
+    if (was_extra_replica || linked_.wanted_replicas().contains(partition.partition)) {
+      if (std::vector<BrokerId> rest = ReplicasAfterLeaving(placer, topic, partition); !rest.empty())
+        targets[partition.partition] = std::move(rest);
+      continue;
+    }
     ForeignPartition foreign{partition.replicas, partition.isr, partition.leader};
-    foreign.keeps_number = !was_extra_replica;
     if (topic.adding.contains(number)) foreign.adding = topic.adding.at(number);
     if (topic.removing.contains(number)) foreign.removing = topic.removing.at(number);
     const std::optional<std::vector<BrokerId>> wanted =
         placer.SendAway(foreign, ReplicaPlacer::TurnOf(partition.partition));
-    if (wanted) targets[partition.partition] = *wanted;
+    if (wanted)
+      targets[partition.partition] = *wanted;
+    else if (absl::c_linear_search(foreign.removing, self_))  // that may wait for a broker that is down
+      targets[partition.partition] = ReplicasAfterLeaving(placer, topic, partition);
     if (wanted && wanted->empty()) continue;
     const BrokerId first = wanted ? wanted->front() : partition.replicas.front();
     if (partition.leader == self_ && !placer.IsLink(first) && absl::c_linear_search(partition.isr, first))
       to_elect.push_back(partition.partition);
-    if (wanted && !was_extra_replica && !topic.IsReassigned(number) && wanted->size() < partition.replicas.size())
+    if (wanted && !topic.IsReassigned(number) && wanted->size() < partition.replicas.size())
       loss = absl::StrCat("topic ", topic.name, " gets ", wanted->size(), " replicas instead of ",
                           partition.replicas.size(), ": its creator has counted a link as one of the target's brokers");
   }
@@ -164,6 +171,7 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> TopicPlacement::Reassign(
   SLIP_CO_ASSIGN_OR_RETURN(const auto refusals, co_await target_.Reassign(std::move(replicas)));
   std::set<std::string> refused;
   for (const auto& [partition, error, why] : refusals) {
+    if (error == KafkaError::kNoReassignmentInProgress) continue;  // it is cancelled already
     refused.insert(partition.topic);
     TellRefusal("reassign partitions of", partition.topic, error, why);
   }

@@ -78,6 +78,14 @@ class TopicPlacement {
   // ReplaceSettings.
   asio::awaitable<absl::StatusOr<std::set<std::string>>> ChangeSettings(std::map<std::string, TopicSettings> topics);
 
+  // --- leaving partitions (topic_placement_leave.cc)
+  // Returns the replicas that the partition has or is getting, without links. One of them is alive, if any broker is.
+  std::vector<BrokerId> ReplicasAfterLeaving(const ReplicaPlacer& placer, const ClusterTopic& topic,
+                                             const AssignedPartition& partition) const;
+  // Takes the next step of LeavingReplica for these partitions, and for those that the link's file has noted. An empty
+  // list cancels the partition's reassignment.
+  asio::awaitable<absl::Status> Leave(LinkedTopics::WantedReplicas targets);
+
   // --- whose a topic is, and reports (topic_placement.cc)
   ReplicaPlacer Placer() const { return {image_, self_}; }                   // for the brokers as they are now
   std::optional<BrokerId> FindOtherLinkOf(const ClusterTopic& topic) const;  // nullopt: it is no other link's copy

@@ -302,6 +302,8 @@ class PromoteTest(LinkTestCase):
         self.target.driver.produce("orphan-open", 10, properties={"enable.idempotence": "true"})
         self.assertEqual(self.target.driver.consume("orphan-open", isolation="read_committed")[0]["records"], 10)
         self.assertEqual(self.target.driver.end_offsets("orphan"), self.driver.end_offsets("orphan"))
+        self.assertIn("the cut-over is complete", self.check(EXIT_DONE, *promote).stdout)
+        shutil.rmtree(self.work / "gone")
         self.assertIn("has left no topic of the target without a leader", self.check(EXIT_CANNOT_START, *promote).stderr)
         # The source is well: a new link goes on.
         self.driver.produce("orphan", 1000, keys=10, first=1000)

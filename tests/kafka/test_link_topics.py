@@ -6,13 +6,15 @@ import shutil
 import time
 import urllib.request
 
-from harness import EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, write_config
+from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, write_config
 from kafka_cluster import wait_until
+from kafka_wire import WireClient, int32, request
 from log_files import read_log
 from test_link import OURS, LinkTestCase
 
 NOTES = "slipstream-mirror-promoted"
 DAY_MS = 86_400_000
+UNREGISTER_BROKER, NO_TAGS = 64, b"\0"
 
 
 class TopicsTestCase(LinkTestCase):
@@ -238,6 +240,110 @@ class PromoteByTopicTest(TopicsTestCase):
         self.assertIn("the target has all records\n", self.promote(config).stdout)
         self.assertEqual(forth.wait(60), EXIT_DONE, str(forth))
         self.assertNotIn("since the topic was promoted", forth.output)
+
+
+class PromoteStepsTest(TopicsTestCase):
+    def join(self, config):
+        broker = self.start("join", "--config", config, "--mode", "member")
+        broker.wait_for_output("joined cluster")
+        return broker
+
+    def replicas(self, topic, field="replicas"):
+        return [sorted(partition[field]) for partition in self.target.driver.describe(topic)]
+
+    def test_each_kind_hands_over_while_a_broker_is_down(self):
+        """The broker returns after the links have ended, and gets its replicas back."""
+        controller = f"127.0.0.1:{self.target.port}"
+        brokers = {number: write_config(self.work, f"broker-{number}", controller, number, broker_heartbeat_interval_ms=500) for number in (4, 5)}
+        runs = {number: self.join(config) for number, config in brokers.items()}
+        self.addCleanup(self.remove_brokers, runs)
+        kinds = {"down-all": (), "down-topic": ("--topic", "down-topic"), "down-failover": ("--without-source",), "down-lost": ("--without-source",)}
+        for topic, flags in kinds.items():
+            self.driver.create_topic(topic, [[1]] * 3)
+            self.driver.produce(topic, 30)
+            self.driver.alter_topic(topic, min_insync_replicas=2)
+            config = self.config(topic, broker_heartbeat_interval_ms=500)
+            link = self.link(config, topic)
+            wait_until(lambda: self.target.driver.committed_offset(topic, "slipstream-mirror-settings") == 0, "the stored settings")
+            self.assert_copied(topic)
+            self.assertEqual(self.replicas(topic), [[1, OURS, 4, 5]] * 3)
+            if topic == "down-failover":
+                runs[5].kill()  # the controller takes it for alive when promote starts
+            else:
+                self.assertEqual(runs[5].terminate(), EXIT_DONE)
+            if topic == "down-lost":
+                self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+                shutil.rmtree(self.work / topic)
+            self.assertIn("broker 5 of the target is absent: restart it before it serves producers", self.promote(config, extra=flags).stdout)
+            wait_until(lambda: self.target.driver.topic_settings(topic).get("min.insync.replicas") == "2", "the source's settings")
+            self.target.driver.produce(topic, 30, properties={"enable.idempotence": "true"})
+            if link.running:
+                self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+            self.assertEqual(list((self.work / topic).glob(f"{topic}-*")), [], "the link's disk is free")
+            self.assertEqual(self.replicas(topic), [[1, 4, 5]] * 3)
+            runs[5] = self.join(brokers[5])
+            wait_until(lambda: self.replicas(topic, "isr") == [[1, 4, 5]] * 3, lambda: f"all replicas in sync: {self.replicas(topic, 'isr')}")
+            self.assertEqual(sum(p["records"] for p in self.target.driver.consume(topic)), 60)
+
+        # With too few live replicas clients could not write, so a promote that has a choice changes nothing.
+        self.driver.create_topic("down-needed", [[1]], min_insync_replicas=3)
+        config = self.config("down-needed")
+        link = self.link(config, "down-needed")
+        wait_until(lambda: self.target.driver.committed_offset("down-needed", "slipstream-mirror-settings") == 0, "the stored settings")
+        self.assertEqual(runs[5].terminate(), EXIT_DONE)
+        for flags in (), ("--dry-run",), ("--topic", "down-needed"):
+            self.assertIn("broker 5 of the target is down, so down-needed-0 has 2 live replicas there and needs 3",
+                          self.promote(config, extra=flags, expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(self.target.driver.describe("down-needed")[0]["isr"], [OURS])
+
+    def remove_brokers(self, runs):
+        self.target.driver.delete_all_topics()
+        for number, run in runs.items():
+            if run.running:
+                run.terminate()
+            with WireClient(self.target.address(1)) as client:
+                client.call(request(UNREGISTER_BROKER, 0, NO_TAGS + int32(number) + NO_TAGS))
+
+    def test_a_finished_promote_says_so(self):
+        for topic in ("done-first", "done-second", "done-later"):
+            self.driver.create_topic(topic, [[1]])
+            self.driver.produce(topic, 100)
+        config = self.config("done", log_segment_delete_delay_ms=0)
+        topics = ("done-first", "done-second")
+        link = self.link(config, *topics)
+        self.wait_until_caught_up(link, 2)
+        # A link that starts looks for its positions, and finds that the source has purged records meanwhile.
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        self.driver.produce("done-first", 10, first=100)
+        self.driver.delete_records("done-first", 0, 110)
+        link = self.link(config, *topics, extra=("--on-gap", "continue"))
+        self.assertNotIn("after the cut-over", self.promote(config, "done-first").stdout)
+        wait_until(lambda: not list((self.work / "done").glob("done-first-*")), "room on the link's disk")
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        self.assertIn("promoted already: done-first", self.promote(config, "done-first").stdout)
+        self.promote(config, expected=EXIT_CANNOT_START)
+
+        def assert_complete():
+            for flags in (), ("--dry-run",), ("--without-source",):
+                self.assertRegex(self.promote(config, extra=flags).stdout, "the cut-over is complete: .* done-first, done-second")
+            self.assertIn("promoted already: done-second", self.promote(config, "done-second").stdout)
+
+        link = self.link(config, *topics, extra=("--on-gap", "continue"))
+        self.promote(config)
+        assert_complete()  # while the link ends
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        assert_complete()
+        self.promote(config, "done-later", expected=EXIT_CANNOT_START)
+        self.target.driver.produce("done-second", 10)
+        for flags in (), ("--failback",):
+            link = self.link(config, "done-second", extra=flags)
+            link.wait_for_output("cut-over (of done-second )?is complete")
+            assert_complete()
+            self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+            self.assertNotIn("delete", link.output)
+        link = self.link(config, "done-.*")  # the next wave
+        self.assertIn("an earlier promote has handed it over", self.promote(config).stdout)
+        self.assertEqual([self.target.driver.end_offsets(topic) for topic in (*topics, "done-later")], [[110], [110], [100]])
 
 
 class StandbyTest(TopicsTestCase):

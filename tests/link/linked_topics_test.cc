@@ -83,6 +83,36 @@ TEST(LinkedTopics, APromotedTopicIsKnownUntilTheLinkEnds) {
   EXPECT_TRUE(linked.topics().empty() && linked.promoted().empty());
 }
 
+TEST(LinkedTopics, AFinishedTopicIsKnownUntilItIsLinkedAgain) {
+  const TempDir dir;
+  const LinkedTopic orders{"cluster-1", "orders", Uuid{1, 2}};
+  const PromotedTopics finished = {{"east.orders", {orders, Uuid{5, 6}, BrokerId{100}, -1, {}}}};
+  const LinkedTopics::WantedReplicas wanted = {{{"east.orders", 7}, {BrokerId{3}, BrokerId{1}}}};
+  const TopicPatterns all = TopicPatterns::Parse({}).value();
+  LinkedTopics linked;
+  ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(linked.DescribeCompleted(all), std::nullopt);
+  ASSERT_EQ(linked.Add({{"east.orders", orders}}), absl::OkStatus());
+  ASSERT_EQ(linked.SetWantedReplicas(wanted), absl::OkStatus());
+  ASSERT_EQ(linked.NoteFinished(finished), absl::OkStatus());
+  EXPECT_EQ(linked.DescribeCompleted(all), std::nullopt) << "it is still linked";
+  ASSERT_EQ(linked.EndCutOver(), absl::OkStatus());
+
+  LinkedTopics read;
+  ASSERT_EQ(read.Read(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(read.finished(), finished);
+  EXPECT_EQ(read.wanted_replicas(), wanted);
+  EXPECT_NE(read.DescribeCompleted(all), std::nullopt);
+  EXPECT_EQ(read.DescribeCompleted(TopicPatterns::Parse({"ord.*"}).value()), "promoted already: east.orders");
+  EXPECT_EQ(read.DescribeCompleted(TopicPatterns::Parse({"orders", "other"}).value()), std::nullopt);
+  const std::string content = ReadWholeFile(SystemFileIo(), dir.path() / LinkedTopics::kFile).value();
+  for (const absl::string_view line : absl::StrSplit(content, '\n', absl::SkipEmpty()))
+    EXPECT_EQ(line.front(), '#') << "older releases skip comments only";
+
+  ASSERT_EQ(linked.Add({{"east.orders", orders}}), absl::OkStatus());
+  EXPECT_TRUE(linked.finished().empty());
+}
+
 TEST(LinkedTopics, KeepWhatATopicHadBeforeUntilItIsRestored) {
   const TempDir dir;
   const LinkedTopic orders{"cluster-1", "orders", Uuid{1, 2}};

@@ -162,12 +162,6 @@ TEST(ReplicaPlacer, ASuccessorGoesToTheRackThatIsMissing) {
   EXPECT_EQ(placer.SendAway({replicas, replicas, BrokerId{0}}, 0), (Replicas{BrokerId{0}, BrokerId{2}}));
 }
 
-TEST(ReplicaPlacer, AnExtraReplicaGetsNoSuccessor) {
-  const Replicas replicas = {kThisLink, BrokerId{1}, kPassiveBroker};
-  const ForeignPartition partition{replicas, {kThisLink}, kThisLink, {}, {}, /*keeps_number=*/false};
-  EXPECT_EQ((PlacementCase{3, 0, 0}.Placer().SendAway(partition, 0)), (Replicas{BrokerId{1}, kPassiveBroker}));
-}
-
 TEST(ReplicaPlacer, AnInSyncReplicaComesFirstWhileALinkLeads) {
   const ForeignPartition partition{
       {BrokerId{0}, BrokerId{1}, kThisLink}, {kThisLink, BrokerId{1}}, kThisLink, {}, {kThisLink}};

@@ -2,6 +2,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <exception>
+#include <limits>
 #include <utility>
 
 #include "kraft/disks/replaced_disk.h"
@@ -39,6 +40,9 @@ absl::Status BrokerRun::Run() {
   }
   const absl::Status served = RunMain(io_, Main());
   member_.reset();  // and the fetcher threads, which use the logs
+  // No later run would remove the files of the partitions that it has given away.
+  if (task_ != nullptr && task_->leaves_for_good())
+    broker_->logs().Maintain(Timestamp{std::numeric_limits<int64_t>::max()});
   absl::Status closed = broker_->Close();
   return served.ok() ? closed : served;
 }

@@ -4,7 +4,9 @@
 
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -71,7 +73,9 @@ class LinkTask final : public BrokerTask {
 
   StatusSource* status() override { return &*status_; }
 
-  bool leaves_for_good() const override { return promoted_; }
+  bool leaves_for_good() const override {
+    return promoted_ || (linked_.topics().empty() && !linked_.finished().empty());
+  }
 
   bool LeadsAlone(const std::string& topic) const { return link_->IsCopying(topic); }
 
@@ -80,7 +84,12 @@ class LinkTask final : public BrokerTask {
     SLIP_CO_ASSIGN_OR_RETURN(const PromoteFlags flags, ParsePromoteCommand(command));
     SLIP_CO_ASSIGN_OR_RETURN(TopicPatterns topics, TopicPatterns::Parse(flags.topics));
     const bool dry_run = flags.dry_run;
-    if (promoted_) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to end");
+    if (promoted_) {
+      const std::optional<std::string> completed = linked_.DescribeCompleted(topics);
+      if (!completed) co_return absl::FailedPreconditionError("the cut-over is done: the link is about to end");
+      tell(*completed);
+      co_return absl::OkStatus();
+    }
     CutOver cut_over(*parts_, *link_, {std::move(topics), flags.without_source, flags.excused},
                      [this, tell = std::move(tell)](const std::string& line) {
                        progress_.Notice({.text = line});
@@ -152,6 +161,45 @@ absl::Status PrintLinkPlan(const LinkConfig& config, const KraftMemberConfig& me
   return absl::OkStatus();
 }
 
+asio::awaitable<absl::Status> CheckHasNoCopies(LostLink& target) {
+  const absl::StatusOr<bool> has_copies = co_await target.HasCopies();
+  co_return has_copies.value_or(false) ? absl::AlreadyExistsError("") : absl::OkStatus();
+}
+
+// Returns what to tell the user if the link's file says that this promote is complete.
+std::optional<std::string> FindCompleted(const PromoteFlags& flags, const JoinSettings& settings) {
+  LinkedTopics linked;
+  const absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(flags.topics);
+  if (!patterns.ok() || !linked.Read(SystemFileIo(), settings.logs.log_dirs).ok()) return std::nullopt;
+  std::optional<std::string> completed = linked.DescribeCompleted(*patterns);
+  if (!completed || !linked.topics().empty()) return completed;
+  // A later link with this broker id may have had its log dir on another machine.
+  asio::io_context io;
+  LostLink target(io, settings.member, [](const std::string&) {});
+  return RunMain(io, CheckHasNoCopies(target)).ok() ? completed : std::nullopt;
+}
+
+absl::Status NoteFinished(const std::vector<std::filesystem::path>& log_dirs, const PromotedTopics& topics) {
+  std::error_code ignored;  // the write then fails too
+  for (const std::filesystem::path& log_dir : log_dirs) std::filesystem::create_directories(log_dir, ignored);
+  LinkedTopics linked;
+  SLIP_RETURN_IF_ERROR(linked.Open(SystemFileIo(), log_dirs));
+  return linked.NoteFinished(topics);
+}
+
+absl::Status PromoteLostLink(const JoinSettings& settings, bool dry_run) {
+  asio::io_context io;
+  LostLink lost(io, settings.member, [](const std::string& line) {
+    PrintTo(stdout, "{}\n", line);
+    std::fflush(stdout);
+  });
+  SLIP_RETURN_IF_ERROR(RunMain(io, lost.Run(dry_run)));
+  if (dry_run) return absl::OkStatus();
+  if (const absl::Status noted = NoteFinished(settings.logs.log_dirs, lost.handed_over()); !noted.ok())
+    PrintTrouble(absl::StrCat("the cut-over is complete, but the log dir does not note that: ", noted.message()));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status RunLink(const MirrorFlags& flags, const RunOptions& run, MirrorConfig options) {
@@ -190,17 +238,18 @@ absl::Status RunPromote(const PromoteFlags& flags) {
     called = CallLink(log_dir, command);
     if (!absl::IsNotFound(called)) break;
   }
+  if (absl::IsNotFound(called) || absl::IsUnavailable(called)) {  // no link runs, or it has just ended
+    if (const std::optional<std::string> completed = FindCompleted(flags, settings)) {
+      PrintTo(stdout, "{}\n", *completed);
+      return absl::OkStatus();
+    }
+  }
   if (!absl::IsNotFound(called)) return called;
   // A link with records only has to be started again: it may have more of them than the others.
   SLIP_ASSIGN_OR_RETURN(const bool has_link, WithExitCode(LinkedTopics::AnyIn(SystemFileIo(), settings.logs.log_dirs),
                                                           ExitCode::kCannotStart));
   if (!has_link && flags.without_source) {
-    asio::io_context io;
-    LostLink lost(io, settings.member, [](const std::string& line) {
-      PrintTo(stdout, "{}\n", line);
-      std::fflush(stdout);
-    });
-    const absl::Status promoted = RunMain(io, lost.Run(flags.dry_run));
+    const absl::Status promoted = PromoteLostLink(settings, flags.dry_run);
     if (!absl::IsNotFound(promoted)) return promoted;
     called = absl::NotFoundError(absl::StrCat(called.message(), "; ", promoted.message()));
   }

@@ -1,0 +1,46 @@
+#include "link/promote/leaving_replica.h"
+
+#include <absl/algorithm/container.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace slipstream {
+namespace {
+
+bool AreAllAmong(const std::vector<BrokerId>& some, const std::vector<BrokerId>& all) {
+  return std::ranges::all_of(some, [&all](BrokerId broker) { return absl::c_linear_search(all, broker); });
+}
+
+}  // namespace
+
+LeavingReplica LeavingReplica::Of(const ClusterImage& image, const AssignedPartition& partition, BrokerId self,
+                                  std::vector<BrokerId> wanted) {
+  std::erase_if(wanted, [&image](BrokerId broker) { return !image.brokers().contains(broker); });
+  LeavingReplica leaving{self, partition.replicas, partition.isr, {}, wanted, std::move(wanted)};
+  std::erase_if(leaving.alive, [&image](BrokerId broker) { return !image.IsAlive(broker); });
+  const ClusterTopic& topic = *image.FindTopic(partition.topic_id);
+  if (const auto added = topic.adding.find(partition.partition.partition); added != topic.adding.end())
+    leaving.adding = added->second;
+  return leaving;
+}
+
+std::optional<std::vector<BrokerId>> LeavingReplica::NextReassignment() const {
+  if (wanted.empty()) return std::nullopt;
+  // With other replicas than these, somebody else has reassigned it since.
+  if (!absl::c_linear_search(replicas, self))
+    return AreAllAmong(replicas, wanted) ? std::optional(wanted) : std::nullopt;
+  // Brokers are left out only if that completes at once, so they are missing for a moment.
+  const std::vector<BrokerId>& next = !alive.empty() && AreAllAmong(alive, isr) ? alive : wanted;
+  // A reassignment that adds nobody still waits for the brokers that the one before it was adding.
+  if (!AreAllAmong(next, replicas) || AreAllAmong(adding, next)) return next;
+  // Cancelling removes those. If only they are in sync, it would be an unclean election.
+  if (AreAllAmong(isr, adding)) return std::nullopt;
+  return std::vector<BrokerId>();
+}
+
+bool LeavingReplica::is_done() const {
+  return !absl::c_linear_search(replicas, self) && (AreAllAmong(wanted, replicas) || !AreAllAmong(replicas, wanted));
+}
+
+}  // namespace slipstream

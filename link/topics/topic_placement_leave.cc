@@ -1,0 +1,58 @@
+// How TopicPlacement takes this broker off partitions while other replicas may be down.
+#include <absl/algorithm/container.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "link/promote/leaving_replica.h"
+#include "link/topics/topic_placement.h"
+#include "log/status.h"
+
+namespace slipstream {
+
+std::vector<BrokerId> TopicPlacement::ReplicasAfterLeaving(const ReplicaPlacer& placer, const ClusterTopic& topic,
+                                                           const AssignedPartition& partition) const {
+  std::vector<BrokerId> wanted = partition.replicas;
+  if (const auto noted = linked_.wanted_replicas().find(partition.partition); noted != linked_.wanted_replicas().end())
+    wanted = noted->second;
+  else if (const auto removed = topic.removing.find(partition.partition.partition); removed != topic.removing.end())
+    std::erase_if(wanted, [&removed](BrokerId replica) { return absl::c_linear_search(removed->second, replica); });
+  wanted = placer.WithoutLinks(std::move(wanted));
+  if (!placer.HasLiveHost() || std::ranges::any_of(wanted, [this](BrokerId each) { return image_.IsAlive(each); }))
+    return wanted;
+  // Somebody has to lead, so a live broker replaces one that is down.
+  const size_t count = std::max<size_t>(wanted.size(), 1);
+  wanted.resize(count - 1);
+  return placer.Fill(std::move(wanted), count, ReplicaPlacer::TurnOf(partition.partition));
+}
+
+asio::awaitable<absl::Status> TopicPlacement::Leave(LinkedTopics::WantedReplicas targets) {
+  for (const auto& [name, wanted] : linked_.wanted_replicas()) {
+    const AssignedPartition* const partition = image_.Find(name);
+    // A copy may have been on its way before a restart.
+    if (partition != nullptr && (!partition->HasReplica(self_) || linked_.HasCutOverBegun(name.topic)))
+      targets.emplace(name, wanted);
+  }
+  LinkedTopics::WantedReplicas noted, next;
+  std::vector<TopicPartition> done;
+  for (const auto& [name, wanted] : targets) {
+    if (wanted.empty()) {
+      next[name] = wanted;
+      continue;
+    }
+    const LeavingReplica leaving = LeavingReplica::Of(image_, *image_.Find(name), self_, wanted);
+    std::optional<std::vector<BrokerId>> replicas = leaving.NextReassignment();
+    if (linked_.wanted_replicas().contains(name) || (replicas && *replicas != leaving.wanted)) noted[name] = wanted;
+    if (leaving.is_done()) done.push_back(name);
+    if (replicas) next[name] = *std::move(replicas);
+  }
+  // First: afterwards only this file knows the brokers that were left out.
+  SLIP_CO_RETURN_IF_ERROR(linked_.SetWantedReplicas(noted));
+  SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> refused, co_await Reassign(std::move(next)));
+  for (const TopicPartition& name : done)
+    if (!refused.contains(name.topic)) noted.erase(name);
+  co_return linked_.SetWantedReplicas(std::move(noted));
+}
+
+}  // namespace slipstream
