@@ -1,6 +1,7 @@
 """A failback after a link. The source is the promoted copy, and the target has the original."""
 
 import itertools
+import os
 import re
 import shlex
 from typing import NamedTuple
@@ -84,13 +85,15 @@ class Failover:
 
 
 class FailbackTest(TwoLeadersTestCase):
+    work_parent = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None  # each saved partition takes several fsyncs
+
     def with_logs(self, cluster, topics, *flags):
         """Returns the cluster after a restart. `topics` has a list of logs for each name."""
         for topic in set(topics) - set(cluster.topics()):
             cluster.create(topic, len(topics[topic]))
         cluster.run.terminate()
         (cluster.log_dir / ".kafka_cleanshutdown").unlink()
-        (cluster.log_dir / "recovery-point-offset-checkpoint").unlink()
+        (cluster.log_dir / "recovery-point-offset-checkpoint").unlink(missing_ok=True)
         for topic, logs in topics.items():
             for number, log in enumerate(logs):
                 directory = cluster.log_dir / f"{topic}-{number}"
@@ -120,8 +123,9 @@ class FailbackTest(TwoLeadersTestCase):
             return {topic: [of(case) for case in cases[topic]] for topic in cases}
 
         self.source = self.with_logs(self.source, logs(lambda case: case.new))
-        self.source.set("compacted", "cleanup.policy", "compact")
         self.target = self.with_logs(self.target, logs(lambda case: case.old))
+        for cluster in self.source, self.target:
+            cluster.set("compacted", "cleanup.policy", "compact")
         waiting = self.start(*self.mirror_args("--start-at", "common-end"))
         undecided = {f"{topic}-{number}" for topic, number, case in partitions if case.decisions}
         wait_until(lambda: set(re.findall(r"(\S+) waits: a transaction is still open", waiting.stderr)) == undecided
@@ -151,7 +155,7 @@ class FailbackTest(TwoLeadersTestCase):
                       "(producer 7 from offset 0). ", self.mirror(expected=EXIT_RUNTIME).stderr)
         self.gate(EXIT_DIVERGENCE, self.source, self.target)
         self.mirror("--start-at", "common-end")
-        self.assertRegex(self.gate(EXIT_DONE, self.source, self.target), "excused +1 partition")
+        self.assertRegex(self.gate(EXIT_DONE, self.source, self.target), "excused +partition orders-0")
         self.gate(EXIT_DIVERGENCE, self.target, self.source)
 
     def test_records_that_were_produced_again_pass_for_no_copies(self):
