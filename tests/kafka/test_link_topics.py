@@ -257,6 +257,7 @@ class PromoteStepsTest(TopicsTestCase):
         brokers = {number: write_config(self.work, f"broker-{number}", controller, number, broker_heartbeat_interval_ms=500) for number in (4, 5)}
         runs = {number: self.join(config) for number, config in brokers.items()}
         self.addCleanup(self.remove_brokers, runs)
+        self.target.driver.create_topic("led-by-5", [[5]])  # Kafka notes a controlled shutdown only of a broker that leads
         kinds = {"down-all": (), "down-topic": ("--topic", "down-topic"), "down-failover": ("--without-source",), "down-lost": ("--without-source",)}
         for topic, flags in kinds.items():
             self.driver.create_topic(topic, [[1]] * 3)
