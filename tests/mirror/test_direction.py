@@ -56,7 +56,7 @@ class DirectionTest(TwoLeadersTestCase):
             self.swap()
             before = self.target.settings("orders")
             self.source.set("orders", "max.message.bytes", 2_000_000 + turn)
-            self.assertIn("the target may have the original of orders", self.mirror().stderr)
+            self.assertIn("the target may have the original of orders", self.mirror().stdout)
             self.assertEqual(self.target.settings("orders"), before)
             if not flags:
                 self.source.produce("orders", 0, range(100, 110))
