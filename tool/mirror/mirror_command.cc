@@ -32,6 +32,7 @@
 #include "tool/run_events.h"
 #include "tool/run_main.h"
 #include "tool/status/diagnosis.h"
+#include "tool/status/long_waits.h"
 #include "tool/status/mirror_status.h"
 #include "tool/status/progress_printer.h"
 #include "tool/systemd.h"
@@ -93,6 +94,7 @@ class MirrorRun {
     events_.EverySecond([this] {
       if (ClustersAreFound()) BecomeReady();
       progress_.Print(ProgressOf(status_));
+      TellOfLongWaits();
     });
     absl::Status result;
     size_t running = mirrors_.size();
@@ -151,6 +153,18 @@ class MirrorRun {
     int64_t bytes_per_second;
     bool repairs_keys;
   };
+
+  void TellOfLongWaits() {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - looked_for_waits_at_ < LongWaits::kLookInterval) return;
+    looked_for_waits_at_ = now;
+    const auto responds = [](const NamedMirror& each) { return each.mirror->cluster_trouble().ok(); };
+    const CopyCounts counts = status_.Summary().counts;
+    std::vector<PartitionStatus> partitions;
+    if (counts.caught_up < counts.partitions && std::ranges::all_of(mirrors_, responds))
+      partitions = status_.Status().partitions;
+    if (const std::optional<FollowNotice> notice = long_waits_.Look(partitions)) progress_.Notice(*notice);
+  }
 
   void Print(const std::string& flow, const PlannedTopic& topic) const {
     if (json_) {
@@ -257,6 +271,8 @@ class MirrorRun {
   MirrorStatus status_;
   std::unique_ptr<StatusServer> http_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point looked_for_waits_at_ = began_;
+  LongWaits long_waits_;
   bool interrupted_ = false;
 };
 

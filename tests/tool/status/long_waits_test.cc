@@ -1,0 +1,37 @@
+#include "tool/status/long_waits.h"
+
+#include <gtest/gtest.h>
+
+namespace slipstream {
+namespace {
+
+PartitionStatus WaitingPartition(int32_t number, std::string reason) {
+  PartitionStatus status;
+  status.partition = {"t", number};
+  status.reason = std::move(reason);
+  status.reason_code = absl::StatusCode::kUnavailable;
+  status.awaits_leader = 1;
+  return status;
+}
+
+TEST(LongWaitsTest, EachOutageOfABrokerIsNamedOnceAfterTwoLooks) {
+  const std::vector<PartitionStatus> silent = {WaitingPartition(1, "target: broker b: no response"),
+                                               WaitingPartition(4, "target: broker b: no response")};
+  LongWaits waits;
+  for (int outage = 0; outage < 2; ++outage) {
+    EXPECT_FALSE(waits.Look(silent));
+    EXPECT_EQ(waits.Look(silent).value_or(FollowNotice()).text,
+              "t-1 and 1 more wait: target: broker b: no response; trying again");
+    EXPECT_FALSE(waits.Look(silent));
+    EXPECT_FALSE(waits.Look({}));
+  }
+}
+
+TEST(LongWaitsTest, BriefWaitsOfDifferentPartitionsAreNotNamed) {
+  LongWaits waits;
+  for (int32_t number = 0; number < 4; ++number)
+    EXPECT_FALSE(waits.Look({WaitingPartition(number % 2, "target: NOT_LEADER_OR_FOLLOWER")}));
+}
+
+}  // namespace
+}  // namespace slipstream
