@@ -262,8 +262,8 @@ asio::awaitable<absl::Status> CutOver::AbortTransactions() {
     if (!appended.ok()) co_return appended.status();
   }
   if (!open.empty())
-    tell_(absl::StrCat("aborted ", open.size(), " open transactions; the source may still commit them, so run ",
-                       "verify --complete before you fail back"));
+    tell_(absl::StrCat("aborted ", open.size(), " open transactions; the source may still commit them, ",
+                       "and a failback with a mirror then saves their records"));
   co_return absl::OkStatus();
 }
 

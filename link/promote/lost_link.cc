@@ -252,8 +252,8 @@ void LostLink::TellPlan() const {
   if (orphans_.size() > kToldMax) tell_(absl::StrCat("and ", orphans_.size() - kToldMax, " more"));
   tell_("nobody knows how many records of the source were still to be copied");
   if (const auto open = std::ranges::count_if(producers_, &KnownProducer::is_in_transaction); open > 0)
-    tell_(absl::StrCat(open, " open transactions are aborted; the source may still commit them, so run ",
-                       "verify --complete before you fail back"));
+    tell_(absl::StrCat(open, " open transactions are aborted; the source may still commit them, ",
+                       "and a failback with a mirror then saves their records"));
 }
 
 asio::awaitable<absl::Status> LostLink::SkipProducerIds() {

@@ -296,7 +296,7 @@ class PromoteTest(LinkTestCase):
         dry = self.check(EXIT_DONE, *promote, "--dry-run")
         self.assertIn("the only in-sync replica of 3 partitions in 2 topics", dry.stdout)
         self.assertRegex(dry.stdout, r"orphan-open-0: broker [12] leads, from offset 10 on")
-        self.assertIn("run verify --complete before you fail back", dry.stdout)
+        self.assertIn("a failback with a mirror then saves their records", dry.stdout)
         self.check(EXIT_DONE, *promote)
         wait_until(lambda: self.driver.topic_settings("orphan").items() <= self.target.driver.topic_settings("orphan").items(), "the settings")
         self.target.driver.produce("orphan-open", 10, properties={"enable.idempotence": "true"})
