@@ -27,3 +27,9 @@ slipstream_cxx_test(sim_cluster_seeds 20 slipstream-sim --cluster --seed 1 --cou
 slipstream_cxx_test(sim_mirror_seeds 20 slipstream-mirror-sim --seed 1 --count 150 --quiet)
 # Both clusters have deleted a group's next record, and an equal one follows.
 slipstream_cxx_test(sim_mirror_deleted_place 1 slipstream-mirror-sim --seed 5691 --quiet)
+
+# So does the link's. It takes the virtual time from the mirrors'.
+slipstream_simulator(sim_link ${CMAKE_CURRENT_SOURCE_DIR}/link slipstream_sim slipstream_sim_mirror slipstream_link)
+slipstream_simulator_program(slipstream-link-sim link/main.cc slipstream_sim_link)
+slipstream_cxx_test(sim_link_scenes 1 slipstream-link-sim --scenes)
+slipstream_cxx_test(sim_link_seeds 5 slipstream-link-sim --seed 1 --count 100 --quiet)

@@ -254,11 +254,14 @@ absl::Status SimulatedDisk::CreateDirectories(const std::filesystem::path& path)
 
 absl::Status SimulatedDisk::Rename(const std::filesystem::path& from, const std::filesystem::path& to) {
   const std::lock_guard guard(mutex_);
-  SLIP_CHECK(from.parent_path() == to.parent_path());
-  const std::shared_ptr<DiskNode> node = FindShared(from);
+  DiskNode* const directory = FindNode(to.parent_path());
+  const std::shared_ptr<DiskNode> node = directory == nullptr ? nullptr : FindShared(from);
   SLIP_RETURN_IF_ERROR(Begin("rename", from, node != nullptr ? Effect::kChanges : Effect::kNone));
   if (node == nullptr) return absl::NotFoundError(from.native());
-  Change(*FindNode(from.parent_path()), from.filename(), to.filename(), node);
+  // Each directory becomes durable by itself.
+  const bool stays = from.parent_path() == to.parent_path();
+  Change(*directory, stays ? from.filename() : "", to.filename(), node);
+  if (!stays) Change(*FindNode(from.parent_path()), from.filename(), "", nullptr);
   return absl::OkStatus();
 }
 

@@ -1,0 +1,105 @@
+// A model of a Kafka cluster: a controller that never fails, and brokers that lead, follow, and respond to all that a
+// link asks. The brokers know at once what the controller has decided.
+#pragma once
+
+#include <boost/asio/steady_timer.hpp>
+
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "session/connection.h"
+#include "session/wire/messages/fetch.h"
+#include "session/wire/messages/offset_commit.h"
+#include "tests/sim/link/model_controller.h"
+#include "tests/sim/link/network.h"
+#include "tests/sim/link/replica_log.h"
+#include "tests/sim/trace.h"
+
+namespace slipstream::link_sim {
+
+inline constexpr BrokerId kLink{100};  // the only broker that is not the model's
+inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
+
+// What all parts of a simulation use. All of it outlives them.
+struct World {
+  asio::io_context& io;
+  Random& random;
+  sim::Trace& trace;
+  SimNetwork& network;
+};
+
+struct ModelBroker {
+  std::optional<std::string> rack;
+  SimNetwork::Host* host = nullptr;  // nullptr: it is down
+  Uuid incarnation;
+  int64_t epoch = -1;        // of this run's registration; -1: none yet
+  int64_t clean_epoch = -1;  // with which the last run stopped cleanly
+  std::map<TopicPartition, ReplicaLog> logs;
+  std::vector<int64_t> producer_ids;  // the rest of its block, from the back
+
+  bool is_up() const { return host != nullptr; }
+};
+
+class ModelCluster {
+ public:
+  using GroupOffsets = std::map<TopicPartition, OffsetCommitPartition>;
+
+  // `follower_pause_max`: between two fetches from the link.
+  ModelCluster(World& world, std::string name, Ms session_timeout, Ms follower_pause_max);
+
+  // Called when a follower has appended a batch of the link.
+  std::function<void(const TopicPartition&, ByteSpan batch)> on_copied = [](const TopicPartition&, ByteSpan) {};
+
+  BrokerId AddBroker(const std::optional<std::string>& rack);  // and starts it
+  void StartBroker(BrokerId id);
+  void StopBroker(BrokerId id, bool cleanly);
+  // Appends at the leader, at its log end. Returns false if there is none that is up.
+  bool Append(const TopicPartition& partition, ReplicaLog::Batch batch);
+  int64_t TakeProducerId(BrokerId broker);  // REQUIRES: it is registered
+  asio::awaitable<void> End();              // stops all
+
+  const std::string& name() const { return name_; }
+  Endpoint controller_endpoint() const { return {name_, kPort}; }
+  Endpoint EndpointOf(BrokerId broker) const;
+  ModelController& controller() { return controller_; }
+  const ModelController& controller() const { return controller_; }
+  const std::map<BrokerId, ModelBroker>& brokers() const { return brokers_; }
+  bool IsUp(BrokerId broker) const { return brokers_.contains(broker) && brokers_.at(broker).is_up(); }
+  const ReplicaLog& LogOf(BrokerId broker, const TopicPartition& partition) const;  // an empty one if it has none
+  std::map<std::string, GroupOffsets>& groups() { return groups_; }
+
+ private:
+  // Responds for a broker, or for the controller (model_requests.cc).
+  class Node;
+
+  RequestHandler& AddNode(BrokerId id);
+  asio::awaitable<void> Run();
+  void SendHeartbeat(BrokerId id);
+  void Replicate(const TopicPartition& name);
+  void AddToIsr(const TopicPartition& name, BrokerId follower, int64_t epoch);
+  asio::awaitable<void> FollowLink(BrokerId id, SimNetwork::Host& host);
+  FetchRequest FetchFromLink(BrokerId id) const;
+  // Returns false if the follower should pause before it fetches again.
+  bool TakeFromLink(BrokerId id, const FetchRequest& request, const FetchResponse& response);
+  // Returns once there are new records in any log, or at `end`.
+  asio::awaitable<void> AwaitRecords(std::chrono::steady_clock::time_point end);
+  void WakeFetches();
+
+  World& world_;
+  const std::string name_;
+  const Ms follower_pause_max_;
+  ModelController controller_;
+  SimNetwork::Host& controller_host_;
+  std::map<BrokerId, ModelBroker> brokers_;
+  std::map<std::string, GroupOffsets> groups_;
+  std::vector<std::unique_ptr<RequestHandler>> nodes_;
+  std::list<asio::steady_timer> waiting_;
+  TaskGroup tasks_;
+};
+
+}  // namespace slipstream::link_sim
