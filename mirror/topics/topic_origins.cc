@@ -307,7 +307,7 @@ asio::awaitable<absl::Status> TopicOrigins::Commit(const MirroredTopics& topics,
     const bool is_stored = stored != stored_.end() && stored->second.given == note.given &&
                            stored->second.former == note.former && stored->second.stopped == note.stopped &&
                            HaveSameClusters(stored->second.origins, note.origins);
-    if (all_are_due || !is_stored) changed.push_back(to);
+    if (all_are_due || !is_stored || newly_given_.contains(to)) changed.push_back(to);
   }
   if (changed.empty()) co_return absl::OkStatus();
   // Other mirrors may write to the same topics.

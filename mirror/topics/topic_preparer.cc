@@ -157,9 +157,6 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
   const auto now = std::chrono::steady_clock::now();
   const bool settings_are_due = now >= settings_at_;
   if (settings_are_due) settings_at_ = now + config_.intervals.settings;
-  has_had_others_ = has_had_others_ || (membership != nullptr && membership->has_others());
-  // This mirror may also take back the settings that the others have given.
-  if (settings_are_due && std::exchange(has_had_others_, false)) origins_.LookAtTargetAgain();
   co_await origins_.LookAtTarget();
   co_await LookAtFurtherPartitions(topics);
   const bool all_are_compared = std::ranges::none_of(partitions_, [this](const auto& entry) {
@@ -195,8 +192,17 @@ asio::awaitable<absl::Status> TopicPreparer::Prepare(const MirroredTopics& topic
         config_.copy_settings || (is_new && topics_.HasCreated(to)) || !settings_.CheckRetention(to).ok();
     if (!wants_settings || !(is_new || settings_are_due)) continue;
     to_change.emplace(from, to);
-    known[to] = {.given = is_new && topics_.HasCreated(to) ? topics_.FirstSettingsOf(to) : origins_.GivenSettings(to),
-                 .is_empty = evidence.is_empty()};
+    known[to].is_empty = evidence.is_empty();
+  }
+  has_had_others_ = has_had_others_ || (membership != nullptr && membership->has_others());
+  if (has_had_others_ && !to_change.empty()) {  // this mirror may also take back what the others have given
+    origins_.LookAtTargetAgain();
+    co_await origins_.LookAtTarget();
+    has_had_others_ = !settings_are_due;
+  }
+  for (auto& [to, topic] : known) {
+    const bool is_just_created = !has_settings_.contains(to) && topics_.HasCreated(to);
+    topic.given = is_just_created ? topics_.FirstSettingsOf(to) : origins_.GivenSettings(to);
   }
   const std::set<std::string> originals = co_await FindPossibleOriginals(to_change);
   for (const std::string& topic : originals) known.at(topic).may_be_original = true;
