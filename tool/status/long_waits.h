@@ -1,9 +1,9 @@
-// Decides when a mirror says that partitions wait for one broker of a cluster that still responds.
+// Decides when a mirror says that partitions stand still although both clusters respond, as with one silent broker.
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,12 +17,17 @@ class LongWaits {
  public:
   static constexpr std::chrono::seconds kLookInterval{15};  // elections take less
 
-  // Returns a warning if partitions have waited at the last look too. No other one follows until none waits.
+  // Returns a warning for the partitions of one flow that have waited at the last look too, and for the same reason.
+  // It names a partition once for each wait.
   std::optional<FollowNotice> Look(const std::vector<PartitionStatus>& partitions);
 
  private:
-  std::set<std::pair<std::string, TopicPartition>> waiting_;  // with their flows
-  bool has_warned_ = false;
+  struct Wait {
+    std::string reason;
+    bool is_named = false;
+  };
+
+  std::map<std::pair<std::string, TopicPartition>, Wait> waits_;  // by flow and partition
 };
 
 }  // namespace slipstream

@@ -27,6 +27,16 @@ TEST(LongWaitsTest, EachOutageOfABrokerIsNamedOnceAfterTwoLooks) {
   }
 }
 
+TEST(LongWaitsTest, APartitionThatWaitsForGoodHidesNoOther) {
+  std::vector<PartitionStatus> waiting;
+  LongWaits waits;
+  for (int32_t number = 0; number < 3; ++number) {
+    waiting.push_back(WaitingPartition(number, "no leader"));
+    EXPECT_FALSE(waits.Look(waiting));
+    EXPECT_EQ(waits.Look(waiting).value_or(FollowNotice()).partitions, std::vector{waiting.back().partition});
+  }
+}
+
 TEST(LongWaitsTest, BriefWaitsOfDifferentPartitionsAreNotNamed) {
   LongWaits waits;
   for (int32_t number = 0; number < 4; ++number)
