@@ -55,7 +55,6 @@ class KraftMember final : public Cluster {
   bool IsCurrent(BrokerId broker, int64_t epoch) const override;
   TransactionCoordinators* transactions() override { return &transactions_; }
   FollowedPartitions* followed() override { return consumer_reads_ ? &*consumer_reads_ : nullptr; }
-  void BeginProducerIdsAt(int64_t id) { requests_.BeginProducerIdsAt(id); }  // of new producers that ask this broker
 
   bool HasPartition(const std::string& topic, const Uuid& topic_id, int32_t partition) const override;
 

@@ -184,7 +184,6 @@ asio::awaitable<void> MemberRequests::HandleInitProducerId(const ClientRights& r
     response.error_code = KafkaError::kClusterAuthorizationFailed;
     co_return;
   }
-  next_producer_id_ = std::max(next_producer_id_, lowest_producer_id_);
   while (next_producer_id_ >= producer_ids_end_) {
     ControllerConnection controller(io_, config_.controllers, config_.controller_client, catalog_.cluster_id());
     AllocateProducerIdsResponse block;
@@ -194,7 +193,7 @@ asio::awaitable<void> MemberRequests::HandleInitProducerId(const ClientRights& r
       response.error_code = KafkaError::kCoordinatorLoadInProgress;  // clients try again
       co_return;
     }
-    next_producer_id_ = std::max(block.producer_id_start, lowest_producer_id_);
+    next_producer_id_ = block.producer_id_start;
     producer_ids_end_ = block.producer_id_start + block.producer_id_len;
   }
   response.producer_id = next_producer_id_++;

@@ -53,8 +53,6 @@ class MemberRequests {
   void AddTo(RequestTable& requests);
   // Sets where the other live brokers are reached.
   void SetBrokers(std::vector<Endpoint> others) { relay_.SetBrokers(std::move(others)); }
-  // Gives out no producer ids below `id` from now on.
-  void BeginProducerIdsAt(int64_t id) { lowest_producer_id_ = id; }
 
  private:
   // The controller has as long for a client's request as another broker has.
@@ -92,7 +90,6 @@ class MemberRequests {
   ShareRequests share_;
   std::set<std::string> being_created_;                  // topics
   int64_t next_producer_id_ = 0, producer_ids_end_ = 0;  // of the block that the controller has given out
-  int64_t lowest_producer_id_ = 0;
 };
 
 }  // namespace slipstream

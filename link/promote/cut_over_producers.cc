@@ -57,8 +57,7 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
   const int64_t highest = *plan.skip_to;
   SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtController(parts_.member.epoch(), highest));
-  // Each broker still has a block of lower ids, this one too.
-  parts_.member.BeginProducerIdsAt(highest + 1);
+  // Each broker still has a block of lower ids. A link has none.
   const std::vector<BrokerId> others = LiveBrokerIds(parts_.member.image(), parts_.self);
   for (const BrokerId broker : others) {
     const std::function<asio::awaitable<absl::Status>()> use_up = [&] { return UseUpIdsOfBroker(broker, highest); };
