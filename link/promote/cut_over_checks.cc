@@ -7,6 +7,7 @@
 
 #include "audit/judge.h"
 #include "link/promote/cut_over.h"
+#include "link/topics/replica_placer.h"
 #include "log/status.h"
 #include "session/wire/error_status.h"
 
@@ -89,6 +90,10 @@ asio::awaitable<absl::Status> CutOver::Check() {
   const std::function<bool()> has_others = [this] { return !parts_.member.OtherBrokers().empty(); };
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(has_others, "no other broker of the target is alive"));
   SLIP_CO_RETURN_IF_ERROR(CheckBrokers());
+  if (const size_t hosts = ReplicaPlacer(parts_.member.image(), parts_.self).CountHosts();
+      std::cmp_less(hosts, link_.config().replication_factor))
+    tell_(absl::StrCat("the target has too few brokers for --replication-factor ", link_.config().replication_factor,
+                       ", so the topics get fewer replicas: ", hosts));
   co_return co_await CheckMayReassign();
 }
 

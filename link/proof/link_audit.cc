@@ -9,6 +9,7 @@
 
 #include "audit/judge.h"
 #include "link/proof/linked_groups.h"
+#include "link/topics/replica_placer.h"
 #include "link/topics/source_settings.h"
 #include "log/deletion_settings.h"
 #include "mirror/proof/leftover_offsets.h"
@@ -26,6 +27,13 @@ bool MayAwaitCreation(const LinkedPartition* partition) {
   const MirroredPartition& copy = partition->copy;
   return (copy.state() == MirrorState::kFindingPosition || copy.state() == MirrorState::kRunning) &&
          std::chrono::system_clock::now() - copy.since() < kCreationPatience;
+}
+
+// Returns how many replicas a copy needs besides the link's; 0 or less: any. A cut-over asks for no more than fit.
+int16_t AskedReplicas(const LinkConfig& config, const LinkParts& parts, LinkAuditOrder::Moment moment) {
+  if (moment == LinkAuditOrder::Moment::kRunning || config.replication_factor <= 0) return config.replication_factor;
+  const size_t hosts = ReplicaPlacer(parts.member.image(), parts.self).CountHosts();
+  return static_cast<int16_t>(std::min(static_cast<size_t>(config.replication_factor), hosts));
 }
 
 // Returns -1 if the follower has not fetched yet.
@@ -68,7 +76,7 @@ void LinkAudit::AddCopy(const std::string& copy, const LinkedTopic& linked) {
   topic.is_handed_over = order_.moment == Moment::kAfterCutOver;
   topic.source_id = linked.source_topic_id;
   // A topic that a failback has taken over keeps its replicas.
-  if (const int16_t others = link_.config().replication_factor;
+  if (const int16_t others = AskedReplicas(link_.config(), parts_, order_.moment);
       others > 0 && !parts_.linked.own_settings().contains(copy)) {
     const bool is_replica = !topic.is_handed_over && !parts_.linked.HasCutOverBegun(copy);  // this broker
     topic.replicas = static_cast<int16_t>(std::min<int>(others + (is_replica ? 1 : 0), INT16_MAX));

@@ -139,6 +139,5 @@ class PlacementTest(TopicsTestCase):
         for topic in ("left", "wanted"):
             self.assert_promoted(topic)
         self.assertEqual(first.wait(60), EXIT_DONE, str(first))
-        self.assertIn("fewer replicas", self.promote(configs[1], extra=("--excuse", "topic:wanted"), expected=EXIT_RUNTIME).stderr)
-        self.promote(configs[1], extra=("--excuse", "topic:wanted", "--excuse", "topic:right"))
+        self.assertIn("fewer replicas", self.promote(configs[1], extra=("--excuse", "topic:wanted")).stdout)
         self.assertEqual(second.wait(60), EXIT_DONE, str(second))
