@@ -156,8 +156,8 @@ bool IsIgnoredInMetadata(RuleKind kind, absl::string_view name) {
 }
 
 bool IsRefusedForThisBroker(absl::string_view name) {
-  // kafka-reassign-partitions sets the throttles on each broker, and gives up if one refuses.
-  return IsIgnoredInMetadata(RuleKind::kBrokerSetting, name) && !absl::EndsWith(name, ".replication.throttled.rate");
+  // The operator would remove a disk that has got new partitions. Other ignored settings lose no data.
+  return name == "cordoned.log.dirs";
 }
 
 std::optional<QuotaType> QuotaTypeOf(absl::string_view name) {

@@ -107,10 +107,8 @@ template <class Resource>
 ApiError CheckOwnSettings(const Resource& resource) {
   for (const auto& change : resource.configs) {
     if (!GivesValue(change) || !IsRefusedForThisBroker(change.name)) continue;
-    const bool is_of_file = EnforcementOf(RuleKind::kBrokerSetting, change.name) == Enforcement::kFromFile;
-    return {KafkaError::kInvalidConfig, absl::StrCat("broker ", resource.resource_name, " is Slipstream, which ",
-                                                     is_of_file ? "reads " : "does not enforce ", change.name,
-                                                     is_of_file ? " only from its file, at its start" : "")};
+    return {KafkaError::kInvalidConfig,
+            absl::StrCat("broker ", resource.resource_name, " is Slipstream, which does not enforce ", change.name)};
   }
   return {};
 }

@@ -113,17 +113,16 @@ class JoinRulesTest(JoinTestCase):
         self.addCleanup(self.driver.delete_topic, "throttled")
         self.member.wait_for_output(r"not enforced by this broker: leader.replication.throttled.replicas \(throttled\)\n")
 
-    def test_a_setting_that_this_broker_would_ignore_is_refused(self):
+    def test_a_cordon_is_refused_and_other_settings_are_not(self):
         def change(name, value, operation=0):
             setting = string(name) + int8(operation) + string(value)
             body = array([int8(4) + string(str(OURS)) + array([setting])]) + int8(1)  # validate only
             return self.once(OURS, WireClient.call, request(INCREMENTAL_ALTER_CONFIGS, 0, body))[8:]
 
-        for name, why in ("cordoned.log.dirs", b"does not enforce cordoned.log.dirs"), ("max.connections", b"only from its file"):
-            self.assertEqual(change(name, "*")[:2], int16(INVALID_CONFIG))
-            self.assertIn(why, change(name, "*"))
-        self.assertEqual(change("max.connections", "", operation=1)[:2], int16(0), "a value may be deleted")
-        for name in "log.retention.ms", "num.io.threads", "leader.replication.throttled.rate", "follower.replication.throttled.rate":
+        self.assertEqual(change("cordoned.log.dirs", "*")[:2], int16(INVALID_CONFIG))
+        self.assertIn(b"does not enforce cordoned.log.dirs", change("cordoned.log.dirs", "*"))
+        self.assertEqual(change("cordoned.log.dirs", "", operation=1)[:2], int16(0), "a value may be deleted")
+        for name in "log.retention.ms", "max.connections", "leader.replication.throttled.rate", "follower.replication.throttled.rate":
             self.assertEqual(change(name, "8")[:2], int16(0), name)
 
     def test_records_are_checked_and_stored_alike(self):
