@@ -76,9 +76,11 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(link_.source_metadata(), link_.config()));
   const auto stays_with_target = [this](const auto& topic) {
     const auto first = link_.partitions().find({topic.first, 0});
-    const bool is_refused = first != link_.partitions().end() &&
-                            (first->second->copy.needs_help() || !first->second->copy.is_copied_here());
-    return link_.IsFinished(topic.second) || (is_refused && parts_.linked.finished().contains(topic.second));
+    const bool is_refused =
+        first != link_.partitions().end() &&
+        (first->second->copy.state() == MirrorState::kDiverged || !first->second->copy.is_copied_here());
+    return link_.IsFinished(topic.second) ||
+           (link_.config().failback && is_refused && parts_.linked.finished().contains(topic.second));
   };
   co_return parts_.linked.topics().empty() && (wants_finished || !selected.empty()) &&
       std::ranges::all_of(selected, stays_with_target);
