@@ -161,9 +161,9 @@ absl::Status PrintLinkPlan(const LinkConfig& config, const KraftMemberConfig& me
   return absl::OkStatus();
 }
 
-asio::awaitable<absl::Status> CheckHasNoCopies(LostLink& target) {
-  const absl::StatusOr<bool> has_copies = co_await target.HasCopies();
-  co_return has_copies.value_or(false) ? absl::AlreadyExistsError("") : absl::OkStatus();
+asio::awaitable<absl::Status> AskForCopies(LostLink& target, bool& has_copies) {
+  SLIP_CO_ASSIGN_OR_RETURN(has_copies, co_await target.HasCopies());
+  co_return absl::OkStatus();
 }
 
 // Returns what to tell the user if the link's file says that this promote is complete.
@@ -176,7 +176,10 @@ std::optional<std::string> FindCompleted(const PromoteFlags& flags, const JoinSe
   // A later link with this broker id may have had its log dir on another machine.
   asio::io_context io;
   LostLink target(io, settings.member, [](const std::string&) {});
-  return RunMain(io, CheckHasNoCopies(target)).ok() ? completed : std::nullopt;
+  bool has_copies = false;
+  const bool is_known = RunMain(io, AskForCopies(target, has_copies)).ok();
+  if (has_copies || (!is_known && flags.without_source)) return std::nullopt;
+  return completed;
 }
 
 absl::Status NoteFinished(const std::vector<std::filesystem::path>& log_dirs, const PromotedTopics& topics) {
@@ -251,6 +254,10 @@ absl::Status RunPromote(const PromoteFlags& flags) {
   if (!has_link && flags.without_source) {
     const absl::Status promoted = PromoteLostLink(settings, flags.dry_run);
     if (!absl::IsNotFound(promoted)) return promoted;
+    if (const std::optional<std::string> completed = FindCompleted(flags, settings)) {  // the controller was slow
+      PrintTo(stdout, "{}\n", *completed);
+      return absl::OkStatus();
+    }
     called = absl::NotFoundError(absl::StrCat(called.message(), "; ", promoted.message()));
   }
   return WithExitCode(called, ExitCode::kCannotStart);
