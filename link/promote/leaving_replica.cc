@@ -30,8 +30,13 @@ std::optional<std::vector<BrokerId>> LeavingReplica::NextReassignment() const {
   // With other replicas than these, somebody else has reassigned it since.
   if (!absl::c_linear_search(replicas, self))
     return AreAllAmong(replicas, wanted) ? std::optional(wanted) : std::nullopt;
+  // A broker that is down is added only after this one has left: the reassignment would wait for it.
+  std::vector<BrokerId> for_now = wanted;
+  std::erase_if(for_now, [this](BrokerId broker) {
+    return !alive.empty() && !absl::c_linear_search(alive, broker) && !absl::c_linear_search(replicas, broker);
+  });
   // Brokers are left out only if that completes at once, so they are missing for a moment.
-  const std::vector<BrokerId>& next = !alive.empty() && AreAllAmong(alive, isr) ? alive : wanted;
+  const std::vector<BrokerId>& next = !alive.empty() && AreAllAmong(alive, isr) ? alive : for_now;
   // A reassignment that adds nobody still waits for the brokers that the one before it was adding.
   if (!AreAllAmong(next, replicas) || AreAllAmong(adding, next)) return next;
   // Cancelling removes those. If only they are in sync, it would be an unclean election.

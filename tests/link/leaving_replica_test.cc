@@ -51,9 +51,10 @@ struct ReassignedPartition {
 TEST(LeavingReplica, LeavesWhileBrokersAreDownAndKeepsTheirPlaces) {
   const BrokerId one{1}, two{2}, three{3};
   const BrokerList wanted{three, one, two}, all{kLeavingBroker, three, one, two};
-  // A copy, somebody else's topic that gets a replacement, and a topic that a failback is still taking over.
+  // A copy, somebody else's topics that get replacements, and a topic that a failback is still taking over.
   const std::vector<ReassignedPartition> starts = {{all, {kLeavingBroker}},
                                                    {{kLeavingBroker, three, one}, {kLeavingBroker}},
+                                                   {{kLeavingBroker, one}, {kLeavingBroker}},
                                                    {all, {kLeavingBroker}, {kLeavingBroker}}};
   const std::vector<BrokerList> downs = {{}, {one}, {two}, {three}, {one, two}, {two, three}};
   for (const ReassignedPartition& start : starts) {
