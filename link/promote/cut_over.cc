@@ -168,11 +168,20 @@ asio::awaitable<absl::Status> CutOver::WaitForReplicas() {
 
 std::optional<TopicPartition> CutOver::FirstNotLeft() const {
   for (const auto& [partition, replicas] : parts_.linked.wanted_replicas())
-    if (chosen_.Has(partition.topic)) return partition;
+    if (chosen_.Has(partition.topic) && parts_.linked.Find(partition.topic) != nullptr) return partition;
   return handed_.FirstNotLeft();
 }
 
 asio::awaitable<absl::Status> CutOver::End() {
+  if (chosen_.all) {  // the link also leaves the topics of others, but the cut-over does not depend on that
+    const std::function<std::optional<TopicPartition>()> first_moving = [this]() -> std::optional<TopicPartition> {
+      if (parts_.linked.wanted_replicas().empty()) return std::nullopt;
+      return parts_.linked.wanted_replicas().begin()->first;
+    };
+    const absl::Status left = co_await WaitForAll(first_moving, "it is no copy, and still lacks its final replicas");
+    if (absl::IsCancelled(left)) co_return left;
+    if (!left.ok()) tell_(absl::StrCat(left.message(), "; check its replicas, and reassign it"));
+  }
   std::optional<LinkAudit> audit;  // first, as it needs the topics
   if (link_.has_target()) audit.emplace(parts_, link_, AuditOrder(LinkAuditOrder::Moment::kAfterCutOver));
   SLIP_CO_RETURN_IF_ERROR(co_await ForgetTopics());
