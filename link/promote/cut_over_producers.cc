@@ -58,10 +58,15 @@ asio::awaitable<absl::Status> CutOver::UseUpProducerIds() {
   SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   SLIP_CO_RETURN_IF_ERROR(co_await producer_ids_.SkipAtController(parts_.member.epoch(), highest));
   // Each broker still has a block of lower ids. A link has none.
-  const std::vector<BrokerId> others = LiveBrokerIds(parts_.member.image(), parts_.self);
-  for (const BrokerId broker : others) {
+  std::set<BrokerId> used_up;
+  for (;;) {  // a broker may return meanwhile
+    std::vector<BrokerId> others = LiveBrokerIds(parts_.member.image(), parts_.self);
+    std::erase_if(others, [&used_up](BrokerId each) { return used_up.contains(each); });
+    if (others.empty()) break;
+    const BrokerId broker = others.front();
     const std::function<asio::awaitable<absl::Status>()> use_up = [&] { return UseUpIdsOfBroker(broker, highest); };
     SLIP_CO_RETURN_IF_ERROR(co_await Persist(use_up));
+    if (parts_.member.image().IsAlive(broker)) used_up.insert(broker);
   }
   SLIP_CO_RETURN_IF_ERROR(CheckCutOffBrokers());
   TellOfAbsentBrokers();
