@@ -93,7 +93,7 @@ class CutOver {
   std::optional<std::string> DescribeUnwritable() const;
   absl::Status CheckBrokers() const;
   asio::awaitable<absl::Status> CheckMayReassign();
-  void TellOfAbsentBrokers();  // once of each
+  void TellOfAbsentBrokers();  // names each broker only once
 
   // --- audits (cut_over_audit.cc)
   LinkAuditOrder AuditOrder(LinkAuditOrder::Moment moment) const;

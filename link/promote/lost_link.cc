@@ -246,6 +246,8 @@ void LostLink::TellPlan() const {
   tell_(absl::StrCat("broker ", config_.broker.value, ", the link's, is lost, and with it the only in-sync replica of ",
                      orphans_.size(), " partitions in ", topics.size(), " topics: they have no leader"));
   tell_("an unclean election makes the replica with the most records the leader; records that no replica has are lost");
+  if (!AbsentBrokers(image_, config_.broker).empty())
+    tell_("records that only brokers which are down have are lost too");
   for (size_t i = 0; i < std::min(kToldMax, orphans_.size()); ++i)
     tell_(absl::StrCat(orphans_[i].partition.ToString(), ": broker ", orphans_[i].replicas.front().value,
                        " leads, from offset ", orphans_[i].end.value, " on clients write"));

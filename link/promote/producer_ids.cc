@@ -79,7 +79,7 @@ std::vector<BrokerId> AbsentBrokers(const ClusterImage& image, BrokerId self) {
 
 std::string DescribeAbsentBroker(BrokerId broker) {
   return absl::StrCat("broker ", broker.value, " of the target is absent: restart it before it serves producers, or ",
-                      "they could lose records. It gets its replicas back when it returns");
+                      "those producers could lose records. It gets its replicas back when it returns");
 }
 
 asio::awaitable<absl::Status> TargetProducerIds::TakeBlock(ControllerConnection& controller, int64_t broker_epoch) {

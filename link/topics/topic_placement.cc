@@ -151,10 +151,12 @@ void TopicPlacement::PlanSendingAway(const ReplicaPlacer& placer, const ClusterT
     if (topic.removing.contains(number)) foreign.removing = topic.removing.at(number);
     const std::optional<std::vector<BrokerId>> wanted =
         placer.SendAway(foreign, ReplicaPlacer::TurnOf(partition.partition));
-    if (wanted)
+    if (wanted) {
       targets[partition.partition] = *wanted;
-    else if (absl::c_linear_search(foreign.removing, self_))  // that may wait for a broker that is down
-      targets[partition.partition] = ReplicasAfterLeaving(placer, topic, partition);
+    } else if (absl::c_linear_search(foreign.removing, self_)) {  // that may wait for a broker that is down
+      if (std::vector<BrokerId> rest = ReplicasAfterLeaving(placer, topic, partition); !rest.empty())
+        targets[partition.partition] = std::move(rest);
+    }
     if (wanted && wanted->empty()) continue;
     const BrokerId first = wanted ? wanted->front() : partition.replicas.front();
     if (partition.leader == self_ && !placer.IsLink(first) && absl::c_linear_search(partition.isr, first))

@@ -102,7 +102,7 @@ class TopicPlacement {
   // `what`: "create topic", for example. `why`: in the target's words.
   void TellRefusal(absl::string_view what, const std::string& topic, KafkaError error,
                    const std::optional<std::string>& why);
-  // The same for a refusal to create something, which is an obstacle.
+  // Tells of a refusal to create something, and notes it as an obstacle.
   void NoteRefusal(absl::string_view what, const std::string& topic, KafkaError error,
                    const std::optional<std::string>& why);
 
