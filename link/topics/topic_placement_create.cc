@@ -45,15 +45,20 @@ asio::awaitable<absl::Status> TopicPlacement::CreateTopics(const MirroredTopics&
       topic.assignments.push_back({number, ReplicasOfCopy(placer, {to, number}, {}, asked)});
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreateTopics(std::move(wanted)));
-  std::vector<std::string> created;
+  std::vector<std::string> created, refused;
   for (const CreatableTopicResult& result : results) {
     if (result.error_code == KafkaError::kNone) {
       notice_({.text = absl::StrCat("created topic ", result.name, " at the target")});
       created.push_back(result.name);
     } else if (result.error_code != KafkaError::kTopicAlreadyExists) {  // the next call sees whose it is
       NoteRefusal("create topic", result.name, result.error_code, result.error_message);
+      const bool may_exist = IsRetriable(result.error_code) || result.error_code == KafkaError::kUnknownServerError ||
+                             image_.FindTopic(result.name) != nullptr;
+      if (!may_exist) refused.push_back(result.name);
     }
   }
+  // If somebody else creates such a topic, it has to be proven empty.
+  if (!refused.empty()) SLIP_CO_RETURN_IF_ERROR(linked_.Remove(refused));
   if (is_asked && placer.CountHosts() < asked && !created.empty())
     notice_({.severity = NoticeSeverity::kWarning,
              .text = absl::StrCat("the target has ", placer.CountHosts(), " brokers, so ", NameSomeTopics(created),
