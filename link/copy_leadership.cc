@@ -15,8 +15,16 @@ bool CopyLeadership::IsAloneInIsr(const TopicPartition& target) const {
 }
 
 bool CopyLeadership::IsFinished(const std::string& topic) const {
+  return !failback_ && WasFinishedFromSource(topic) &&
+         image_.FindTopic(linked_.finished().at(topic).topic_id) != nullptr;
+}
+
+bool CopyLeadership::WasFinishedFromSource(const std::string& topic) const {
   const auto finished = linked_.finished().find(topic);
-  return !failback_ && finished != linked_.finished().end() && image_.FindTopic(finished->second.topic_id) != nullptr;
+  if (finished == linked_.finished().end()) return false;
+  const std::string& noted = finished->second.link.source_cluster;
+  const std::string now = source_cluster_();
+  return now.empty() || noted.empty() || noted == kUnknownSourceCluster || noted == now;
 }
 
 void CopyLeadership::GiveAway(const ChosenCopies& copies) {

@@ -1,6 +1,7 @@
 // Which copies this broker leads, and which of them a cut-over has taken from the link.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -14,10 +15,15 @@ namespace slipstream {
 // Used on the thread of the catalog. Topics and partitions have the target's names.
 class CopyLeadership {
  public:
-  // All outlive this. `failback`: see LinkConfig.
+  // All outlive this. `failback`: see LinkConfig. `source_cluster` returns its id; empty: not known yet.
   CopyLeadership(BrokerId self, const ClusterImage& image, TopicCatalog& catalog, const LinkedTopics& linked,
-                 bool failback = false)
-      : self_(self), image_(image), catalog_(catalog), linked_(linked), failback_(failback) {}
+                 bool failback, std::function<std::string()> source_cluster)
+      : self_(self),
+        image_(image),
+        catalog_(catalog),
+        linked_(linked),
+        failback_(failback),
+        source_cluster_(std::move(source_cluster)) {}
 
   HostedPartition* Led(const TopicPartition& target) const;  // nullptr: this broker does not lead it
   // Returns true if the controller has this broker as the only member of the ISR.
@@ -35,6 +41,8 @@ class CopyLeadership {
   }
   // Returns true for a topic that an earlier link in this log dir has ended with. Only a failback continues it.
   bool IsFinished(const std::string& topic) const;
+  // Returns true if a link in this log dir has ended with the topic, unless it is known to have had another source.
+  bool WasFinishedFromSource(const std::string& topic) const;
   // Returns true while a cut-over of all topics runs, and after it.
   bool is_ending() const { return paused_.all || given_away_.all || linked_.has_cut_over_begun(); }
 
@@ -51,6 +59,7 @@ class CopyLeadership {
   TopicCatalog& catalog_;
   const LinkedTopics& linked_;
   const bool failback_;
+  const std::function<std::string()> source_cluster_;
   ChosenCopies paused_, given_away_;
 };
 

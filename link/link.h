@@ -64,6 +64,7 @@ class Link final : private Subscription::Events {
   bool IsLinked(const std::string& target_topic) const { return leadership_.IsLinked(target_topic); }
   bool IsLinked(const LinkedPartition& partition) const { return IsLinked(partition.copy.target.topic); }
   bool IsFinished(const std::string& target_topic) const { return leadership_.IsFinished(target_topic); }
+  bool WasFinishedFromSource(const std::string& topic) const { return leadership_.WasFinishedFromSource(topic); }
   HostedPartition* Led(const TopicPartition& target) const { return leadership_.Led(target); }
 
   // For audits and the cut-over.

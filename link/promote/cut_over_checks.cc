@@ -68,7 +68,8 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
   const std::function<bool()> is_over = [&] { return link_.has_source() || std::chrono::steady_clock::now() >= end; };
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(is_over, "the source does not respond"));
   const bool wants_finished = std::ranges::any_of(parts_.linked.finished(), [this](const auto& topic) {
-    return IsWanted(topic.second.link.source_topic, link_.config()).value_or(false);
+    return link_.WasFinishedFromSource(topic.first) &&
+           IsWanted(topic.second.link.source_topic, link_.config()).value_or(false);
   });
   if (!link_.has_source()) co_return wants_finished;
   if (link_.config().failback) SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
@@ -80,7 +81,7 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
         first != link_.partitions().end() &&
         (first->second->copy.state() == MirrorState::kDiverged || !first->second->copy.is_copied_here());
     return link_.IsFinished(topic.second) ||
-           (link_.config().failback && is_refused && parts_.linked.finished().contains(topic.second));
+           (link_.config().failback && is_refused && link_.WasFinishedFromSource(topic.second));
   };
   co_return parts_.linked.topics().empty() && (wants_finished || !selected.empty()) &&
       std::ranges::all_of(selected, stays_with_target);

@@ -162,7 +162,7 @@ void LostLink::FindOrphans() {
 }
 
 void LostLink::NoteHandedOver(const std::string& topic) {
-  handed_over_[topic] = {.link = {"unknown", topic, Uuid()},
+  handed_over_[topic] = {.link = {kUnknownSourceCluster, topic, Uuid()},
                          .topic_id = image_.FindTopic(topic)->id,
                          .broker = config_.broker,
                          .ends = {}};

@@ -15,6 +15,9 @@
 
 namespace slipstream {
 
+// Noted for the topics of a link whose log dir was lost.
+inline constexpr char kUnknownSourceCluster[] = "unknown";
+
 struct LinkedTopic {
   std::string source_cluster, source_topic;
   Uuid source_topic_id;
