@@ -71,7 +71,17 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
     return link_.WasFinishedFromSource(topic.first) &&
            IsWanted(topic.second.link.source_topic, link_.config()).value_or(false);
   });
-  if (!link_.has_source()) co_return wants_finished;
+  if (!link_.has_source()) {
+    if (!wants_finished || order_.without_source || is_by_topic()) co_return wants_finished;
+    // Only the source knows what a pattern selects, and whether a failback has anything to take.
+    const LinkConfig& config = link_.config();
+    const std::vector<std::string> names = config.topics.LiteralNames();
+    const auto is_finished = [&](const std::string& name) { return link_.IsFinished(config.names.Of(name)); };
+    if (names.size() == config.topics.size() && std::ranges::all_of(names, is_finished)) co_return true;
+    co_return absl::UnavailableError(
+        "the source does not respond, so it is not known whether it has topics that no earlier promote has handed "
+        "over");
+  }
   if (link_.config().failback) SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilSettled());
   // The same log dir may serve a link for further topics, or for the same ones with --failback.
   SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics selected, SelectTopics(link_.source_metadata(), link_.config()));
