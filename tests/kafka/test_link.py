@@ -204,7 +204,8 @@ class LinkTest(AuthorizedLinkTestCase):
         self.assertEqual(link.wait(60), EXIT_DONE, str(link))
         self.assertNotIn("another topic", str(link))
         self.assertEqual([sorted(p["replicas"]) for p in self.target.driver.describe("half")], [[1, 2]] * 2)
-        self.target.driver.produce("half", 1000)
+        # A real cut-over skips the source's producer ids before it writes that line. This one has not, so the producer takes no id.
+        self.target.driver.produce("half", 1000, properties={"enable.idempotence": "false"})
         self.assertEqual(sum(p["records"] for p in self.target.driver.consume("half")), 2000)
 
     def test_renamed_copies_have_one_source_and_one_name(self):
