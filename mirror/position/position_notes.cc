@@ -54,7 +54,8 @@ asio::awaitable<absl::Status> PositionNotes::ReadIfDue() {
 }
 
 void PositionNotes::ReadAgain() {
-  are_read_ = false;
+  // A store that failed long ago must not let one failed read count as an outage: the search would use outdated notes.
+  if (std::exchange(are_read_, false)) lost_at_ = std::nullopt;
   is_read_outdated_ = true;
 }
 
