@@ -3,6 +3,8 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <memory>
 #include <utility>
 
 #include "broker/requests/txn_markers_handler.h"
@@ -14,6 +16,14 @@ namespace slipstream {
 namespace {
 
 constexpr int kRepeatsMax = 10;  // of one step in one call
+
+absl::Status SyncLinkLogDirs(LogManager& logs) {
+  for (const std::filesystem::path& log_dir : logs.online_directories()) {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> directory, logs.io(log_dir).Open(log_dir, OpenMode::kDirectory));
+    SLIP_RETURN_IF_ERROR(directory->SyncFileSystem());
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -109,7 +119,14 @@ asio::awaitable<absl::Status> CutOver::Pause() {
   if (is_by_topic()) co_await TellOfGroups();
   is_paused_ = true;
   link_.PauseCopying(chosen_);
-  co_return co_await WaitUntil([this] { return link_.has_stopped_copying(); }, "the link still copies");
+  const std::function<bool()> has_stopped = [this] { return link_.has_stopped_copying(); };
+  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(has_stopped, "the link still copies"));
+  // Once the cut-over has begun, nothing is copied again that a power cut takes from these logs.
+  const std::function<absl::Status()> sync = [this] { return SyncLinkLogDirs(parts_.logs); };
+  const absl::Status synced = co_await parts_.queue.DoBlocking(sync);
+  if (synced.ok() || !order_.without_source) co_return synced;
+  tell_(absl::StrCat("the link's logs may not survive a power cut before promote ends: ", synced.message()));
+  co_return absl::OkStatus();
 }
 
 void CutOver::EndPause() {
@@ -207,7 +224,10 @@ asio::awaitable<absl::Status> CutOver::ForgetTopics() {
   if (chosen_.all) SLIP_CO_RETURN_IF_ERROR(parts_.linked.NoteFinished(DescribeFinished()));
   if (chosen_.all && !order_.without_source && !parts_.linked.promoted().empty()) {
     const std::function<asio::awaitable<absl::Status>()> remove = [this] { return link_.notes().RemoveAll(); };
-    if (const absl::Status removed = co_await Persist(remove); !removed.ok())
+    const std::function<bool()> has_target = [this] { return link_.has_target(); };  // it may have just started
+    absl::Status removed = co_await WaitUntil(has_target, "the target does not respond");
+    if (removed.ok()) removed = co_await Persist(remove);
+    if (!removed.ok())
       tell_(absl::StrCat("group ", kPromotedGroup,
                          " still notes the promoted topics, so no link continues them: ", removed.message()));
   } else if (!parts_.linked.promoted().empty()) {

@@ -66,7 +66,8 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
   if (!parts_.linked.topics().empty() || parts_.linked.finished().empty()) co_return false;
   const TimePoint end = std::chrono::steady_clock::now() + kFindSourceWait;
   const std::function<bool()> is_over = [&] { return link_.has_source() || std::chrono::steady_clock::now() >= end; };
-  SLIP_CO_RETURN_IF_ERROR(co_await WaitUntil(is_over, "the source does not respond"));
+  // A link without copies ends meanwhile if the source is lost.
+  (co_await WaitUntil(is_over, "the source does not respond")).IgnoreError();
   const bool wants_finished = std::ranges::any_of(parts_.linked.finished(), [this](const auto& topic) {
     return link_.WasFinishedFromSource(topic.first) &&
            IsWanted(topic.second.link.source_topic, link_.config()).value_or(false);

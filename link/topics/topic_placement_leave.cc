@@ -21,10 +21,16 @@ std::vector<BrokerId> TopicPlacement::ReplicasAfterLeaving(const ReplicaPlacer& 
   wanted = placer.WithoutLinks(std::move(wanted));
   if (!placer.HasLiveHost() || std::ranges::any_of(wanted, [this](BrokerId each) { return image_.IsAlive(each); }))
     return wanted;
-  // Somebody has to lead, so a live broker replaces one that is down.
-  const size_t count = std::max<size_t>(wanted.size(), 1);
-  wanted.resize(count - 1);
-  return placer.Fill(std::move(wanted), count, ReplicaPlacer::TurnOf(partition.partition));
+  // Somebody has to lead, so a live broker replaces one that is down: the last one of its own rack, if there is one.
+  const size_t count = std::max<size_t>(wanted.size(), 1), turn = ReplicaPlacer::TurnOf(partition.partition);
+  if (wanted.empty()) return placer.Fill(std::move(wanted), count, turn);
+  const BrokerId live = placer.Fill({wanted.begin(), wanted.end() - 1}, count, turn).back();
+  const auto shares_rack = [&](BrokerId each) {
+    return image_.brokers().at(each).rack == image_.brokers().at(live).rack;
+  };
+  const auto neighbor = std::find_if(wanted.rbegin(), wanted.rend(), shares_rack);
+  (neighbor == wanted.rend() ? wanted.back() : *neighbor) = live;
+  return wanted;
 }
 
 asio::awaitable<absl::Status> TopicPlacement::Leave(LinkedTopics::WantedReplicas targets) {
