@@ -78,7 +78,7 @@ class SimulatedDisk final : public FileIo {
   bool Exists(const std::filesystem::path& path) override;
   absl::StatusOr<std::vector<std::string>> List(const std::filesystem::path& directory, bool directories) override;
   absl::Status CreateDirectories(const std::filesystem::path& path) override;
-  absl::Status Rename(const std::filesystem::path& from, const std::filesystem::path& to) override;  // in one directory
+  absl::Status Rename(const std::filesystem::path& from, const std::filesystem::path& to) override;
   absl::Status Remove(const std::filesystem::path& path) override;
   absl::Status RemoveTree(const std::filesystem::path& path) override;
 

@@ -1,4 +1,4 @@
-// A model of Kafka 4.1's KRaft controller: registrations, topics, reassignments, the ISR, elections with eligible
+// A model of Kafka's KRaft controller: registrations, topics, reassignments, the ISR, elections with eligible
 // leader replicas, and the metadata log that says all this. `scenes` checks it against the real one. It knows no log
 // dirs.
 #pragma once

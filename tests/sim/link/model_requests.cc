@@ -15,6 +15,7 @@
 #include "session/wire/messages/describe_cluster.h"
 #include "session/wire/messages/describe_configs.h"
 #include "session/wire/messages/describe_groups.h"
+#include "session/wire/messages/envelope.h"
 #include "session/wire/messages/find_coordinator.h"
 #include "session/wire/messages/init_producer_id.h"
 #include "session/wire/messages/list_groups.h"
@@ -55,7 +56,8 @@ using ServedRequests =
                 OffsetFetchRequest, OffsetCommitRequest, OffsetDeleteRequest, BrokerRegistrationRequest,
                 BrokerHeartbeatRequest, UnregisterBrokerRequest, AllocateProducerIdsRequest, CreateTopicsRequest,
                 CreatePartitionsRequest, IncrementalAlterConfigsRequest, AlterPartitionRequest,
-                AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest, ElectLeadersRequest>;
+                AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest, ElectLeadersRequest,
+                EnvelopeRequest>;
 
 bool HasNews(const FetchResponse& response) {
   return std::ranges::any_of(response.responses, [](const FetchableTopicResponse& topic) {
@@ -138,6 +140,15 @@ class ModelCluster::Node final : public RequestHandler {
 
   void Fill(const ApiVersionsRequest&, ApiVersionsResponse& response) {
     response.api_keys = ServedRequests::Versions();
+  }
+
+  // The link's broker passes on what its own client has sent to it.
+  void Fill(const EnvelopeRequest& request, EnvelopeResponse& response) {
+    ByteCursor cursor(request.request_data);
+    const RequestHeader header = DecodeRequestHeader(cursor).value();
+    EncodedFrame frame;
+    if (Respond(header, ByteSpan(request.request_data).subspan(cursor.position()), frame).ok())
+      response.response_data.emplace(frame.bytes.begin() + sizeof(int32_t), frame.bytes.end());
   }
 
   void Fill(const DescribeAclsRequest&, DescribeAclsResponse& response) {
