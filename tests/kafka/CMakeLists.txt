@@ -26,6 +26,7 @@ slipstream_kafka_test(elections 4.1.0 300 test_leader_changes test_log_dir_moves
 slipstream_kafka_test(link 4.1.0 330 test_quick.LinkTest test_link)
 slipstream_kafka_test(join 4.1.0 320)
 slipstream_kafka_test(clients 4.1.0 60)
+slipstream_kafka_test(controller_model 4.1.0 30)
 slipstream_kafka_test(logins 4.1.0 150)
 slipstream_kafka_test(tiered_source 4.1.0 100)
 slipstream_keep_apart(kafka_cluster kafka_cluster_clients kafka_link kafka_join)

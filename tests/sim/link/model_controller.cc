@@ -22,11 +22,12 @@ Brokers Sorted(Brokers brokers) {
   return brokers;
 }
 
-void CompleteReassignment(PartitionState& partition) {
+void CompleteReassignment(PartitionState& partition, bool awaits_all_replicas) {
   const Brokers isr = Except(partition.isr, partition.removing);
   const Brokers replicas = Except(partition.replicas, partition.removing);
-  if (!partition.is_reassigned() || isr.empty() || !HasAll(isr, partition.adding)) return;
-  if (partition.adding.size() < partition.removing.size() && !HasAll(isr, replicas)) return;
+  if (!partition.is_reassigned() || isr.empty()) return;
+  if (!awaits_all_replicas && !HasAll(isr, partition.adding)) return;
+  if ((awaits_all_replicas || partition.adding.size() < partition.removing.size()) && !HasAll(isr, replicas)) return;
   partition.isr = isr;
   partition.replicas = replicas;
   partition.adding = partition.removing = {};
@@ -122,7 +123,7 @@ bool ModelController::Change(const TopicPartition& name, PartitionState next, El
                              BrokerId has_lost_records) {
   TopicState& topic = topics_.at(name.topic);
   PartitionState& now = topic.partitions.at(static_cast<size_t>(name.partition));
-  CompleteReassignment(next);
+  CompleteReassignment(next, awaits_all_replicas);
   for (const BrokerId member : Except(now.isr, next.eligible)) next.eligible.push_back(member);
   next.eligible = Except(Except(next.eligible, next.isr), {has_lost_records});
   if (next.isr.size() >= MinIsrOf(name.topic)) next.eligible = {};

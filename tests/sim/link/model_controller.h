@@ -69,6 +69,9 @@ class ModelController {
 
   explicit ModelController(std::chrono::milliseconds session_timeout);
 
+  // Kafka 4.1 completes a reassignment once all its replicas are in sync. False, as in Kafka's later sources: it waits
+  // for the new ones, and for all only if they become fewer. No scene checks that.
+  bool awaits_all_replicas = true;
   std::function<void(const TopicPartition&)> on_partition = [](const TopicPartition&) {};  // it is new, or has changed
   std::function<void()> on_record = [] {};                                                 // in the metadata log
 

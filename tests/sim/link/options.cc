@@ -44,21 +44,23 @@ LinkOptions LinkOptions::Draw(uint64_t seed) {
   o.is_careless = random.Chance({1, 6});
   o.disturbed_tries = static_cast<int32_t>(random.Between(0, 3));
   o.loses_broker_first = random.Chance({1, 3});
+  o.target.awaits_all_replicas = random.Chance({1, 2});
   return o;
 }
 
 std::string LinkOptions::ToString() const {
   const auto text = [](const Ratio& ratio) { return absl::StrCat(ratio.part, "/", ratio.of); };
   return absl::StrCat(
-      target.brokers, " brokers", adds_broker ? " and a later one" : "", ", ", target.racks,
-      " racks, replication factor ", target.replication_factor, ", sessions ", target.session_timeout.count(),
-      " ms, followers pause ", target.follower_pause_max.count(), " ms; ", source.topics, " topics, transactional ",
-      text(source.transactional), source.has_group ? ", a group" : "", "; every (ms): records ",
-      source.produce_every.count(), ", topic changes ", source.change_every.count(), ", foreign topics ",
-      target.foreign_topic_every.count(), ", faults of brokers ", broker_fault_every.count(), ", of the link ",
-      link_fault_every.count(), ", of the source ", source_fault_every.count(), "; away ", away_max.count(),
-      " ms, power cuts ", text(power_cut), ", slow ", text(network.slow), ", lost ", text(network.lost), "; after ",
-      copies_for.count(), " ms ", settles_first ? "it settles, then " : "", is_careless ? "careless " : "",
+      target.brokers, target.awaits_all_replicas ? " brokers of 4.1" : " brokers",
+      adds_broker ? " and a later one" : "", ", ", target.racks, " racks, replication factor ",
+      target.replication_factor, ", sessions ", target.session_timeout.count(), " ms, followers pause ",
+      target.follower_pause_max.count(), " ms; ", source.topics, " topics, transactional ", text(source.transactional),
+      source.has_group ? ", a group" : "", "; every (ms): records ", source.produce_every.count(), ", topic changes ",
+      source.change_every.count(), ", foreign topics ", target.foreign_topic_every.count(), ", faults of brokers ",
+      broker_fault_every.count(), ", of the link ", link_fault_every.count(), ", of the source ",
+      source_fault_every.count(), "; away ", away_max.count(), " ms, power cuts ", text(power_cut), ", slow ",
+      text(network.slow), ", lost ", text(network.lost), "; after ", copies_for.count(), " ms ",
+      settles_first ? "it settles, then " : "", is_careless ? "careless " : "",
       promotes_one_topic ? "promote --topic, then " : "", without_source ? "promote --without-source" : "promote", ", ",
       disturbed_tries, " tries disturbed", loses_broker_first ? ", a broker down" : "");
 }

@@ -20,6 +20,7 @@ struct LinkOptions {
     Ms session_timeout{0};
     Ms follower_pause_max{0};
     Ms foreign_topic_every{0};
+    bool awaits_all_replicas = true;  // see ModelController
   } target;
 
   struct Source {

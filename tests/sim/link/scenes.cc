@@ -109,12 +109,12 @@ const std::vector<Scene>& AllScenes() {
         {"reassign 3,2,4", "3,2,4+ isr 2,3 leader 3 epoch 1"},
         {"unfence 4", "3,2,4+ isr 2,3 leader 3 epoch 1"},
         {"isr 3,2,4", "3,2,4 isr 2,3,4 leader 3 epoch 1"}}},
-      {"a reassignment to as many replicas waits only for the new ones",
+      {"a reassignment to as many replicas waits for all of them too",
        {{"create 1,2,3", "1,2,3 isr 1,2,3 leader 1 epoch 0"},
         {"fence 3", "1,2,3 isr 1,2 leader 1 epoch 0"},
         {"reassign 2,3,4", "2,3,4,1+- isr 1,2 leader 1 epoch 0"},
-        {"isr 1,2,4", "NEW_LEADER_ELECTED"},
-        {"reassign 4,3,2", "4,3,2 isr 2,4 leader 2 epoch 1"}}},
+        {"isr 1,2,4", "2,3,4,1+- isr 1,2,4 leader 1 epoch 0"},
+        {"reassign 2,4", "2,4 isr 2,4 leader 2 epoch 1"}}},
       {"a replica that is to be removed can lose the lead first",
        {{"create 1,2,3", "1,2,3 isr 1,2,3 leader 1 epoch 0"},
         {"fence 3", "1,2,3 isr 1,2 leader 1 epoch 0"},
@@ -124,17 +124,14 @@ const std::vector<Scene>& AllScenes() {
         {"unregister 1", "2,3,1- isr 2 leader 2 epoch 1"},
         {"unfence 3", "2,3,1- isr 2 leader 2 epoch 1"},
         {"isr 2,3", "2,3 isr 2,3 leader 2 epoch 2"}}},
-      {"a reassignment that adds nobody still waits for those that the last one added",
+      {"a reassignment that waits can be replaced, or cancelled",
        {{"create 1,2", "1,2 isr 1,2 leader 1 epoch 0"},
         {"fence 3", "1,2 isr 1,2 leader 1 epoch 0"},
         {"reassign 2,3", "2,3,1+- isr 1,2 leader 1 epoch 0"},
-        {"reassign 2", "2,1,3+- isr 1,2 leader 1 epoch 0"},
-        {"cancel", "2,1 isr 1,2 leader 1 epoch 1"},
+        {"reassign 2", "2 isr 2 leader 2 epoch 1"},
         {"cancel", "NO_REASSIGNMENT_IN_PROGRESS"},
-        {"reassign 2,3", "2,3,1+- isr 1,2 leader 1 epoch 1"},
-        {"reassign 2,4", "2,4,1,3+- isr 1,2 leader 1 epoch 1"},
-        {"isr 1,2,4", "NEW_LEADER_ELECTED"},
-        {"reassign 2,4", "2,4 isr 2,4 leader 2 epoch 2"}}},
+        {"reassign 2,3", "2,3+ isr 2 leader 2 epoch 1"},
+        {"cancel", "2 isr 2 leader 2 epoch 2"}}},
       {"a reassignment that removes nobody still removes those of the last one",
        {{"create 1,2,3", "1,2,3 isr 1,2,3 leader 1 epoch 0"},
         {"isr 1", "1,2,3 isr 1 leader 1 epoch 0"},
@@ -272,7 +269,7 @@ class ScenePlayer {
     request.incarnation_id = Uuid::Random();
     request.listeners.push_back({.name = "UNUSED", .host = "127.0.0.1", .port = 1});  // so no broker connects to it
     for (const char* feature : kFeaturesOfKafka) request.features.push_back({feature, 0, 100});
-    request.log_dirs.push_back(Uuid::Random());
+    request.log_dirs.push_back({1, static_cast<uint64_t>(id.value)});  // with another one it could not lead again
     request.previous_broker_epoch = has_stopped_cleanly ? actors_[id].epoch : -1;
     BrokerRegistrationResponse response;
     for (;;) {

@@ -34,6 +34,7 @@ class Simulation {
         world_{io_, random_, trace_, network_},
         source_(world_, "source", kSourceSession, Ms(0)),
         target_(world_, "target", options.target.session_timeout, options.target.follower_pause_max) {
+    target_.controller().awaits_all_replicas = options.target.awaits_all_replicas;
     source_.AddBroker(std::nullopt);
     while (std::ssize(target_.brokers()) < options.target.brokers)
       target_.AddBroker(RackOf(options, target_.brokers().size()));
