@@ -16,7 +16,7 @@ from typing import NamedTuple
 from kafka_wire import crc32c
 from log_files import BATCH_HEADER, batches, last_offset
 from messages import read_unsigned
-from wire_client import EARLIEST, LATEST, Refused
+from wire_client import EARLIEST, GZIP, LATEST, Refused
 
 CODEC, TRANSACTIONAL, CONTROL = 0x07, 0x10, 0x20  # attributes of a batch
 FOREVER = float("inf")
@@ -76,8 +76,8 @@ def records_of(batch):
         return None if (size := number(stream)) < 0 else stream.read(size)
 
     base, attributes, time_ms, count = struct.unpack_from(">q13xh4xq22xi", batch)
-    assert not attributes & CODEC, "the table writes no compressed batches"
-    rest = io.BytesIO(batch[BATCH_HEADER:])
+    assert attributes & CODEC in (0, GZIP), "the tests write no other codec"
+    rest = io.BytesIO(gzip.decompress(batch[BATCH_HEADER:]) if attributes & CODEC else batch[BATCH_HEADER:])
     for _ in range(count):
         record = io.BytesIO(content(rest)[1:])
         time_delta, offset_delta = number(record), number(record)
@@ -157,7 +157,7 @@ def read_log_dir(directory, topics, group, has_markers=True):
     contents = Contents({topic: Topic(partitions) for topic in topics if (partitions := read(topic))})
     if (source := directory / "slipstream-source.json").exists():
         contents.group = listed_offsets(json.loads(source.read_text()).get("groups", {}), group)
-    for records in read(OFFSETS_TOPIC).values():
+    for records in read(OFFSETS_TOPIC).values() if group else ():
         contents.group |= offsets_in(records, group)
     return contents
 

@@ -1,5 +1,6 @@
 """A small Kafka client for the acts and the reader. It uses old versions, which `lead` and Kafka 2.4 to 4 all have."""
 
+import gzip
 import io
 import threading
 import time
@@ -30,6 +31,7 @@ DELETE_GROUPS, UNREGISTER_BROKER = 42, 64
 EARLIEST, LATEST = -2, -1
 TOPIC_RESOURCE, GROUP_RESOURCE = 2, 3
 UNKNOWN_TOPIC = 3
+GZIP = 1  # in the attributes of a batch
 # A leader or coordinator is not ready yet, or the last transaction is still ending.
 PASSING_ERRORS = {UNKNOWN_TOPIC, 5, 6, 14, 15, 16, 51, 78}
 RETRY_SECONDS = 30
@@ -63,15 +65,16 @@ class Refused(Exception):
     """What was asked cannot be done: a cluster has responded with an error, or the thing is not there."""
 
 
-def encode_batch(records, age_seconds=60, offset=0, epoch=0, producer=None):
+def encode_batch(records, age_seconds=60, offset=0, epoch=0, producer=None, codec=0):
     """`records` are (key, value). `producer` is (id, epoch, sequence) of a transaction."""
     def field(content):
         return varint(-1) if content is None else varint(len(content)) + content
 
     encoded = [int8(0) + varint(0) + varint(delta) + field(key) + field(value) + varint(0) for delta, (key, value) in enumerate(records)]
     producer_id, producer_epoch, sequence = producer or (-1, -1, -1)
-    content = int16(0x10 if producer else 0) + int32(len(records) - 1) + 2 * int64(int((time.time() - age_seconds) * 1000))
-    content += int64(producer_id) + int16(producer_epoch) + int32(sequence) + int32(len(records)) + b"".join(map(field, encoded))
+    content = int16(codec | (0x10 if producer else 0)) + int32(len(records) - 1) + 2 * int64(int((time.time() - age_seconds) * 1000))
+    content += int64(producer_id) + int16(producer_epoch) + int32(sequence) + int32(len(records))
+    content += (gzip.compress if codec == GZIP else bytes)(b"".join(map(field, encoded)))
     return int64(offset) + data(int32(epoch) + int8(2) + crc32c(content).to_bytes(4, "big") + content)
 
 
@@ -114,21 +117,23 @@ class Client:
         idle.append(connection)
         return Codec(api, version).decode(layout, io.BytesIO(response))
 
-    def call(self, api, body, leader_of=None):
-        """Repeats the request after errors that pass. Raises Refused after others."""
-        deadline = time.monotonic() + RETRY_SECONDS
+    def call(self, api, body, leader_of=None, seconds=RETRY_SECONDS):
+        """Repeats the request for `seconds` after errors that pass. Raises Refused after others."""
+        deadline = time.monotonic() + seconds
         while True:
             address = self._leader(*leader_of) if leader_of else self.address
             response = self.call_once(api, body, address) if address else {"error": 5}
             if not (errors := errors_in(response)):
                 return response
-            if errors - PASSING_ERRORS or time.monotonic() > deadline:
+            if errors - PASSING_ERRORS or time.monotonic() >= deadline:
                 raise Refused(f"request {api} has got the errors {sorted(errors)}")
             time.sleep(0.05)
 
     def _metadata(self, topic):
-        response = self.call_once(METADATA, array([string(topic)]) + int8(0))
-        return response if "topics" in response else self.call_once(METADATA, array([string(topic)]) + int8(0))
+        for _ in range(2):  # an idle connection may have been closed
+            if "topics" in (response := self.call_once(METADATA, array([string(topic)]) + int8(0))):
+                return response
+        raise Refused(f"{self.address} does not respond")
 
     def _leader(self, topic, index):
         metadata = self._metadata(topic)
@@ -145,9 +150,9 @@ class Client:
         if not self.partitions(topic):
             raise Refused(f"there is no topic {topic}")
 
-    def create_topic(self, topic, partitions, settings):
-        """Its replicas are on broker 1, so never on a link."""
-        assigned = [{"index": index, "brokers": [1]} for index in range(partitions)]
+    def create_topic(self, topic, partitions, settings, brokers=(1,)):
+        """Its replicas are on these brokers, so never on a link. They take turns as leaders."""
+        assigned = [{"index": index, "brokers": (brokers * partitions)[index:][:len(brokers)]} for index in range(partitions)]
         topics = [{"name": topic, "partitions": -1, "replicas": -1, "assigned": assigned,
                    "settings": [{"name": name, "value": str(value)} for name, value in settings.items()]}]
         body = {"topics": topics, "timeout_ms": 60_000, "only_checks": False}
@@ -183,12 +188,13 @@ class Client:
         while self.settings(topic)[name] != str(value) and time.monotonic() < deadline:
             time.sleep(0.02)
 
-    def produce(self, topic, index, batch, transaction=None):
+    def produce(self, topic, index, batch, transaction=None, seconds=RETRY_SECONDS):
+        """Returns the offset of the batch."""
         body = (string(transaction) if transaction else int16(-1)) + int16(-1) + TIMEOUT + one_partition(topic, index, data(batch))
-        self.call(PRODUCE, body, (topic, index))
+        return partitions_of(self.call(PRODUCE, body, (topic, index), seconds))[0]["offset"]
 
-    def offset(self, topic, index, which):
-        response = self.call(LIST_OFFSETS, int32(-1) + int8(0) + one_partition(topic, index, int64(which)), (topic, index))
+    def offset(self, topic, index, which, is_committed=False):
+        response = self.call(LIST_OFFSETS, int32(-1) + int8(is_committed) + one_partition(topic, index, int64(which)), (topic, index))
         return partitions_of(response)[0]["offset"]
 
     def fetch(self, topic, index, offset):

@@ -1,4 +1,4 @@
-"""A proxy in front of a server, whose connections a test can cut or slow down."""
+"""A proxy in front of a server, whose connections a test can cut, slow down or stall."""
 
 import contextlib
 import socket
@@ -13,6 +13,9 @@ class TcpProxy:
         self.server_port = server_port
         self.delay = 0  # seconds that each request on a new connection waits
         self.delays_first = True  # False: a busy server, not a far one, since a client sees one quick response
+        self.passes_requests, self.passes_responses = threading.Event(), threading.Event()  # cleared: the bytes wait here
+        self.passes_requests.set()
+        self.passes_responses.set()
         self._pairs = set()
         self._lock = threading.Lock()
         self._listener = socket.create_server((host, port), backlog=128)
@@ -40,21 +43,23 @@ class TcpProxy:
     def _serve(self, pair, delay):
         """Closes the sockets only when neither thread reads them: else one could read from a new connection with the same number."""
         client, server = pair
-        back = threading.Thread(target=self._pass_on, args=(server, client, 0), daemon=True)
+        back = threading.Thread(target=self._pass_on, args=(server, client, 0, self.passes_responses), daemon=True)
         back.start()
-        self._pass_on(client, server, delay)
+        self._pass_on(client, server, delay, self.passes_requests)
         back.join()
         with self._lock:
             self._pairs.discard(pair)
             for end in pair:
                 end.close()
 
-    def _pass_on(self, source, target, delay):
+    def _pass_on(self, source, target, delay, passes):
         is_delayed = self.delays_first
         try:
             while data := source.recv(1 << 16):
-                time.sleep(delay if is_delayed else 0)
+                if delay and is_delayed:
+                    time.sleep(delay)
                 is_delayed = True
+                passes.wait()
                 target.sendall(data)
         except OSError:
             pass

@@ -1,0 +1,51 @@
+"""An object store without a JVM: that of the table of sabotage, which also takes writes here, behind a proxy that fails."""
+
+import contextlib
+import os
+import pathlib
+import tempfile
+import threading
+import urllib.parse
+from typing import cast
+
+from clusters import Workspace
+from faulty_proxy import FaultyProxy
+from s3_server import S3Server
+from sites import ObjectRequest, ObjectStore
+
+
+class WritingRequest(ObjectRequest):
+    server: ObjectStore
+
+    @property
+    def _file(self) -> pathlib.Path:
+        return self.server.directory / urllib.parse.unquote(self.path).removeprefix("/bucket/")
+
+    def do_PUT(self) -> None:
+        """Never replaces an object, since the program always sends If-None-Match."""
+        self._file.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.NamedTemporaryFile(dir=self.server.directory.parent) as upload:
+            upload.write(self.rfile.read(int(self.headers["Content-Length"])))
+            upload.flush()
+            try:
+                os.link(upload.name, self._file)
+            except FileExistsError:
+                return self._reply(412, b"<Error><Code>PreconditionFailed</Code></Error>")
+        return self._reply(200, b"")
+
+    def do_DELETE(self) -> None:
+        self._file.unlink(missing_ok=True)
+        self._reply(200, b"")
+
+
+class Store:
+    def __init__(self, workspace: Workspace, seed: int) -> None:
+        bucket = workspace.directory / "bucket"
+        bucket.mkdir()
+        server = workspace.enter_context(contextlib.closing(ObjectStore(bucket)))
+        server.RequestHandlerClass = WritingRequest
+        self.port = server.server_port
+        self.proxy = workspace.enter_context(FaultyProxy(cast(S3Server, self), seed))  # it needs only the port
+        self.turn = threading.Lock()  # of faults
+        self.directory = bucket / "backup"
+        self.location = ("s3://bucket/backup", "--endpoint", self.proxy.endpoint)
