@@ -125,6 +125,7 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
   SLIP_CO_ASSIGN_OR_RETURN(const Offset target_end, co_await target.ReplicatedEndOf(to));
   position.target_end = target_end;
   std::optional<Search> search;
+  bool last_repeats = false;  // the target has its last record several times
   for (const int64_t count : kComparedOffsets) {
     const Offset from_offset = std::max(target_start, position.target_end + -count);
     SLIP_CO_ASSIGN_OR_RETURN(const Stretch tail,
@@ -133,6 +134,7 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
     const bool is_last = from_offset == target_start || count == kComparedOffsets.back();
     if (!is_last && !HaveTwoTimestamps(tail.records)) continue;
     if (tail.records.empty()) break;
+    last_repeats = std::ranges::count(tail.records, tail.records.back()) > 1;
 
     // Fails while a new leader's high watermark lags: the records that are looked for may lie above it.
     const absl::StatusOr<Offset> source_end = co_await source.EndOf(from);
@@ -177,7 +179,9 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
     co_return position;
   }
   const bool all_is_newer = search->from ? *search->from <= source_start : !search->has_batches;
-  if (all_is_newer && search->has_last) {  // the source has deleted only older ones of the compared records
+  // A source that has deleted nothing may have such a record less often: then the target's last one is no copy.
+  const bool has_last = search->has_last && !(last_repeats && source_start == Offset{0});
+  if (all_is_newer && has_last) {  // the source has deleted only older ones of the compared records
     position.source_next = *search->after_last;
   } else if (!all_is_newer || source_start == Offset{0} || search->after_last) {
     // The source deletes its oldest records first. If it has some of the compared ones, it never had the later ones.
