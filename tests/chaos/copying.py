@@ -212,7 +212,9 @@ class Copying:
         operator.insist("backup prune", ["backup", "prune", *location, "--keep", "1d"])  # deletes what killed runs have left
 
         newest = self._workspace.directory / "restored"
-        operator.run("restore --log-dir", ["restore", *location, "--log-dir", newest], [faults.of_store(self._store)])
+        command = ["restore", *location, "--log-dir", newest]
+        if not operator.disturb("restore --log-dir", command, [faults.of_store(self._store)], lines_max=1):
+            operator.insist("restore --log-dir", command, or_says="is not empty")  # the signal came after its last step
         watch.require("records", "the restored log dir", judge.of_copy(source, reader.read_log_dir(newest, source.topics, self._group), True))
 
         command = ["restore", *location, "--target", west.bootstrap, "--topic-prefix", RESTORED, "--group", self._group]
@@ -221,7 +223,7 @@ class Copying:
         operator.run("restore --target", command, families)
         read = functools.partial(west.read, source.topics, self._group, RESTORED)
         watch.until_clean("records", "the restored topics", lambda: judge.of_copy(source, read(), same_offsets=False))
-        operator.pass_gate("the restored topics", *location, *command[len(location) + 1:])
+        operator.pass_gate("the restored topics", *location, *command[len(location) + 1:], "--records")
         operator.insist("restore --apply-retention", [*command[:-2], "--apply-retention"])
         watch.until_clean("settings", "the restored topics", lambda: judge.of_settings(source, read()))
         watch.until_clean("replicas", "the restored topics", lambda: judge.of_replicas(west, west.topics(RESTORED)))

@@ -19,7 +19,7 @@ from wire_client import LATEST
 from writers import Applications, kind_of
 
 # A topic that --failback takes over has no time at which it was complete: see "Missed tombstones" in docs/reference/sources.md.
-KEYS_IN_DOUBT = re.compile(r"-users-.*missed.tombstones")
+KEYS_IN_DOUBT = re.compile(r"missed.tombstones")
 ABSENCE_SHARE = 0.5  # of the runs of `promote`
 FETCH_WAIT_SECONDS = 0.6  # after this time a fetch has got its response
 

@@ -29,7 +29,7 @@ class Operator:
         try:
             self._watch.until("progress", f"{name} ends", lambda: not run.running)
         finally:
-            said = [line for line in run.output.splitlines() if not line.startswith("{")][-12:]
+            said = [line for line in run.output.splitlines() if not line.startswith("{")][-8:]
             self._watch.note(f"\n{' ' * 22}".join([f"{name} ends with {run.process.poll()}", *said]))
         if run.wait() not in (EXIT_DONE, *FAILURES, *(-number for number in signals)):
             raise Broken("exit codes", f"{name}: {run}")
@@ -63,11 +63,12 @@ class Operator:
                 return run
         return None
 
-    def insist(self, name: str, arguments: Sequence[object], after_failure: Callable[[Slipstream], None] = lambda _: None) -> Slipstream:
+    def insist(self, name: str, arguments: Sequence[object], after_failure: Callable[[Slipstream], None] = lambda _: None,
+               or_says: str = "") -> Slipstream:
         """Without faults a command must succeed in the end. It may fail at first, while brokers and links recover."""
         def attempt() -> list[str]:
             runs.append(self._start(name, arguments))
-            if self._await_end(name, runs[-1]):
+            if self._await_end(name, runs[-1]) or or_says and or_says in runs[-1].stderr:
                 return []
             after_failure(runs[-1])
             return [runs[-1].output[-1000:]]

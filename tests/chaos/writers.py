@@ -49,7 +49,8 @@ class Writer:
         self._numbers = itertools.count()
         self._rounds = itertools.count()
         self._rows: Rows = [(b"key", b"row %d" % (number % 2)) for number in range(3)]
-        self._batch_of_rows = encode_batch(self._rows)
+        # By cluster. After a failover, equal bytes at equal offsets of both clusters count as one batch.
+        self._batches_of_rows: dict[str, bytes] = {}
         self._oldest_keys: dict[int, int] = {}
 
     def _new_rows(self, index: int) -> Rows:
@@ -68,7 +69,9 @@ class Writer:
 
     def write(self, client: DirectClient, index: int, age_seconds: float = 0) -> None:
         rows = self._rows if self.kind == "rows" else self._new_rows(index)
-        batch = self._batch_of_rows if self.kind == "rows" else encode_batch(rows, age_seconds, codec=self._chance.choice((0, GZIP)))
+        batch = encode_batch(rows, age_seconds, codec=self._chance.choice((0, GZIP)))
+        if self.kind == "rows":
+            batch = self._batches_of_rows.setdefault(client.address, batch)
         self._confirm(index, rows, client.produce(self.topic, index, batch, seconds=0))
 
     @contextlib.contextmanager
