@@ -1,4 +1,4 @@
-// franz-go as a program: franz ADDRESS[,ADDRESS] COMMAND ARGS...
+// franz-go as a program: franz ADDRESS[,ADDRESS] COMMAND ARGS..., or franz lasting
 package main
 
 import (
@@ -93,6 +93,10 @@ func readInGroup(ctx context.Context, address, topic string, records int) {
 }
 
 func main() {
+	if os.Args[1] == "lasting" {
+		runLastingClients()
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	address, command, arguments := os.Args[1], os.Args[2], os.Args[3:]
