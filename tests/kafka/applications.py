@@ -56,8 +56,10 @@ class Applications(Driver):
         self.call("stop_streams", wait=False)
 
     def start_worker(self):
-        """It runs the connectors that it finds in the cluster."""
-        self.call("start_worker", settings={**WORKER, "listeners": f"http://127.0.0.1:{free_port_range(1)}"})
+        """It runs the connectors that it finds in the cluster. Returns the address of its REST interface."""
+        address = f"http://127.0.0.1:{free_port_range(1)}"
+        self.call("start_worker", settings={**WORKER, "listeners": address})
+        return address
 
     def create_file_sink(self, topic, file):
         self.call("create_connector", settings={"name": "files", "connector.class": "org.apache.kafka.connect.file.FileStreamSinkConnector",

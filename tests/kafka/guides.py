@@ -8,7 +8,7 @@ from program_runs import ROOT, program
 
 # The programs that a guide may call, and how they are run here.
 PROGRAMS = {
-    "slipstream": [program()],
+    "slipstream": [program()], "cp": ["cp"], "rm": ["rm"],
     "kafka-configs": [KAFKA, "--version", "4.4.0", "configs"],
     "kafka-topics": [KAFKA, "--version", "4.4.0", "topics"],
     "kafka-streams-application-reset": [KAFKA, "--version", "4.4.0", "run", "org.apache.kafka.tools.StreamsResetter"]}

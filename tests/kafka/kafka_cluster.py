@@ -38,7 +38,7 @@ def fetched_jars(name, version):
     home = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "slipstream" / f"{name}-{version}"
     if not home.exists():
         part = home.with_name(f"{home.name}.{os.getpid()}")
-        subprocess.run(["mvn", "-q", "-B", "-f", HERE / f"{name}-pom.xml", "dependency:copy-dependencies", f"-Dkafka.version={version}",
+        subprocess.run(["mvn", "-q", "-B", "-f", HERE / f"{name}-pom.xml", "dependency:copy-dependencies", f"-Djars.version={version}",
                         f"-DoutputDirectory={part}"], check=True, stdout=subprocess.DEVNULL)
         part.rename(home)
     return f"{home}/*"
