@@ -14,13 +14,11 @@ std::optional<int64_t> LagIn(PartitionState state, const PartitionProgress& prog
   return lag == 0 && !IsBeingCopied(state) ? std::nullopt : lag;
 }
 
-// A new leader epoch fails the fetches only until the next metadata. A failure whose cause has not arrived from the
-// fetcher thread yet may be such a one.
+// A new leader epoch fails the fetches only until the next metadata.
 PartitionHealth HealthOf(const PartitionCopy& copy) {
   const PartitionHealth health = copy.progress->health.load();
   if (health != PartitionHealth::kFailed || copy.trouble.lasting()) return health;
-  const bool passes = !copy.trouble.any() || KafkaErrorOf(copy.trouble.why()) == KafkaError::kFencedLeaderEpoch;
-  return passes ? PartitionHealth::kDelayed : health;
+  return KafkaErrorOf(copy.trouble.why()) == KafkaError::kFencedLeaderEpoch ? PartitionHealth::kDelayed : health;
 }
 
 }  // namespace
