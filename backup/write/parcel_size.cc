@@ -22,7 +22,9 @@ void ParcelSize::OnSlowStore() { is_small_ = is_small_ || parcels_until_next_try
 
 void ParcelSize::OnStored(size_t bytes, std::chrono::nanoseconds took, size_t sent_bytes) {
   if (bytes >= large_bytes_) {
-    large_took_ = took;
+    // In a store that is busy itself, large parcels are slower beside small ones, and those faster than they will be.
+    if (!is_small_ || !large_took_) large_took_ = took;
+    round_ = {};
     parcels_until_next_try_ -= std::min<size_t>(parcels_until_next_try_, 1);
     return;
   }

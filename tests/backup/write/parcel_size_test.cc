@@ -34,6 +34,18 @@ TEST(ParcelSizeTest, SmallParcelsThatBringNoRateAreTriedAgainLater) {
   EXPECT_EQ(size.bytes(), kSmallTestParcel);
 }
 
+TEST(ParcelSizeTest, ParcelsOfBothSizesThatWereSentTogetherAreNotCompared) {
+  ParcelSize size(kTestSpool);
+  StoreParcels(size, 1, 200, kTestSpool);
+  size.OnSlowStore();
+  for (int i = 0; i < 5; ++i) {
+    StoreParcels(size, 4, 80, kTestSpool);
+    size.OnStored(kLargeTestParcel, std::chrono::milliseconds(400), kTestSpool);
+  }
+  StoreParcels(size, 24, 190, kTestSpool);
+  EXPECT_EQ(size.bytes(), kLargeTestParcel);
+}
+
 TEST(ParcelSizeTest, ALargeSpoolKeepsItsLargeParcels) {
   ParcelSize size(size_t{2} << 30);
   size.OnSlowStore();
