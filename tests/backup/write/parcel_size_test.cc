@@ -46,6 +46,14 @@ TEST(ParcelSizeTest, ParcelsOfBothSizesThatWereSentTogetherAreNotCompared) {
   EXPECT_EQ(size.bytes(), kLargeTestParcel);
 }
 
+TEST(ParcelSizeTest, ParcelsThatAreQuickerBecauseFewerBytesAreSentBringNoRate) {
+  ParcelSize size(kTestSpool);
+  StoreParcels(size, 1, 200, kTestSpool);
+  size.OnSlowStore();
+  StoreParcels(size, 24, 100, kTestSpool / 2);
+  EXPECT_EQ(size.bytes(), kLargeTestParcel);
+}
+
 TEST(ParcelSizeTest, ALargeSpoolKeepsItsLargeParcels) {
   ParcelSize size(size_t{2} << 30);
   size.OnSlowStore();
