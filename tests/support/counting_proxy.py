@@ -37,7 +37,7 @@ class CountingProxy(TcpProxy):
         self._open[pair[0]] = collections.deque()
         super()._serve(pair, delay)
 
-    def _pass_on(self, source, target, _):
+    def _pass_on(self, source, target, _, passes):
         with contextlib.suppress(OSError), source.makefile("rb") as frames:
             while len(size := frames.read(4)) == 4:
                 frame = frames.read(int.from_bytes(size, "big"))
@@ -47,6 +47,7 @@ class CountingProxy(TcpProxy):
                     self._open[source].append(request)
                 else:
                     self._open[target].popleft().ended = time.time()
+                passes.wait()
                 target.sendall(size + frame)
         self._end((source, target))
 
