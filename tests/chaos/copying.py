@@ -60,7 +60,7 @@ class Copying:
         """Returns what the source has."""
         def findings(job: str) -> Iterator[str]:
             copy = self._readers(source)[job]()
-            # Retention and compaction go on at the source.
+            # The source still deletes and compacts records.
             now = Contents(source.topics | self._east.read(shrinking, self._group).topics, source.group if job != "follow" else {})
             yield from judge.of_copy(now, copy, same_offsets=job != "mirror")
             if job == "mirror":

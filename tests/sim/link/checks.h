@@ -41,7 +41,7 @@ class LinkChecks {
   void CheckDelivered(const Promise& promise, const std::vector<std::string>& lines);
   // For one that has refused, and for a dry run.
   void CheckUnchanged();
-  // Returns what is not yet as it must be once the faults and the writes have ended; nullopt: nothing.
+  // Returns what is still wrong after the faults and the writes have ended; nullopt: nothing is.
   std::optional<sim::Violation> FindUnsettled();
   // Returns true if a partition can get no leader before a broker of the model returns.
   bool WaitsForBroker() const;

@@ -18,7 +18,7 @@ class Faults {
       : world_(world), options_(options), source_(source), target_(target), checks_(checks), tasks_(world.io) {}
 
   void Start();  // the link, and the faults
-  // While they are off, all processes come back, but for one that is lost.
+  // While faults are off, each process restarts unless it is lost for good.
   void SetOn(bool on);
   // Calls `act` at random times while the faults are on.
   void Repeat(Ms every, std::function<void()> act);

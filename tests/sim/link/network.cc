@@ -105,7 +105,7 @@ void SimNetwork::Host::Kill() {
 
 asio::awaitable<bool> SimNetwork::Carry(Pipe& pipe) {
   const bool is_slow = has_faults_ && random_.Chance(faults_.slow);
-  // Without any delay, requests could go on while time stands still.
+  // Without a delay, endless requests could keep the clock from advancing.
   co_await Sleep(io_, random_.Wait(Ms(1), is_slow ? faults_.slow_max : faults_.delay_max));
   if (!has_faults_ || !random_.Chance(faults_.lost)) co_return true;
   if (random_.Chance({1, 2})) pipe.Close();
