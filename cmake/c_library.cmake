@@ -33,3 +33,11 @@ target_link_options(slipstream_c PRIVATE LINKER:--version-script=${symbols} LINK
 if(NOT SLIPSTREAM_SANITIZE)  # a sanitizer's functions are in the program
   target_link_options(slipstream_c PRIVATE LINKER:-z,defs)
 endif()
+
+# Our own part of that library as one object. scripts/release adds the other libraries to it.
+if(PROJECT_IS_TOP_LEVEL)
+  add_custom_target(c_object
+    COMMAND ${CMAKE_LINKER} -r -o slipstream_c.o $<TARGET_OBJECTS:slipstream_embed_c> --start-group ${archives} --end-group
+    COMMAND_EXPAND_LISTS VERBATIM)
+  add_dependencies(c_object slipstream_embed_c)
+endif()

@@ -6,6 +6,14 @@
 include(CMakePackageConfigHelpers)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME library)
 
+# scripts/demo builds only the program. This comes first, so that no half prefix is left.
+install(CODE "
+  foreach(file \"$<TARGET_FILE:slipstream_c>\" \"$<TARGET_FILE:slipstream_follower>\" \"$<TARGET_FILE:slipstream_replicas>\")
+    if(NOT EXISTS \"\${file}\")
+      message(FATAL_ERROR \"The libraries are not built yet. First run: cmake --build ${CMAKE_BINARY_DIR}\")
+    endif()
+  endforeach()" ${not_by_default})
+
 set_target_properties(slipstream_engine PROPERTIES EXPORT_NAME slipstream)
 install(TARGETS slipstream_follower slipstream_replicas EXPORT slipstreamFollower
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} ${not_by_default})
