@@ -30,6 +30,15 @@ class SharedLibrary {
     return reinterpret_cast<Function>(found);
   }
 
+  // Returns the function that this library calls in one of its own dependencies. Null if it has none of this name, or
+  // if the process exports another one, which the library may call instead.
+  template <class Function>
+  Function FindInDependencies(const char* name) const {
+    void* const found = handle_ == nullptr ? nullptr : ::dlsym(handle_, name);
+    void* const exported = ::dlsym(RTLD_DEFAULT, name);
+    return exported == nullptr || exported == found ? reinterpret_cast<Function>(found) : nullptr;
+  }
+
  private:
   void* const handle_;
   absl::Status status_;

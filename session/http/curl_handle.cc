@@ -3,6 +3,7 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <malloc.h>
+#include <openssl/ssl.h>
 #include <string.h>
 
 #include <algorithm>
@@ -45,11 +46,19 @@ struct Curl : SharedLibrary {
   SLIP_LOADED(curl_easy_strerror);
   SLIP_LOADED(curl_slist_append);
   SLIP_LOADED(curl_slist_free_all);
+  // Of libcurl's OpenSSL. Ours may be linked in, and have other structs. May be null.
+  decltype(&::SSL_CTX_set_options) set_tls_options =
+      FindInDependencies<decltype(&::SSL_CTX_set_options)>("SSL_CTX_set_options");
 };
 
 const Curl& LoadedCurl() {
   static const Curl& curl = *new Curl;  // never destroyed: threads may use it while the process ends
   return curl;
+}
+
+CURLcode CleansePlaintextOf(CURL* /*handle*/, void* context, void* /*data*/) {
+  LoadedCurl().set_tls_options(static_cast<SSL_CTX*>(context), SSL_OP_CLEANSE_PLAINTEXT);
+  return CURLE_OK;
 }
 
 }  // namespace
@@ -102,6 +111,10 @@ absl::Status CurlHandle::Prepare(const std::string& method, const std::string& u
     return absl::UnimplementedError("a CA of your own needs libcurl 7.77 or newer");
   Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   return absl::OkStatus();
+}
+
+void CurlHandle::WipePlaintext() {
+  if (UsesOpenSsl3() && LoadedCurl().set_tls_options != nullptr) Set(CURLOPT_SSL_CTX_FUNCTION, CleansePlaintextOf);
 }
 
 CURLcode CurlHandle::Perform() { return LoadedCurl().curl_easy_perform(handle_); }

@@ -30,6 +30,8 @@ class CurlHandle {
   CURLcode Set(CURLoption option, Value value) {
     return set_option_(handle_, option, value);
   }
+  // Lets TLS overwrite the request's plaintext after use, if libcurl has OpenSSL 3.
+  void WipePlaintext();
   CURLcode Perform();
   // Forgets the request, but keeps the connection.
   void Clear();

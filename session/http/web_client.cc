@@ -5,7 +5,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
-#include <openssl/ssl.h>
 
 #include <algorithm>
 #include <memory>
@@ -30,11 +29,6 @@ int StopIfAsked(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::atomic<bool>*>(stop)->load() ? 1 : 0;
 }
 
-CURLcode WipePlaintext(CURL*, void* context, void*) {
-  SSL_CTX_set_options(static_cast<SSL_CTX*>(context), SSL_OP_CLEANSE_PLAINTEXT);
-  return CURLE_OK;
-}
-
 }  // namespace
 
 absl::StatusOr<WebResponse> SendWebRequest(const WebRequest& request, const std::atomic<bool>& stop) {
@@ -47,7 +41,7 @@ absl::StatusOr<WebResponse> SendWebRequest(const WebRequest& request, const std:
     set(CURLOPT_PROXY, request.proxy->c_str());
     set(CURLOPT_NOPROXY, "");  // the environment does not count then
   }
-  if (CurlHandle::UsesOpenSsl3()) set(CURLOPT_SSL_CTX_FUNCTION, WipePlaintext);
+  handle->WipePlaintext();
   set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, StopIfAsked);
