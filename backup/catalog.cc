@@ -48,8 +48,9 @@ absl::StatusOr<Catalog> Catalog::Open(ObjectStore& store) {
   Catalog catalog(store);
   SLIP_RETURN_IF_ERROR(catalog.Load());
   // The entries say all that backup.json says, so a restore can do without it.
-  if (!named.ok() && catalog.head_.header.writer.id.empty()) return named;
-  return catalog;
+  if (named.ok() || !catalog.head_.header.writer.id.empty()) return catalog;
+  if (!catalog.damage().ok()) SLIP_RETURN_IF_ERROR(CheckThatNoKeyIsNeeded(store));
+  return named;
 }
 
 absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::string& cluster_id) {
@@ -60,8 +61,10 @@ absl::StatusOr<Catalog> Catalog::OpenOrCreate(ObjectStore& store, const std::str
   SLIP_RETURN_IF_ERROR(catalog.Load());
   const EntryHeader& last = catalog.head_.header;
   const bool has_whole_entry = !last.writer.id.empty();
-  if (!has_whole_entry && !named.ok())
-    SLIP_RETURN_IF_ERROR(Annotate(catalog.damage(), "this may be another program's place, so choose another --to"));
+  if (!has_whole_entry && !named.ok() && !catalog.damage().ok()) {
+    SLIP_RETURN_IF_ERROR(CheckThatNoKeyIsNeeded(store));
+    return Annotate(catalog.damage(), "this may be another program's place, so choose another --to");
+  }
   if (has_whole_entry && last.cluster_id != cluster_id) return OtherClusterInBackup(store, last.cluster_id, cluster_id);
   if (!catalog.damage().ok()) {
     BranchOffAllTails(catalog.head_);
@@ -90,7 +93,7 @@ absl::Status Catalog::LoadHorizons() {
   // The prune of an earlier release writes nothing into pruned/. It has carried out a horizon if the entries before
   // that one are gone.
   const absl::Status first = store_->Read(NumberedName(kLogFolder, std::max<int64_t>(oldest_state_, 1))).status();
-  if (!absl::IsNotFound(first)) return first;
+  if (!absl::IsNotFound(first)) return absl::IsDataLoss(first) ? absl::OkStatus() : first;
   SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> entries, ListNumbers(*store_, kLogFolder));
   for (const int64_t horizon : horizons_)
     if (entries.empty() || horizon <= entries.front()) oldest_state_ = horizon;
@@ -300,8 +303,9 @@ absl::Status Catalog::CheckLastEntry() {
         (entries.back() > last.number || newest->header.time > last.time))
       return OtherWriterHas(entries.back());
   }
-  if (absl::IsNotFound(ReadBackupFile(*store_).status()))
-    SLIP_RETURN_IF_ERROR(CreateBackupFile(*store_, last.cluster_id));
+  const absl::Status named = ReadBackupFile(*store_).status();
+  if (!named.ok() && !IsLost(named)) return named;  // such as a new backup with another key
+  if (absl::IsNotFound(named)) SLIP_RETURN_IF_ERROR(CreateBackupFile(*store_, last.cluster_id));
   WantState();
   return Decode(kLogFolder, last.number, read, EntryDetail::kAll).status();
 }

@@ -3,6 +3,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
+#include <absl/strings/strip.h>
 
 #include "log/status.h"
 
@@ -20,6 +21,16 @@ absl::StatusOr<std::vector<int64_t>> ListNumbers(ObjectStore& store, const std::
         absl::SimpleAtoi(object.name.substr(folder.size()), &number) && object.name == NumberedName(folder, number))
       numbers.push_back(number);
   return numbers;
+}
+
+absl::StatusOr<std::vector<std::string>> ListKeyIds(ObjectStore& store) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<StoredObject> objects, store.List(kKeysFolder, ""));
+  std::vector<std::string> ids;
+  for (const StoredObject& object : objects)
+    if (const absl::string_view id = absl::StripPrefix(object.name, kKeysFolder);
+        id.size() == kKeyIdDigits && id.find_first_not_of("0123456789abcdef") == absl::string_view::npos)
+      ids.emplace_back(id);
+  return ids;
 }
 
 std::string WriterId(int64_t first_entry, uint32_t random) {

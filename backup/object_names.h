@@ -15,12 +15,16 @@ namespace slipstream {
 
 inline constexpr char kBackupFile[] = "backup.json";
 inline constexpr char kLogFolder[] = "log/", kStateFolder[] = "state/", kHorizonFolder[] = "horizon/",
-                      kPrunedFolder[] = "pruned/", kDataFolder[] = "data/";
+                      kPrunedFolder[] = "pruned/", kDataFolder[] = "data/", kKeysFolder[] = "keys/";
+inline constexpr size_t kKeyIdDigits = 16;
 
 // Returns a name such as "log/00000000000000004711".
 std::string NumberedName(absl::string_view folder, int64_t number);
 // Returns the numbers of such objects, rising. Only those above `after`.
 absl::StatusOr<std::vector<int64_t>> ListNumbers(ObjectStore& store, const std::string& folder, int64_t after = 0);
+
+// Returns the ids of objects such as "keys/5f3a9c2107b4e6d8".
+absl::StatusOr<std::vector<std::string>> ListKeyIds(ObjectStore& store);
 
 // Returns BackupWriter::id, such as "4711-5f3a9c21".
 std::string WriterId(int64_t first_entry, uint32_t random);

@@ -41,7 +41,8 @@ absl::Status CheckThatItIsOneBackup(const Catalog& catalog) {
 
 absl::StatusOr<Horizon> ReadHorizon(ObjectStore& store, int64_t state) {
   const absl::StatusOr<std::string> text = store.Read(NumberedName(kHorizonFolder, state));
-  if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();  // another prune may have withdrawn it
+  // Another prune may have withdrawn it.
+  if (!text.ok() && !absl::IsNotFound(text.status()) && !absl::IsDataLoss(text.status())) return text.status();
   const nlohmann::json json = nlohmann::json::parse(text.value_or(""), nullptr, /*allow_exceptions=*/false);
   const auto number = [&json](const char* name, int64_t otherwise) {
     return json.is_object() && json.contains(name) && json[name].is_number_integer() ? json[name].get<int64_t>()

@@ -172,7 +172,7 @@ _slipstream() {{
   local key=slipstream
   ((COMP_CWORD == 1)) || key+=" ${{COMP_WORDS[1]}}"
   [[ $key != "slipstream mirror" || ! ${{COMP_WORDS[2]}} =~ ^(promote|translate)$ ]] || ((COMP_CWORD == 2)) || key+=" ${{COMP_WORDS[2]}}"
-  [[ $key != "slipstream backup" || ! ${{COMP_WORDS[2]}} =~ ^(list|prune)$ ]] || ((COMP_CWORD == 2)) || key+=" ${{COMP_WORDS[2]}}"
+  [[ $key != "slipstream backup" || ! ${{COMP_WORDS[2]}} =~ ^(list|prune|key)$ ]] || ((COMP_CWORD == 2)) || key+=" ${{COMP_WORDS[2]}}"
   [[ $key != "slipstream config" ]] || ((COMP_CWORD == 2)) || key="slipstream ${{COMP_WORDS[2]}}"  # it has the same flags
   [[ -z ${{_slipstream_words["$key $3"]+x}} ]] || key+=" $3"  # the word before is a flag that takes a value
   mapfile -t COMPREPLY < <(compgen -W "${{_slipstream_words[$key]-}}" -- "$2")

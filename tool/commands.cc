@@ -23,6 +23,7 @@
 #include "settings/units.h"
 #include "tool/backup/backup_command.h"
 #include "tool/backup/backup_list.h"
+#include "tool/backup/key_command.h"
 #include "tool/backup/restore_command.h"
 #include "tool/broker/join.h"
 #include "tool/broker/lead_command.h"
@@ -119,6 +120,11 @@ constexpr char kListBackupExamples[] =
 constexpr char kPruneExamples[] =
     "Example:\n"
     "  slipstream backup prune s3://bucket/east --keep 30d\n";
+constexpr char kBackupKeyExamples[] =
+    "Examples:\n"
+    "  slipstream backup key add s3://bucket/east --key-file old.key --new-key-file new.key\n"
+    "  slipstream backup key list s3://bucket/east --key-file new.key\n"
+    "  slipstream backup key remove s3://bucket/east --key-file new.key --id 5f3a9c2107b4e6d8\n";
 constexpr char kRestoreExamples[] =
     "Examples:\n"
     "  slipstream restore s3://bucket/east --at '2026-12-22 14:29' --topic orders --target broker1:9092\n"
@@ -294,11 +300,15 @@ void AddBackupCommands(CLI::App& app, CommandLine& chosen) {
   AddCommand<PruneFlags>(
       *backup, chosen,
       {"prune", "delete what only old moments of a backup need", kPruneExamples, AddPruneFlags, RunPrune, kAlways});
+  AddCommand<BackupKeyFlags>(*backup, chosen,
+                             {"key", "add, list or remove the keys of an encrypted backup", kBackupKeyExamples,
+                              AddBackupKeyFlags, RunBackupKey, kAlways});
   backup->callback([&chosen, backup] {
     if (backup->get_subcommands().empty()) return ChooseCopy(chosen, chosen.backup, RunBackup);
     // "backup --keep 90d prune" must not prune with another time.
     if (!backup->parse_order().empty())
-      throw CLI::ValidationError(backup->parse_order().front()->get_name(), "write it after list or prune");
+      throw CLI::ValidationError(backup->parse_order().front()->get_name(),
+                                 backup->got_subcommand("key") ? "write it after key" : "write it after list or prune");
   });
 
   const auto writes_nothing = [](const RestoreFlags& flags) { return flags.dry_run || flags.check; };

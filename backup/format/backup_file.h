@@ -9,11 +9,24 @@
 
 namespace slipstream {
 
-// Returns the id of the cluster. kNotFound: the place has no such object. kDataLoss: it is damaged, or another
-// program's. kFailedPrecondition: a newer release wrote it.
+inline constexpr int kEncryptedBackupFormat = 2;
+
+struct BackupFile {
+  std::string cluster_id;
+  std::string key_check = {};  // of the master key; "": the backup is not encrypted
+};
+// `text`: what reading the object has returned. kNotFound: the place has no such object. kDataLoss: it is damaged, or
+// another program's. kFailedPrecondition: a newer release wrote it.
+absl::StatusOr<BackupFile> ParseBackupFile(const std::string& location, const absl::StatusOr<std::string>& text);
+std::string TextOfBackupFile(const BackupFile& file);
+
+// Returns the id of the cluster. Errors as above; kUnauthenticated: the backup is encrypted, and `store` has no key.
 absl::StatusOr<std::string> ReadBackupFile(ObjectStore& store);
 // kAlreadyExists: another writer was faster.
 absl::Status CreateBackupFile(ObjectStore& store, const std::string& cluster_id);
+
+// For a place without backup.json whose catalog cannot be read. kUnauthenticated: it has keys, and `store` has none.
+absl::Status CheckThatNoKeyIsNeeded(ObjectStore& store);
 
 // Checks that a new backup shares its folders with nobody. kFailedPrecondition: the place is a log dir, lies within
 // another backup, or has objects in those folders.

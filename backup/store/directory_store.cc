@@ -74,6 +74,17 @@ class DirectoryStore final : public ObjectStore {
     });
   }
 
+  absl::StatusOr<size_t> ReadAtMost(const std::string& name, uint64_t position, std::span<char> into) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectName(name));
+    size_t count = 0;
+    SLIP_RETURN_IF_ERROR(Request([&]() -> absl::Status {
+      SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io_.Open(root_ / name, OpenMode::kRead));
+      SLIP_ASSIGN_OR_RETURN(count, file->ReadAt(std::as_writable_bytes(into), FilePosition(position)));
+      return absl::OkStatus();
+    }));
+    return count;
+  }
+
   std::vector<std::pair<std::string, std::string>> ReadAbove(const std::string& name) override {
     constexpr uint64_t kBytesMax = 64 << 10;
     std::vector<std::pair<std::string, std::string>> found;

@@ -40,10 +40,16 @@ class ObjectStore {
   // response to an earlier try may have been lost. kAlreadyExists: it has other content, which stays.
   virtual absl::Status Create(const std::string& name, std::span<const absl::string_view> pieces, ObjectKind kind) = 0;
 
-  // kNotFound: the bucket exists, and the object does not.
+  // kNotFound: the bucket exists, and the object does not. kDataLoss: the backup is encrypted, and the object damaged.
   virtual absl::StatusOr<std::string> Read(const std::string& name) = 0;
-  // Fills `into` from `position` on. kNotFound as above; kDataLoss: the object ends earlier.
+  // Fills `into` from `position` on. kNotFound as above; kDataLoss: as above, or the object ends earlier.
   virtual absl::Status ReadRange(const std::string& name, uint64_t position, std::span<char> into) = 0;
+  // The same for an object that may end earlier. Returns the number of bytes. REQUIRES: `into` is not empty.
+  virtual absl::StatusOr<size_t> ReadAtMost(const std::string& name, uint64_t position, std::span<char> into) {
+    const absl::StatusOr<std::string> all = Read(name);
+    if (!all.ok()) return all.status();
+    return position < all->size() ? all->copy(into.data(), into.size(), position) : 0;
+  }
 
   // Returns location and content for each directory or prefix around this one that has a small object of this name.
   // Leaves out those that cannot be read, for whatever reason.

@@ -100,6 +100,12 @@ class S3Store final : public ObjectStore {
     return into.empty() ? IsEmpty(name).status() : Fill(name, position, into).status();  // HTTP has no empty range
   }
 
+  absl::StatusOr<size_t> ReadAtMost(const std::string& name, uint64_t position, std::span<char> into) override {
+    SLIP_RETURN_IF_ERROR(CheckObjectName(name));
+    SLIP_ASSIGN_OR_RETURN(const uint64_t size, FillAtMost(name, position, into));
+    return std::clamp<uint64_t>(size, position, position + into.size()) - position;
+  }
+
   std::vector<std::pair<std::string, std::string>> ReadAbove(const std::string& name) override {
     std::vector<std::pair<std::string, std::string>> found;
     const std::string& prefix = client_.address().prefix;
@@ -213,6 +219,13 @@ class S3Store final : public ObjectStore {
 
   // Does what ReadRange does, and returns the object's size. REQUIRES: `into` is not empty.
   absl::StatusOr<uint64_t> Fill(const std::string& name, uint64_t position, std::span<char> into) {
+    SLIP_ASSIGN_OR_RETURN(const uint64_t size, FillAtMost(name, position, into));
+    if (size < position + into.size()) return ObjectEndsEarly(client_.NameOf(name), position + into.size());
+    return size;
+  }
+
+  // The same for ReadAtMost. If the object ends before `position`, the size may be 0.
+  absl::StatusOr<uint64_t> FillAtMost(const std::string& name, uint64_t position, std::span<char> into) {
     const uint64_t end = position + into.size();
     std::optional<S3ContentRange> range;
     const S3Request get{
@@ -225,12 +238,13 @@ class S3Store final : public ObjectStore {
               range = ParseS3ContentRange(got.Header("content-range"));
               if (!range) return got.status != 206;
               const size_t received = got.status == 206 ? got.received_into : got.body.size();
-              return range->object_size < end || (range->first == position && received == into.size()) ||
+              return range->object_size <= position ||
+                     (range->first == position && position + received == std::min(end, range->object_size)) ||
                      (got.status != 206 && received == range->object_size);
             }};
     SLIP_ASSIGN_OR_RETURN(const WebTransferResponse response, Get(get));
     const uint64_t size = range ? range->object_size : response.body.size();
-    if (response.status == 416 || size < end) return ObjectEndsEarly(client_.NameOf(name), end);
+    if (response.status == 416 || size <= position) return uint64_t{0};
     // A store may ignore Range, or send the range with status 200.
     if (response.status != 206)
       response.body.copy(into.data(), into.size(), response.body.size() == size ? position : 0);

@@ -51,10 +51,15 @@ def list_contenders(options: argparse.Namespace, contenders: Contenders, server:
     broker = contenders.cluster.address(1)
     backup = [program(), "backup", "--bootstrap-server", broker, "--until", "caught-up", "--to"]
     restore = [program(), "restore", LOCATION, "--log-dir", contenders.copy]
+    key = ["--key-file", contenders.directory / "backup.key"]
+    (contenders.directory / "backup.key").write_text("the key of the encrypted backup")
     listed: dict[str, Callable[[], Figures]] = {
         TO_BUCKET: functools.partial(run_on_empty_bucket, *backup, LOCATION),
         "slipstream restore": functools.partial(contenders.run, restore, contenders.check_copy),
         TO_DIRECTORY: functools.partial(contenders.run, [*backup, contenders.copy]),
+        f"{TO_BUCKET}, encrypted": functools.partial(run_on_empty_bucket, *backup, LOCATION, *key),
+        "slipstream restore, encrypted": functools.partial(contenders.run, [*restore, *key], contenders.check_copy),
+        f"{TO_DIRECTORY}, encrypted": functools.partial(contenders.run, [*backup, contenders.copy, *key]),
         "slipstream follow": functools.partial(contenders.slipstream, program(), []),
     }
     for other in options.other:

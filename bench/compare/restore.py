@@ -45,9 +45,12 @@ def measure_cluster(options: argparse.Namespace, directory: pathlib.Path, figure
         topic, log = source.fill(PARTITIONS, options.mb * MB, json_batches(BATCH_BYTES)), directory / "output"
         commands: dict[str, Sequence[object]] = {
             "slipstream mirror": mirror_command([program(), "--until", "caught-up"], source, target, topic, PREFIX)}
-        for name, location in (("a directory", directory / "backup"), ("S3Proxy", f"s3://{BUCKET}/compare")):
-            run_measured([program(), "backup", "--bootstrap-server", source.address, "--to", location, "--until", "caught-up"], log)
-            commands[f"slipstream restore, from {name}"] = [program(), "restore", location, "--target", target.address, "--topic-prefix", PREFIX]
+        (key := directory / "backup.key").write_text("the key of the encrypted backup")
+        places = {"a directory": [f"{directory}/backup"], "S3Proxy": [f"s3://{BUCKET}/compare"]}
+        places |= {f"{name}, encrypted": [f"{location}-encrypted", "--key-file", str(key)] for name, (location,) in places.items()}
+        for name, place in places.items():
+            run_measured([program(), "backup", "--bootstrap-server", source.address, "--to", *place, "--until", "caught-up"], log)
+            commands[f"slipstream restore, from {name}"] = [program(), "restore", *place, "--target", target.address, "--topic-prefix", PREFIX]
         for name, back_up, restore in options.other:
             fields = {"topic": topic.name, "directory": directory, "prefix": PREFIX}
             run_measured(shlex.split(back_up.format(broker=source.address, **fields)), log)

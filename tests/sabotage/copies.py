@@ -5,6 +5,7 @@ import shutil
 import time
 
 import reader
+import sealed_backup
 from log_files import base_offset, last_offset
 from wire_client import EARLIEST, LATEST, Refused, encode_batch
 
@@ -148,18 +149,26 @@ class LinkCopy(ClusterCopy):
 
 
 class BackupCopy:
-    def __init__(self, directory, workload):
-        self.directory, self.workload = directory, workload
+    def __init__(self, directory, workload, key_file=None):
+        self.directory, self.workload, self.key_file = directory, workload, key_file
+
+    def content_of(self, path):
+        if not self.key_file:
+            return path.read_bytes()
+        try:
+            return sealed_backup.content_of(self.directory, self.key_file, path)
+        except sealed_backup.Unreadable:
+            return b""
 
     def read(self):
-        return reader.read_backup(self.directory, self.workload.topics, self.workload.group)
+        return reader.read_backup(self.directory, self.workload.topics, self.workload.group, self.content_of)
 
     def objects(self):
         """Returns all objects with records, the oldest first."""
         return sorted(self.directory.glob("data/*/*"), key=lambda path: (int(path.parent.name.split("-")[0]), path.name))
 
     def objects_of_topic(self):
-        if not (found := [path for path in self.objects() if f'"{self.workload.orders}-0"'.encode() in path.read_bytes()]):
+        if not (found := [path for path in self.objects() if f'"{self.workload.orders}-0"'.encode() in self.content_of(path)]):
             raise Refused("the backup has no records")
         return found
 

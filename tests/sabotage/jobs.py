@@ -246,6 +246,19 @@ class Backup(Job):
                 "--group", self.workload.group, "--to", self.directory, *self.until]
 
 
+class EncryptedBackup(Backup):
+    def make_copy(self):
+        self.key_file = self.workspace.directory / "backup.key"
+        self.key_file.write_text("the key of the encrypted backup\n")
+        return BackupCopy(self.directory, self.workload, self.key_file)
+
+    def arguments(self):
+        return [*super().arguments(), "--key-file", self.key_file]
+
+    def sides(self):
+        return [*super().sides(), "--key-file", self.key_file]
+
+
 class Restore(Job):
     """Its original is a backup, which gets objects of their own for each wave of records."""
 
@@ -325,4 +338,5 @@ class Import(Job):
 
 
 JOBS = {"follow": Follow, "mirror": Mirror, "standby": Standby, "shared": SharedMirror, "link": Link, "backup": Backup,
-        "restore-cluster": RestoreIntoCluster, "restore-dir": RestoreIntoLogDir, "import": Import}
+        "restore-cluster": RestoreIntoCluster, "restore-dir": RestoreIntoLogDir, "import": Import,
+        "encrypted": EncryptedBackup}

@@ -162,12 +162,12 @@ def read_log_dir(directory, topics, group, has_markers=True):
     return contents
 
 
-def read_backup(directory, topics, group):
+def read_backup(directory, topics, group, content_of=lambda path: path.read_bytes()):
     """Returns the newest restore point, by docs/reference/backup-format.md."""
     files = sorted([*directory.glob("log/[0-9]*"), *directory.glob("state/[0-9]*")], key=lambda path: (path.name, path.parent.name))
     ranges, present, newest = set(), {"marks": {}, "groups": {}}, None
     for path in files:
-        entry = json.loads(gzip.decompress(path.read_bytes()))
+        entry = json.loads(gzip.decompress(content_of(path)) or "{}")  # empty: its key is lost
         ranges |= {(*one, stored["name"]) for stored in entry.get("objects", []) for one in stored["ranges"]}
         if path.parent.name == "state":
             present = {"marks": {}, "groups": {}}
@@ -183,7 +183,7 @@ def read_backup(directory, topics, group):
         for name, branch, _, end, position, size, _, stored in ranges:
             if name == partition and branch in ends and end > mark["start"]:
                 with contextlib.suppress(FileNotFoundError):
-                    content = (directory / stored).read_bytes()[position:position + size]
+                    content = content_of(directory / stored)[position:position + size]
                     whole = whole_batches(content) if len(content) == size else []
                     found |= {last_offset(batch): batch for batch in whole if last_offset(batch) < min(ends[branch], mark["end"])}
         return committed_records(b"".join(found[offset] for offset in sorted(found)), mark["start"])

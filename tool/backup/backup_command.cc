@@ -97,7 +97,7 @@ class BackupRun {
 std::set<std::string> TopicsInBackup(const BackupSettings& settings) {
   const std::atomic<bool> never = false;
   const absl::StatusOr<std::unique_ptr<ObjectStore>> store =
-      OpenObjectStore(settings.location, {.s3 = settings.s3, .stop = &never, .patience = std::chrono::seconds(0)});
+      OpenStoreWith(settings, {.s3 = {}, .stop = &never, .patience = std::chrono::seconds(0)});
   const absl::StatusOr<Catalog> catalog = store.ok() ? Catalog::Open(**store) : store.status();
   std::set<std::string> topics;
   if (catalog.ok())

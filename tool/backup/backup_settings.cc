@@ -101,6 +101,9 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
                "at the start, read all records that the newest moment needs, and copy the damaged ones again",
                backup.rechecks)
       .Flag("--recheck");
+  table
+      .AddText("key.file", "file with the key of an encrypted backup; only a new backup can get one", settings.key_file)
+      .Flag("--key-file");
   table.AddText("s3.endpoint", "URL of a store other than Amazon's; by default AWS_ENDPOINT_URL", settings.s3.endpoint)
       .Flag("--endpoint")
       .Flag("--endpoint-url");
@@ -136,7 +139,7 @@ absl::Status ApplyBackupFlags(const BackupFlags& flags, PropertyTable& table) {
     // A prune deletes, so its command line or its file must say where.
     if (name == "to") return flags.takes_location_variable && flags.use != BackupUse::kPrune;
     if (name == "keep.ms") return flags.use != BackupUse::kRead;  // for the warning
-    return flags.use == BackupUse::kWrite || absl::StartsWith(name, "s3.");
+    return flags.use == BackupUse::kWrite || name == "key.file" || absl::StartsWith(name, "s3.");
   });
 }
 
@@ -187,7 +190,7 @@ void AddBackupSettingFlags(CLI::App& command, BackupFlags& flags, const std::vec
 }  // namespace
 
 void AddStoreFlags(CLI::App& command, BackupFlags& flags) {
-  AddBackupSettingFlags(command, flags, {"--endpoint", "--region", "--profile", "--path-style"});
+  AddBackupSettingFlags(command, flags, {"--endpoint", "--region", "--profile", "--path-style", "--key-file"});
 }
 
 void AddLocationAndFormat(CLI::App& command, BackupFlags& flags) {
@@ -199,7 +202,7 @@ bool NamesLocation(const BackupFlags& flags) { return flags.given.contains(kLoca
 
 void AddBackupReaderFlags(CLI::App& command, BackupFlags& flags) {
   AddLocationAndFormat(command, flags);
-  AddTextFlag(command, "--config", flags.config, "the file of `backup`, for its `to` and s3.* settings");
+  AddTextFlag(command, "--config", flags.config, "the file of `backup`, for its `to`, key.file and s3.* settings");
   AddStoreFlags(command, flags);
 }
 
@@ -216,6 +219,10 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   SLIP_RETURN_IF_ERROR(ApplyBackupFlags(flags, table));
   settings.location = ExpandHome(settings.location);
   settings.s3.ca_file = ExpandHome(settings.s3.ca_file);
+  settings.key_file = ExpandHome(settings.key_file);
+  // As in --key-file "$UNSET", which must not begin a backup in clear text.
+  if (settings.key_file.empty() && !table.PlaceOf("key.file").empty())
+    return table.Blame("key.file", absl::InvalidArgumentError("the name of the key file is empty"));
   if (table.PlaceOf("spool.bytes").empty()) settings.backup.spool_bytes = FitToMemory(settings.backup.spool_bytes);
   settings.has_keep = !table.PlaceOf("keep.ms").empty();
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));

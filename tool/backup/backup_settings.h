@@ -34,6 +34,7 @@ struct BackupSettings {
   BackupConfig backup;
   std::string location;   // "s3://BUCKET/PREFIX" or a directory
   bool has_keep = false;  // it is written, if only as -1
+  std::string key_file;   // "": the backup is not encrypted
   S3Settings s3;
   std::string for_bucket;  // the first setting that only a bucket has: "--endpoint", "s3.region (FILE line 3)"; or ""
   bool endpoint_is_for_location = false;  // false if --to overrides the file that set the endpoint
@@ -42,7 +43,7 @@ struct BackupSettings {
 };
 
 void AddBackupFlags(CLI::App& command, BackupFlags& flags);
-// Adds the flags that say how to reach a bucket.
+// Adds the flags that say how to reach a bucket, and --key-file.
 void AddStoreFlags(CLI::App& command, BackupFlags& flags);
 // Adds the backup's location as an argument, and --format.
 void AddLocationAndFormat(CLI::App& command, BackupFlags& flags);

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "backup/encryption/encrypted_store.h"
 #include "backup/object_names.h"
 #include "log/io/file_io.h"
 #include "log/status.h"
@@ -54,7 +55,8 @@ absl::StatusOr<std::string> CheckBackupDirectory(const BackupSettings& settings,
   if ((looks_like_bucket || settings.endpoint_is_for_location) && (begins || use == BackupUse::kPrune))
     return absl::InvalidArgumentError(text);
   if (use == BackupUse::kWrite && (!settings.s3.encryption.empty() || !settings.s3.storage_class.empty()))
-    return absl::StrCat(location, " is a directory, so it is not encrypted and has no storage class");
+    return absl::StrCat(location, " is a directory, so it ", settings.key_file.empty() ? "is not encrypted and " : "",
+                        "has no storage class");
   return text;
 }
 
@@ -71,6 +73,7 @@ absl::StatusOr<std::string> CheckLocation(const BackupSettings& settings, Backup
 
 // A running backup tries for ever: see Uploader.
 constexpr std::chrono::seconds kPatienceWithStore{60};
+constexpr size_t kBackupKeyBytesMin = 16, kBackupKeyBytesMax = 64 << 10;
 
 std::string DescribeAge(std::chrono::milliseconds age) {
   if (age < std::chrono::minutes(2)) return absl::StrCat(age / std::chrono::seconds(1), " s");
@@ -108,6 +111,26 @@ absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes) {
   return UsageError("dry.run=true is only for `backup`; add --dry-run, or remove that setting");
 }
 
+absl::StatusOr<Secret> ReadKeyFile(const std::string& path) {
+  const WipeFreedMemory wipe;
+  absl::StatusOr<std::string> text = ReadUserFile(path, kBackupKeyBytesMax);
+  if (!text.ok()) return UsageError(absl::StrCat("cannot read the key file: ", text.status().message()));
+  Secret key(absl::string_view(*text).substr(0, text->find_last_not_of("\r\n") + 1));
+  Wipe(*text);
+  if (key.Reveal().size() >= kBackupKeyBytesMin) return key;
+  return UsageError(absl::StrCat("the key in ", path, " has fewer than ", kBackupKeyBytesMin,
+                                 " bytes; `openssl rand -base64 32` makes a good one"));
+}
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreWith(const BackupSettings& settings, StoreOptions options) {
+  options.s3 = settings.s3;
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store,
+                        WithExitCode(OpenObjectStore(settings.location, std::move(options)), ExitCode::kUsage));
+  if (settings.key_file.empty()) return store;
+  SLIP_ASSIGN_OR_RETURN(Secret key, ReadKeyFile(settings.key_file));
+  return MakeEncryptedStore(std::move(store), std::move(key));
+}
+
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
                                                          const std::atomic<bool>* stop) {
   static const std::atomic<bool> never = false;
@@ -118,10 +141,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& s
       PrintTrouble(absl::StrCat(why.message(), "; trying again"));
   };
   if (stop == nullptr) stop = &never;
-  return WithExitCode(
-      OpenObjectStore(settings.location,
-                      {.s3 = settings.s3, .stop = stop, .patience = kPatienceWithStore, .on_trouble = on_trouble}),
-      ExitCode::kUsage);
+  return OpenStoreWith(settings, {.s3 = {}, .stop = stop, .patience = kPatienceWithStore, .on_trouble = on_trouble});
 }
 
 bool NamesBackup(const std::string& location) {

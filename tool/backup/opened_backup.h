@@ -8,6 +8,7 @@
 #include <string>
 
 #include "backup/restore_plan.h"
+#include "session/security/secret.h"
 #include "tool/backup/backup_settings.h"
 #include "tool/exit_code.h"
 
@@ -19,6 +20,10 @@ absl::StatusOr<BackupSettings> ReadBackupSettings(const BackupFlags& flags, cons
 // dry run.
 absl::Status RefuseDryRunOfFile(const BackupSettings& settings, bool changes);
 
+// Returns the content without the line breaks at its end.
+absl::StatusOr<Secret> ReadKeyFile(const std::string& path);
+// Opens the store, which decrypts if the settings have a key. Sends no request.
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreWith(const BackupSettings& settings, StoreOptions options);
 // Opens a store that prints a line when it begins to fail, and one when it works again. `stop` outlives it.
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenStoreOf(const BackupSettings& settings,
                                                          const std::atomic<bool>* stop = nullptr);

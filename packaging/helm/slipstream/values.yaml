@@ -55,6 +55,7 @@ store:  # backup and restore
   region: ""
   credentialsSecret: {}  # {name, key} of a file like ~/.aws/credentials; without it the pod's role is used
   caSecret: {}  # {name, key}
+  keySecret: {}  # {name, key} of the key of an encrypted backup
 
 backup:
   keep: ""  # such as 30d; without it nothing is deleted

@@ -90,6 +90,19 @@ TEST_F(StoreContract, ARangeBeyondTheEndIsDataLoss) {
   EXPECT_TRUE(absl::IsNotFound(store_->ReadRange("b", 0, range)));
 }
 
+TEST_F(StoreContract, ReadAtMostEndsWithTheObject) {
+  ASSERT_EQ(Create("a", {"0123456789"}), absl::OkStatus());
+  for (const auto& [position, expected] :
+       {std::pair<uint64_t, const char*>{2, "2345"}, {6, "6789"}, {7, "789"}, {10, ""}, {50, ""}}) {
+    std::string range(4, '\0');
+    range.resize(store_->ReadAtMost("a", position, range).value());
+    EXPECT_EQ(range, expected);
+  }
+  std::string range(20, '\0');
+  EXPECT_EQ(store_->ReadAtMost("a", 0, range).value(), 10u);
+  EXPECT_TRUE(absl::IsNotFound(store_->ReadAtMost("b", 0, range).status()));
+}
+
 TEST_F(StoreContract, ListsAreSortedAndBeginAfterAName) {
   EXPECT_THAT(Listed("log/"), testing::IsEmpty());
   for (const char* name : {"log/2", "logs", "data/b/1", "log/1", "data/a/2", "data/a & <b>+ü"})

@@ -91,15 +91,17 @@ class ChartTest(KafkaTestCase):
     def test_a_job_restores_what_a_backup_has_stored(self):
         s3 = self.enterContext(s3_server.S3Server())
         s3.create_bucket("backups")
-        self.store_secret("keys", aws=f"[default]\naws_access_key_id={s3_server.KEY_ID}\naws_secret_access_key={s3_server.SECRET}\n")
+        self.store_secret("keys", aws=f"[default]\naws_access_key_id={s3_server.KEY_ID}\naws_secret_access_key={s3_server.SECRET}\n",
+                          backup="the key of the encrypted backup\n")
         store = {"location": "s3://backups/east", "endpoint": s3.endpoint, "region": s3_server.REGION,
-                 "credentialsSecret": {"name": "keys", "key": "aws"}}
+                 "credentialsSecret": {"name": "keys", "key": "aws"}, "keySecret": {"name": "keys", "key": "backup"}}
         [pod] = self.install("backup", command="backup", source={"bootstrapServers": self.cluster.bootstrap}, store=store,
                              backup={"keep": "30d"}, settings={"interval.ms": 1000})
         backup = self.run_pod(pod)
         self.expect_probes(backup, pod, 200, 200)
         self.wait_while_running(backup, lambda: self.status(self.address_of(pod)).get("newest_moment"), "a restore point", 0.5)
         self.assertEqual(backup.terminate(), EXIT_DONE, backup)
+        self.assertIn("key_check", (s3.data / "backups" / "east" / "backup.json").read_text())
         [pod] = self.install("restore", command="restore", target={"bootstrapServers": self.target.bootstrap}, store=store, topics=["orders"],
                              extraArgs=["--topic-prefix=restored."])
         restore = self.run_pod(pod)

@@ -29,6 +29,7 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- if has .Values.command (list "backup" "restore") }}
   {{- with .Values.store.credentialsSecret }}{{ $_ := set $files "store-credentials" . }}{{ end }}
   {{- with .Values.store.caSecret }}{{ $_ := set $files "store-ca" . }}{{ end }}
+  {{- with .Values.store.keySecret }}{{ $_ := set $files "store-key" . }}{{ end }}
 {{- end }}
 {{- toJson $files }}
 {{- end }}
@@ -71,6 +72,7 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- with $store.endpoint }}{{ $_ := set $all "s3.endpoint" . }}{{ end }}
 {{- with $store.region }}{{ $_ := set $all "s3.region" . }}{{ end }}
 {{- if $store.caSecret }}{{ $_ := set $all "s3.ca.location" "/etc/slipstream/secrets/store-ca" }}{{ end }}
+{{- if $store.keySecret }}{{ $_ := set $all "key.file" "/etc/slipstream/secrets/store-key" }}{{ end }}
 {{- toJson $all }}
 {{- end }}
 

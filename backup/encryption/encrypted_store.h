@@ -1,0 +1,16 @@
+// Shows an encrypted backup, of format 2, as one of format 1: with the same names, and with the sizes, positions and
+// bytes of their content. So nothing that reads or writes a backup knows of encryption.
+#pragma once
+
+#include <memory>
+
+#include "backup/store/object_store.h"
+#include "session/security/secret.h"
+
+namespace slipstream {
+
+// Sends no request. The first call that needs the master key opens the backup, with the errors of KeyRing, and creating
+// backup.json makes that key. Calls encrypt and decrypt on their own thread. Read fails with kDataLoss too.
+std::unique_ptr<ObjectStore> MakeEncryptedStore(std::unique_ptr<ObjectStore> sealed, Secret user_key);
+
+}  // namespace slipstream

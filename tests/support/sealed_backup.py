@@ -1,0 +1,54 @@
+"""Decrypts a backup in a directory, as "Encryption" in docs/reference/backup-format.md says. It never runs the program."""
+
+import base64
+import contextlib
+import functools
+import hashlib
+import json
+
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
+
+BLOCK, SALT, TAG = 16384, 16, 16
+
+
+class Unreadable(Exception):
+    pass
+
+
+def unseal(master_key, name, sealed):
+    if len(sealed) % BLOCK < SALT + TAG:
+        raise Unreadable(f"{name} is cut off")
+    cipher = AESGCM(HKDF(SHA256(), 32, sealed[:SALT], name.encode()).derive(master_key))
+    try:
+        return b"".join(cipher.decrypt((at // BLOCK).to_bytes(12, "big"), sealed[at + SALT:at + BLOCK], None) for at in range(0, len(sealed), BLOCK))
+    except InvalidTag:
+        raise Unreadable(f"{name} has a wrong tag") from None
+
+
+@functools.cache
+def unwrap(text, user_key):
+    stored = json.loads(text)
+    derived = Scrypt(base64.b64decode(stored["salt"]), 32, stored["scrypt_n"], 8, 1).derive(user_key)
+    master_key = unseal(derived, "master key", base64.b64decode(stored["master_key"]))
+    assert HKDF(SHA256(), 16, bytes(16), b"key check").derive(master_key).hex() == stored["key_check"]
+    return master_key
+
+
+def master_keys(directory, key_file):
+    """Yields the master key, and those of first runs that were killed. It needs no backup.json."""
+    for path in directory.glob("keys/*"):
+        if hashlib.sha256(text := path.read_bytes()).hexdigest()[:16] == path.name:
+            with contextlib.suppress(Unreadable):
+                yield unwrap(text, key_file.read_bytes().rstrip(b"\r\n"))
+
+
+def content_of(directory, key_file, path):
+    sealed = path.read_bytes()
+    for master_key in master_keys(directory, key_file):
+        with contextlib.suppress(Unreadable):
+            return unseal(master_key, str(path.relative_to(directory)), sealed)
+    raise Unreadable(f"no key opens {path}")

@@ -1,0 +1,91 @@
+#include "tool/backup/key_command.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <memory>
+#include <vector>
+
+#include "backup/encryption/key_ring.h"
+#include "log/status.h"
+#include "settings/time/point_in_time.h"
+#include "tool/backup/opened_backup.h"
+#include "tool/common_flags.h"
+#include "tool/exit_code.h"
+#include "tool/flag_checks.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+absl::Status CheckFlagOfKeyAction(const BackupKeyFlags& flags, const char* action, const char* flag,
+                                  const std::string& value) {
+  if ((flags.action == action) != value.empty()) return absl::OkStatus();
+  return UsageError(absl::StrCat(flag, value.empty() ? " is required" : " is only", " for `backup key ", action, "`"));
+}
+
+void PrintListedKey(const ListedKey& key, bool is_json) {
+  const bool is_damaged = key.time < Timestamp{0};
+  if (is_json)
+    PrintJsonLine({{"type", "key"},
+                   {"id", key.id},
+                   {"added", is_damaged ? nlohmann::json() : nlohmann::json(JsonTime(key.time))},
+                   {"in_use", key.is_own},
+                   {"damaged", is_damaged}});
+  else
+    PrintTo(stdout, "{}: {}{}\n", key.id, is_damaged ? "damaged" : "added " + FormatMomentTime(key.time),
+            key.is_own ? "; the key of --key-file" : "");
+}
+
+absl::Status DoKeyAction(const BackupKeyFlags& flags, const Secret& new_key, KeyRing& keys) {
+  const bool is_json = flags.backup.format == "json";
+  if (flags.action == "list") {
+    SLIP_ASSIGN_OR_RETURN(const std::vector<ListedKey> listed, keys.List());
+    for (const ListedKey& key : listed) PrintListedKey(key, is_json);
+    return absl::OkStatus();
+  }
+  std::string id = flags.id;
+  const bool adds = flags.action == "add";
+  if (adds) {
+    SLIP_ASSIGN_OR_RETURN(id, keys.Add(new_key));
+  } else {
+    SLIP_RETURN_IF_ERROR(keys.Remove(id));
+  }
+  if (is_json)
+    PrintJsonLine({{"type", adds ? "key_added" : "key_removed"}, {"id", id}});
+  else
+    PrintTo(stdout, "{}: {}\n", id, adds ? "added" : "removed; if it has leaked, begin a new backup");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddBackupKeyFlags(CLI::App& command, BackupKeyFlags& flags) {
+  command.add_option("ACTION", flags.action, "add, list or remove")
+      ->required()
+      ->transform(OneOf({"add", "list", "remove"}));
+  AddBackupReaderFlags(command, flags.backup);
+  AddPathFlag(command, "--new-key-file", flags.new_key_file, "for add: file with the new key");
+  AddTextFlag(command, "--id", flags.id, "for remove: the key, as list names it");
+}
+
+absl::Status RunBackupKey(const BackupKeyFlags& flags) {
+  SLIP_RETURN_IF_ERROR(CheckFlagOfKeyAction(flags, "add", "--new-key-file", flags.new_key_file));
+  SLIP_RETURN_IF_ERROR(CheckFlagOfKeyAction(flags, "remove", "--id", flags.id));
+  SLIP_ASSIGN_OR_RETURN(BackupSettings settings, ReadBackupSettings(flags.backup));
+  if (settings.run.dry_run && flags.action != "list")
+    return UsageError("dry.run=true is only for `backup`; remove that setting");
+  if (settings.key_file.empty()) return UsageError("--key-file is required, with a key that the backup has");
+  SLIP_ASSIGN_OR_RETURN(const Secret key, ReadKeyFile(settings.key_file));
+  Secret new_key;
+  if (!flags.new_key_file.empty()) {
+    SLIP_ASSIGN_OR_RETURN(new_key, ReadKeyFile(flags.new_key_file));
+  }
+  settings.key_file.clear();  // KeyRing needs the objects as they are stored
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store, OpenStoreOf(settings));
+  KeyRing keys(*store, key);
+  SLIP_RETURN_IF_ERROR(WithBackupExitCode(keys.MasterKey().status(), ExitCode::kCannotStart));
+  return WithBackupExitCode(DoKeyAction(flags, new_key, keys), ExitCode::kRuntime);
+}
+
+}  // namespace slipstream
