@@ -110,8 +110,9 @@ file(GLOB records_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/records/
 file(GLOB c_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/embed/c/*.cc)
 set(elections_sources ${PROJECT_SOURCE_DIR}/controller/elections.cc ${PROJECT_SOURCE_DIR}/controller/eligible_replicas.cc
   ${PROJECT_SOURCE_DIR}/controller/replica_assignment.cc)
+set(description_sources ${PROJECT_SOURCE_DIR}/backup/source_describer.cc ${PROJECT_SOURCE_DIR}/backup/source_description.cc)
 file(GLOB command_settings_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/settings/*/*.cc)  # they need kraft/ and mirror/
-set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${c_sources} ${elections_sources})
+set(parts ${command_settings_sources} ${state_sources} ${replicas_sources} ${records_sources} ${c_sources} ${elections_sources} ${description_sources})
 
 set(SLIPSTREAM_PRECOMPILE OFF)
 if(SLIPSTREAM_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -150,10 +151,11 @@ slipstream_folder(kraft slipstream_broker)
 slipstream_folder(audit slipstream_fetcher)  # the libraries contain it, so it uses no fmt
 slipstream_folder(mirror slipstream_audit)
 slipstream_folder(link slipstream_mirror slipstream_kraft)
-slipstream_folder(backup slipstream_broker slipstream_audit)
+slipstream_library(description "${description_sources}" slipstream_broker)
+slipstream_folder(backup slipstream_description slipstream_audit)
 slipstream_folder(settings slipstream_fetcher)
 slipstream_library(command_settings "${command_settings_sources}" slipstream_settings slipstream_kraft slipstream_mirror)
-slipstream_folder(embed slipstream_settings slipstream_audit)
+slipstream_folder(embed slipstream_settings slipstream_audit slipstream_description)
 slipstream_library(embed_replicas "${replicas_sources}" slipstream_settings slipstream_broker slipstream_elections)
 slipstream_library(embed_records "${records_sources}" slipstream_log)
 foreach(library slipstream_embed slipstream_embed_replicas slipstream_embed_records)

@@ -43,6 +43,7 @@ absl::Status Follower::Engine::Start() {
 void Follower::Engine::CloseAll(const absl::Status& why) {
   if (has_started_ && !ended_) OnEnded(why);
   result_.Update(why);
+  inquiry_.reset();
   import_.reset();
   follower_.reset();  // and its threads: they use the logs
   if (logs_ != nullptr) result_.Update(logs_->Close());
@@ -53,6 +54,9 @@ absl::Status Follower::Engine::OpenAll() {
   for (const std::string& notice : settings_.notices) Tell({.text = notice});
   SLIP_ASSIGN_OR_RETURN(settings_.logs.cluster_id, FindCluster());
   SLIP_RETURN_IF_ERROR(batches_.on_batches ? OpenImport(std::move(positions)) : OpenLogs());
+  inquiry_ = std::make_unique<SourceInquiry>(control_.io(), settings_.follow.client,
+                                             import_ != nullptr ? import_->source() : follower_->source(),
+                                             [this] { return SnapshotsNow(); });
   asio::co_spawn(control_.io(), import_ != nullptr ? import_->Run() : follower_->Run(/*until_caught_up=*/false),
                  [this](std::exception_ptr thrown, absl::Status status) {
                    if (thrown) std::rethrow_exception(thrown);
@@ -95,6 +99,7 @@ absl::StatusOr<std::string> Follower::Engine::FindCluster() {
 
 void Follower::Engine::OnEnded(const absl::Status& result) {
   ended_ = true;
+  inquiry_->Close();
   result_ = result;
   const TroubleKind unnamed = absl::IsOutOfRange(result) ? TroubleKind::kGap : TroubleKind::kFailed;
   Tell({.kind = Event::Kind::kEnded,
@@ -144,7 +149,10 @@ std::vector<PartitionSnapshot> Follower::Engine::SnapshotsNow() const {
   return follower_ == nullptr ? std::vector<PartitionSnapshot>() : follower_->PartitionSnapshots();
 }
 
-void Follower::Engine::StopNow() { import_ != nullptr ? import_->Stop() : follower_->Stop(); }
+void Follower::Engine::StopNow() {
+  inquiry_->Close();
+  import_ != nullptr ? import_->Stop() : follower_->Stop();
+}
 
 absl::Status Follower::Engine::Read(const TopicPartition& partition, Offset offset, size_t bytes_max,
                                     Records& records) {
@@ -210,6 +218,17 @@ std::vector<PartitionSnapshot> Follower::Engine::Snapshots() {
   return control_.Await<All>(take).value_or(All());
 }
 
+absl::Status Follower::Engine::DescribeSource(Source& source) {
+  const std::lock_guard guard(inquiry_mutex_);
+  const auto ask = [this, &source]() -> asio::awaitable<absl::Status> {
+    if (ended_) co_return result_.ok() ? absl::CancelledError("the follower is stopped") : result_;
+    SLIP_CO_RETURN_IF_ERROR(co_await inquiry_->Ask(source));
+    source.cluster_id = logs_ != nullptr ? logs_->cluster_id() : settings_.logs.cluster_id;
+    co_return absl::OkStatus();
+  };
+  return control_.Await<absl::Status>(ask).value_or(Closed());
+}
+
 void Follower::Engine::Stop() {
   control_.Post([this] {
     if (!ended_) StopNow();
@@ -218,13 +237,11 @@ void Follower::Engine::Stop() {
 
 absl::Status Follower::Engine::Close() {
   if (callbacks_.IsCurrent()) return absl::FailedPreconditionError("on_batches and on_event may not call Close");
+  Stop();
+  { const std::lock_guard wait(inquiry_mutex_); }
   control_.Post([this] {
     closing_ = true;
-    if (ended_) {
-      control_.Stop();
-    } else {
-      StopNow();
-    }
+    if (ended_) control_.Stop();
   });
   control_.Join();
   callbacks_.Finish();

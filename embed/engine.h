@@ -6,6 +6,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "embed/control_thread.h"
 #include "embed/import/topic_import.h"
 #include "embed/log_access.h"
+#include "embed/source_inquiry.h"
 #include "fetcher/tier/local_remote_storage.h"
 #include "fetcher/topic_follower.h"
 #include "settings/follow_limits.h"
@@ -36,6 +38,7 @@ class Follower::Engine final : private LogAccess {
   absl::Status WaitUntilCaughtUp(std::chrono::milliseconds timeout);
   std::vector<PartitionSnapshot> Snapshots();
   absl::Status Read(const TopicPartition& partition, Offset offset, size_t bytes_max, Records& records);
+  absl::Status DescribeSource(Source& source);
   void Stop();
   absl::Status Close();
 
@@ -79,11 +82,13 @@ class Follower::Engine final : private LogAccess {
   // The control thread's.
   std::unique_ptr<LogManager> logs_;  // outlives the follower, whose threads use them
   std::unique_ptr<TopicFollower> follower_;
-  std::unique_ptr<TopicImport> import_;  // instead of both
+  std::unique_ptr<TopicImport> import_;     // instead of both
+  std::unique_ptr<SourceInquiry> inquiry_;  // uses the follower or the import
   uint64_t deliveries_begun_ = 0;
   bool has_started_ = false, ended_ = false, closing_ = false;
   absl::Status result_;  // of the run, then of all; for others once the thread has been joined
 
+  std::mutex inquiry_mutex_;  // held during DescribeSource, which must end before the control thread
   std::atomic<uint64_t> deliveries_ended_ = 0;
   CallbackThread callbacks_;
 };

@@ -55,6 +55,10 @@ Follower::Status Follower::Read(const Partition& partition, int64_t offset, size
       [&] { return engine_->Read(ToTopicPartition(partition), Offset{offset}, bytes_max, records); });
 }
 
+Follower::Status Follower::DescribeSource(Source& source) {
+  return WithoutExceptions([&] { return engine_->DescribeSource(source); });
+}
+
 void Follower::Stop() { engine_->Stop(); }
 
 Follower::Status Follower::Close() {

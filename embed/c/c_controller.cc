@@ -54,6 +54,17 @@ slipstream_code slipstream_controller_create(slipstream_state* state, const int3
   });
 }
 
+slipstream_code slipstream_controller_create_from_copy(slipstream_state* state, const slipstream_stored* copy,
+                                                       bool* changed, slipstream_error* error) {
+  return Replace(state, changed, error, [&](const State& now) {
+    const slipstream_stored given = ReadStruct(copy, "copy");
+    Replicas::Stored log = ReadLogs(copy, 1).at(given.broker_id);
+    log.leader_epoch = given.leader_epoch;
+    if (log.topic_id == Replicas::TopicId{}) log.topic_id = now.topic_id;
+    return controller::CreateFromCopy(log, given.broker_id, now.replicas);
+  });
+}
+
 slipstream_code slipstream_controller_set_min_isr(slipstream_state* state, int32_t min_isr, bool* changed,
                                                   slipstream_error* error) {
   return Replace(state, changed, error, [&](const State& now) {

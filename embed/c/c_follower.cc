@@ -1,8 +1,10 @@
 // The functions of slipstream/c/follower.h.
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <memory>
 #include <utility>
 
@@ -79,6 +81,50 @@ std::unique_ptr<Event> MakeDelivery(BatchDelivery taken) {
   event->shown()->delivery = &event->details;
   return event;
 }
+
+class SourceAllocation final : public Allocated<slipstream_source> {
+ public:
+  explicit SourceAllocation(Follower::Source source) : source_(std::move(source)) {
+    for (const Follower::Source::Topic& topic : source_.topics) Add(topic);
+    for (const Follower::Source::GroupOffset& committed : source_.offsets) Add(committed);
+    *shown() = {.size = sizeof(slipstream_source),
+                .cluster_id = source_.cluster_id.c_str(),
+                .topics = topic_pointers_.data(),
+                .topic_count = topic_pointers_.size(),
+                .offsets = offset_pointers_.data(),
+                .offset_count = offset_pointers_.size()};
+  }
+
+ private:
+  void Add(const Follower::Source::Topic& topic) {
+    std::string& properties = properties_.emplace_back();
+    for (const auto& [name, value] : topic.settings)
+      absl::StrAppend(&properties, name, "=",
+                      absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\n", "\\n"}, {"\r", "\\r"}}), "\n");
+    topics_.push_back({.size = sizeof(slipstream_source_topic),
+                       .partitions = topic.partitions,
+                       .name = topic.name.c_str(),
+                       .properties = properties.c_str()});
+    std::ranges::copy(topic.id, topics_.back().topic_id);
+    topic_pointers_.push_back(&topics_.back());
+  }
+  void Add(const Follower::Source::GroupOffset& committed) {
+    offsets_.push_back({.size = sizeof(slipstream_group_offset),
+                        .metadata_length = static_cast<uint32_t>(committed.metadata.size()),
+                        .group = committed.group.c_str(),
+                        .metadata = committed.metadata.c_str(),
+                        .partition = ShowPartition(committed.partition.topic, committed.partition.index),
+                        .offset = committed.offset});
+    offset_pointers_.push_back(&offsets_.back());
+  }
+
+  const Follower::Source source_;
+  std::deque<std::string> properties_;
+  std::deque<slipstream_source_topic> topics_;
+  std::deque<slipstream_group_offset> offsets_;
+  std::vector<const slipstream_source_topic*> topic_pointers_;
+  std::vector<const slipstream_group_offset*> offset_pointers_;
+};
 
 std::vector<std::string> ReadPatterns(const char* text) {
   return text == nullptr || *text == '\0' ? std::vector<std::string>() : std::vector<std::string>{text};
@@ -196,6 +242,16 @@ slipstream_code slipstream_follower_progress(slipstream_follower* follower, slip
                             .trouble = progress.trouble.data()};
     NeedOpen(follower, "follower");  // the list of a follower that was closed meanwhile is empty
     *list = owner.release()->shown();
+  });
+}
+
+slipstream_code slipstream_follower_describe_source(slipstream_follower* follower, slipstream_source** source,
+                                                    slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(source, "source");
+    Follower::Source described;
+    Check(FollowerOf(follower).DescribeSource(described));
+    *source = std::make_unique<SourceAllocation>(std::move(described)).release()->shown();
   });
 }
 

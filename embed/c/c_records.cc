@@ -1,4 +1,7 @@
 // The functions of slipstream/c/records.h.
+#include <absl/strings/str_cat.h>
+
+#include <limits>
 #include <memory>
 #include <optional>
 #include <span>
@@ -14,7 +17,8 @@ namespace slipstream::c {
 namespace {
 
 struct ReaderAllocation final : Allocated<slipstream_reader> {
-  ReaderAllocation(std::span<const std::byte> batches, int64_t from) : reader(batches, from) {}
+  ReaderAllocation(std::span<const std::byte> batches, int64_t from, std::span<const slipstream_aborted_range> aborted)
+      : reader(batches, from, aborted) {}
   RecordReader reader;
   RecordReader::Record record;
   std::vector<slipstream_header> headers;
@@ -23,6 +27,30 @@ struct ReaderAllocation final : Allocated<slipstream_reader> {
 std::optional<std::string> ReadBytes(const slipstream_bytes& bytes, const char* name) {
   if (bytes.data == nullptr && bytes.length == 0) return std::nullopt;
   return std::string(&Need(static_cast<const char*>(bytes.data), name), bytes.length);
+}
+
+std::vector<Replicas::Record> ReadRecords(const slipstream_record* records, size_t count) {
+  if (count == 0) RefuseArgument("count is 0, but a batch needs a record");
+  std::vector<Replicas::Record> all;
+  for (const slipstream_record& record : ReadStructs(records, count, "records")) {
+    all.push_back({ReadBytes(record.key, "key.data"), ReadBytes(record.value, "value.data"),
+                   record.timestamp > 0 ? record.timestamp : -1});
+    if (record.header_count > 0) Need(record.headers, "headers");
+    for (const slipstream_header& header : std::span(record.headers, record.header_count)) {
+      const char& key = Need(static_cast<const char*>(header.key.data), "headers: key.data");
+      all.back().headers.push_back(
+          {std::string(&key, header.key.length), ReadBytes(header.value, "headers: value.data")});
+    }
+  }
+  return all;
+}
+
+Replicas::BatchProducer ReadBatchProducer(const slipstream_batch_producer& producer) {
+  CheckFlags(producer.flags, SLIPSTREAM_TRANSACTIONAL, "producer");
+  if (producer.producer_epoch < 0 || producer.producer_epoch > std::numeric_limits<int16_t>::max())
+    RefuseArgument(absl::StrCat("producer: producer_epoch is ", producer.producer_epoch, ", but must be 0 to 32767"));
+  return {producer.producer_id, static_cast<int16_t>(producer.producer_epoch), producer.first_sequence,
+          (producer.flags & SLIPSTREAM_TRANSACTIONAL) != 0};
 }
 
 slipstream_bytes ShowBytes(std::optional<std::string_view> bytes) {
@@ -38,26 +66,39 @@ slipstream_code slipstream_batch_make(const slipstream_record* records, size_t c
                                       slipstream_error* error) {
   return Call(error, [&] {
     NeedResult(batch, "batch");
-    if (count == 0) RefuseArgument("count is 0, but a batch needs a record");
-    std::vector<Replicas::Record> read;
-    for (const slipstream_record& record : ReadStructs(records, count, "records")) {
-      if (record.header_count != 0) RefuseArgument("records: this function writes no headers");
-      read.push_back({ReadBytes(record.key, "key.data"), ReadBytes(record.value, "value.data"),
-                      record.timestamp > 0 ? record.timestamp : -1});
-    }
-    std::vector<std::byte> bytes = Replicas::MakeBatch(read);
+    std::vector<std::byte> bytes = Replicas::MakeBatch(ReadRecords(records, count));
     if (bytes.empty()) RefuseArgument("records: they do not fit into one batch");
+    *batch = ShowBatches(std::move(bytes), static_cast<int64_t>(count));
+  });
+}
+
+slipstream_code slipstream_batch_make_for(const slipstream_batch_producer* producer, const slipstream_record* records,
+                                          size_t count, slipstream_batches** batch, slipstream_error* error) {
+  return Call(error, [&] {
+    NeedResult(batch, "batch");
+    const Replicas::BatchProducer writer = ReadBatchProducer(ReadStruct(producer, "producer"));
+    std::vector<std::byte> bytes;
+    Check(Replicas::MakeProducerBatch(writer, ReadRecords(records, count), bytes));
     *batch = ShowBatches(std::move(bytes), static_cast<int64_t>(count));
   });
 }
 
 slipstream_code slipstream_reader_new(const void* batches, size_t length, int64_t from, slipstream_reader** reader,
                                       slipstream_error* error) {
+  return slipstream_reader_new_committed(batches, length, from, nullptr, 0, reader, error);
+}
+
+slipstream_code slipstream_reader_new_committed(const void* batches, size_t length, int64_t from,
+                                                const slipstream_aborted_range* aborted, size_t aborted_count,
+                                                slipstream_reader** reader, slipstream_error* error) {
   return Call(error, [&] {
     NeedResult(reader, "reader");
     const auto* const bytes = static_cast<const std::byte*>(batches);
     if (length > 0) Need(bytes, "batches");
-    *reader = std::make_unique<ReaderAllocation>(std::span(bytes, length), from).release()->shown();
+    if (aborted_count > 0) Need(aborted, "aborted");
+    *reader = std::make_unique<ReaderAllocation>(std::span(bytes, length), from, std::span(aborted, aborted_count))
+                  .release()
+                  ->shown();
   });
 }
 

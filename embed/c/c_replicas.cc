@@ -165,6 +165,16 @@ slipstream_code slipstream_replicas_open(const slipstream_replicas_options* opti
   });
 }
 
+slipstream_code slipstream_replicas_adopt_copy(const slipstream_replicas_options* options,
+                                               const char* source_cluster_id, slipstream_error* error) {
+  return Call(error, [&] {
+    const slipstream_replicas_options given = ReadStruct(options, "options");
+    Replicas::Options broker{.broker_id = given.broker_id, .cluster_id = ReadText(given.cluster_id, "cluster_id")};
+    for (const std::string& path : ReadList(given.log_dirs, ',')) broker.log_dirs.emplace_back(path);
+    Check(Replicas::AdoptCopy(broker, ReadText(source_cluster_id, "source_cluster_id")));
+  });
+}
+
 slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstream_error* error) {
   return Call(error, [&] {
     if (Need(replicas, "replicas").is_closed.exchange(true)) RefuseClosed();

@@ -13,7 +13,7 @@ namespace slipstream {
 namespace {
 
 // Beside those of connections and security.
-constexpr std::array<absl::string_view, 15> kPropertiesOfImport = {"accept.keys",
+constexpr std::array<absl::string_view, 16> kPropertiesOfImport = {"accept.keys",
                                                                    "bootstrap.servers",
                                                                    "bootstrap.timeout.ms",
                                                                    "client.rack",
@@ -27,7 +27,8 @@ constexpr std::array<absl::string_view, 15> kPropertiesOfImport = {"accept.keys"
                                                                    "replica.fetch.wait.max.ms",
                                                                    "replica.socket.receive.buffer.bytes",
                                                                    "throttle",
-                                                                   "topics"};
+                                                                   "topics",
+                                                                   "topics.exclude"};
 
 }  // namespace
 

@@ -27,6 +27,7 @@ class TopicImport final : private Subscription::Events {
   // That is only what the import remembers: audit() asks the source.
   bool HasReachedGoal() const;
   ImportAudit& audit() { return audit_; }
+  Subscription& source() { return source_; }
   // Describes the first open transaction that holds a partition back from its goal; "": there is none.
   std::string DescribeOpenTransaction() const;
   // Returns kOutOfRange if the goal is out of reach: after FirstGap, or if a topic was deleted before it was delivered.

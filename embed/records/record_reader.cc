@@ -3,7 +3,9 @@
 #include <absl/strings/str_cat.h>
 
 #include <exception>
+#include <utility>
 
+#include "fetcher/client/aborted_batches.h"
 #include "log/compression.h"
 #include "log/record.h"
 #include "log/record_batch.h"
@@ -27,8 +29,12 @@ class RecordReader::Engine {
  public:
   Engine(ByteSpan batches, Offset from) : batches_(batches), from_(from) {}
 
+  // REQUIRES: before Next.
+  void LeaveOut(const AbortedTransaction& transaction) { to_leave_out_.push_back(transaction); }
+
   // Returns nullptr at the end.
   absl::StatusOr<const slipstream::Record*> Next() {
+    if (!aborted_) aborted_.emplace(std::exchange(to_leave_out_, {}));
     for (;;) {
       while (records_ && records_->Next())
         if (records_->record().offset >= from_) return &records_->record();
@@ -39,7 +45,7 @@ class RecordReader::Engine {
           SLIP_RETURN_IF_ERROR(batches_.status());
           return nullptr;
         }
-      } while (batches_.batch().is_control() || batches_.batch().next_offset() <= from_);
+      } while (IsSkipped(batches_.batch()));
       const RecordBatchView batch = batches_.batch();
       if (!batch.CrcValid()) return Locate(absl::DataLossError("wrong CRC"));
       const absl::StatusOr<ByteSpan> plain = PlainRecords(batch, kPlainBytesMax, plain_);
@@ -49,14 +55,20 @@ class RecordReader::Engine {
   }
 
  private:
+  // Batches below `from_` count too: a marker there ends a transaction.
+  bool IsSkipped(const RecordBatchView& batch) {
+    return aborted_->Contains(batch) || batch.is_control() || batch.next_offset() <= from_;
+  }
   absl::Status Locate(const absl::Status& status) const {
     return Annotate(status, absl::StrCat("the batch at offset ", batches_.batch().base_offset().value));
   }
 
   BatchWalker batches_;
   const Offset from_;
-  std::optional<RecordCursor> records_;  // of the current batch
-  std::vector<std::byte> plain_;         // its records, decompressed
+  std::vector<AbortedTransaction> to_leave_out_;
+  std::optional<AbortedBatches> aborted_;  // from the first Next on
+  std::optional<RecordCursor> records_;    // of the current batch
+  std::vector<std::byte> plain_;           // its records, decompressed
 };
 
 RecordReader::RecordReader(std::span<const std::byte> batches, int64_t from) {
@@ -68,6 +80,14 @@ RecordReader::RecordReader(std::span<const std::byte> batches, int64_t from) {
 }
 
 RecordReader::~RecordReader() = default;
+
+void RecordReader::LeaveOut(int64_t producer_id, int64_t first_offset) {
+  try {
+    if (engine_ != nullptr) engine_->LeaveOut({.producer_id = producer_id, .first_offset = Offset{first_offset}});
+  } catch (const std::exception& thrown) {
+    error_ = thrown.what();
+  }
+}
 
 bool RecordReader::Next(Record& record) {
   if (engine_ == nullptr || !error_.empty()) return false;

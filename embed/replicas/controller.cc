@@ -101,6 +101,18 @@ std::optional<State> Create(const Replicas::Partition& partition, const Replicas
   return first ? std::optional(With(state, *first)) : std::nullopt;
 }
 
+std::optional<State> CreateFromCopy(const Replicas::Stored& copy, int32_t broker,
+                                    const std::vector<int32_t>& replicas) {
+  if (!Has(replicas, broker)) return std::nullopt;
+  const int32_t last_epoch = copy.epoch_starts.empty() ? -1 : copy.epoch_starts.rbegin()->first;
+  return State{.partition = copy.partition,
+               .topic_id = copy.topic_id,
+               .replicas = replicas,
+               .isr = {broker},
+               .leader = broker,
+               .leader_epoch = std::max(last_epoch, copy.leader_epoch) + 1};
+}
+
 std::optional<State> SetMinIsr(const State& state, int32_t min_isr) {
   if (state.min_isr == min_isr) return std::nullopt;
   State next = state;

@@ -10,7 +10,6 @@
 
 #include "embed/replicas/conversions.h"
 #include "embed/replicas/engine.h"
-#include "log/record_batch_writer.h"
 
 namespace slipstream {
 namespace {
@@ -231,22 +230,6 @@ Replicas::Counters Replicas::counters() const {
 
 int Replicas::event_descriptor() const { return engine_->calls().descriptor(); }
 size_t Replicas::RunCallbacks() { return engine_->calls().Run(); }
-
-std::vector<std::byte> Replicas::MakeBatch(const std::vector<Record>& records) {
-  const auto bytes = [](const std::optional<std::string>& text) -> std::optional<ByteSpan> {
-    if (!text) return std::nullopt;
-    return std::as_bytes(std::span(*text));
-  };
-  const auto now = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-  if (records.empty()) return {};
-  RecordBatchWriter writer({});
-  for (const Record& record : records)
-    writer.Append({.timestamp = Timestamp{record.timestamp < 0 ? now.count() : record.timestamp},
-                   .key = bytes(record.key),
-                   .value = bytes(record.value)});
-  absl::StatusOr<std::vector<std::byte>> batch = std::move(writer).Finish();
-  return batch.ok() ? *std::move(batch) : std::vector<std::byte>();
-}
 
 Status Replicas::Close() {
   return WithoutExceptions([&] { return engine_->Close(); });

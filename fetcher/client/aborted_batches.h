@@ -4,6 +4,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "log/record_batch.h"
@@ -15,8 +16,9 @@ namespace slipstream {
 // read_committed.
 class AbortedBatches {
  public:
-  explicit AbortedBatches(const PartitionData& data) {
-    if (data.aborted_transactions) transactions_ = *data.aborted_transactions;
+  explicit AbortedBatches(const PartitionData& data)
+      : AbortedBatches(data.aborted_transactions.value_or(std::vector<AbortedTransaction>())) {}
+  explicit AbortedBatches(std::vector<AbortedTransaction> transactions) : transactions_(std::move(transactions)) {
     std::ranges::sort(transactions_, {}, &AbortedTransaction::first_offset);
   }
 

@@ -32,6 +32,10 @@ using BrokerEpochs = std::map<int32_t, int64_t>;  // by broker id: the epoch tha
 // sync. nullopt: none is alive.
 std::optional<State> Create(const Replicas::Partition& partition, const Replicas::TopicId& topic_id,
                             const std::vector<int32_t>& replicas, const Brokers& alive);
+// Returns the first state of a partition whose log `broker` has adopted (Replicas::AdoptCopy). That broker leads, in a
+// leader epoch above those of the log, and the others join the ISR once they have copied it. `copy`: its entry in
+// Replicas::stored; set its topic_id if the source had none. nullopt: `replicas` lacks the broker.
+std::optional<State> CreateFromCopy(const Replicas::Stored& copy, int32_t broker, const std::vector<int32_t>& replicas);
 // Sets State::min_isr; without it no replica is eligible. Call it for a new partition too. To raise
 // min.insync.replicas, first call Replicas::Configure on all brokers; to lower it, first store this state.
 std::optional<State> SetMinIsr(const State& state, int32_t min_isr);

@@ -11,6 +11,7 @@
 // docs/develop/embedding.md has more.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <compare>
 #include <cstddef>
@@ -131,6 +132,27 @@ class Follower final {
     int64_t next_offset = 0;         // the offset for the next Read
   };
 
+  // What the source knows about the copied topics besides their records.
+  struct Source {
+    struct Topic {
+      std::string name;
+      std::array<uint8_t, 16> id{};  // all 0: the source is older than Kafka 2.8
+      int32_t partitions = 0;        // at the source
+      // For Replicas::Configure: its own settings, and the source's defaults that decide what it keeps and accepts.
+      // Leaves out those that Kafka does not know, and those about the source's brokers and remote storage.
+      std::map<std::string, std::string> settings;
+    };
+    struct GroupOffset {
+      std::string group;
+      Partition partition;
+      int64_t offset = 0;  // at most the end of the copy: the group would otherwise skip later records
+      std::string metadata;
+    };
+    std::string cluster_id;
+    std::vector<Topic> topics;         // by name
+    std::vector<GroupOffset> offsets;  // of the groups that this client may describe, by group and partition
+  };
+
   // Finds the cluster, opens the log dirs, begins to copy and returns. If no broker responds, returns an error after
   // bootstrap.timeout.ms. Does not change log dirs that belong to another cluster.
   static Status Start(const Options& options, std::unique_ptr<Follower>& follower);
@@ -153,6 +175,10 @@ class Follower final {
   // `bytes_max`, but always at least one batch. Returns no batches if there are no newer records yet. `records` can be
   // reused: its memory is kept. kOutOfRange: `offset` is before the log start or beyond the log end.
   Status Read(const Partition& partition, int64_t offset, size_t bytes_max, Records& records) const;
+
+  // Asks the source now, so call it before Stop. The client needs DESCRIBE_CONFIGS for the topics. kUnavailable: a
+  // broker or a coordinator does not respond; try again. kOutOfRange: a gap has stopped a partition.
+  Status DescribeSource(Source& source);
 
   // Ends copying, but does not wait for that. The copy can be read until Close.
   void Stop();

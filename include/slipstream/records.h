@@ -32,20 +32,28 @@ class RecordReader final {
     std::vector<Header> headers;
   };
 
-  // Begins with the record at offset `from`, or the first one above it. `batches` must outlive the reader.
+  // Begins with the record at offset `from`, or the first one above it. `batches` must outlive the reader. Records of
+  // aborted transactions are returned like others.
   explicit RecordReader(std::span<const std::byte> batches, int64_t from = 0);
+  // Also leaves out the records of aborted transactions. `aborted`: Fetched::aborted of the Read with read_committed
+  // that returned the batches, or other ranges with a producer_id and a first_offset.
+  template <class Ranges>
+  RecordReader(std::span<const std::byte> batches, int64_t from, const Ranges& aborted) : RecordReader(batches, from) {
+    for (const auto& range : aborted) LeaveOut(range.producer_id, range.first_offset);
+  }
   ~RecordReader();
   RecordReader(const RecordReader&) = delete;
   RecordReader& operator=(const RecordReader&) = delete;
 
   // Reads the next record. Keys, values and headers are valid until the next call. Decompresses batches, and skips the
-  // markers that end transactions; records of aborted transactions are returned like others. Returns false at the end,
-  // and if the bytes are corrupt: error() then says so.
+  // markers that end transactions. Returns false at the end, and if the bytes are corrupt: error() then says so.
   bool Next(Record& record);
   const std::string& error() const { return error_; }  // one line, which names the offset; empty: there was none
 
  private:
   class Engine;
+  void LeaveOut(int64_t producer_id, int64_t first_offset);
+
   std::unique_ptr<Engine> engine_;
   std::string error_;
 };

@@ -25,6 +25,10 @@ class Replicas final : public ReplicasOptions {
  public:
   // Opens the log dirs and listens. Leads and follows nothing before Become.
   static Status Open(const Options& options, std::unique_ptr<Replicas>& replicas);
+  // Gives log dirs that a Follower or `slipstream follow` has filled to the broker and cluster of `options`, so that
+  // Open accepts them. Changes no record, and may be repeated after a crash. kRefused: a log dir is in use, or belongs
+  // to neither that broker nor the source; nothing has changed. kNotFound: none of them holds a copy.
+  static Status AdoptCopy(const Options& options, const std::string& source_cluster_id);
   ~Replicas();  // calls Close, if that was not called
   Replicas(const Replicas&) = delete;
   Replicas& operator=(const Replicas&) = delete;
@@ -66,6 +70,10 @@ class Replicas final : public ReplicasOptions {
               std::function<void(const Status& status, int64_t offset)> done);
   // Returns a batch for Append with records of the broker's own. Without records it is empty, and Append refuses it.
   static std::vector<std::byte> MakeBatch(const std::vector<Record>& records);
+  // Makes a batch as an idempotent or transactional producer sends it. kInvalidArgument: there are no records, or a
+  // number of the producer is below 0.
+  static Status MakeProducerBatch(const BatchProducer& producer, const std::vector<Record>& records,
+                                  std::vector<std::byte>& batch);
 
   // Lets the Append of a TransactionCheck go on. `kafka_error`: the coordinator's, as in AddPartitionsToTxn; 0: the
   // partition is part of the open transaction. An answer after the timeout is ignored.

@@ -20,6 +20,7 @@ static_assert(kHasLayout<slipstream_replicas_options, 48> && kHasLayout<slipstre
 static_assert(kHasLayout<slipstream_append_request, 288> && kHasLayout<slipstream_marker_request, 296>);
 static_assert(kHasLayout<slipstream_read_request, 304> && kHasLayout<slipstream_offset_request, 280>);
 static_assert(kHasLayout<slipstream_listed_offset, 24> && kHasLayout<slipstream_record, 64>);
+static_assert(kHasLayout<slipstream_batch_producer, 24>);
 
 // Calls the function once for each pointer, with NULL in its place. `optional`: a bit for each that may be NULL.
 template <class... Parameters>
@@ -88,6 +89,7 @@ void ForEachCallOf(slipstream_follower* handle, const Visit& visit) {
   slipstream_event* event = nullptr;
   slipstream_batches* batches = nullptr;
   slipstream_progress_list* list = nullptr;
+  slipstream_source* source = nullptr;
   size_t count = 0;
   int descriptor = 0;
   VISIT(0, slipstream_follower_poll, handle, &event, 1, 0, &count);
@@ -95,6 +97,7 @@ void ForEachCallOf(slipstream_follower* handle, const Visit& visit) {
   VISIT(0, slipstream_follower_wait_until_caught_up, handle, 0);
   VISIT(0, slipstream_follower_read, handle, &kOrders, 0, 1, &batches);
   VISIT(0, slipstream_follower_progress, handle, &list);
+  VISIT(0, slipstream_follower_describe_source, handle, &source);
   VISIT(0, slipstream_follower_stop, handle);
   VISIT(0, slipstream_follower_close, handle);
 }
@@ -140,6 +143,8 @@ TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
   const slipstream_isr_change change = {.size = sizeof change};
   const slipstream_stored log = {.size = sizeof log};
   const slipstream_record record = {.size = sizeof record};
+  const slipstream_batch_producer producer = {.size = sizeof producer};
+  const slipstream_aborted_range aborted = {};
   const slipstream_replicas_options of_replicas = {.size = sizeof of_replicas};
   const slipstream_follower_options of_follower = {.size = sizeof of_follower};
   const int32_t alive[] = {1};
@@ -164,7 +169,11 @@ TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
   VISIT(1 << 4, slipstream_controller_move_leader, &state, 1, alive, 1, &flag);
   VISIT(1 << 4, slipstream_controller_reassign, &state, &ids, alive, 1, &flag);
   VISIT(0, slipstream_batch_make, &record, 1, &batches);
+  VISIT(0, slipstream_batch_make_for, &producer, &record, 1, &batches);
   VISIT(0, slipstream_reader_new, "batch", 5, 0, &reader);
+  VISIT(0, slipstream_reader_new_committed, "batch", 5, 0, &aborted, 1, &reader);
+  VISIT(1 << 2, slipstream_controller_create_from_copy, &state, &log, &flag);
+  VISIT(0, slipstream_replicas_adopt_copy, &of_replicas, "source");
   MUST(slipstream_reader_new(nullptr, 0, 0, &reader, &error));
   VISIT(0, slipstream_reader_next, reader, &next);
   slipstream_free(reader);

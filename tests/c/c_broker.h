@@ -59,12 +59,14 @@ class Directory {
   std::string path_;
 };
 
-inline Bytes BatchOf(const std::vector<std::string>& values) {
+// `producer`: nullptr for none.
+inline Bytes BatchOf(const std::vector<std::string>& values, const slipstream_batch_producer* producer = nullptr) {
   std::vector<slipstream_record> records;
   for (const std::string& value : values)
     records.push_back({.size = sizeof(slipstream_record), .value = {value.data(), value.size()}});
   slipstream_batches* made = nullptr;
-  MUST(slipstream_batch_make(records.data(), records.size(), &made, &error));
+  MUST(producer == nullptr ? slipstream_batch_make(records.data(), records.size(), &made, &error)
+                           : slipstream_batch_make_for(producer, records.data(), records.size(), &made, &error));
   const Owned<slipstream_batches> batch(made);
   return {batch->bytes, batch->bytes + batch->length};
 }
@@ -87,10 +89,8 @@ inline Bytes InTransaction(Bytes batch, int64_t producer, int32_t sequence) {
   return batch;
 }
 
-// Returns the values of all records, one after the other.
-inline std::string ValuesOf(const uint8_t* batches, size_t length) {
-  slipstream_reader* made = nullptr;
-  MUST(slipstream_reader_new(batches, length, 0, &made, &error));
+// Returns the values of all records, one after the other. Frees the reader.
+inline std::string ValuesOf(slipstream_reader* made) {
   const Owned<slipstream_reader> reader(made);
   for (std::string values;;) {
     const slipstream_record* record = nullptr;
@@ -98,6 +98,17 @@ inline std::string ValuesOf(const uint8_t* batches, size_t length) {
     if (record == nullptr) return values;
     values.append(static_cast<const char*>(record->value.data), record->value.length);
   }
+}
+inline std::string ValuesOf(const uint8_t* batches, size_t length) {
+  slipstream_reader* made = nullptr;
+  MUST(slipstream_reader_new(batches, length, 0, &made, &error));
+  return ValuesOf(made);
+}
+inline std::string CommittedValuesOf(const slipstream_fetched& fetched) {
+  slipstream_reader* made = nullptr;
+  MUST(slipstream_reader_new_committed(fetched.batches, fetched.length, 0, fetched.aborted, fetched.aborted_count,
+                                       &made, &error));
+  return ValuesOf(made);
 }
 
 // Broker 1 leads.
@@ -112,17 +123,19 @@ inline slipstream_state StateOf(const slipstream_ids& replicas, const slipstream
 
 class Broker {
  public:
-  explicit Broker(int32_t id = 1, uint32_t flags = SLIPSTREAM_WITH_TRANSACTIONS, const char* properties = nullptr) {
-    const slipstream_replicas_options options = {.size = sizeof options,
-                                                 .flags = flags,
-                                                 .broker_id = id,
-                                                 .cluster_id = "c-tests",
-                                                 .log_dirs = directory_.path(),
-                                                 .listen = "127.0.0.1:0",
-                                                 .properties = properties};
+  explicit Broker(int32_t id = 1, uint32_t flags = SLIPSTREAM_WITH_TRANSACTIONS, const char* properties = nullptr)
+      : Broker(slipstream_replicas_options{.size = sizeof(slipstream_replicas_options),
+                                           .flags = flags,
+                                           .broker_id = id,
+                                           .cluster_id = "c-tests",
+                                           .listen = "127.0.0.1:0",
+                                           .properties = properties}) {}
+  // Without log_dirs it gets one of its own.
+  explicit Broker(slipstream_replicas_options options) {
+    if (options.log_dirs == nullptr) options.log_dirs = directory_.path();
     MUST(slipstream_replicas_open(&options, &handle, &error));
     MUST(slipstream_replicas_address(handle, &address, &error));
-    MUST(slipstream_replicas_set_broker(handle, id, address, &error));
+    MUST(slipstream_replicas_set_broker(handle, options.broker_id, address, &error));
   }
   ~Broker() { slipstream_replicas_free(handle); }
 

@@ -1,5 +1,5 @@
-// The port that a broker on the C interface would offer to clients. It responds to ApiVersions and Metadata, which are
-// the embedder's job, and passes other requests to the broker's replication port. The broker leads orders-0.
+// The port that a broker on the C interface would offer to clients. It responds to what is the embedder's job, and
+// passes other requests to the broker's replication port. The broker leads orders-0, and coordinates one group.
 #pragma once
 
 #include <arpa/inet.h>
@@ -7,11 +7,13 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 namespace slipstream::c_test {
@@ -40,8 +42,20 @@ class ClientPort {
 
   const char* address() const { return address_.c_str(); }
 
+  std::atomic<size_t> committed_offset = 0, settings_error = 0, settings_requests = 0;
+  std::atomic<bool> holds_settings_back = false;
+
  private:
-  enum Api { kFetch = 1, kListOffsets = 2, kMetadata = 3, kApiVersions = 18, kOffsetForLeaderEpoch = 23 };
+  enum Api {
+    kFetch = 1,
+    kListOffsets = 2,
+    kMetadata = 3,
+    kOffsetFetch = 9,
+    kListGroups = 16,
+    kApiVersions = 18,
+    kOffsetForLeaderEpoch = 23,
+    kDescribeConfigs = 32
+  };
 
   static sockaddr_in Loopback(uint16_t port) {
     return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
@@ -65,11 +79,14 @@ class ClientPort {
 
   // In version 0. A newer request gets UNSUPPORTED_VERSION with it.
   static std::string ApiVersions(int version) {
-    constexpr std::array<std::array<size_t, 3>, 5> kOffered = {{{kFetch, 4, 12},
+    constexpr std::array<std::array<size_t, 3>, 8> kOffered = {{{kFetch, 4, 12},
                                                                 {kListOffsets, 2, 5},
                                                                 {kMetadata, 7, 7},
+                                                                {kOffsetFetch, 2, 2},
+                                                                {kListGroups, 0, 0},
                                                                 {kApiVersions, 0, 0},
-                                                                {kOffsetForLeaderEpoch, 2, 3}}};
+                                                                {kOffsetForLeaderEpoch, 2, 3},
+                                                                {kDescribeConfigs, 1, 1}}};
     std::string response = Int16(version == 0 ? 0 : 35) + Int32(kOffered.size());
     for (const auto& [api, oldest, newest] : kOffered) response += Int16(api) + Int16(oldest) + Int16(newest);
     return response;
@@ -81,6 +98,24 @@ class ClientPort {
     const std::string replicas = one_entry + broker;
     const std::string partitions = one_entry + no_error + zero + broker + zero + replicas + replicas + zero;
     return zero + brokers + Text("c-tests") + broker + one_entry + no_error + Text("orders") + '\0' + partitions;
+  }
+  // In version 1.
+  std::string DescribeConfigs() const {
+    const std::string of_topic = {'\0', '\1', '\0'}, no_synonyms = Int32(0);  // not read-only, not sensitive
+    std::string response = Int32(0) + Int32(1) + Int16(settings_error) + Text("") + '\2' + Text("orders") + Int32(4);
+    for (const auto& [name, value] : {std::pair("max.message.bytes", "500"),
+                                      {"retention.ms", "604800000"},
+                                      {"remote.storage.enable", "true"},
+                                      {"vendor.tiering", "on"}})
+      response.append(Text(name)).append(Text(value)).append(of_topic).append(no_synonyms);
+    return response;
+  }
+  // In version 0.
+  static std::string ListGroups() { return Int16(0) + Int32(1) + Text("billing") + Text("consumer"); }
+  // In version 2. The group also reads a topic that nobody copies.
+  std::string OffsetFetch() const {
+    const std::string partitions = Int32(1) + Int32(0) + Int32(0) + Int32(committed_offset) + Text("note") + Int16(0);
+    return Int32(2) + Text("orders") + partitions + Text("other") + partitions + Int16(0);
   }
 
   void Accept() {
@@ -94,7 +129,7 @@ class ClientPort {
       });
     }
   }
-  void Serve(int client, int broker) const {
+  void Serve(int client, int broker) {
     while (const std::optional<std::string> request = Receive(client)) {
       const char api = request->at(1), version = request->at(3);
       std::optional<std::string> response = request->substr(4, 4);  // the correlation id
@@ -102,6 +137,14 @@ class ClientPort {
         *response += ApiVersions(version);
       } else if (api == kMetadata) {
         *response += Metadata();
+      } else if (api == kDescribeConfigs) {
+        ++settings_requests;
+        if (holds_settings_back) continue;
+        *response += DescribeConfigs();
+      } else if (api == kListGroups) {
+        *response += ListGroups();
+      } else if (api == kOffsetFetch) {
+        *response += OffsetFetch();
       } else {
         response = Send(broker, *request) ? Receive(broker) : std::nullopt;
       }

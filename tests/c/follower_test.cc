@@ -175,7 +175,7 @@ TEST_F(CFollower, WrongOptionsAreNamed) {
   EXPECT_ERROR(Start({.log_dirs = directory_.path(), .positions = "orders-0 offset=1"}), SLIPSTREAM_INVALID_ARGUMENT,
                "positions");
   EXPECT_ERROR(Start({.properties = "replica.id=2"}), SLIPSTREAM_INVALID_ARGUMENT, "replica.id");
-  MUST(Start({.properties = "log.segment.bytes=10MiB\nthrottle=1MB/s\nclient.id=me"}));
+  MUST(Start({.properties = "log.segment.bytes=10MiB\nthrottle=1MB/s\nclient.id=me\ntopics.exclude=logs"}));
   EXPECT_THAT(Next(SLIPSTREAM_EVENT_NOTICE)->message, ::testing::EndsWith("without log dirs: segment.bytes"));
 }
 

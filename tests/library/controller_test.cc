@@ -37,6 +37,15 @@ TEST(ControllerTest, TheFirstLivingReplicaLeadsANewPartition) {
   EXPECT_EQ(Print(Create({"orders", 0}, {1}, {3}, {1, 2})), "nothing");
 }
 
+TEST(ControllerTest, OnlyTheBrokerWithTheCopyIsInSync) {
+  Replicas::Stored copy{.partition = {"orders", 0}, .topic_id = {1}};
+  EXPECT_EQ(Print(CreateFromCopy(copy, 2, {3, 1, 2})), "2 / 2 / 312, 0, 0");
+  copy.leader_epoch = 4;
+  copy.epoch_starts = {{4, 0}, {6, 10}};
+  EXPECT_EQ(Print(CreateFromCopy(copy, 2, {3, 1, 2})), "2 / 2 / 312, 7, 0");
+  EXPECT_EQ(Print(CreateFromCopy(copy, 2, {3, 1})), "nothing");
+}
+
 TEST(ControllerTest, SpreadsReplicas) {
   EXPECT_THAT(SpreadReplicas({1, 2, 3}, 3, 2), ElementsAre(Ids{2, 3}, Ids{3, 1}, Ids{1, 2}));
   EXPECT_THAT(SpreadReplicas({1, 2}, 3, 3), IsEmpty());

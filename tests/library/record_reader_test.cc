@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "log/record_batch_writer.h"
+#include "slipstream/replicas.h"
 
 namespace slipstream {
 namespace {
@@ -80,6 +81,43 @@ TEST(RecordReaderTest, SkipsMarkersOfTransactions) {
   const std::vector<std::byte> batches = Join({BatchAt(0, {"a"}), marker, BatchAt(2, {"b"})});
   RecordReader reader(batches);
   EXPECT_THAT(ReadAll(reader), ElementsAre("0:a", "2:b"));
+}
+
+TEST(RecordReaderTest, LeavesOutAbortedRecordsWhereverItBegins) {
+  const auto in_transaction = [](int64_t offset, int64_t producer, const char* value) {
+    std::vector<std::byte> batch;
+    EXPECT_TRUE(
+        Replicas::MakeProducerBatch({.id = producer, .is_transactional = true}, {{.value = value}}, batch).ok());
+    StampBaseOffset(batch, Offset{offset});
+    return batch;
+  };
+  const auto marker = [](int64_t offset, int64_t producer, ControlType type) {
+    return BuildEndTransactionMarker({.base_offset = {offset}, .producer_id = producer, .producer_epoch = 0}, type, 0,
+                                     Timestamp{1000});
+  };
+  const std::vector<std::byte> batches =
+      Join({in_transaction(0, 1, "X"), in_transaction(1, 2, "a"), marker(2, 1, ControlType::kAbort),
+            in_transaction(3, 1, "b"), marker(4, 2, ControlType::kCommit), marker(5, 1, ControlType::kCommit),
+            in_transaction(6, 2, "Y"), BatchAt(7, {"c"}), in_transaction(8, 2, "Z")});
+  const std::vector<Replicas::AbortedRange> aborted = {{2, 6}, {1, 0}};
+  for (int64_t from = 0; from <= 9; ++from) {
+    std::vector<std::string> expected = {"1:a", "3:b", "7:c"};
+    std::erase_if(expected, [from](const std::string& record) { return std::stoi(record) < from; });
+    RecordReader reader(batches, from, aborted);
+    EXPECT_EQ(ReadAll(reader), expected) << from;
+  }
+}
+
+TEST(RecordReaderTest, ReadsTheHeadersOfMakeBatch) {
+  const Replicas::Record written = {.key = "k", .headers = {{"trace", "1"}}};
+  const auto& [key, value, timestamp] = written;  // the fields of the first release
+  const std::vector<std::byte> batch = Replicas::MakeBatch({written});
+  RecordReader reader(batch);
+  RecordReader::Record record;
+  ASSERT_TRUE(reader.Next(record));
+  EXPECT_EQ(record.key, key);
+  ASSERT_EQ(record.headers.size(), 1U);
+  EXPECT_EQ(record.headers[0].value, "1");
 }
 
 TEST(RecordReaderTest, EndsAtCorruptBytesAndNamesTheOffset) {

@@ -16,6 +16,10 @@ extern "C" {
 // Takes a state with size, partition, topic_id and replicas, and fills in the rest. Not changed: no replica is alive.
 slipstream_code slipstream_controller_create(slipstream_state* state, const int32_t* alive, size_t alive_count,
                                              bool* changed, slipstream_error* error);
+// Takes a state with size and replicas, and fills in the rest from `copy`. It keeps its topic_id if the copy has none.
+// Not changed: the copy's broker is no replica.
+slipstream_code slipstream_controller_create_from_copy(slipstream_state* state, const slipstream_stored* copy,
+                                                       bool* changed, slipstream_error* error);
 slipstream_code slipstream_controller_set_min_isr(slipstream_state* state, int32_t min_isr, bool* changed,
                                                   slipstream_error* error);
 // Fills in `replicas`, which has room for `partitions`. SLIPSTREAM_INVALID_ARGUMENT: fewer brokers than `factor`.

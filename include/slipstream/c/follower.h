@@ -83,6 +83,35 @@ typedef struct slipstream_progress_list {
 slipstream_code slipstream_follower_progress(slipstream_follower* follower, slipstream_progress_list** list,
                                              slipstream_error* error);
 
+// What the source knows about the copied topics besides their records. Texts end with NUL.
+typedef struct slipstream_source_topic {
+  uint32_t size;
+  int32_t partitions;
+  const char* name;
+  uint8_t topic_id[16];    // all 0: the source is older than Kafka 2.8
+  const char* properties;  // its settings, for slipstream_replicas_configure
+} slipstream_source_topic;
+typedef struct slipstream_group_offset {
+  uint32_t size;
+  uint32_t metadata_length;
+  const char* group;
+  const char* metadata;
+  slipstream_partition partition;
+  int64_t offset;  // at most the end of the copy
+} slipstream_group_offset;
+typedef struct slipstream_source {
+  uint32_t size;
+  uint32_t reserved;
+  const char* cluster_id;
+  const slipstream_source_topic* const* topics;
+  size_t topic_count;
+  const slipstream_group_offset* const* offsets;
+  size_t offset_count;
+} slipstream_source;
+// Asks the source now, and waits for its responses. slipstream_free ends the result.
+slipstream_code slipstream_follower_describe_source(slipstream_follower* follower, slipstream_source** source,
+                                                    slipstream_error* error);
+
 #ifdef __cplusplus
 }
 #endif

@@ -29,6 +29,9 @@ typedef struct slipstream_replicas_options {
 
 slipstream_code slipstream_replicas_open(const slipstream_replicas_options* options, slipstream_replicas** replicas,
                                          slipstream_error* error);
+// Gives the log dirs of a copy to the broker of `options`, before slipstream_replicas_open.
+slipstream_code slipstream_replicas_adopt_copy(const slipstream_replicas_options* options,
+                                               const char* source_cluster_id, slipstream_error* error);
 // Stops leading and following, and closes the logs. Each request that waits gets its event. All later calls return
 // SLIPSTREAM_CLOSED; poll does so once it has returned the events that are left.
 slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstream_error* error);

@@ -18,6 +18,11 @@ struct BoundFields<ReplicasOptions::Event> {
   static constexpr std::tuple kAll{&S::severity, &S::text, &S::partitions, &S::offsets};
 };
 template <>
+struct BoundFields<ReplicasRequests::Record> {
+  using S = ReplicasRequests::Record;
+  static constexpr std::tuple kAll{&S::key, &S::value, &S::timestamp};
+};
+template <>
 struct BoundFields<ReplicasStates::State> {
   using S = ReplicasStates::State;
   static constexpr std::tuple kAll{&S::partition, &S::topic_id,     &S::replicas,       &S::isr,

@@ -42,8 +42,19 @@ struct ReplicasRequests : ReplicasStates {
     std::vector<int32_t> invalid_records = {};  // the indexes of the records for which the batch was refused
   };
   struct Record {  // for MakeBatch
+    struct Header {
+      std::string key;
+      std::optional<std::string> value = {};
+    };
     std::optional<std::string> key = {}, value = {};
     int64_t timestamp = -1;  // milliseconds since 1970; -1: now
+    std::vector<Header> headers = {};
+  };
+  struct BatchProducer {  // for MakeProducerBatch
+    int64_t id = -1;
+    int16_t epoch = 0;
+    int32_t first_sequence = 0;  // counts the producer's records in this partition and epoch, from 0
+    bool is_transactional = false;
   };
 
   // Fetch.
