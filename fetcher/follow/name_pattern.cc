@@ -106,6 +106,13 @@ std::shared_ptr<const pcre2_code> CompileCode(const std::string& text, uint32_t 
   return {code, [](const pcre2_code* unused) { pcre2_code_free(const_cast<pcre2_code*>(unused)); }};
 }
 
+// Returns true if every match of `code` is longer than `name`. That costs far less than trying to match.
+bool IsTooShort(absl::string_view name, const pcre2_code& code) {
+  uint32_t length_min = 0;
+  pcre2_pattern_info(&code, PCRE2_INFO_MINLENGTH, &length_min);
+  return name.size() < length_min;
+}
+
 absl::Status TakesTooLong(absl::string_view pattern, absl::string_view name) {
   return absl::ResourceExhaustedError(absl::StrCat("the pattern '", pattern, "' takes too long to match with '", name,
                                                    "'; write it with fewer repeated groups"));
@@ -166,6 +173,7 @@ absl::Status NamePattern::Compile(const std::string& expression) {
 }
 
 absl::StatusOr<bool> NamePattern::Matches(absl::string_view name) const {
+  if (std::ranges::all_of(codes_, [name](const auto& code) { return IsTooShort(name, *code); })) return false;
   const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> data(pcre2_match_data_create(1, nullptr),
                                                                                  &pcre2_match_data_free);
   const std::unique_ptr<pcre2_match_context, decltype(&pcre2_match_context_free)> limits(
