@@ -12,6 +12,7 @@ from wire_client import Refused
 # A cluster cannot do it now, or a file went away while it was read. The helpers of other tests end their waits with AssertionError.
 PASSING = (Refused, OSError, struct.error, AssertionError)
 END_SECONDS_MAX = 10
+REST_PER_CPU_SECOND = 8  # after a look that has found something. Reading a copy is costly
 Result = TypeVar("Result")
 
 
@@ -75,7 +76,8 @@ class Watch:
         """Has no limit, since the threads' own waits have one."""
         for thread in threads:
             while thread.is_alive():
-                self.sleep(0.05)
+                self.sleep(0)
+                thread.join(0.25)
         self.sleep(0)
 
     def sleep(self, seconds: float) -> None:
@@ -102,7 +104,7 @@ class Watch:
         """Waits until there are no findings. The last look begins after the deadline, so a slow look is no failure."""
         deadline = time.monotonic() + self.patience_seconds
         while True:
-            began = time.monotonic()
+            began, cpu_before = time.monotonic(), time.thread_time()
             try:
                 found = list(findings())
             except PASSING as error:
@@ -111,7 +113,7 @@ class Watch:
                 return
             if began > deadline:
                 self.require(rule, f"{what}, after {self.patience_seconds:.0f} s", found)
-            self.sleep(step)
+            self.sleep(max(step, (time.thread_time() - cpu_before) * REST_PER_CPU_SECOND))
 
     def persist(self, what: str, action: Callable[[], Result]) -> Result:
         """Repeats the action until the cluster does it."""

@@ -180,7 +180,8 @@ class Applications:
                         started[topic] = self._watch.spawn(functools.partial(keep_working, writer))
                 if is_last:
                     return self._watch.join(started.values())
-                self._watch.sleep(0.1)
+                ends.wait(0.5)
+                self._watch.sleep(0)
 
         # A producer that moves needs a new transactional id: see "Producer ids" in docs/reference/link.md.
         producer, chosen, ends = f"producer{next(self._sessions)}", set(topics or ()), threading.Event()
