@@ -82,8 +82,9 @@ asio::awaitable<absl::Status> TopicPlacement::CreatePartitions(const MirroredTop
       topic.assignments->push_back({ReplicasOfCopy(placer, {to, number}, {}, first->replicas.size() - 1)});
   }
   SLIP_CO_ASSIGN_OR_RETURN(const auto results, co_await target_.CreatePartitions(std::move(wanted)));
+  // INVALID_PARTITIONS: the topic has them, and the image does not show that yet.
   for (const CreatePartitionsTopicResult& result : results)
-    if (result.error_code != KafkaError::kNone)
+    if (result.error_code != KafkaError::kNone && result.error_code != KafkaError::kInvalidPartitions)
       NoteRefusal("add partitions to topic", result.name, result.error_code, result.error_message);
   co_return absl::OkStatus();
 }

@@ -17,6 +17,8 @@ namespace slipstream {
 namespace {
 
 constexpr size_t kTopicsNamed = 3;
+// The controller knows new partitions before the broker that gives the metadata.
+constexpr std::chrono::seconds kMetadataLagMax{60};
 
 TopicFilter FilterOf(const MirrorConfig& config) { return {config.topics, config.exclude}; }
 
@@ -135,11 +137,15 @@ asio::awaitable<absl::StatusOr<bool>> TopicSync::AddPartitions(const MirroredTop
       changed = true;
       refused_.erase(result.name);
       notice_({.text = absl::StrCat("added partitions to topic ", result.name, " at the target")});
-    } else if (result.error_code == KafkaError::kInvalidPartitions && maybe_grown_.insert(result.name).second) {
-      changed = true;  // another mirror of the group was faster
-    } else {
-      Refused(result.name, "to add partitions to topic", result.error_code, result.error_message);
+      continue;
     }
+    if (result.error_code == KafkaError::kInvalidPartitions) {  // another mirror or an earlier try may have added them
+      const auto now = std::chrono::steady_clock::now();
+      const auto [since, is_first] = maybe_grown_.try_emplace(result.name, now);
+      changed = changed || is_first;
+      if (now - since->second < kMetadataLagMax) continue;
+    }
+    Refused(result.name, "to add partitions to topic", result.error_code, result.error_message);
   }
   co_return changed;
 }

@@ -1,6 +1,7 @@
 // Creates topics at the target, with the partitions and settings that they have at the source.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
@@ -61,7 +62,8 @@ class TopicSync {
   Admin& target_;
   const std::function<void(const FollowNotice&)>& notice_;
   std::map<std::string, CopiedSettings> created_;  // topics of the target
-  std::set<std::string> maybe_grown_;              // the target says that these have their partitions already
+  // Since when the target says that these have their partitions already.
+  std::map<std::string, std::chrono::steady_clock::time_point> maybe_grown_;
   std::optional<DescribedSettings> defaults_while_throttled_;  // of new topics at the target
   // What was reported, by the target's names.
   std::map<std::string, absl::Status> refused_;
