@@ -8,6 +8,7 @@
 #include "backup/write/backup_audit.h"
 #include "backup/write/lost_ranges.h"
 #include "backup/write/moment_taker.h"
+#include "backup/write/scrub.h"
 #include "backup/write/take_over.h"
 #include "log/on_pool.h"
 
@@ -26,6 +27,7 @@ constexpr int kIntervalsBeforeFirstPrune = 10;
 // Retention at the source may overtake the first copy. The next moment then begins later, and is whole.
 constexpr int64_t kTriesForWholeMoment = 3;
 constexpr int kFinalAuditsMax = 3;
+constexpr int kSharesPerScrubMin = 4;
 
 }  // namespace
 
@@ -42,9 +44,10 @@ struct Backup::Parts {
         copier(spool, backup.reporter_, backup.store_),
         source(backup.source_tasks_, backup.config_, backup.source_, catalog.head(),
                {spool, copier, backup.reporter_, backup.store_, backup.pool_.get()}),
-        moments(backup.source_tasks_, backup.config_, source, spool, copier, catalog),
+        moments(backup.source_tasks_, backup.config_, source, {spool, copier, backup.reporter_}, catalog),
         audit(backup.audit_tasks_, backup.config_, backup.source_, source,
-              {backup.store_, backup.pool_.get(), uploader}, backup.notice_) {}
+              {backup.store_, backup.pool_.get(), uploader}, backup.notice_),
+        scrub(backup.config_, catalog.head().scrub) {}
 
   Catalog catalog;  // the uploader's, once it runs
   Uploader uploader;
@@ -53,6 +56,7 @@ struct Backup::Parts {
   SourceTopics source;
   MomentTaker moments;
   BackupAudit audit;
+  Scrub scrub;
 };
 
 Backup::Backup(asio::io_context& io, BackupConfig config, ObjectStore& store, std::atomic<bool>& abort,
@@ -94,7 +98,8 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   }
   TaskGroup store_tasks(io_);
   store_tasks.Spawn(parts_->uploader.Run());
-  if (until_caught_up && !partitions().empty()) co_await Heal(config_.rechecks);
+  const bool is_new = partitions().empty() && !parts_->uploader.newest_moment();
+  if (until_caught_up && !is_new) co_await Heal(/*reads_records=*/true);
   store_tasks.Spawn(PruneRegularly());
   const auto audit = [this] { return parts_->audit.AuditRunning([this] { return Heal(/*reads_records=*/false); }); };
   if (!until_caught_up) store_tasks.Spawn(audit_watch_.Run(audit, AuditRefreshOf(config_)));
@@ -104,6 +109,7 @@ asio::awaitable<absl::Status> Backup::Run(bool until_caught_up) {
   result = co_await Watch();
 
   if (!parts_->uploader.failure().ok()) abort_ = true;
+  parts_->scrub.Stop();
   source_tasks_.Cancel();
   co_await source_tasks_.WaitForAll();
   reporter_.Flush();
@@ -129,6 +135,7 @@ void Backup::Stop() {
     return;
   }
   audit_tasks_.Cancel();
+  parts_->scrub.Stop();
   abort_timer_.expires_after(kTimeToStop);
   abort_timer_.async_wait([this](const boost::system::error_code& error) { abort_ = abort_ || !error; });
   parts_->moments.TakeSoon();
@@ -231,18 +238,20 @@ void Backup::ReportTroubles() {
 std::optional<absl::Status> Backup::OutcomeOfCatchUp() {
   MomentTaker& moments = parts_->moments;
   const int64_t stored = parts_->uploader.moments_stored();
-  const MomentSummary* const newest =
-      stored > moments_before_loss_ ? &parts_->uploader.newest_moment()->summary : nullptr;
+  const int64_t passed = std::max(moments_before_loss_, moments.sealed_to_last_marks());
+  const MomentSummary* const newest = stored > passed ? &parts_->uploader.newest_moment()->summary : nullptr;
   if (newest != nullptr && newest->partitions_lacking == 0 && !newest->groups_are_old) {
     const bool has_gap = !config_.accepts_gaps && (!parts_->source.loss().ok() || parts_->copier.totals().gaps > 0);
     caught_up_ = has_gap || !recheck_.ok();  // these errors say that the newest moment is whole
     if (has_gap && !parts_->source.loss().ok()) return parts_->source.loss();
-    if (!has_gap) return Annotate(recheck_, "the backup has caught up, but --recheck failed");
+    if (!has_gap)
+      return Annotate(recheck_, absl::StrCat("the backup has caught up, but ",
+                                             config_.rechecks ? "--recheck" : "--scrub", " failed"));
     return absl::OutOfRangeError(
         "the source deleted records before they were copied; the newest moment is whole. Back up more often, or keep "
         "records longer at the source");
   }
-  if (newest != nullptr && stored - moments_before_loss_ >= kTriesForWholeMoment)
+  if (newest != nullptr && stored - passed >= kTriesForWholeMoment)
     return absl::UnavailableError(newest->groups_are_old
                                       ? "the newest moment lacks the offsets of groups"
                                       : absl::StrCat("the newest moment lacks records of ", newest->partitions_lacking,
@@ -274,6 +283,9 @@ asio::awaitable<std::optional<absl::Status>> Backup::Prove() {
     notice_({.severity = NoticeSeverity::kWarning, .text = std::move(warning)});
   absl::Status result = report.Conclude();
   if (!config_.accepts_gaps) result.Update(parts_->audit.CheckLossesAreHealed());
+  const absl::Status damage =
+      config_.accepts_gaps ? absl::OkStatus() : parts_->scrub.CheckNothingIsNew(store_.location());
+  result.Update(Annotate(damage, "the newest moment is whole, but this run has found new damage"));
   caught_up_ = result.ok();
   co_return result;
 }
@@ -290,22 +302,35 @@ asio::awaitable<void> Backup::Heal(bool reads_records) {
   std::vector<LostRange> lost;
   std::vector<StoredObject> listed;
   absl::Status lost_entry;
+  const Scrub::Search search = parts_->scrub.Begin(TimeOf(store_), reads_records);
+  absl::StatusOr<BackupDamage> damage;
   const std::function<absl::Status()> find = [&]() -> absl::Status {
-    SLIP_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(store_));  // as a restore would find it
+    SLIP_ASSIGN_OR_RETURN(Catalog catalog, Catalog::Open(store_));  // as a restore would find it
     lost_entry = catalog.damage();
-    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(catalog, reads_records, listed));
-    return absl::OkStatus();
+    damage = FindDamage(catalog, search.options);
+    if (absl::IsUnavailable(damage.status()) || absl::IsCancelled(damage.status())) return damage.status();
+    if (search.read_to) {  // that may have taken hours
+      SLIP_ASSIGN_OR_RETURN(catalog, Catalog::Open(store_));
+    }
+    SLIP_ASSIGN_OR_RETURN(lost, FindLostRanges(catalog, damage.ok() ? damage->objects : search.options.known, listed));
+    return damage.status();
   };
   const absl::Status found = co_await OnPool(pool_.get(), find);
   if (source_tasks_.cancelled() || absl::IsCancelled(found)) co_return;
-  if (reads_records) recheck_ = found;
+  if (search.read_to) recheck_ = found;
   parts_->audit.NoteCheck(found, std::move(listed), lost);
   if (!lost_entry.ok()) {
     ReportLostEntry(lost_entry);
     parts_->uploader.WantState();
     parts_->audit.CheckAgain();
   }
-  lost_ranges_ += lost.size();
+  const DamagedObjects added = damage.ok() ? parts_->scrub.End(search, *damage) : DamagedObjects();
+  parts_->uploader.NoteScrub(parts_->scrub.note());
+  if (!added.empty())
+    Notice({.kind = NoticeKind::kTruncation,
+            .severity = NoticeSeverity::kError,
+            .text = std::string(DamageAsError(store_.location(), added, damage->moments.size()).message())});
+  lost_ranges_ += std::max(lost.size(), added.size());
   for (const LostRange& each : lost) {
     const auto entry = partitions().find(each.partition);
     if (entry == partitions().end() || !BelongsToTail(each, entry->second->tail)) continue;
@@ -320,8 +345,9 @@ asio::awaitable<void> Backup::PruneRegularly() {
   std::chrono::milliseconds pause = std::min(kIntervalsBeforeFirstPrune * config_.interval, kFirstPruneMax);
   if (!until_caught_up_) co_await Heal(config_.rechecks);
   for (; !source_tasks_.cancelled() && !until_caught_up_; pause = kBetweenPrunes) {
+    if (config_.scrub.count() > 0) pause = std::min(pause, config_.scrub / kSharesPerScrubMin);
     co_await prune_sleep_.For(pause);
-    if (!source_tasks_.cancelled()) co_await Heal(/*reads_records=*/!recheck_.ok());
+    if (!source_tasks_.cancelled()) co_await Heal(/*reads_records=*/true);
     if (!source_tasks_.cancelled()) co_await Prune();
     if (!source_tasks_.cancelled() && config_.keep.count() < 0) co_await WatchOtherPrunes();
   }
@@ -372,6 +398,9 @@ BackupTotals Backup::Totals() const {
           .store_stalled_for = parts_->uploader.stalled_for(),
           .newest = newest ? std::optional(newest->summary) : std::nullopt,
           .lost_ranges = lost_ranges_,
+          .damaged_objects = parts_->scrub.note().damaged.size(),
+          .moments_damaged = parts_->scrub.spoiled_moments(),
+          .scrubbed_bytes = parts_->scrub.read_bytes(),
           .moments_held = moments_held_};
 }
 

@@ -21,9 +21,11 @@ struct BackupTotals {
   uint64_t spool_bytes = 0;
   size_t partitions = 0;  // without Kafka's internal topics
   std::chrono::nanoseconds store_stalled_for{0};
-  std::optional<MomentSummary> newest;  // in the store
-  uint64_t lost_ranges = 0;             // that this run has found missing or damaged in the store
-  size_t moments_held = 0;              // marked for deletion, if they are more than half; else 0
+  std::optional<MomentSummary> newest;              // in the store
+  uint64_t lost_ranges = 0;                         // that this run has found missing or damaged in the store
+  size_t damaged_objects = 0, moments_damaged = 0;  // that are kept, as the last search has found them
+  uint64_t scrubbed_bytes = 0;
+  size_t moments_held = 0;  // marked for deletion, if they are more than half; else 0
 };
 
 // Used on the thread of `io`.
@@ -40,7 +42,7 @@ class Backup {
   //   kNotFound    `until_caught_up`, and no topic matches
   //   kOutOfRange  `until_caught_up`, and the source deleted records before they were copied
   //   kAborted     another backup writes to the same place
-  //   kDataLoss    `until_caught_up`, and the store has lost records that the source no longer has
+  //   kDataLoss    `until_caught_up`, and this run is the first to find some damage in the store
   //   others       of the source at the start; of the store; with `until_caught_up` of a partition, or the audit
   asio::awaitable<absl::Status> Run(bool until_caught_up);
   // Takes a last moment and stores what is fetched, within eight seconds.
@@ -64,6 +66,7 @@ class Backup {
   std::optional<absl::Status> OutcomeOfCatchUp();
   asio::awaitable<std::optional<absl::Status>> Prove();
   void ReportLostEntry(const absl::Status& why);
+  // `reads_records`: also reads what --recheck and --scrub ask for.
   asio::awaitable<void> Heal(bool reads_records);
   asio::awaitable<void> PruneRegularly();
   asio::awaitable<void> Prune();
@@ -92,7 +95,7 @@ class Backup {
   size_t moments_held_ = 0;
   int failed_audits_ = 0;
   uint64_t lost_ranges_ = 0;
-  absl::Status recheck_;                                           // why it has not read all objects
+  absl::Status recheck_;                                           // why it has not read the objects that were due
   int64_t moments_before_loss_ = 0;                                // of this run: they may need what the store has lost
   bool moments_are_reported_ = false, prune_is_reported_ = false;  // as failing
   bool partitions_explain_ = false;                                // why moments fail: they have their own lines

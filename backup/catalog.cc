@@ -237,6 +237,26 @@ absl::Status Catalog::ForEachPart(absl::FunctionRef<void(const CatalogEntry&, Ca
   return take_sum(recent, CatalogPart::kRecent);
 }
 
+absl::Status Catalog::ForEachMoment(int64_t after, int64_t last, absl::FunctionRef<void(const Moment&)> visit) const {
+  SLIP_ASSIGN_OR_RETURN(CatalogHead head, HeadAt(after));
+  return Replay(last, head, [&](const CatalogEntry& entry) {
+    if (entry.moment) visit(*head.moment);
+  });
+}
+
+absl::StatusOr<std::vector<int64_t>> Catalog::FindLost(const char* folder, const std::vector<int64_t>& numbers) const {
+  std::vector<int64_t> lost;
+  auto number = numbers.begin();
+  const auto note = [&](absl::StatusOr<CatalogEntry>& entry) {
+    const int64_t read = *number++;
+    if (!IsLost(entry.status())) return entry.status();
+    lost.push_back(read);
+    return absl::OkStatus();
+  };
+  SLIP_RETURN_IF_ERROR(ReadEach(folder, numbers, note, EntryDetail::kWithoutRanges));
+  return lost;
+}
+
 absl::StatusOr<CatalogDamage> Catalog::FindNewestDamage() const {
   const int64_t first = std::max<int64_t>(oldest_state_, 1), last = head_.header.number;
   SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> listed, ListNumbers(*store_, kLogFolder, first - 1));

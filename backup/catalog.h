@@ -54,6 +54,10 @@ class Catalog {
   absl::Status ForEachPart(absl::FunctionRef<void(const CatalogEntry&, CatalogPart)> visit,
                            EntryDetail detail = EntryDetail::kAdditions) const;
   absl::Status ForEachObject(absl::FunctionRef<void(const DataObject&)> visit) const;
+  // Calls `visit` with the moments of the entries after `after`, up to `last`.
+  absl::Status ForEachMoment(int64_t after, int64_t last, absl::FunctionRef<void(const Moment&)> visit) const;
+  // Reads these entries or states, and returns those that are missing or damaged.
+  absl::StatusOr<std::vector<int64_t>> FindLost(const char* folder, const std::vector<int64_t>& numbers) const;
   // Looks for damage that the states hide: lists the entries from oldest_state() on, and reads the newest 2,000. That
   // is more than a backup writes between two prunes.
   absl::StatusOr<CatalogDamage> FindNewestDamage() const;

@@ -49,11 +49,35 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionMark, lineage, start, end, earlier_e
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MomentSummary, time, entry, partitions, partitions_lacking, last_branch, groups,
                                    groups_are_old)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DataObject, name, size, entry, ranges)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartitionTail, topic_id, lineage, start, end, last_batch, last_crc, epochs, bytes,
-                                   first_copy_bytes, complete_at)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DamagedObject, is_missing, ranges)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ScrubNote, read_to, damaged)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupWriter, first_entry, id, host, pid, interval_ms, keep_ms)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(BackupEvent, time, entry, text)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(EntryHeader, number, time, cluster_id, writer, ends_run, last_branch)
+
+// Calls `visit` with the name and the value of each field that all releases write.
+template <class Tail, class Visit>
+void ForEachFieldOfTail(Tail& tail, Visit visit) {
+  visit("topic_id", tail.topic_id);
+  visit("lineage", tail.lineage);
+  visit("start", tail.start);
+  visit("end", tail.end);
+  visit("last_batch", tail.last_batch);
+  visit("last_crc", tail.last_crc);
+  visit("epochs", tail.epochs);
+  visit("bytes", tail.bytes);
+  visit("first_copy_bytes", tail.first_copy_bytes);
+  visit("complete_at", tail.complete_at);
+}
+inline void to_json(nlohmann::json& json, const PartitionTail& tail) {
+  ForEachFieldOfTail(tail, [&json](const char* name, const auto& value) { json[name] = value; });
+  if (tail.begun_at >= Timestamp{0}) json["begun_at"] = tail.begun_at;
+}
+inline void from_json(const nlohmann::json& json, PartitionTail& tail) {
+  ForEachFieldOfTail(tail, [&json](const char* name, auto& value) { json.at(name).get_to(value); });
+  tail.begun_at = {json.value("begun_at", int64_t{-1})};
+}
+
 // Without tails and marks, which are written and read partition by partition.
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CatalogEntry, header, first, objects, moments, events, moment, topics, groups)
 
@@ -125,7 +149,8 @@ nlohmann::json ParseEntry(absl::string_view text, EntryDetail detail) {
   }
   for (const auto& [name, value] : *members) {
     nlohmann::json& member = json[std::string(name)];
-    if (detail != EntryDetail::kAll && (is_per_partition(name) || name == "topics" || name == "groups"))
+    if (detail != EntryDetail::kAll &&
+        (is_per_partition(name) || name == "topics" || name == "groups" || name == "scrub"))
       member = nlohmann::json::object();
     else
       member = is_per_partition(name) ? nlohmann::json(std::string(value)) : nlohmann::json::parse(value);
@@ -144,6 +169,7 @@ CatalogEntry EntryOfJson(nlohmann::json& json, std::vector<std::vector<StoredRan
   auto entry = json.get<CatalogEntry>();
   for (const auto& [object, list] : list_of_object) entry.objects[object].ranges = std::move(lists.at(list));
   if (detail != EntryDetail::kAll) return entry;
+  if (json.contains("scrub")) entry.scrub = json["scrub"].get<ScrubNote>();
   ReadPartitions(json.at("tails").get_ref<const std::string&>(), entry.tails);
   ReadPartitions(json.at("marks").get_ref<const std::string&>(), entry.marks);
   return entry;
@@ -154,6 +180,7 @@ CatalogEntry EntryOfJson(nlohmann::json& json, std::vector<std::vector<StoredRan
 void CatalogHead::Apply(const CatalogEntry& entry) {
   header = entry.header;
   ApplyChanges(entry.tails, tails);
+  if (entry.scrub) scrub = *entry.scrub;
   if (!entry.moment) return;
   if (!moment) moment = Moment{};
   moment->summary = *entry.moment;
@@ -174,12 +201,14 @@ void CatalogHead::AddChanges(const Moment& next, CatalogEntry& entry) const {
 void CatalogHead::AddAll(CatalogEntry& state) const {
   state.header = header;
   state.tails = {tails.begin(), tails.end()};
+  if (scrub != ScrubNote()) state.scrub = scrub;
   if (moment) CatalogHead{}.AddChanges(*moment, state);
 }
 
 std::string EncodeEntry(const CatalogEntry& entry) {
   nlohmann::json json = entry;
   json["format"] = kBackupFormat;
+  if (entry.scrub) json["scrub"] = *entry.scrub;
   json["marks"] = json["tails"] = nullptr;  // keeps their places among the sorted names
   std::string text;
   for (const auto& member : json.items()) {

@@ -44,6 +44,7 @@ struct PartitionTail {
   int64_t bytes = 0;              // stored since the partition was last copied from its start
   int64_t first_copy_bytes = -1;  // how many of them that copy took; -1: it is still running
   Timestamp complete_at;          // about when a moment last had it whole; before the first one, when the copy began
+  Timestamp begun_at = {};        // when the copy of a compacted partition began; -1: not known
   bool operator==(const PartitionTail&) const = default;
 };
 
@@ -62,6 +63,21 @@ struct BackupEvent {
   Timestamp time;
   int64_t entry = 0;
   std::string text;
+};
+
+// An object of a kept moment that the store has lost or changed.
+struct DamagedObject {
+  bool is_missing = false;
+  std::vector<uint64_t> ranges = {};  // of a data object that has changed: the positions of its lost ranges, rising
+  bool operator==(const DamagedObject&) const = default;
+};
+using DamagedObjects = std::map<std::string, DamagedObject>;  // by name
+
+// What the writers have found in the store.
+struct ScrubNote {
+  Timestamp read_to;  // the shares of the scrub up to this time are read; -1: none is
+  DamagedObjects damaged = {};
+  bool operator==(const ScrubNote&) const = default;
 };
 
 // What holds for the backup as a whole after an entry.
@@ -90,6 +106,7 @@ struct CatalogEntry {
   Changes<std::string, DescribedTopic> topics;
   Changes<std::string, GroupPositions> groups;
   Changes<TopicPartition, PartitionMark> marks;
+  std::optional<ScrubNote> scrub;  // replaces the one before
 };
 
 // The sum of the changes of all entries up to one.
@@ -98,6 +115,7 @@ struct CatalogHead {
   std::map<TopicPartition, PartitionTail> tails;
   std::optional<Moment> moment;  // the newest
   absl::Status damage;           // not OK: it lacks the changes of this entry, and perhaps of later ones
+  ScrubNote scrub;
 
   void Apply(const CatalogEntry& entry);
   // Adds to `entry` what turns this head's moment into `next`.
@@ -108,7 +126,7 @@ struct CatalogHead {
 
 enum class EntryDetail : uint8_t {
   kAll,
-  kAdditions,      // leaves out tails, topics, groups and marks
+  kAdditions,      // leaves out tails, topics, groups, marks and scrub
   kWithoutRanges,  // may leave out the ranges too
 };
 

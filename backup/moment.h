@@ -53,6 +53,9 @@ struct PartitionMark {
   bool may_be_compacted = false;       // compaction may have removed records between the moment and their copy
 
   bool is_whole() const { return gaps.empty() && !end_is_unknown; }
+  // The last mark of a deleted topic is later than the rest of its moment. So only its own markers end transactions.
+  bool is_last() const { return earlier_end > end; }
+  void BecomeLast() { earlier_end = end + 1; }
   bool operator==(const PartitionMark&) const = default;
 };
 
@@ -61,7 +64,7 @@ struct MomentSummary {
   int64_t entry = 0;                // the number of the catalog entry that has it
   int64_t partitions = 0;           // without Kafka's internal topics
   int64_t partitions_lacking = 0;   // that are not whole
-  BranchId last_branch = 0;         // the highest one of its marks
+  BranchId last_branch = 0;         // the highest one of its marks, and of those of earlier moments
   std::vector<std::string> groups;  // patterns: the groups that the user wanted
   bool groups_are_old = false;      // the source did not list them, so they are those of the moment before
 };

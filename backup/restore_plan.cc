@@ -83,7 +83,8 @@ bool BelongsToMark(const StoredRange& range, const PartitionMark& mark) {
 }
 
 absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen,
-                                        const std::function<bool(const DataObject&)>& is_read) {
+                                        const std::function<bool(const DataObject&)>& is_read,
+                                        const PartVisitor& on_part) {
   RestorePlan plan;
   plan.summary = moment.summary;
   plan.source.groups = std::move(moment.source.groups);
@@ -98,7 +99,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, c
     chosen[name] = {&planned_name, &planned, mark.start};
     planned.mark = std::move(mark);
   }
-  SLIP_RETURN_IF_ERROR(catalog.ForEachObject([&](const DataObject& object) {
+  const auto add = [&](const DataObject& object) {
     const bool reads = !is_read || is_read(object);
     std::optional<PlannedRange> before;
     PlannedRange first;  // of its download
@@ -115,6 +116,10 @@ absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, c
       before = range;
     }
     if (before) plan.objects.push_back({object.name, before->position + before->size});
+  };
+  SLIP_RETURN_IF_ERROR(catalog.ForEachPart([&](const CatalogEntry& entry, CatalogPart part) {
+    std::ranges::for_each(entry.objects, add);
+    if (on_part) on_part(entry, part);
   }));
   for (const auto& [name, each] : chosen) NoteHole(*each.planned, each.reached, each.planned->mark.end);
   return plan;

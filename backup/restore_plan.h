@@ -52,9 +52,12 @@ struct RestorePlan {
 };
 
 using PartitionChooser = std::function<absl::StatusOr<bool>(const TopicPartition&)>;
-// The plan has the ranges of the objects that `is_read`; nullptr: of all. Its gaps are the same either way.
+using PartVisitor = std::function<void(const CatalogEntry&, CatalogPart)>;
+// The plan has the ranges of the objects that `is_read`; nullptr: of all. Its gaps are the same either way. `on_part`
+// sees the catalog as it is read.
 absl::StatusOr<RestorePlan> PlanRestore(const Catalog& catalog, Moment moment, const PartitionChooser& is_chosen,
-                                        const std::function<bool(const DataObject&)>& is_read = nullptr);
+                                        const std::function<bool(const DataObject&)>& is_read = nullptr,
+                                        const PartVisitor& on_part = nullptr);
 inline absl::StatusOr<bool> AnyPartition(const TopicPartition&) { return true; }
 
 // Checks by their names and sizes that the store has these objects. kDataLoss names the first few that differ.

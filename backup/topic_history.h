@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "backup/restore_plan.h"
 
@@ -15,6 +16,20 @@ inline constexpr char kWasDeleted[] = "was deleted", kWasRecreated[] = "was dele
 
 // Returns the last deletion of each topic up to this entry.
 std::map<std::string, BackupEvent> FindDeletedTopics(const BackupHistory& history, int64_t entry);
+
+// A topic of the source that was deleted.
+struct DeletedTopic {
+  std::string name;
+  const MomentSummary* last_moment = nullptr;  // in the history
+  DescribedTopic described;                    // as that moment has it, and its marks
+  std::map<TopicPartition, PartitionMark> marks;
+};
+// Returns each one that a moment still has, also several of one name, the oldest first. Only the newest `count_max`.
+// Blocks.
+absl::StatusOr<std::vector<DeletedTopic>> ListDeletedTopics(const Catalog& catalog, const BackupHistory& history,
+                                                            size_t count_max);
+
+std::map<TopicPartition, PartitionMark> MarksOfTopic(const Moment& moment, const std::string& topic);
 
 // Returns the last moment that has the topic as it was before this deletion; nullptr: none is left. Blocks.
 absl::StatusOr<const MomentSummary*> LastMomentBefore(const Catalog& catalog, const BackupHistory& history,

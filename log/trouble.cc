@@ -36,6 +36,7 @@ const char* NameOf(TroubleKind kind) {
     case TroubleKind::kRecordTooLarge: return "record-too-large";
     case TroubleKind::kRetrying: return "retrying";
     case TroubleKind::kSourceSilent: return "source-silent";
+    case TroubleKind::kStoreDamaged: return "store-damaged";
     case TroubleKind::kStoreStalled: return "store-stalled";
     case TroubleKind::kUnderMinIsr: return "under-min-isr";
     case TroubleKind::kUnproven: return "unproven";

@@ -33,6 +33,7 @@ enum class TroubleKind : uint8_t {
   kRecordTooLarge,
   kRetrying,
   kSourceSilent,
+  kStoreDamaged,
   kStoreStalled,
   kUnderMinIsr,
   kUnproven,

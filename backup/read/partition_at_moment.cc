@@ -91,7 +91,7 @@ std::vector<std::byte> PartitionAtMoment::Finish() {
   const bool ends_early = end_ < mark_.end || mark_.end_is_unknown;
   for (auto& [id, producer] : producers_) {
     if (!producer.open_epoch) continue;
-    const Decision* commit = ledger_.FindCommit(id, partition_, producer.markers);
+    const Decision* commit = mark_.is_last() ? nullptr : ledger_.FindCommit(id, partition_, producer.markers);
     // Records of a later epoch belong to a later transaction. After a gap, records of this one may be missing.
     if (commit != nullptr && (commit->epoch < *producer.open_epoch || ends_early || producer.must_abort))
       commit = nullptr;

@@ -19,21 +19,22 @@ BranchId BranchAt(const Lineage& lineage, Offset offset) {
 }
 
 // Plans a restore with the ranges of the objects that may be damaged.
-absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, Moment moment, bool suspects_all,
+absl::StatusOr<RestorePlan> PlanSuspects(const Catalog& catalog, Moment moment, const DamagedObjects& damaged,
                                          std::vector<StoredObject>& listed) {
   // The catalog was read first, so it names only objects that were stored before this listing.
   SLIP_ASSIGN_OR_RETURN(listed, catalog.store().List(kDataFolder, ""));
   return PlanRestore(catalog, std::move(moment), AnyPartition, [&](const DataObject& object) {
     const auto found = std::ranges::lower_bound(listed, object.name, {}, &StoredObject::name);
-    return suspects_all || found == listed.end() || found->name != object.name || found->size != object.size;
+    return damaged.contains(object.name) || found == listed.end() || found->name != object.name ||
+           found->size != object.size;
   });
 }
 
-absl::StatusOr<std::vector<LostRange>> FindLostUpTo(const Catalog& catalog, Moment moment, bool reads_records,
-                                                    std::vector<StoredObject>& listed) {
+absl::StatusOr<std::vector<LostRange>> FindLostUpTo(const Catalog& catalog, Moment moment,
+                                                    const DamagedObjects& damaged, std::vector<StoredObject>& listed) {
   std::vector<LostRange> lost;
   if (moment.marks.empty()) return lost;
-  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, std::move(moment), reads_records, listed));
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanSuspects(catalog, std::move(moment), damaged, listed));
   absl::flat_hash_map<TopicPartition, size_t> last_lost;  // an emptied place has millions of lost neighbours
   const auto add = [&](const TopicPartition& name, OffsetRange offsets, absl::string_view why) {
     const BranchId branch = BranchAt(plan.partitions.at(name).mark.lineage, offsets.from);
@@ -66,17 +67,17 @@ bool BelongsToTail(const LostRange& range, const PartitionTail& tail) {
   return range.offsets.to > tail.start && range.offsets.from < tail.lineage.EndOf(range.branch);
 }
 
-absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records,
+absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, const DamagedObjects& damaged,
                                                       std::vector<StoredObject>& listed) {
   Moment at_tails;
   for (const auto& [name, tail] : catalog.head().tails)
     at_tails.marks[name] = {.lineage = tail.lineage, .start = tail.start, .end = tail.end};
-  return FindLostUpTo(catalog, std::move(at_tails), reads_records, listed);
+  return FindLostUpTo(catalog, std::move(at_tails), damaged, listed);
 }
 
 absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const Moment& moment) {
   std::vector<StoredObject> listed;
-  return FindLostUpTo(catalog, moment, /*reads_records=*/false, listed);
+  return FindLostUpTo(catalog, moment, DamagedObjects(), listed);
 }
 
 }  // namespace slipstream

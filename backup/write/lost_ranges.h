@@ -21,9 +21,9 @@ struct LostRange {
 bool BelongsToTail(const LostRange& range, const PartitionTail& tail);
 
 // Compares the catalog with its tails and with a listing, and confirms each lost object by asking for it.
-// `reads_records`: also reads each range, which alone shows changed bytes. The result is in offset order. `listed` gets
-// the listing. Blocks.
-absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, bool reads_records,
+// Also reads the ranges of the objects that are known to be `damaged`. The result is in offset order. `listed` gets the
+// listing. Blocks.
+absl::StatusOr<std::vector<LostRange>> FindLostRanges(const Catalog& catalog, const DamagedObjects& damaged,
                                                       std::vector<StoredObject>& listed);
 // Does the same for the ranges that one moment needs, and reads only those of objects that the listing lacks.
 absl::StatusOr<std::vector<LostRange>> FindLostRangesOf(const Catalog& catalog, const Moment& moment);

@@ -1,8 +1,14 @@
 #include "backup/write/moment_taker.h"
 
+#include <absl/strings/str_cat.h>
+#include <absl/time/time.h>
+
 #include <algorithm>
+#include <limits>
 #include <utility>
 
+#include "backup/moment_order.h"
+#include "backup/write/last_marks.h"
 #include "backup/write/tail_changes.h"
 #include "session/backoff.h"
 
@@ -22,18 +28,23 @@ std::chrono::milliseconds UntilNextMoment(Timestamp now, std::chrono::millisecon
 
 }  // namespace
 
-MomentTaker::MomentTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Spool& spool,
-                         PartitionCopier& copier, const Catalog& catalog)
+MomentTaker::MomentTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Sinks sinks,
+                         const Catalog& catalog)
     : owner_(owner),
       config_(config),
       source_(source),
-      spool_(spool),
-      copier_(copier),
+      spool_(sinks.spool),
+      copier_(sinks.copier),
+      reporter_(sinks.reporter),
       store_(catalog.store()),
       asker_(config, source, store_, catalog.head().moment),
-      sleep_(owner) {}
+      last_(catalog.damage().ok() ? catalog.head().moment : std::nullopt),
+      sleep_(owner) {
+  source.BeforeDeletion([this](const SourceTopics::DeletedTopics& deleted) { SealLastMarks(deleted); });
+}
 
 asio::awaitable<void> MomentTaker::Run(std::function<void()> on_asked) {
+  CopyCompactedAgain(/*is_start=*/true);
   while (!owner_.cancelled()) {
     if (!wants_moment_) co_await sleep_.For(UntilNextMoment(TimeOf(store_), config_.interval));
     is_asking_ = true;
@@ -100,22 +111,97 @@ void MomentTaker::SealComplete(int64_t stored) {
         moment->summary.partitions == 0 && std::exchange(deletions_, source_.deletions()) == source_.deletions();
     has_left_out |= has_nothing_;
     if (has_nothing_) continue;
-    ++sealed_;
+    ended_.clear();
+    if (last_) NoteSuddenLosses(*moment);
     for (const auto& [name, partition] : source_.partitions()) spool_.NoteChange(*partition);
-    spool_.Seal(std::move(moment));
+    Seal(*std::move(moment));
   }
   const bool has_sealed = sealed_ > sealed_before, has_dropped_all = pending_.empty() && !has_sealed && !has_left_out;
   // A new leader may have less than a moment waits for. The next moment shows that.
   const bool has_new_leader = std::exchange(elections_, source_.elections()) != source_.elections();
   if (was_waiting && (has_new_leader || has_dropped_all)) TakeSoon();
-  if (has_sealed && !is_busy()) CopyOutgrownAgain();
+  if (has_sealed && !is_busy()) CopyCompactedAgain(/*is_start=*/false);
 }
 
-void MomentTaker::CopyOutgrownAgain() {
+void MomentTaker::Seal(Moment moment) {
+  if (last_) {
+    moment.summary.time = TimeOfNextMoment(last_->summary.time, moment.summary.time);
+    // A prune keeps all higher branches. Those of a deleted topic would otherwise stay.
+    moment.summary.last_branch = std::max(moment.summary.last_branch, last_->summary.last_branch);
+  }
+  ++sealed_;
+  last_ = moment;
+  spool_.Seal(std::move(moment));
+}
+
+// The new moment is the last one with more records of these topics. It keeps that one's last_branch, since it lacks
+// the other branches that have begun since then.
+void MomentTaker::SealLastMarks(const SourceTopics::DeletedTopics& deleted) {
+  DropMomentsBeforeForks();
+  std::optional<Moment> moment;
+  for (const auto& [topic, partitions] : deleted) {
+    Timestamp time;
+    for (const SourcePartition* const each : partitions) time = std::max(time, each->appended_at);
+    const bool has_ended_before = !ended_.insert(topic).second;
+    if (pending_.AddLastMarks(partitions, time) || !last_ || pending_.HasOneBefore(time)) continue;
+    const DescribedTopic& described = source_.topics().at(topic);
+    const auto old = last_->source.topics.find(topic);
+    const bool is_other =
+        has_ended_before || old == last_->source.topics.end() || AreDifferentTopics(old->second.id, described.id);
+    const Moment none;
+    const Moment& before = is_other ? none : *last_;
+    if (std::ranges::none_of(partitions, [&](const auto* each) { return HasUnmarkedRecords(*each, before); })) continue;
+    if (!moment) moment = last_;
+    if (is_other)
+      moment->marks.erase(moment->marks.lower_bound({topic, 0}),
+                          moment->marks.upper_bound({topic, std::numeric_limits<int32_t>::max()}));
+    moment->source.topics[topic] = described;
+    for (const SourcePartition* const each : partitions) AddLastMark(*each, *moment);
+    moment->summary.time = std::max(moment->summary.time, time);
+  }
+  if (!moment) return;
+  CountPartitions(*moment);
+  Seal(*std::move(moment));
+  sealed_to_last_marks_ = sealed_;
+}
+
+void MomentTaker::NoteSuddenLosses(const Moment& next) {
+  std::vector<SuddenLoss> losses = losses_.Take(*last_, next);
+  if (losses.empty()) return;
+  const Timestamp before = last_->summary.time;
+  Moment kept = next;
+  bool has_unmarked = false;
+  for (const SuddenLoss& loss : losses)
+    for (auto each = source_.partitions().lower_bound({loss.topic, 0});
+         each != source_.partitions().end() && each->first.topic == loss.topic; ++each)
+      has_unmarked |= KeepEarlierStart(*each->second, *last_, kept);
+  if (has_unmarked) {
+    Seal(std::move(kept));
+    sealed_to_last_marks_ = sealed_;
+  }
+  for (const SuddenLoss& loss : losses) {
+    const Timestamp time = loss.last_moment == before ? last_->summary.time : loss.last_moment;
+    reporter_.Report({.kind = NoticeKind::kPartition,
+                      .text = absl::StrCat("topic ", loss.topic, " has shrunk from ", loss.before, " to ", loss.after,
+                                           " records at the source; the old ones are last in --at '",
+                                           absl::FormatTime("%Y-%m-%d %H:%M:%E3S %Ez", absl::FromUnixMillis(time.value),
+                                                            absl::LocalTimeZone()),
+                                           "'")});
+  }
+}
+
+// At the start no partition is fetched yet. A run with --until would otherwise end before the new copy.
+void MomentTaker::CopyCompactedAgain(bool is_start) {
+  const Timestamp now = TimeOf(store_);
   for (const auto& [name, partition] : source_.partitions()) {
-    if (!partition->is_compacted || !partition->cursor.is_fetched() || !HasOutgrownFirstCopy(partition->tail)) continue;
-    copier_.CopyAgain(*partition, NoticeSeverity::kInfo, "the backup of a compacted partition has grown fourfold");
-    RecordIntake::Seek(*partition);
+    if (!partition->is_compacted || (!is_start && !partition->cursor.is_fetched())) continue;
+    if (config_.recopies_compacted && IsCopyOlderThan(partition->tail, config_.keep, now))
+      copier_.CopyAgain(*partition, NoticeSeverity::kInfo, "the copy of a compacted partition is older than --keep");
+    else if (!is_start && HasOutgrownFirstCopy(partition->tail))
+      copier_.CopyAgain(*partition, NoticeSeverity::kInfo, "the backup of a compacted partition has grown fourfold");
+    else
+      continue;
+    if (partition->cursor.is_fetched()) RecordIntake::Seek(*partition);
   }
 }
 

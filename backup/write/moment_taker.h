@@ -6,17 +6,24 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 
 #include "backup/write/moment_asker.h"
+#include "backup/write/sudden_losses.h"
 
 namespace slipstream {
 
 // Used on one thread.
 class MomentTaker {
  public:
-  // All outlive this. `store` tells the time.
-  MomentTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Spool& spool, PartitionCopier& copier,
-              const Catalog& catalog);
+  struct Sinks {
+    Spool& spool;
+    PartitionCopier& copier;
+    NoticeReporter& reporter;
+  };
+  // All outlive this. The store of `catalog` tells the time.
+  MomentTaker(TaskGroup& owner, const BackupConfig& config, SourceTopics& source, Sinks sinks, const Catalog& catalog);
 
   // Asks the source for moments until the owner is cancelled. Calls `on_asked` after each.
   asio::awaitable<void> Run(std::function<void()> on_asked);
@@ -29,6 +36,8 @@ class MomentTaker {
   bool is_busy() const { return wants_moment_ || is_asking_ || !pending_.empty(); }
   bool awaits_records() const { return !pending_.empty(); }
   int64_t sealed() const { return sealed_; }
+  // Returns sealed() as it was after the last moment that only keeps deleted records, and does not show the source.
+  int64_t sealed_to_last_marks() const { return sealed_to_last_marks_; }
   bool has_nothing() const { return has_nothing_; }  // the last moment had no topics, so it was not sealed
   // For how long the source has not described a whole moment, and why it did not the last time.
   std::chrono::steady_clock::duration failing_for() const;
@@ -38,21 +47,29 @@ class MomentTaker {
   asio::awaitable<void> AskWithRetries();
   void AddPending(AskedMoment asked);
   void DropMomentsBeforeForks();
-  void CopyOutgrownAgain();
+  void Seal(Moment moment);
+  void SealLastMarks(const SourceTopics::DeletedTopics& deleted);
+  // Reports the topics that have shrunk since the last moment, and seals a moment that keeps their last records.
+  void NoteSuddenLosses(const Moment& next);
+  void CopyCompactedAgain(bool is_start);
 
   const TaskGroup& owner_;
   const BackupConfig& config_;
   SourceTopics& source_;
   Spool& spool_;
   PartitionCopier& copier_;
+  NoticeReporter& reporter_;
   const ObjectStore& store_;
   MomentAsker asker_;
   PendingMoments pending_;
+  std::optional<Moment> last_;   // the newest that is sealed or stored
+  std::set<std::string> ended_;  // topics that were deleted since the source was asked for it
+  SuddenLosses losses_;
   InterruptibleSleep sleep_;
   bool wants_moment_ = true, is_asking_ = false, has_nothing_ = false;
   uint64_t forks_ = 0, elections_ = 0;  // as far as pending_ knows
   uint64_t deletions_ = 0;              // as far as the sealed moments know
-  int64_t sealed_ = 0;
+  int64_t sealed_ = 0, sealed_to_last_marks_ = 0;
   std::optional<std::chrono::steady_clock::time_point> failing_since_;
   absl::Status last_failure_;
 };

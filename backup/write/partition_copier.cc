@@ -78,8 +78,10 @@ absl::Status PartitionCopier::Append(SourcePartition& partition, ByteSpan batche
     return absl::OkStatus();
   }
   if (!appended.ok() || appended->bytes == 0) return appended.status();
+  partition.appended_at = TimeOf(store_);
   if (partition.tail.complete_at < Timestamp{0}) {
-    partition.tail.complete_at = TimeOf(store_);
+    partition.tail.complete_at = partition.appended_at;
+    if (partition.is_compacted) partition.tail.begun_at = partition.appended_at;
     partition.has_begun_copy = true;
   }
   spool_.Add(partition, from, batches.first(appended->bytes), frame, frame_bytes);
@@ -183,7 +185,7 @@ absl::Status PartitionCopier::OnOutOfRange(SourcePartition& partition, Offset lo
   }
   spool_.BeforeJump(partition);
   partition.gaps.push_back({tail.end, log_start});
-  tail.end = log_start;
+  partition.whole_from = tail.end = log_start;
   tail.start = std::max(tail.start, log_start);
   tail.last_batch = {};
   tail.epochs.clear();

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "backup/write/last_marks.h"
 #include "backup/write/tail_changes.h"
 #include "fetcher/client/key_marks.h"
 
@@ -39,6 +40,7 @@ PartitionMark MarkOf(const AskedPartition& asked) {
     mark.end = asked.end < Offset{0} ? partition.tail.end : std::min(asked.end, partition.tail.end);
   mark.start = std::min(mark.start, mark.end);
   mark.earlier_end = asked.earlier_end < Offset{0} ? mark.end : std::min(asked.earlier_end, mark.end);
+  if (asked.is_last) mark.BecomeLast();
   std::vector<OffsetRange> gaps = partition.gaps;
   gaps.push_back({partition.tail.end, mark.end});
   for (const OffsetRange& gap : gaps)
@@ -79,6 +81,31 @@ void PendingMoments::Add(AskedMoment moment) {
   moments_.push_back(std::move(moment));
 }
 
+bool PendingMoments::AddLastMarks(const std::vector<const SourcePartition*>& partitions, Timestamp time) {
+  const SourcePartition* const first = partitions.front();
+  for (auto moment = moments_.rbegin(); moment != moments_.rend(); ++moment) {
+    std::vector<AskedPartition>& all = moment->partitions;
+    const auto name_of = [](const AskedPartition& each) -> const TopicPartition& { return each.partition->name; };
+    const auto begin = std::ranges::lower_bound(all, first->name, {}, name_of);
+    if (begin == all.end() || begin->partition.get() != first) continue;
+    const auto end =
+        std::find_if(begin, all.end(), [&](const auto& each) { return name_of(each).topic != first->name.topic; });
+    const auto has_more = [](const AskedPartition& each) {
+      return each.end >= Offset{0} && each.partition->tail.end > each.end;
+    };
+    if (std::none_of(begin, end, has_more)) return true;
+    for (auto each = begin; each != end; ++each) {
+      if (each->end < Offset{0}) continue;
+      each->end = std::max(each->end, each->partition->tail.end);
+      each->leader_epoch = {};  // later leaders may have written the rest
+      each->is_last = true;
+    }
+    moment->moment.summary.time = std::max(moment->moment.summary.time, time);
+    return true;
+  }
+  return false;
+}
+
 std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::time_point now) {
   while (!moments_.empty()) {
     AskedMoment& oldest = moments_.front();
@@ -92,13 +119,11 @@ std::optional<Moment> PendingMoments::TakeComplete(std::chrono::steady_clock::ti
     if (std::ranges::any_of(complete.partitions, WasOverwritten)) continue;
     if (!std::ranges::all_of(complete.unlisted, [](const auto& each) { return each->step == CopyStep::kGone; }))
       continue;
-    MomentSummary& summary = complete.moment.summary;
     for (const AskedPartition& asked : complete.partitions) {
       const PartitionMark& mark = complete.moment.marks[asked.partition->name] = MarkOf(asked);
-      NoteMarked(*asked.partition, mark, summary.time);
-      summary.partitions += IsInternalTopic(asked.partition->name.topic) ? 0 : 1;
-      summary.partitions_lacking += mark.is_whole() ? 0 : 1;
+      NoteMarked(*asked.partition, mark, complete.moment.summary.time);
     }
+    CountPartitions(complete.moment);
     return std::move(complete.moment);
   }
   return std::nullopt;

@@ -59,6 +59,8 @@ SourceTopics::SourceTopics(TaskGroup& owner, const BackupConfig& config, Subscri
   for (const auto& [name, tail] : head.tails) {
     const auto partition = partitions_[name] = std::make_shared<SourcePartition>(name);
     partition->tail = tail;
+    partition->whole_from = tail.end;
+    partition->appended_at = head.header.time;
     source_.Remember(name.topic, tail.topic_id);
     DescribedTopic& topic = topics_[name.topic];
     topic.id = tail.topic_id;
@@ -112,6 +114,7 @@ asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update
     }
   }
   if (!refreshed.ok()) co_return absl::OkStatus();
+  AnnounceDeletions(update.events);
   for (const TopicEvent& event : update.events) Take(event);
   LeaveOutUnreadable();
   const bool with_settings = std::exchange(wants_settings_, false);
@@ -121,6 +124,19 @@ asio::awaitable<absl::Status> SourceTopics::OnRefresh(const SourceUpdate& update
   source_.SetRefreshInterval(refresh_interval_);
   for (const auto& [name, partition] : partitions_) Assign(*partition);
   co_return described;
+}
+
+void SourceTopics::AnnounceDeletions(const std::vector<TopicEvent>& events) {
+  DeletedTopics deleted;
+  for (const TopicEvent& event : events) {
+    const auto topic = topics_.find(event.topic);
+    if (topic == topics_.end() || IsInternalTopic(event.topic) || deleted.contains(event.topic) ||
+        (event.kind != TopicEvent::Kind::kDeleted && event.kind != TopicEvent::Kind::kRecreated))
+      continue;
+    for (int32_t i = 0; i < topic->second.partitions; ++i)
+      deleted[event.topic].push_back(partitions_.at({event.topic, i}).get());
+  }
+  if (!deleted.empty() && before_deletion_) before_deletion_(deleted);
 }
 
 void SourceTopics::Take(const TopicEvent& event) {

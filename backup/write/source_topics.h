@@ -3,10 +3,12 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "backup/backup_config.h"
@@ -35,6 +37,10 @@ class SourceTopics final : private Subscription::Events {
   // only of new ones.
   asio::awaitable<absl::Status> AwaitRefresh(bool with_settings);
 
+  // `sink` gets the partitions of deleted topics before they are removed, by topic.
+  using DeletedTopics = std::map<std::string, std::vector<const SourcePartition*>>;
+  void BeforeDeletion(std::function<void(const DeletedTopics&)> sink) { before_deletion_ = std::move(sink); }
+
   // Fetches the records that the source has now, without the pause between fetches.
   void FetchNow() { intake_.FetchNow(); }
 
@@ -56,6 +62,7 @@ class SourceTopics final : private Subscription::Events {
 
  private:
   asio::awaitable<absl::Status> OnRefresh(const SourceUpdate& update) override;
+  void AnnounceDeletions(const std::vector<TopicEvent>& events);
   void Take(const TopicEvent& event);
   void TakeTopicId(const std::string& topic, const Uuid& id);
   void Remove(std::string topic, const std::string& why);
@@ -81,6 +88,7 @@ class SourceTopics final : private Subscription::Events {
   PartitionReader offsets_;
   uint64_t changes_ = 0, elections_ = 0, deletions_ = 0;
   absl::Status loss_;
+  std::function<void(const DeletedTopics&)> before_deletion_;
   bool wants_settings_ = false;
 };
 

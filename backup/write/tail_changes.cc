@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "backup/moment_order.h"
 #include "fetcher/client/fetched_batches.h"
 
 namespace slipstream {
@@ -89,6 +90,12 @@ void TrimTail(PartitionTail& tail, Offset start) {
 bool HasOutgrownFirstCopy(const PartitionTail& tail) {
   return tail.first_copy_bytes >= 0 &&
          tail.bytes > kGrowthBeforeNewCopy * std::max(tail.first_copy_bytes, kFirstCopyBytesMin);
+}
+
+bool IsCopyOlderThan(const PartitionTail& tail, std::chrono::milliseconds age, Timestamp now) {
+  return tail.first_copy_bytes >= 0 && tail.bytes > 0 &&
+         (tail.begun_at < Timestamp{0} || IsInFuture(tail.begun_at, now) ||
+          now.value - tail.begun_at.value >= age.count());
 }
 
 }  // namespace slipstream

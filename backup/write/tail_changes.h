@@ -3,6 +3,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 
@@ -37,5 +38,7 @@ void TrimTail(PartitionTail& tail, Offset start);
 
 // Returns true if a compacted partition should be copied again, because most of what is stored is probably obsolete.
 bool HasOutgrownFirstCopy(const PartitionTail& tail);
+// Returns true if a complete copy has records and began at least `age` ago, or at a time that is not known.
+bool IsCopyOlderThan(const PartitionTail& tail, std::chrono::milliseconds age, Timestamp now);
 
 }  // namespace slipstream

@@ -149,6 +149,8 @@ asio::awaitable<absl::Status> Uploader::StoreEntry(size_t parcels) {
     const auto stored = catalog_.head().tails.find(change.first);
     return stored != catalog_.head().tails.end() && stored->second == change.second;
   });
+  entry.scrub = std::exchange(scrub_, std::nullopt);
+  if (entry.scrub == catalog_.head().scrub) entry.scrub = std::nullopt;
   header_.number = number;
   header_.time = TimeOf(catalog_.store());
   header_.ends_run = finishing_ && parcels_.empty();

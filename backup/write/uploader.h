@@ -40,7 +40,8 @@ class Uploader {
   // Stores entries until all parcels are stored after Finish, or until a failure.
   asio::awaitable<void> Run();
   void Finish();
-  void WantState() { wants_state_ = true; }  // see Catalog
+  void WantState() { wants_state_ = true; }                     // see Catalog
+  void NoteScrub(ScrubNote note) { scrub_ = std::move(note); }  // for the next entry
   // Returns the last entry that the store has lost since the call before; OK: none. A state has replaced it.
   absl::Status TakeLostEntry() { return std::exchange(lost_entry_, {}); }
   // Returns the data objects that entries have named since the call before.
@@ -89,6 +90,7 @@ class Uploader {
   std::optional<std::chrono::steady_clock::time_point> appending_since_;
   std::optional<Moment> newest_moment_;
   std::vector<StoredObject> named_;
+  std::optional<ScrubNote> scrub_;
   bool finishing_ = false, wants_state_ = false;
   absl::Status failure_, lost_entry_;
 };

@@ -24,7 +24,17 @@ int OpenNamelessFile(const std::string& directory) {
   return file;
 }
 
-// A file in memory would count against a container's limit.
+// Returns true if the file may grow by one step to `bytes`, and as much space stays free.
+bool SpillMayGrowTo(int file, int64_t bytes) {
+  struct statfs disk {};
+  rlimit limit{};
+  return ::fstatfs(file, &disk) == 0 && ::getrlimit(RLIMIT_FSIZE, &limit) == 0 &&
+         std::cmp_less_equal(bytes, limit.rlim_cur) &&
+         std::cmp_less_equal(bytes + kSpillStepBytes, disk.f_bavail * static_cast<uint64_t>(disk.f_bsize));
+}
+
+}  // namespace
+
 int OpenSpillOnDisk() {
   std::vector<std::string> directories = {"/var/tmp", "/tmp"};
   const char* const named = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): nobody sets any
@@ -39,17 +49,6 @@ int OpenSpillOnDisk() {
   }
   return -1;
 }
-
-// Returns true if the file may grow by one step to `bytes`, and as much space stays free.
-bool SpillMayGrowTo(int file, int64_t bytes) {
-  struct statfs disk {};
-  rlimit limit{};
-  return ::fstatfs(file, &disk) == 0 && ::getrlimit(RLIMIT_FSIZE, &limit) == 0 &&
-         std::cmp_less_equal(bytes, limit.rlim_cur) &&
-         std::cmp_less_equal(bytes + kSpillStepBytes, disk.f_bavail * static_cast<uint64_t>(disk.f_bsize));
-}
-
-}  // namespace
 
 KeySpill::~KeySpill() {
   if (file_ >= 0) ::close(file_);

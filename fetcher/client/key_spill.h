@@ -9,6 +9,10 @@
 
 namespace slipstream {
 
+// Returns the descriptor of a new file without a name, in $TMPDIR, or else in /var/tmp or /tmp. Leaves out those that
+// lie in memory, where the file would count against a container's limit. -1: none is left.
+int OpenSpillOnDisk();
+
 // Used on one thread; its calls block. The file has no name, so it ends with this object or the process. It takes at
 // most half of the free space.
 class KeySpill {

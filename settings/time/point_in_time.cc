@@ -6,6 +6,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include <filesystem>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "settings/printable.h"
 
@@ -82,6 +84,48 @@ std::optional<absl::Time> ParseCountedTime(absl::string_view text, absl::Time no
   return text.size() == 13 ? std::optional(absl::FromUnixMillis(number)) : std::nullopt;
 }
 
+// Parses "UTC+1" and "GMT-05:30". Unlike in TZ, plus is east.
+std::optional<absl::TimeZone> ParseOffsetZone(absl::string_view name) {
+  if (!absl::ConsumePrefix(&name, "UTC") && !absl::ConsumePrefix(&name, "GMT")) return std::nullopt;
+  const bool is_west = absl::ConsumePrefix(&name, "-");
+  if (!is_west && !absl::ConsumePrefix(&name, "+")) return std::nullopt;
+  for (const char* format : {"%H", "%H:%M", "%H%M"})
+    if (absl::Time time; absl::ParseTime(format, name, &time, nullptr) && time >= absl::UnixEpoch() &&
+                         time <= absl::UnixEpoch() + absl::Hours(14))
+      return absl::FixedTimeZone(static_cast<int>(absl::ToUnixSeconds(time)) * (is_west ? -1 : 1));
+  return std::nullopt;
+}
+
+// Turns "Tue Dec 22 02:29:00 PM CET 2026", or another order of these words, into "2026-12-22 14:29:00 CET". Returns
+// nullopt for any other text.
+std::optional<std::string> ReorderOutputOfDate(absl::string_view text, const absl::StatusOr<absl::TimeZone>& local) {
+  const auto parse = [](const char* format, absl::string_view word) -> std::optional<absl::CivilSecond> {
+    absl::Time time;
+    if (!absl::ParseTime(format, word, &time, nullptr) || absl::StrContains(word, "infinite")) return std::nullopt;
+    return absl::ToCivilSecond(time, absl::UTCTimeZone());
+  };
+  std::string year, month, day, clock, half, zone;
+  for (const absl::string_view word : absl::StrSplit(text, absl::ByAnyChar(" ,"), absl::SkipEmpty())) {
+    if (parse("%a", word)) continue;
+    const bool is_half = absl::EqualsIgnoreCase(word, "AM") || absl::EqualsIgnoreCase(word, "PM");
+    std::string& field = std::ranges::all_of(word, absl::ascii_isdigit)             ? (word.size() == 4 ? year : day)
+                         : absl::ascii_isdigit(static_cast<unsigned char>(word[0])) ? clock
+                         : is_half                                                  ? half
+                         : parse("%b", word)                                        ? month
+                                                                                    : zone;
+    if (!field.empty()) return std::nullopt;
+    field = std::string(word);
+  }
+  const std::optional<absl::CivilSecond> time = parse(half.empty() ? "%Y %b %d %H:%M:%S" : "%Y %b %d %I:%M:%S %p",
+                                                      absl::StrCat(year, " ", month, " ", day, " ", clock, " ", half));
+  if (!time) return std::nullopt;
+  // `date` prints names such as BST or IST, which only this machine's zone explains.
+  if (local.ok())
+    for (const absl::Time instant : {local->At(*time).pre, local->At(*time).post})
+      if (zone == absl::FormatTime("%Z", instant, *local)) zone = absl::FormatTime("%Ez", instant, *local);
+  return absl::StrCat(absl::FormatCivilTime(*time), zone.empty() ? "" : " ", zone);
+}
+
 // Removes the name of a zone from the end of the text, and returns that zone.
 std::optional<absl::TimeZone> TakeZoneName(absl::string_view& text) {
   const size_t blank = text.rfind(' ');
@@ -92,6 +136,8 @@ std::optional<absl::TimeZone> TakeZoneName(absl::string_view& text) {
       std::ranges::find(kZoneAbbreviations, absl::AsciiStrToUpper(name), &std::pair<absl::string_view, int>::first);
   if (known != kZoneAbbreviations.end())
     zone = absl::FixedTimeZone(known->second * 3600);
+  else if (const std::optional<absl::TimeZone> offset = ParseOffsetZone(absl::AsciiStrToUpper(name)))
+    zone = *offset;
   else if (!absl::ascii_isupper(static_cast<unsigned char>(name.front())) || !absl::LoadTimeZone(name, &zone))
     return std::nullopt;
   text = absl::StripTrailingAsciiWhitespace(text.substr(0, blank));
@@ -115,15 +161,9 @@ constexpr char kZoneFile[] = "/etc/localtime";
 constexpr std::array<absl::string_view, 9> kNamesOfUtc = {"",        "UTC", "UTC0", "UTC+0",  "UTC-0",
                                                           "Etc/UTC", "GMT", "GMT0", "Etc/GMT"};
 
-}  // namespace
-
-absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
-                                                         const absl::StatusOr<absl::TimeZone>& zone, absl::Time now) {
-  const std::string quoted = absl::StrCat("'", Printable(text), "'");
-  text = absl::StripAsciiWhitespace(text);
-  if (text.empty() || absl::EqualsIgnoreCase(text, "latest")) return std::nullopt;
-  if (const std::optional<absl::Time> counted = ParseCountedTime(text, now))
-    return Timestamp{absl::ToUnixMillis(*counted)};
+// `quoted`: the text for errors.
+absl::StatusOr<Timestamp> ParseDayAndTime(absl::string_view text, const std::string& quoted,
+                                          const absl::StatusOr<absl::TimeZone>& zone, absl::Time now) {
   const std::optional<absl::TimeZone> named = TakeZoneName(text);
   const absl::StatusOr<absl::TimeZone> local_zone = named ? absl::StatusOr<absl::TimeZone>(*named) : zone;
   const std::string time = WithDateAndTime(absl::StripSuffix(absl::StripPrefix(text, "["), "]"),
@@ -148,6 +188,27 @@ absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
   return absl::InvalidArgumentError(absl::StrCat(quoted,
                                                  " is no time such as '2026-12-22 14:29', '2026-12-22 14:29:30 "
                                                  "+01:00', 'yesterday 14:00 Europe/Berlin' or '2h ago'"));
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
+                                                         const absl::StatusOr<absl::TimeZone>& zone, absl::Time now) {
+  const std::string quoted = absl::StrCat("'", Printable(text), "'");
+  text = absl::StripAsciiWhitespace(text);
+  if (text.empty() || absl::EqualsIgnoreCase(text, "latest")) return std::nullopt;
+  if (const std::optional<absl::Time> counted = ParseCountedTime(text, now))
+    return Timestamp{absl::ToUnixMillis(*counted)};
+  const size_t colon = text.find(':');
+  const bool lacks_day = colon <= 2 && text.size() >= colon + 3;
+  const std::string full = ReorderOutputOfDate(text, zone).value_or(absl::StrCat(lacks_day ? "today " : "", text));
+  const absl::StatusOr<Timestamp> time = ParseDayAndTime(full, quoted, zone, now);
+  if (!time.ok()) return time.status();
+  // Shortly after midnight, "23:55" would choose the newest moment.
+  if (lacks_day && time->value > absl::ToUnixMillis(now))
+    return absl::InvalidArgumentError(
+        absl::StrCat(quoted, " is later than now; write the day, as in 'yesterday ", Printable(text), "'"));
+  return *time;
 }
 
 absl::StatusOr<absl::TimeZone> FindLocalZone() {

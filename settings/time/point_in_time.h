@@ -20,10 +20,11 @@ absl::StatusOr<absl::TimeZone> FindLocalZone();
 // Parses a time as people type it:
 //   "2026-12-22 14:29", also with seconds and their fraction, with "T" for the blank, or as in Kafka's logs;
 //   "2026-12-22", "today" and "yesterday", which mean the start of that day unless a time follows;
+//   "14:29", which is today and must not be in the future; the output of `date`, with English names;
 //   "2h ago", "1 day 30 minutes ago" and "now"; seconds or milliseconds since 1970.
-// "Z", "UTC", "+01:00" or the name of a zone may follow. Otherwise the time is that of `zone`. "" and "latest" give
-// nullopt. kInvalidArgument says what is expected; also for a time that the zone has twice or never, because its clocks
-// were set, and if `zone` is needed but not known.
+// "Z", "UTC", "+01:00", "UTC+1" or the name of a zone may follow. Otherwise the time is that of `zone`. "" and "latest"
+// give nullopt. kInvalidArgument says what is expected; also for a time that the zone has twice or never, because its
+// clocks were set, and if `zone` is needed but not known.
 absl::StatusOr<std::optional<Timestamp>> ParseMomentTime(absl::string_view text,
                                                          const absl::StatusOr<absl::TimeZone>& zone = FindLocalZone(),
                                                          absl::Time now = absl::Now());

@@ -18,6 +18,8 @@ TEST(CatalogEntryTest, AnEntryReadsTheSameInAnyLayoutOfItsJson) {
   entry.marks[{"a", 0}].emplace().gaps = {{Offset{1}, Offset{2}}};
   entry.groups[R"(a "group}, \)"].emplace();
   entry.events.push_back({.time = {}, .text = R"(","tails":{\)"});
+  entry.tails[{"a", 0}]->begun_at = {7};
+  entry.scrub = ScrubNote{.read_to = {8}, .damaged = {{"data/a", {.ranges = {0, 9}}}, {"log/b", {.is_missing = true}}}};
   std::vector<std::byte> plain;
   ASSERT_TRUE(AppendDecompressed(Compression::kGzip, AsBytes(EncodeEntry(entry)), 1 << 20, plain).ok());
   const nlohmann::json json = nlohmann::json::parse(AsText(plain));
@@ -26,6 +28,7 @@ TEST(CatalogEntryTest, AnEntryReadsTheSameInAnyLayoutOfItsJson) {
     const std::string stored(AsText(Compress(Compression::kGzip, AsBytes(text))));
     const CatalogEntry all = DecodeEntry(stored, EntryDetail::kAll).value();
     EXPECT_TRUE(all.tails == entry.tails && all.marks == entry.marks && all.groups == entry.groups) << text;
+    EXPECT_TRUE(all.scrub == entry.scrub) << text;
     const CatalogEntry additions = DecodeEntry(stored, EntryDetail::kAdditions).value();
     EXPECT_TRUE(additions.tails.empty() && additions.marks.empty() && additions.groups.empty());
     EXPECT_EQ(additions.events.at(0).text, entry.events[0].text);

@@ -42,7 +42,7 @@ class DamageTest(RestoreTestCase):
             with self.subTest(name):
                 plan = self.check(EXIT_DONE, "restore", self.location, "--dry-run", "--format", "json")
                 damage(self.location / json.loads(plan.stdout)["objects"][1])
-                run = self.check(EXIT_DONE, *self.backup_args("--until", "caught-up", *(["--recheck"] if name == "changed" else [])))
+                run = self.check(EXIT_DIVERGENCE, *self.backup_args("--until", "caught-up", *(["--recheck"] if name == "changed" else [])))
                 self.assertIn("the store has lost records", run.stderr)
                 self.assertEqual(self.in_backup(), ALL_DAYS)
         self.assertEqual(self.check(EXIT_DONE, *self.backup_args("--until", "caught-up", "--recheck")).stderr, "")
@@ -54,7 +54,7 @@ class DamageTest(RestoreTestCase):
         self.assertIn("--accept-gaps", self.check(EXIT_DIVERGENCE, "restore", self.location, "--check").stderr)
         self.assertIn("offsets 100 to 199", self.into_cluster("--rename", "orders=rescued", "--accept-gaps").stderr)
         self.assertEqual(self.consume("rescued"), numbered("monday") + numbered("wednesday"))
-        self.assertIn("the catalog has lost an entry", self.check(EXIT_DONE, *self.backup_args("--until", "caught-up")).stderr)
+        self.assertIn("the catalog has lost an entry", self.check(EXIT_DIVERGENCE, *self.backup_args("--until", "caught-up")).stderr)
         self.assertEqual(self.in_backup(), ALL_DAYS)
         listed = self.lines(self.check(EXIT_DONE, "backup", "list", self.location, "--format", "json"), "moment")
         self.assertEqual([line["partitions_lacking"] for line in listed], [0, 1, 0])

@@ -22,7 +22,8 @@ SWITCH, WORDS = ("false", "true"), ("one", "two")
 VALUES = {"--threads": ("2", "3"), "--memory": ("128MiB", "256MiB"),
           "--bootstrap-server": ("127.0.0.1:1", "127.0.0.1:2"), "--until": ("caught-up",) * 2, "--timeout": ("1h", "2h"),
           "--format": ("human", "json"), "--log-format": ("journald", "text"), "--throttle": ("1MB/s", "2MB/s"), "--interval": ("2s", "3s"),
-          "--keep": ("1d", "2d"), "--spool": ("16MiB", "32MiB"), "--rename": ("a=b", "a=c"), "--replication-factor": ("2", "3"),
+          "--keep": ("1d", "2d"), "--scrub": ("1d", "2d"),
+          "--spool": ("16MiB", "32MiB"), "--rename": ("a=b", "a=c"), "--replication-factor": ("2", "3"),
           "--topic-config": ("segment.ms=1", "segment.ms=2"), "--start-at": ("beginning", "end"), "--on-gap": ("stop", "continue"),
           ("follow", "--on-gap"): ("stop", "restart"), ("backup", "--on-gap"): ("continue",) * 2, "--http": ("127.0.0.1:1", "127.0.0.1:2")}
 FLOW = ("clusters=a,b", "a.bootstrap.servers={}", "b.bootstrap.servers={}", "a->b.enabled=true")

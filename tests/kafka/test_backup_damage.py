@@ -133,7 +133,9 @@ class BackupDamageTest(BackupTestCase):
                 ways = damage(location, random.Random(seed))
                 self.assert_exact_or_refused(location, home)
                 self.assert_rescued(location, home, target)
-                self.back_up(location, *(["--recheck"] if "changed" in ways else []))
+                healing = self.start(*self.backup_args(location, "--until", "caught-up", *(["--recheck"] if "changed" in ways else [])))
+                # Nothing shows that the newest entries or the newest state are lost.
+                self.assertEqual(healing.wait(), EXIT_DIVERGENCE if "has found new damage" in healing.stderr else EXIT_DONE, str(healing))
                 self.restore(location, home / "healed")
                 self.assertEqual(logs(home / "healed"), logs(self.source))
                 shutil.rmtree(home)

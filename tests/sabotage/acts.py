@@ -21,6 +21,7 @@ class Act(NamedTuple):
     needs_copy: bool = False  # something has been copied before
     needs_process: bool = False
     changes_flags: bool = False
+    needs_start: bool = False  # only a start can notice it
     needs_kafka_source: bool = False
     restarts_target: bool = False  # so its target is never the Kafka that all cells share
     misleads: bool = False  # no client could see through it, so it ends before the job gets its last records
@@ -119,6 +120,11 @@ def topic_deleted(scene):
 @act(Has.OWN_COPY, needs_copy=True, restarts_target=True)
 def disk_lost(scene):
     scene.job.copy.lose_disk()
+
+
+@act(Has.SCRUB, needs_copy=True, needs_start=True)
+def byte_changed(scene):
+    scene.job.copy.change_byte()
 
 
 @act(Has.TARGET_CLUSTER)

@@ -18,6 +18,7 @@ SKIP_RULES = {
     "nothing is copied before the first start": lambda job, act, moment: act.needs_copy and moment == START,
     "no process runs": lambda job, act, moment: act.needs_process and moment not in (COPYING, END),
     "a process that runs keeps its flags": lambda job, act, moment: act.changes_flags and moment in (COPYING, END),
+    "the job has read its copy already": lambda job, act, moment: act.needs_start and moment in (COPYING, END),
     "after a finished restore the copy belongs to its clients": lambda job, act, moment: job.hands_over and moment == RESTART,
 }
 

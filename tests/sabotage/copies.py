@@ -1,6 +1,7 @@
 """The places where jobs keep their copies. Each can be read, and damaged. A method raises Refused if there is nothing to damage."""
 
 import contextlib
+import re
 import shutil
 import time
 
@@ -185,6 +186,14 @@ class BackupCopy:
         self.objects_of_topic()
         for path in [path for path in self.directory.rglob("*") if path.is_file()]:
             path.unlink()
+
+    def change_byte(self):
+        """The first value of the oldest object becomes another one. A key of `orders` equals its value."""
+        path = self.objects_of_topic()[0]
+        content = path.read_bytes()
+        if not (found := re.search(rb"(\d{9})\x12(\1)", content)):
+            raise Refused("the object has no record")
+        path.write_bytes(content[:found.start(2)] + b"9" + content[found.start(2) + 1:])
 
     def lose_disk(self):
         """The newest object loses its content."""

@@ -29,6 +29,7 @@ class Has(enum.Flag):
     TARGET_RIGHTS = enum.auto()  # the target can refuse it something; a link is a super user there
     GROUPS = enum.auto()  # it copies the offsets of groups
     PAUSE_COMMAND = enum.auto()
+    SCRUB = enum.auto()  # at its start it reads all bytes of its copy
 
 
 @functools.cache
@@ -259,6 +260,16 @@ class EncryptedBackup(Backup):
         return [*super().sides(), "--key-file", self.key_file]
 
 
+class Scrub(Backup):
+    has = Backup.has | Has.SCRUB
+
+    def arguments(self):
+        return [*super().arguments(), "--recheck", "--scrub", "1d"]
+
+    def sides(self):
+        return [*super().sides(), "--records"]
+
+
 class Restore(Job):
     """Its original is a backup, which gets objects of their own for each wave of records."""
 
@@ -337,6 +348,6 @@ class Import(Job):
         self.runs.append(run)
 
 
-JOBS = {"follow": Follow, "mirror": Mirror, "standby": Standby, "shared": SharedMirror, "link": Link, "backup": Backup,
+JOBS = {"follow": Follow, "mirror": Mirror, "standby": Standby, "shared": SharedMirror, "link": Link, "backup": Backup, "scrub": Scrub,
         "restore-cluster": RestoreIntoCluster, "restore-dir": RestoreIntoLogDir, "import": Import,
         "encrypted": EncryptedBackup}

@@ -1,21 +1,22 @@
 #include "tool/backup/backup_list.h"
 
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "backup/prune.h"
-#include "backup/topic_history.h"
+#include "backup/scrub/damage_search.h"
 #include "log/status.h"
 #include "settings/printable.h"
 #include "settings/time/point_in_time.h"
 #include "settings/units.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/prune_report.h"
+#include "tool/backup/topic_lives.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
 #include "tool/output/amounts.h"
@@ -26,21 +27,22 @@
 namespace slipstream {
 namespace {
 
-constexpr size_t kMomentsListedSingly = 10, kEventsListedMax = 20, kTopicsListedMax = 20;
+constexpr size_t kMomentsListedSingly = 10, kEventsListedMax = 20, kDamagedListedMax = 5;
 
 struct ListedMoment {
   const MomentSummary* summary = nullptr;
-  bool is_marked = false, is_in_future = false;
+  bool is_marked = false, is_in_future = false, is_damaged = false;
   bool is_too_early = false;  // a moment before it has a later time
 };
 
-std::vector<ListedMoment> ListMoments(const BackupHistory& history, Timestamp now) {
+std::vector<ListedMoment> ListMoments(const BackupHistory& history, const BackupDamage& damage, Timestamp now) {
   const std::vector<Timestamp> times = TimesInOrder(history.moments, now);
   std::vector<ListedMoment> listed;
   for (const MomentSummary& moment : history.moments)
     listed.push_back({.summary = &moment,
                       .is_marked = listed.size() < history.marked,
                       .is_in_future = IsInFuture(moment.time, now),
+                      .is_damaged = damage.moments.contains(moment.entry),
                       .is_too_early = moment.time < times[listed.size()]});
   return listed;
 }
@@ -50,6 +52,7 @@ std::string DescribeListed(const ListedMoment& moment) {
   const MomentSummary& summary = *moment.summary;
   std::string text = absl::StrCat(summary.partitions, " partitions");
   if (summary.partitions_lacking > 0) absl::StrAppend(&text, ", ", summary.partitions_lacking, " with missing records");
+  if (moment.is_damaged) text += "; damaged";
   if (moment.is_in_future) text += "; out of order: the time is in the future";
   if (moment.is_too_early) text += "; out of order: an earlier moment has a later time";
   if (moment.is_marked) text += "; marked for deletion";
@@ -77,20 +80,21 @@ void PrintRunsOfMoments(std::span<const ListedMoment> moments, int64_t interval_
   }
 }
 
-void PrintHistoryAsJson(const BackupHistory& history, Timestamp now) {
-  for (const ListedMoment& moment : ListMoments(history, now))
+void PrintHistoryAsJson(const BackupHistory& history, const std::vector<ListedMoment>& moments) {
+  for (const ListedMoment& moment : moments)
     PrintJsonLine({{"type", "moment"},
                    {"moment", JsonTime(moment.summary->time)},
                    {"partitions", moment.summary->partitions},
                    {"partitions_lacking", moment.summary->partitions_lacking},
+                   {"damaged", moment.is_damaged},
                    {"marked", moment.is_marked},
                    {"out_of_order", moment.is_in_future || moment.is_too_early}});
   for (const BackupEvent& event : history.events)
     PrintJsonLine({{"type", "event"}, {"at", JsonTime(event.time)}, {"text", event.text}});
 }
 
-void PrintHistory(const BackupHistory& history, Timestamp now, int64_t interval_ms, bool all) {
-  const std::vector<ListedMoment> moments = ListMoments(history, now);
+void PrintHistory(const BackupHistory& history, const std::vector<ListedMoment>& moments, int64_t interval_ms,
+                  bool all) {
   if (all || moments.size() <= kMomentsListedSingly)
     for (const ListedMoment& moment : moments) PrintMoments({&moment, 1});
   else
@@ -102,38 +106,26 @@ void PrintHistory(const BackupHistory& history, Timestamp now, int64_t interval_
     PrintTo(stdout, "{}: {}\n", FormatMomentTime(event.time), Printable(event.text));
 }
 
-// Prints the topics of the newest moment, and the deleted ones that earlier moments have.
-void PrintTopicsOfBackup(const OpenedBackup& backup, bool json, bool all) {
-  const std::optional<Moment>& newest = backup.catalog.head().moment;
-  if (!newest) return;
-  std::vector<std::string> present;
-  for (const auto& [name, topic] : newest->source.topics) {
-    if (IsInternalTopic(name)) continue;
-    if (json) PrintJsonLine({{"type", "topic"}, {"topic", name}, {"partitions", topic.partitions}});
-    present.push_back(Printable(name));
-  }
-  const size_t unlisted = all ? 0 : present.size() - std::min(present.size(), kTopicsListedMax);
-  present.resize(present.size() - unlisted);
-  if (!json)
-    PrintTo(stdout, "\ntopics: {}{}\n", present.empty() ? "none" : absl::StrJoin(present, ", "),
-            unlisted > 0 ? absl::StrCat(", and ", unlisted, " more; --all lists them") : "");
+// Reads the catalog once, for the damage and for the bytes of the topics.
+absl::StatusOr<BackupDamage> FindDamageAndSizes(const Catalog& catalog, TopicLives& lives) {
+  SLIP_ASSIGN_OR_RETURN(DamageSearch search, DamageSearch::Begin(catalog, {.known = catalog.head().scrub.damaged}));
+  SLIP_RETURN_IF_ERROR(catalog.ForEachPart([&](const CatalogEntry& entry, CatalogPart part) {
+    search.Take(entry, part);
+    for (const DataObject& object : entry.objects) lives.Take(object);
+  }));
+  return std::move(search).Finish();
+}
+
+void PrintDamagedObjects(const DamagedObjects& objects, bool is_json, bool all) {
+  if (!is_json && !objects.empty()) PrintTo(stdout, "\n");
   size_t listed = 0;
-  for (const auto& [name, deletion] : FindDeletedTopics(backup.history, backup.catalog.head().header.number)) {
-    if (!all && !json && listed == kTopicsListedMax) return PrintTo(stdout, "--all lists more deleted topics\n");
-    const MomentSummary* const last =
-        LastMomentBefore(backup.catalog, backup.history, name, deletion).value_or(nullptr);
-    if (last == nullptr) continue;
-    ++listed;
-    const bool is_back = newest->source.topics.contains(name);
-    if (json)
-      PrintJsonLine({{"type", "deleted_topic"},
-                     {"topic", name},
-                     {"last_moment", JsonTime(last->time)},
-                     {"created_again", is_back}});
-    else
-      PrintTo(stdout, "{}: deleted{}; the old topic is last in --at '{}'\n", Printable(name),
-              is_back ? " and created again" : "", FormatMomentTime(last->time));
+  for (const auto& [name, damage] : objects) {
+    if (is_json)
+      PrintJsonLine({{"type", "damaged_object"}, {"object", name}, {"missing", damage.is_missing}});
+    else if (all || listed++ < kDamagedListedMax)
+      PrintTo(stdout, "{} {}\n", Printable(name), damage.is_missing ? "is missing" : "has changed");
   }
+  if (listed > kDamagedListedMax) PrintTo(stdout, "--all lists {} more\n", listed - kDamagedListedMax);
 }
 
 // Refuses "1M" too, which may mean a month.
@@ -172,9 +164,14 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
     bytes += object.size;
     ++count;
   }
-  const Timestamp now = TimeOf(*backup.store);
+  const bool is_json = flags.backup.format == "json";
+  SLIP_ASSIGN_OR_RETURN(TopicLives lives,
+                        WithBackupExitCode(TopicLives::Find(backup, flags.all || is_json), ExitCode::kRuntime));
+  SLIP_ASSIGN_OR_RETURN(const BackupDamage damage,
+                        WithBackupExitCode(FindDamageAndSizes(backup.catalog, lives), ExitCode::kRuntime));
+  const std::vector<ListedMoment> moments = ListMoments(backup.history, damage, TimeOf(*backup.store));
   const EntryHeader& last = backup.catalog.head().header;
-  if (flags.backup.format == "json") {
+  if (is_json) {
     PrintJsonLine({{"type", "backup"},
                    {"location", backup.store->location()},
                    {"cluster_id", last.cluster_id},
@@ -183,8 +180,9 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
                    {"bytes", bytes},
                    {"keep_ms", last.writer.keep_ms},
                    {"writer_host", last.writer.host}});
-    PrintHistoryAsJson(backup.history, now);
-    PrintTopicsOfBackup(backup, /*json=*/true, flags.all);
+    PrintHistoryAsJson(backup.history, moments);
+    PrintDamagedObjects(damage.objects, is_json, flags.all);
+    lives.Print(is_json);
     return absl::OkStatus();
   }
   PrintTo(stdout, "{}: cluster {}, {}, {} in {}, kept {}; last written by {}\n", backup.store->location(),
@@ -192,8 +190,9 @@ absl::Status RunListBackup(const ListBackupFlags& flags) {
           HumanBytes(static_cast<double>(bytes)), Counted(count, "object", "objects"),
           last.writer.keep_ms < 0 ? "for ever" : FormatRetention(std::chrono::milliseconds(last.writer.keep_ms)),
           Printable(last.writer.host));
-  PrintHistory(backup.history, now, last.writer.interval_ms, flags.all);
-  PrintTopicsOfBackup(backup, /*json=*/false, flags.all);
+  PrintHistory(backup.history, moments, last.writer.interval_ms, flags.all);
+  PrintDamagedObjects(damage.objects, is_json, flags.all);
+  lives.Print(is_json);
   return absl::OkStatus();
 }
 

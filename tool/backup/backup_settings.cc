@@ -27,21 +27,23 @@ struct WrittenBackup {
   WrittenSecurity security;
 };
 
-// Refuses "--keep 30", which would mean milliseconds and delete nearly everything.
-void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
-  const auto set = [&keep](absl::string_view text) -> absl::Status {
+// Refuses "30", which would mean milliseconds: --keep would delete nearly everything, and --scrub read without a pause.
+auto& AddPeriodProperty(PropertyTable& table, const char* name, const char* help, std::chrono::milliseconds& period) {
+  const auto set = [&period](absl::string_view text) -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(const std::chrono::milliseconds parsed, ParseDuration(text));
     if (parsed.count() != -1 && !HasUnit(text)) return absl::InvalidArgumentError("needs a unit, as in 30d");
     if (parsed.count() != -1 && parsed < std::chrono::seconds(1))
       return absl::InvalidArgumentError("must be at least 1s, such as 30d");
-    keep = parsed;
+    period = parsed;
     return absl::OkStatus();
   };
-  table
-      .Add({"keep.ms", {1000, int64_t{1} << 50, -1}},
-           "delete what no moment of this time needs, such as 30d; -1, the default: keep everything", set,
-           [&keep] { return FormatRetention(keep); })
-      .Number([&keep] { return keep.count(); }, FormatMilliseconds)
+  return table.Add({name, {1000, int64_t{1} << 50, -1}}, help, set, [&period] { return FormatRetention(period); })
+      .Number([&period] { return period.count(); }, FormatMilliseconds);
+}
+
+void AddKeepProperty(PropertyTable& table, std::chrono::milliseconds& keep) {
+  AddPeriodProperty(table, "keep.ms",
+                    "delete what no moment of this time needs, such as 30d; -1, the default: keep everything", keep)
       .Flag("--keep")
       .Variable(VariableUse::kCostsData);
   table.AddAlias("keep", "keep.ms");
@@ -85,6 +87,16 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
       .Flag("--interval");
   AddKeepProperty(table, backup.keep);
   table
+      .AddBool("recopy.compacted",
+               "copy compacted partitions again once in each --keep, so that erased keys leave the backup",
+               backup.recopies_compacted)
+      .Flag("--recopy-compacted");
+  AddPeriodProperty(table, "scrub.ms",
+                    "read and check each kept object once in this time, such as 30d; -1, the default: never",
+                    backup.scrub)
+      .Flag("--scrub");
+  table.AddAlias("scrub", "scrub.ms");
+  table
       .AddBytes({"spool.bytes", {8 << 20, int64_t{16} << 30}},
                 "memory for records that the store does not have yet; an object takes a sixth of it at most",
                 backup.spool_bytes)
@@ -96,10 +108,7 @@ PropertyTable BackupProperties(BackupSettings& settings, WrittenBackup& written)
                backup.is_only_writer)
       .Flag("--only-writer")
       .Variable(VariableUse::kCostsData);
-  table
-      .AddBool("recheck",
-               "at the start, read all records that the newest moment needs, and copy the damaged ones again",
-               backup.rechecks)
+  table.AddBool("recheck", "at the start, read all kept objects, and copy damaged records again", backup.rechecks)
       .Flag("--recheck");
   table
       .AddText("key.file", "file with the key of an encrypted backup; only a new backup can get one", settings.key_file)
@@ -226,6 +235,8 @@ absl::Status ReadSettings(const BackupFlags& flags, BackupSettings& settings) {
   if (table.PlaceOf("spool.bytes").empty()) settings.backup.spool_bytes = FitToMemory(settings.backup.spool_bytes);
   settings.has_keep = !table.PlaceOf("keep.ms").empty();
   SLIP_RETURN_IF_ERROR(CheckRunOptions(flags.given, settings.run));
+  if (flags.use == BackupUse::kWrite && settings.backup.recopies_compacted && settings.backup.keep.count() < 0)
+    return table.Blame("recopy.compacted", absl::InvalidArgumentError("needs --keep, or the old copies would stay"));
   NoteBucketSettings(table, settings);
   settings.notice = table.Warnings();
   return ParseWritten(table, written, settings.backup);

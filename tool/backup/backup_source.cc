@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/object_needs.h"
 #include "backup/read/coordinator_state.h"
 #include "backup/read/moment_reader.h"
+#include "backup/scrub/damage_search.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
 #include "tool/exit_code.h"
@@ -68,22 +68,32 @@ class BackupStream final : public BatchStream {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<BackupSource>> BackupSource::Open(const BackupSettings& settings, const std::string& at,
-                                                                 bool reads_records) {
+                                                                 bool reads_records, bool checks_all) {
   SLIP_ASSIGN_OR_RETURN(OpenedBackup backup, OpenedBackup::Open(settings));
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, AnyPartition));
+  std::optional<DamageSearch> search;
+  if (checks_all) {
+    const DamageOptions options{.known = backup.catalog.head().scrub.damaged};
+    SLIP_ASSIGN_OR_RETURN(search, WithBackupExitCode(DamageSearch::Begin(backup.catalog, options), ExitCode::kRuntime));
+  }
+  const auto on_part = [&search](const CatalogEntry& entry, CatalogPart part) {
+    if (search) search->Take(entry, part);
+  };
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, AnyPartition, on_part));
+  SLIP_ASSIGN_OR_RETURN(const BackupDamage damage,
+                        search ? WithBackupExitCode(std::move(*search).Finish(), ExitCode::kRuntime) : BackupDamage());
   std::unique_ptr<BackupSource> source(new BackupSource(std::move(backup), std::move(plan)));
   for (const auto& [name, partition] : source->plan_.partitions)
     if (!IsInternalTopic(name.topic)) source->partitions_.push_back(name);
+  source->damage_ =
+      WithExitCode(DamageAsError(source->name(), damage.objects, damage.moments.size()), ExitCode::kDivergence);
+  source->is_spoiled_ = damage.moments.contains(source->plan_.summary.entry);
   source->reads_records_ = reads_records;
   source->is_latest_ = at.empty();
   return source;
 }
 
-absl::Status BackupSource::CheckAllObjects() const {
-  const absl::StatusOr<ObjectNeeds> needs = FindNeeds(backup_.catalog, backup_.catalog.oldest_state());
-  return WithBackupExitCode(
-      needs.ok() ? CheckObjects(*backup_.store, needs->needed, /*may_be_larger=*/false) : needs.status(),
-      ExitCode::kRuntime);
+void BackupSource::StageInOrder(const std::vector<TopicPartition>& partitions) const {
+  if (name().starts_with("s3://")) staged_->Expect(partitions);
 }
 
 std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& partitions) const {
@@ -95,6 +105,7 @@ std::string BackupSource::DescribeCosts(const std::vector<TopicPartition>& parti
     for (RangeList::Cursor each = partition.ranges.From(size_t{0}); !each.at_end(); each.Advance())
       requests += RequestsForDownload(each.range().size);
   }
+  if (name().starts_with("s3://")) requests = std::min<size_t>(requests, plan_.requests);
   return absl::StrCat(name(), " at ", FormatMomentTime(plan_.summary.time), ": ",
                       reads_records_ ? "downloading " : "comparing names, sizes and offsets; --records would download ",
                       HumanBytes(static_cast<double>(bytes)), " in ", requests, " requests");
@@ -106,8 +117,8 @@ absl::StatusOr<std::unique_ptr<BatchStream>> BackupSource::Open(const TopicParti
     if (!ledger_) {
       SLIP_ASSIGN_OR_RETURN(ledger_, WithBackupExitCode(ReadLedger(*backup_.store, plan_), ExitCode::kRuntime));
     }
-    reader =
-        std::make_unique<MomentReader>(*backup_.store, plan_, *ledger_, MomentReader::Starts{{partition, Offset{0}}});
+    staged_->Prepare(partition);
+    reader = std::make_unique<MomentReader>(*staged_, plan_, *ledger_, MomentReader::Starts{{partition, Offset{0}}});
   }
   return std::make_unique<BackupStream>(plan_.partitions.at(partition).mark,
                                         IsCompacted(plan_.source.topics.at(partition.topic)), std::move(reader));

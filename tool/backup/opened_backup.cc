@@ -165,7 +165,8 @@ absl::StatusOr<OpenedBackup> OpenedBackup::Open(const BackupSettings& settings) 
   return OpenedBackup{std::move(store), std::move(catalog), std::move(history)};
 }
 
-absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen) const {
+absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const PartitionChooser& is_chosen,
+                                               const PartVisitor& on_part) const {
   SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(at));  // the flag has checked it
   if (time) WarnOfTimesOutOfOrder(history.moments);
   const MomentSummary* const summary = Choose(at);
@@ -176,17 +177,19 @@ absl::StatusOr<RestorePlan> OpenedBackup::Plan(const std::string& at, const Part
                                                "; its oldest is ", FormatMomentTime(history.moments.front().time));
     return WithExitCode(absl::NotFoundError(store->location() + why), ExitCode::kCannotStart);
   }
-  return Plan(*summary, is_chosen);
+  return Plan(*summary, is_chosen, on_part);
 }
 
-absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const {
+absl::StatusOr<RestorePlan> OpenedBackup::Plan(const MomentSummary& summary, const PartitionChooser& is_chosen,
+                                               const PartVisitor& on_part) const {
   const auto is_this = [&](const MomentSummary& each) {
     return each.entry == summary.entry && each.time == summary.time;
   };
   if (std::ranges::any_of(std::span(history.moments).first(history.marked), is_this))
     PrintTrouble("this moment is marked for deletion; to keep it while it is read, prune with a longer --keep first");
   SLIP_ASSIGN_OR_RETURN(Moment moment, WithBackupExitCode(ReadMoment(catalog, summary), ExitCode::kCannotStart));
-  return WithBackupExitCode(PlanRestore(catalog, std::move(moment), is_chosen), ExitCode::kCannotStart);
+  return WithBackupExitCode(PlanRestore(catalog, std::move(moment), is_chosen, nullptr, on_part),
+                            ExitCode::kCannotStart);
 }
 
 const MomentSummary* OpenedBackup::Choose(const std::string& at) const {
@@ -231,9 +234,10 @@ CLI::Option* AddMaxAgeFlag(CLI::App& command, std::string& age_max) {
 }
 
 void AddAtFlag(CLI::App& command, std::string& at) {
-  AddTextFlag(command, "--at", at,
-              "the backup's last moment at or before this time, such as '2026-12-22 14:29', 'yesterday 14:00' or "
-              "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
+  AddTextFlag(
+      command, "--at", at,
+      "the backup's last moment at or before this time, such as 14:29, '2026-12-22 14:29', 'yesterday 14:00' or "
+      "'2h ago'; in this machine's time zone, unless Z, +01:00 or Europe/Berlin follows (default: latest)")
       ->check(Parses([](const std::string& text) { return ParseMomentTime(text); }));
 }
 

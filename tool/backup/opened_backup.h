@@ -48,9 +48,11 @@ struct OpenedBackup {
   static absl::StatusOr<OpenedBackup> Open(const BackupSettings& settings);
   // Plans the last moment at or before `at`, the text of --at. Warns if times are out of order, or if the
   // moment is marked for deletion.
-  absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen) const;
+  absl::StatusOr<RestorePlan> Plan(const std::string& at, const PartitionChooser& is_chosen,
+                                   const PartVisitor& on_part = nullptr) const;
   // REQUIRES: `summary` equals one of history.moments.
-  absl::StatusOr<RestorePlan> Plan(const MomentSummary& summary, const PartitionChooser& is_chosen) const;
+  absl::StatusOr<RestorePlan> Plan(const MomentSummary& summary, const PartitionChooser& is_chosen,
+                                   const PartVisitor& on_part = nullptr) const;
 
   // Returns the moment that Plan chooses; nullptr: there is none.
   const MomentSummary* Choose(const std::string& at) const;

@@ -11,6 +11,8 @@
 #include "fetcher/follow/notice_joiner.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
+#include "tool/backup/backup_damage.h"
+#include "tool/backup/topic_lives.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"
 #include "tool/output/json_line.h"
@@ -28,11 +30,7 @@ absl::Status WarnOfDeletedTopics(const OpenedBackup& backup, const RestorePlan& 
     SLIP_ASSIGN_OR_RETURN(const bool matches, topics.Matches(topic));
     const bool exists = present.contains(topic);
     if (!matches || (!exists && !are_named)) continue;
-    const absl::StatusOr<const MomentSummary*> last = LastMomentBefore(backup.catalog, backup.history, topic, deletion);
-    if (!last.ok() || *last == nullptr) continue;
-    PrintTrouble(absl::StrCat("topic ", topic, " was deleted", exists ? " and created again" : "",
-                              " before this moment; the old one is last in --at '", FormatMomentTime((*last)->time),
-                              "'"));
+    WarnOfDeletedTopic(backup, plan.summary, topic, deletion, exists);
   }
   return absl::OkStatus();
 }
@@ -160,7 +158,8 @@ absl::Status CheckListing(const OpenedBackup& backup, const RestorePlan& plan, c
     return absl::OkStatus();
   }
   return WithExitCode(
-      absl::DataLossError(absl::StrCat(listed.message(), ", and --accept-gaps restores the whole records")),
+      absl::DataLossError(absl::StrCat(listed.message(), ", and --accept-gaps restores the whole records",
+                                       AdviseWholeMoment(backup, plan.summary))),
       ExitCode::kDivergence);
 }
 

@@ -5,6 +5,7 @@
 #include "mirror/mirror_config.h"
 #include "settings/copy_threads.h"
 #include "settings/mirror/copy_memory.h"
+#include "tool/backup/backup_damage.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
@@ -56,6 +57,16 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
           ->excludes(log_dir)
           ->excludes(target);
   AddMaxAgeFlag(command, flags.age_max)->needs(check);
+  CLI::Option* const scrub =
+      AddTextFlag(
+          command, "--scrub", flags.scrub,
+          "read today's share of all kept objects instead of one moment; daily runs read each once in this time, "
+          "such as 30d")
+          ->check(Parses(ParseScrubPeriod))
+          ->needs(check);
+  for (const char* flag :
+       {"--at", "--topic", "--exclude", "--partition", "--group", "--accept-gaps", "--on-gap", "--dry-run"})
+    scrub->excludes(command.get_option(flag));
   AddPathFlag(command, "--target-config", flags.target_config, "file that says how to connect to the target")
       ->needs(target);
   AddListFlag(command, "--property", flags.properties, "KEY=VALUE: how to connect to the target")->needs(target);
@@ -80,6 +91,7 @@ absl::Status RunRestore(const RestoreFlags& flags) {
   if (flags.log_dir.empty() && flags.target.empty() && !flags.check && !flags.dry_run)
     return UsageError("--target or --log-dir is required, or --check or --dry-run");
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
+  if (!flags.scrub.empty()) return RunScrub(flags.backup, flags.scrub, flags.age_max);
   return flags.target.empty() ? RestoreToLogDir(flags) : RestoreToCluster(flags);
 }
 

@@ -15,7 +15,7 @@ struct MirrorLimits;
 
 struct RestoreFlags {
   BackupFlags backup;
-  std::string at, log_dir, age_max;
+  std::string at, log_dir, age_max, scrub;
   std::vector<std::string> topics, exclude, groups;
   std::vector<int32_t> partitions;
   bool accepts_gaps = false, dry_run = false, check = false;

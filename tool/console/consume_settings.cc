@@ -100,6 +100,9 @@ absl::Status ReadOffset(const ConsumeFlags& flags, ConsumeReaderConfig& config) 
     return absl::InvalidArgumentError("--from-beginning and --offset exclude each other: leave out one of them");
   // Digits alone are an offset, even if they could be seconds since 1970.
   const bool may_be_time = !std::ranges::all_of(flags.offset, absl::ascii_isdigit);
+  if (flags.offset.find(':') == 1)
+    return absl::InvalidArgumentError(
+        "--offset: write a time with two digits, as in 09:30, and a partition with --partition");
   if (const auto time = ParseMomentTime(flags.offset); may_be_time && time.ok() && *time) {
     config.start = std::max(**time, Timestamp{0});
     return absl::OkStatus();

@@ -10,6 +10,7 @@
 #include "backup/restore_point_source.h"
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
+#include "tool/backup/topic_lives.h"
 #include "tool/exit_code.h"
 #include "tool/output/print.h"
 
@@ -103,6 +104,9 @@ absl::StatusOr<BackedUpTopic> BackedUpTopic::Open(const BackupFlags& flags, cons
     return each.topic == config.topic && each.partition == config.partition.value_or(each.partition);
   };
   SLIP_ASSIGN_OR_RETURN(RestorePlan plan, backup.Plan(at, is_wanted));
+  const std::map<std::string, BackupEvent> deleted = FindDeletedTopics(backup.history, plan.summary.entry);
+  if (const auto deletion = deleted.find(config.topic); deletion != deleted.end())
+    WarnOfDeletedTopic(backup, plan.summary, config.topic, deletion->second, !plan.source.topics.empty());
   if (plan.source.topics.empty())
     return CannotStart(absl::NotFoundError(
         absl::StrCat("at ", FormatMomentTime(plan.summary.time), " the backup has no ",

@@ -82,8 +82,13 @@ RunStatus BackupStatus::Summary() const {
   RunStatus status{.command = "backup", .started = started_, .bytes = totals.bytes, .records = totals.records};
   status.counts = BackupCountsOf(backup_.partitions(), totals);
   if (const AuditWatch* const audits = backup_.audits()) status.audits = {AuditStatus::Of(*audits)};
-  BackupFigures& figures = status.backup.emplace(BackupFigures{
-      .spool_bytes = totals.spool_bytes, .moments_held = totals.moments_held, .lost_ranges = totals.lost_ranges});
+  BackupFigures& figures = status.backup.emplace(BackupFigures{.spool_bytes = totals.spool_bytes,
+                                                               .moments_held = totals.moments_held,
+                                                               .lost_ranges = totals.lost_ranges,
+                                                               .damaged_objects = totals.damaged_objects,
+                                                               .moments_damaged = totals.moments_damaged,
+                                                               .scrubbed_bytes = totals.scrubbed_bytes});
+  if (totals.damaged_objects > 0) status.flow_troubles.emplace("", TroubleKind::kStoreDamaged);
   figures.age_seconds = std::chrono::duration<double>(std::chrono::system_clock::now() - started_).count();
   if (!totals.newest) return status;
   figures.newest_moment = std::chrono::system_clock::time_point(std::chrono::milliseconds(totals.newest->time.value));

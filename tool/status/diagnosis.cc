@@ -159,7 +159,7 @@ absl::Status WithTroubleExitCode(const absl::Status& error) {
   const std::optional<TroubleKind> named = TroubleOf(error);
   if (kind == TroubleKind::kGap || named == TroubleKind::kGap) return WithExitCode(error, ExitCode::kGap);
   // kKeepsLess stays at kRuntime, which scripts know from before the audit.
-  if (named == TroubleKind::kIncomplete || named == TroubleKind::kUnproven)
+  if (named == TroubleKind::kIncomplete || named == TroubleKind::kUnproven || named == TroubleKind::kStoreDamaged)
     return WithExitCode(error, ExitCode::kDivergence);
   if (named == TroubleKind::kNoTopics) return WithExitCode(error, ExitCode::kCannotStart);
   if (kind == TroubleKind::kAuthentication) return WithExitCode(error, ExitCode::kAuthentication);

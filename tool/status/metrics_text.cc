@@ -204,6 +204,12 @@ void WriteBackup(MetricsWriter& metrics, const BackupFigures& backup) {
                  backup.moments_held);
   metrics.Single("slipstream_backup_lost_ranges", "gauge",
                  "Ranges of records that this run has found missing or damaged in the store.", backup.lost_ranges);
+  metrics.Single("slipstream_backup_damaged_objects", "gauge", "Objects of kept moments that are missing or changed.",
+                 backup.damaged_objects);
+  metrics.Single("slipstream_backup_moments_damaged", "gauge", "Kept moments that lack records because of them.",
+                 backup.moments_damaged);
+  metrics.Single("slipstream_backup_scrubbed_bytes_total", "counter",
+                 "Stored bytes that this run has read and checked.", backup.scrubbed_bytes);
   WriteTargetLag(metrics);
 }
 

@@ -78,8 +78,10 @@ struct BackupFigures {
   double age_seconds = 0;          // of that moment; without one the time since the start
   int64_t partitions_lacking = 0;  // in that moment
   uint64_t spool_bytes = 0;
-  uint64_t moments_held = 0;  // marked for deletion, if they are more than half; else 0
-  uint64_t lost_ranges = 0;   // that this run has found missing or damaged in the store
+  uint64_t moments_held = 0;                          // marked for deletion, if they are more than half; else 0
+  uint64_t lost_ranges = 0;                           // that this run has found missing or damaged in the store
+  uint64_t damaged_objects = 0, moments_damaged = 0;  // that are kept
+  uint64_t scrubbed_bytes = 0;                        // since the start
 };
 
 // The replicas of a broker in a cluster.
@@ -140,7 +142,7 @@ struct RunStatus {
   std::vector<std::string> not_enforced;  // the cluster's rules that do not hold where this broker leads
   // A link lists its partitions by their names at the target, and an audit by those at the source.
   std::map<std::string, std::string> source_topics;
-  std::set<std::pair<std::string, TroubleKind>> flow_troubles;  // of audits, if no partition or group shows them
+  std::set<std::pair<std::string, TroubleKind>> flow_troubles;  // that no partition or group shows
 };
 
 // Used on one thread.

@@ -204,6 +204,9 @@ std::string StatusJson(const RunStatus& status, std::chrono::system_clock::time_
       object.Value("spool_bytes", status.backup->spool_bytes);
       object.Value("moments_held", status.backup->moments_held);
       object.Value("lost_ranges", status.backup->lost_ranges);
+      object.Value("damaged_objects", status.backup->damaged_objects);
+      object.Value("moments_damaged", status.backup->moments_damaged);
+      object.Value("scrubbed_bytes", status.backup->scrubbed_bytes);
     }
     if (status.replicas) {
       object.Name("replicas");

@@ -63,6 +63,9 @@ TroubleText DescribeTrouble(TroubleKind kind) {
     case TroubleKind::kSourceSilent:
       return {"The source of the link has not responded for 30 seconds.",
               "Bring it back, or run mirror promote --without-source if it is lost for good."};
+    case TroubleKind::kStoreDamaged:
+      return {"The store has lost or changed objects of kept restore points.",
+              "Bring them back from earlier versions, or prune the restore points that backup list calls damaged."};
     case TroubleKind::kStoreStalled:
       return {"The store of the backup fails or does not respond.",
               "Check the store and its free space; the backup resumes by itself."};

@@ -154,9 +154,11 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
   if (restored.empty()) co_return absl::OkStatus();
   SLIP_CO_ASSIGN_OR_RETURN(const TransactionLedger ledger, ReadLedger(*backup.backup().store, plan));
   std::erase_if(partitions, is_restored);
+  backup.StageInOrder(restored);
   for (const TopicPartition& partition : restored) {
     const TopicPartition copy = names.Of(partition);
-    CommittedReader reader(*backup.backup().store, plan, ledger);
+    backup.staged().Prepare(partition);
+    CommittedReader reader(backup.staged(), plan, ledger);
     RestorableRecords expected(reader, plan, partition, target.notes().at(copy).first);
     const auto compared = co_await CompareRestoredPartition(target.reader(), partition, copy, expected, report);
     if (!compared.ok())

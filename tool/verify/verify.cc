@@ -39,7 +39,8 @@ absl::StatusOr<std::unique_ptr<BatchSource>> OpenSide(const VerifiedSide& side, 
                                                       std::vector<const BackupSource*>& backups) {
   if (side.backup) {
     SLIP_ASSIGN_OR_RETURN(std::unique_ptr<BackupSource> backup,
-                          BackupSource::Open(*side.backup, options.at, options.records));
+                          BackupSource::Open(*side.backup, options.at, options.records,
+                                             /*checks_all=*/!options.complete));  // the gate checks what is selected
     backups.push_back(backup.get());
     return backup;
   }
@@ -74,12 +75,13 @@ absl::Status VerifyBatches(const VerifyOrder& order, VerifyReport& report) {
   SLIP_ASSIGN_OR_RETURN(const MirroredTopics renamed, RenameCompared(a->partitions(), filter, names));
   if (names.has_rules() || !names.prefix().empty()) b = std::make_unique<RenamedSource>(std::move(b), names, renamed);
   SLIP_ASSIGN_OR_RETURN(PartitionChoice choice, ChoosePartitions(*a, *b, filter));
-  absl::Status are_recent;
+  absl::Status are_sound;  // the backups are recent, and their other moments are whole
   for (const BackupSource* const backup : backups) {
     PrintTo(options.format == "json" ? stderr : stdout, "{}\n", backup->DescribeCosts(choice.common));
-    are_recent.Update(backup->backup().ReportAge(options.age_max, options.format == "json"));
+    are_sound.Update(backup->damage());
+    are_sound.Update(backup->backup().ReportAge(options.age_max, options.format == "json"));
     std::fflush(stdout);
-    if (!options.complete) SLIP_RETURN_IF_ERROR(backup->CheckAllObjects());  // the gate checks what is selected
+    if (backup->is_spoiled()) return backup->damage();
   }
   report.Begin(choice.common.size(), std::move(choice.left_out));
   for (const Difference& difference : choice.one_sided) report.AddDifference(difference);
@@ -98,7 +100,7 @@ absl::Status VerifyBatches(const VerifyOrder& order, VerifyReport& report) {
     PrintTo(stdout, "the records themselves were not read; --records does that\n");
   if (ExitCodeOf(result) == ExitCode::kDivergence && has_backup && options.at.empty())
     PrintTrouble("this compared the backup's newest moment; if the other side was restored from another one, add --at");
-  return result.ok() ? are_recent : result;
+  return result.ok() ? are_sound : result;
 }
 
 absl::Status CompareSides(const VerifyOrder& order, VerifyReport& report) {

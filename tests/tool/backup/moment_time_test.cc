@@ -33,6 +33,27 @@ TEST(MomentTime, TimesAreReadAsPeopleTypeThem) {
   }
 }
 
+TEST(MomentTime, OffsetsFromUtcAndTheOutputOfDateAreRead) {
+  for (const char* text :
+       {"2026-12-22 14:29 UTC+1", "2026-12-22 07:59 gmt-5:30", "2026-12-22 15:29 UTC+02:00",
+        "2026-12-22 15:29 UTC+0200", "Tue Dec 22 13:29:00 UTC 2026", "Tue Dec 22 01:29:00 PM UTC 2026",
+        "Tue 22 Dec 2026 05:29:00 AM PST", "Tue 22 Dec 13:29:00 GMT 2026", "Tue, 22 Dec 2026 14:29:00 +0100",
+        "Tue Dec 22 16:29:00 +03 2026", "Tue Dec 22 22:29:00 2026"})
+    EXPECT_EQ(ParseMomentTime(text, absl::FixedTimeZone(9 * 3600)).value_or(std::nullopt), kSomeMinute) << text;
+  if (absl::TimeZone india; absl::LoadTimeZone("Asia/Kolkata", &india)) {
+    EXPECT_EQ(ParseMomentTime("Tue Dec 22 18:59:00 IST 2026", india).value_or(std::nullopt), kSomeMinute);
+  }
+}
+
+TEST(MomentTime, ATimeWithoutDayIsTodayAndNotInTheFuture) {
+  const absl::TimeZone zone = absl::FixedTimeZone(3600);
+  const absl::Time now = absl::FromUnixMillis(kSomeMinute.value) + absl::Hours(1);
+  for (const char* text : {"14:29", "14:29:00", "13:29 UTC", "8:29 UTC-5", "15:29+02:00"})
+    EXPECT_EQ(ParseMomentTime(text, zone, now).value_or(std::nullopt), kSomeMinute) << text;
+  EXPECT_THAT(std::string(ParseMomentTime("15:30", zone, now).status().message()),
+              testing::HasSubstr("'yesterday 15:30'"));
+}
+
 TEST(MomentTime, APrintedMomentIsReadAgain) {
   const Timestamp time{kSomeMinute.value + 13};
   EXPECT_EQ(FormatMomentTime(time, absl::FixedTimeZone(3600)), "2026-12-22 14:29:00.013 +01:00");
@@ -42,8 +63,10 @@ TEST(MomentTime, APrintedMomentIsReadAgain) {
 }
 
 TEST(MomentTime, WhatNamesNoSingleTimeIsRefused) {
-  for (const char* text : {"14:29", "22.12.2026 14:29", "2026-02-30 14:29", "infinite-future", "20261222", "6M ago",
-                           "2 ago", "ago", "[]", "2026-12-22 14:29 Europe/Nowhere"})
+  for (const char* text :
+       {"14:60", "2026-12-22 14:29 UTC+15", "Tue Dec 22 14:29:00 XYZ 2026", "Tue Dec 22 14:29:00 UTC",
+        "Mon Feb 30 14:29:00 UTC 2026", "22.12.2026 14:29", "2026-02-30 14:29", "infinite-future", "20261222", "6M ago",
+        "2 ago", "ago", "[]", "2026-12-22 14:29 Europe/Nowhere"})
     EXPECT_THAT(std::string(ParseMomentTime(text).status().message()), testing::HasSubstr("is no time such as"))
         << text;
 }

@@ -1,0 +1,248 @@
+#include "backup/scrub/damage_search.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "backup/format/backup_file.h"
+#include "backup/restore_plan.h"
+#include "backup/scrub/object_check.h"
+#include "log/crc32c.h"
+#include "log/in_parallel.h"
+#include "log/status.h"
+#include "log/trouble.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kScrubReadsAtOnce = 8, kDamagedNamedMax = 3;
+constexpr uint64_t kScrubBytesAtOnce = 32 << 20;
+constexpr int64_t kMissingEntriesNotedMax = 1000;  // of those that follow each other
+constexpr size_t kEntriesBetweenStops = 256;
+
+const DamagedObject* FindKnown(const DamageOptions& options, const std::string& name) {
+  const auto known = options.known.find(name);
+  return known == options.known.end() ? nullptr : &known->second;
+}
+
+absl::Status CheckNotStopped(const DamageOptions& options) {
+  return options.stop != nullptr && *options.stop ? absl::CancelledError("interrupted") : absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status DamageAsError(const std::string& location, const DamagedObjects& objects, size_t moments) {
+  if (objects.empty()) return absl::OkStatus();
+  std::vector<std::string> named;
+  for (const auto& [name, damage] : objects) {
+    if (named.size() == kDamagedNamedMax) {
+      named.push_back(absl::StrCat("and ", objects.size() - kDamagedNamedMax, " more"));
+      break;
+    }
+    named.push_back(absl::StrCat(name == kStateFolder ? "an old object in " : "", name,
+                                 damage.is_missing ? " is missing" : " has changed"));
+  }
+  const std::string spoiled =
+      moments == 0 ? "No moment lacks records because of that"
+                   : absl::StrCat("`backup list` shows the ", moments,
+                                  moments == 1 ? " moment that lacks" : " moments that lack", " records");
+  return WithTrouble(
+      absl::DataLossError(absl::StrCat(location, " is damaged: ", absl::StrJoin(named, ", "), ". ", spoiled)),
+      TroubleKind::kStoreDamaged);
+}
+
+absl::StatusOr<DamageSearch> DamageSearch::Begin(const Catalog& catalog, DamageOptions options) {
+  DamageSearch search(catalog, std::move(options));
+  // The catalog was read first, so it names only objects that were stored before this listing.
+  SLIP_ASSIGN_OR_RETURN(search.listed_, catalog.store().List(kDataFolder, ""));
+  if (catalog.oldest_state() == 0) return search;
+  search.expected_states_.insert(catalog.oldest_state());
+  SLIP_ASSIGN_OR_RETURN(CatalogHead oldest, catalog.HeadAt(catalog.oldest_state()));
+  if (oldest.damage.ok() && oldest.moment) search.oldest_ = std::move(oldest);
+  return search;
+}
+
+// A state that stays also names objects that a prune has deleted. So this never needs more than FindNeeds did.
+bool DamageSearch::IsNeeded(const StoredRange& range, int64_t entry) const {
+  const auto is_in = [&range](const std::optional<Moment>& moment) {
+    if (!moment) return false;
+    const auto mark = moment->marks.find(range.partition);
+    return mark != moment->marks.end() && BelongsToMark(range, mark->second);
+  };
+  if (catalog_->oldest_state() == 0) return true;
+  if (!oldest_) return entry > catalog_->oldest_state() || is_in(catalog_->head().moment);
+  if (is_in(oldest_->moment)) return true;
+  const MomentSummary& summary = oldest_->moment->summary;
+  if (range.branch <= summary.last_branch) return false;
+  if (entry > summary.entry) return true;
+  // The branch has either begun while the oldest moment waited for its records, or has ended before.
+  const auto tail = oldest_->tails.find(range.partition);
+  return tail != oldest_->tails.end() && range.to > tail->second.start &&
+         range.from < tail->second.lineage.EndOf(range.branch);
+}
+
+void DamageSearch::Take(const CatalogEntry& entry, CatalogPart part) {
+  if (part == CatalogPart::kState) read_states_.insert(entry.header.number);
+  if (part != CatalogPart::kEntryOfLostState && entry.first > std::max<int64_t>(catalog_->oldest_state(), 1))
+    expected_states_.insert(entry.first - 1);
+  for (const DataObject& object : entry.objects) {
+    for (const StoredRange& range : object.ranges) losses_.named.Add(range);
+    const auto is_needed = [&](const StoredRange& range) { return IsNeeded(range, object.entry); };
+    if (failure_.ok() && std::ranges::any_of(object.ranges, is_needed)) TakeObject(object);
+  }
+}
+
+void DamageSearch::TakeObject(const DataObject& object) {
+  const auto found = std::ranges::lower_bound(listed_, object.name, {}, &StoredObject::name);
+  const bool is_listed = found != listed_.end() && found->name == object.name;
+  const bool has_its_size = is_listed && found->size == object.size;
+  const DamagedObject* const known = FindKnown(options_, object.name);
+  if (!is_listed && (!options_.is_due || (known != nullptr && known->is_missing)))
+    return AddDamage(object, {.is_missing = true});
+  if (!options_.is_due) {
+    if (has_its_size && (known == nullptr || known->is_missing)) return;
+    DamagedObject damage;
+    for (const StoredRange& range : object.ranges)
+      if (range.position + range.size > found->size ||
+          (known != nullptr && std::ranges::binary_search(known->ranges, range.position)))
+        damage.ranges.push_back(range.position);
+    return AddDamage(object, std::move(damage));
+  }
+  if (has_its_size && known == nullptr && !options_.is_due(object.name)) return;
+  if (waiting_.size() == kScrubReadsAtOnce || waiting_bytes_ + object.size > kScrubBytesAtOnce) ReadWaiting();
+  waiting_.push_back(object);
+  waiting_bytes_ += object.size;
+}
+
+void DamageSearch::ReadWaiting() {
+  const std::vector<DataObject> objects = std::exchange(waiting_, {});
+  waiting_bytes_ = 0;
+  failure_.Update(CheckNotStopped(options_));
+  if (!failure_.ok() || objects.empty()) return;
+  std::vector<absl::StatusOr<std::optional<DamagedObject>>> checked(objects.size());
+  InParallel(objects.size(), objects.size(),
+             [&](size_t i) { checked[i] = CheckDataBytes(catalog_->store(), objects[i]); });
+  for (size_t i = 0; i < objects.size(); ++i) {
+    if (IsArchived(checked[i].status())) {
+      ++damage_.archived;
+      if (const DamagedObject* const known = FindKnown(options_, objects[i].name);
+          known != nullptr && !known->is_missing)
+        AddDamage(objects[i], *known);
+      continue;
+    }
+    failure_.Update(checked[i].status());
+    if (!checked[i].ok()) continue;
+    ++damage_.read_objects;
+    damage_.read_bytes += objects[i].size;
+    if (*checked[i]) AddDamage(objects[i], **checked[i]);
+  }
+}
+
+void DamageSearch::AddDamage(const DataObject& object, DamagedObject damage) {
+  for (const StoredRange& range : object.ranges)
+    if (damage.is_missing || std::ranges::binary_search(damage.ranges, range.position)) losses_.lost.Add(range);
+  losses_.entries_of_objects.insert(object.entry);
+  damage_.objects[object.name] = std::move(damage);
+}
+
+absl::Status DamageSearch::Confirm(const char* folder, const std::vector<int64_t>& numbers, bool are_listed) {
+  for (size_t first = 0; first < numbers.size(); first += kEntriesBetweenStops) {
+    SLIP_RETURN_IF_ERROR(CheckNotStopped(options_));
+    const auto begin = numbers.begin() + static_cast<std::ptrdiff_t>(first);
+    const auto count = static_cast<std::ptrdiff_t>(std::min(kEntriesBetweenStops, numbers.size() - first));
+    SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> lost, catalog_->FindLost(folder, {begin, begin + count}));
+    for (const int64_t number : lost) {
+      damage_.objects[NumberedName(folder, number)] = {.is_missing = !are_listed};
+      if (absl::string_view(folder) == kLogFolder) losses_.entries.emplace(number, number);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DamageSearch::CheckEntries() {
+  const int64_t first = std::max<int64_t>(catalog_->oldest_state(), 1), last = catalog_->head().header.number;
+  SLIP_ASSIGN_OR_RETURN(std::vector<int64_t> listed, ListNumbers(catalog_->store(), kLogFolder, first - 1));
+  std::erase_if(listed, [last](int64_t number) { return number > last; });
+  listed.push_back(last + 1);
+  const int64_t last_state = catalog_->states().empty() ? 0 : catalog_->states().back();
+  std::vector<int64_t> missing, due;
+  int64_t next = first;
+  for (const int64_t number : listed) {
+    if (number - next > kMissingEntriesNotedMax) losses_.entries.emplace(number - kMissingEntriesNotedMax - 1, next);
+    for (next = std::max(next, number - kMissingEntriesNotedMax); next < number; ++next) missing.push_back(next);
+    next = number + 1;
+    const std::string name = NumberedName(kLogFolder, number);
+    const bool may_be_lost = options_.known.contains(name) || (number > last_state && !catalog_->damage().ok());
+    if (number <= last && (may_be_lost || (options_.is_due && options_.is_due(name)))) due.push_back(number);
+  }
+  SLIP_RETURN_IF_ERROR(Confirm(kLogFolder, missing, /*are_listed=*/false));
+  return Confirm(kLogFolder, due, /*are_listed=*/true);
+}
+
+// Take has seen each state that can be read.
+absl::Status DamageSearch::CheckStates() {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<int64_t> listed, ListNumbers(catalog_->store(), kStateFolder));
+  std::vector<int64_t> missing, unread;
+  for (const int64_t number : expected_states_)
+    if (!std::ranges::binary_search(listed, number)) missing.push_back(number);
+  for (const int64_t number : listed)
+    if (number >= catalog_->oldest_state() && number <= catalog_->head().header.number &&
+        !read_states_.contains(number))
+      unread.push_back(number);
+  SLIP_RETURN_IF_ERROR(Confirm(kStateFolder, missing, /*are_listed=*/false));
+  SLIP_RETURN_IF_ERROR(Confirm(kStateFolder, unread, /*are_listed=*/true));
+  // A prune keeps some states before the oldest one, and only the ranges that are not named show that one is lost.
+  if (oldest_ && !losses_.named.HasAllOf(*oldest_->moment)) damage_.objects[kStateFolder] = {.is_missing = true};
+  return absl::OkStatus();
+}
+
+absl::Status DamageSearch::CheckBackupFile() {
+  const absl::StatusOr<std::string> cluster_id = ReadBackupFile(catalog_->store());
+  const bool is_missing = absl::IsNotFound(cluster_id.status());
+  if (!cluster_id.ok() && !is_missing && !absl::IsDataLoss(cluster_id.status())) return cluster_id.status();
+  const std::string& expected = catalog_->head().header.cluster_id;
+  if (!cluster_id.ok() || (!expected.empty() && *cluster_id != expected))
+    damage_.objects[kBackupFile] = {.is_missing = is_missing};
+  return absl::OkStatus();
+}
+
+absl::StatusOr<BackupDamage> DamageSearch::Finish() && {
+  ReadWaiting();
+  SLIP_RETURN_IF_ERROR(failure_);
+  SLIP_RETURN_IF_ERROR(CheckEntries());
+  SLIP_RETURN_IF_ERROR(CheckStates());
+  SLIP_RETURN_IF_ERROR(CheckBackupFile());
+  if (damage_.objects.empty()) return std::move(damage_);
+  const int64_t oldest_moment = oldest_ ? oldest_->moment->summary.entry : catalog_->oldest_state();
+  SLIP_ASSIGN_OR_RETURN(damage_.moments, FindSpoiledMoments(*catalog_, oldest_moment, losses_));
+
+  // A prune writes into pruned/ before it deletes anything.
+  const absl::StatusOr<Catalog> now = Catalog::Open(catalog_->store());
+  if (absl::IsNotFound(now.status()) || absl::IsDataLoss(now.status())) return std::move(damage_);
+  if (!now.ok()) return now.status();
+  if (now->oldest_state() <= catalog_->oldest_state()) return std::move(damage_);
+  if (options_.is_due) options_.is_due = [this](const std::string& name) { return damage_.objects.contains(name); };
+  SLIP_ASSIGN_OR_RETURN(BackupDamage left, FindDamage(*now, options_));
+  damage_.objects = std::move(left.objects);
+  damage_.moments = std::move(left.moments);
+  return std::move(damage_);
+}
+
+absl::StatusOr<BackupDamage> FindDamage(const Catalog& catalog, DamageOptions options) {
+  SLIP_ASSIGN_OR_RETURN(DamageSearch search, DamageSearch::Begin(catalog, std::move(options)));
+  SLIP_RETURN_IF_ERROR(
+      catalog.ForEachPart([&search](const CatalogEntry& entry, CatalogPart part) { search.Take(entry, part); }));
+  return std::move(search).Finish();
+}
+
+std::function<bool(const std::string&)> ShareOfScrub(std::chrono::milliseconds period, Timestamp from, Timestamp to) {
+  return [length = period.count(), from, to](const std::string& name) {
+    const uint32_t spread = Crc32c(AsBytes(name)) * 0x9e3779b1U;  // similar names have related CRCs
+    const auto place = static_cast<int64_t>(std::ldexp(spread, -32) * static_cast<double>(length));
+    return ((place - from.value) % length + length) % length < to.value - from.value;
+  };
+}
+
+}  // namespace slipstream

@@ -1,0 +1,46 @@
+#include "backup/write/last_marks.h"
+
+#include <algorithm>
+
+namespace slipstream {
+
+bool HasUnmarkedRecords(const SourcePartition& partition, const Moment& moment) {
+  const PartitionTail& tail = partition.tail;
+  const auto mark = moment.marks.find(partition.name);
+  return tail.end > tail.start && (mark == moment.marks.end() || tail.end > mark->second.end);
+}
+
+void AddLastMark(const SourcePartition& partition, Moment& moment) {
+  const PartitionTail& tail = partition.tail;
+  PartitionMark& mark = moment.marks[partition.name];
+  if (tail.end < mark.end) return;
+  // All gaps lie below the start of a tail.
+  mark = {.lineage = tail.lineage, .start = std::min(tail.start, tail.end), .end = tail.end};
+  mark.BecomeLast();
+}
+
+bool KeepEarlierStart(const SourcePartition& partition, const Moment& before, Moment& next) {
+  const auto old = before.marks.find(partition.name);
+  const auto found = next.marks.find(partition.name);
+  if (old == before.marks.end() || found == next.marks.end()) return false;
+  const PartitionMark& earlier = old->second;
+  PartitionMark& mark = found->second;
+  if (!earlier.is_whole() || !mark.is_whole() || earlier.lineage.branch != mark.lineage.branch ||
+      partition.tail.lineage.branch != mark.lineage.branch || partition.whole_from > earlier.end)
+    return false;
+  const bool has_unmarked = mark.start > earlier.end;
+  mark.start = earlier.start;
+  mark.lineage = earlier.lineage;
+  return has_unmarked;
+}
+
+void CountPartitions(Moment& moment) {
+  MomentSummary& summary = moment.summary;
+  summary.partitions = summary.partitions_lacking = 0;
+  for (const auto& [name, mark] : moment.marks) {
+    summary.partitions += IsInternalTopic(name.topic) ? 0 : 1;
+    summary.partitions_lacking += mark.is_whole() ? 0 : 1;
+  }
+}
+
+}  // namespace slipstream

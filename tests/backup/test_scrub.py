@@ -1,0 +1,176 @@
+"""Damage in old restore points, erased keys, and the way back to the records of a deleted or emptied topic."""
+
+import contextlib
+import json
+import os
+import pathlib
+import sys
+import time
+import unittest.mock
+import urllib.request
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "sabotage"))
+
+from test_damage import DAMAGES
+from test_restore_to_cluster import RestoreTestCase, numbered
+
+# isort: split
+from client import Client
+from kafka_wire import array, int32, string
+from program_runs import EXIT_DIVERGENCE, EXIT_DONE, EXIT_USAGE, wait_until
+from sites import ObjectRequest, ObjectStore
+
+DELETE_TOPICS = 20
+
+
+class ScrubTest(RestoreTestCase):
+    def listed(self, kind):
+        return self.lines(self.check(EXIT_DONE, "backup", "list", self.location, "--format", "json"), kind)
+
+    def spoiled(self):
+        return [line["damaged"] for line in self.listed("moment")]
+
+    def stores(self, text):
+        return any(text in path.read_bytes() for path in self.objects("data"))
+
+    def in_backup(self, *flags):
+        return self.check(EXIT_DONE, "consume", self.location, "--topic", "orders", *flags)
+
+    def create_again(self, partitions=1):
+        self.call(DELETE_TOPICS, 1, array([string("orders")]) + int32(5000))
+        Client(self.address).create("orders", partitions)
+
+    def back_up_expired_records(self):
+        """Returns an object that only the first of two restore points needs."""
+        self.produce("orders", *numbered("monday"))
+        self.back_up()
+        self.produce("orders", *numbered("tuesday"))
+        self.delete_records("orders", 100)
+        self.back_up()
+        return self.objects("data")[0]
+
+    def test_old_damage_fails_one_run_and_shows_until_it_is_repaired(self):
+        old = self.back_up_expired_records()
+        whole = old.read_bytes()
+        for name, damage in DAMAGES.items():
+            with self.subTest(name):
+                damage(old)
+                self.assert_one_line(EXIT_DIVERGENCE, [old.name], "restore", self.location, "--check", "--scrub", "1d")
+                self.back_up(*["--recheck"] * (name == "changed"), expected=EXIT_DIVERGENCE)
+                self.back_up()
+                self.assertEqual(self.spoiled(), [True] + [False] * (len(self.spoiled()) - 1))
+                verify = self.check(EXIT_DIVERGENCE, "verify", self.location, f"kafka://{self.address}/.*", "--records")
+                self.assertRegex(verify.output, rf"(?s)100 records.*identical.*{old.name}")
+                old.write_bytes(whole)
+                self.back_up()
+                self.assertNotIn(True, self.spoiled())
+        self.assertIn("in 2 objects", self.check(EXIT_DONE, "restore", self.location, "--check", "--scrub", "1d").stdout)
+        self.assert_one_line(EXIT_USAGE, ["--scrub", "needs a unit"], *self.backup_args("--scrub", 30))
+
+    def test_a_running_scrub_has_a_trouble_until_the_repair(self):
+        old = self.back_up_expired_records()
+        whole = old.read_bytes()
+        backup = self.start(*self.backup_args("--scrub", "1s", "--http", "127.0.0.1:0"))
+        address = backup.wait_for_output(r"status on (http://\S+/)")[1]
+
+        def metrics():
+            with urllib.request.urlopen(f"{address}metrics", timeout=30) as response:
+                return response.read().decode()
+
+        DAMAGES["changed"](old)
+        backup.wait_for_output(f"{old.name} has changed")
+        wait_until(lambda: "\nslipstream_backup_moments_damaged 1\n" in metrics(), metrics)
+        for line in ('slipstream_trouble{trouble="store-damaged"} 1', "slipstream_backup_damaged_objects 1"):
+            self.assertIn(line, metrics())
+        self.assertRegex(metrics(), r"\nslipstream_backup_lost_ranges [1-9]")
+        old.write_bytes(whole)
+        wait_until(lambda: "store-damaged" not in metrics(), metrics)
+        self.assertEqual(backup.terminate(), EXIT_DONE)
+
+    def test_a_failed_restore_names_the_last_whole_moment(self):
+        self.back_up_three_days()[2].unlink()
+        advised = self.check(EXIT_DIVERGENCE, "restore", self.location, "--log-dir", self.restored).stderr.split("--at '")[1].split("'")[0]
+        self.assertEqual(self.in_backup("--at", advised).stdout.splitlines(), numbered("monday") + numbered("tuesday"))
+
+    def test_an_erased_value_leaves_the_backup_only_if_asked(self):
+        cluster = Client(self.address)
+        cluster.create("orders")
+        cluster.put("orders", 0, [("key", "secret")])
+        cluster.set("orders", "cleanup.policy", "compact,delete")
+        self.back_up()
+        cluster.put("orders", 0, [("key", "public")])
+        self.back_up()
+        source = self.home / "source" / "orders-0" / f"{0:020}.log"
+        self.leader.terminate()
+        log = source.read_bytes()
+        source.write_bytes(log[12 + int.from_bytes(log[8:12], "big"):])  # as compaction does: the log still starts at 0
+        self.lead("source")
+        for flags, stays in (((), True), (("--recopy-compacted",), False)):
+            time.sleep(1)
+            self.back_up("--keep", "1s", *flags)
+            time.sleep(1)
+            self.check(EXIT_DONE, "backup", "prune", self.location, "--grace", 0)
+            self.assertEqual(self.stores(b"secret"), stays)
+        self.assertEqual(self.in_backup().stdout.splitlines(), ["public"])
+        self.assert_one_line(EXIT_USAGE, ["needs --keep"], *self.backup_args("--recopy-compacted"))
+
+    def test_each_life_of_a_topic_is_listed(self):
+        self.produce("orders", *numbered("first"))
+        times = [self.back_up()]
+        self.create_again(3)
+        Client(self.address).produce("orders", 2, range(3))
+        times.append(self.back_up())
+        self.create_again()
+        self.back_up()
+        lives = [(line["last_moment"], line["partitions"], line["records"], line["bytes"]) for line in self.listed("deleted_topic")]
+        sizes = [sum(each[5] for each in json.loads(path.read_bytes().splitlines()[-1])["ranges"]) for path in self.objects("data")]
+        self.assertEqual(lives, [(times[0], 1, 100, sizes[0]), (times[1], 3, 3, sizes[1])])
+        self.assertIn("was deleted and created again", self.in_backup().stderr)
+        self.assertEqual(self.in_backup("--at", times[0]).stderr, "")
+        time.sleep(1)
+        self.check(EXIT_DONE, "backup", "prune", self.location, "--keep", "1s", "--grace", 0)
+        self.assertEqual(self.objects("data"), [])
+
+    def test_records_after_the_last_moment_survive_an_accident(self):
+        accidents = {"deleted": self.create_again, "emptied": lambda: self.delete_records("orders", 200)}
+        for name, accident in accidents.items():
+            with self.subTest(name):
+                self.location = self.home / name
+                self.produce("orders", *numbered("early"))
+                backup = self.start(*self.backup_args("--interval", "1d"))
+                wait_until(lambda backup=backup: self.last_progress(backup, "newest_moment"), "a moment")
+                self.produce("orders", *numbered("late"))
+                wait_until(lambda backup=backup: self.last_progress(backup, "records") == 200, "the late records")
+                accident()
+                if name == "deleted":
+                    backup.wait_for_output("created again")
+                self.assertEqual(backup.terminate(), EXIT_DONE)
+                (line,) = [line for line in self.check(EXIT_DONE, "backup", "list", self.location).stdout.splitlines() if "--at" in line]
+                self.assertIn("200 ", line)
+                old = self.in_backup("--at", line.split("'")[1])
+                self.assertEqual((old.stdout.splitlines(), old.stderr), (numbered("early") + numbered("late"), ""))
+                self.assertEqual(self.in_backup().stdout, "")
+
+    def test_verify_needs_no_more_gets_than_a_restore(self):
+        cluster = Client(self.address)
+        cluster.create("wide", 12)
+        for day in range(3):
+            for partition in range(12):
+                cluster.produce("wide", partition, range(day, day + 1))
+            self.back_up()
+        gets, get = [], ObjectRequest.do_GET
+
+        def count(request):
+            gets.extend([request.path] * ("?" not in request.path))  # without listings
+            get(request)
+
+        keys = {"AWS_ACCESS_KEY_ID": "tester", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true"}
+        with contextlib.closing(ObjectStore(self.home)) as store, unittest.mock.patch.object(ObjectRequest, "do_GET", count), \
+                unittest.mock.patch.dict(os.environ, keys):
+            bucket = ("s3://bucket/backup", *store.flags)
+            self.check(EXIT_DONE, "restore", *bucket, "--target", self.address, "--topic-prefix", "copy.")
+            of_restore = len(gets)
+            for other in ([f"kafka://{self.address}/wide"], [f"kafka://{self.address}/.*", "--topic-prefix", "copy."]):
+                gets.clear()
+                self.assertRegex(self.check(EXIT_DONE, "verify", *bucket, *other, "--records").stdout, "36 records.*identical")
+                self.assertLessEqual(len(gets), of_restore, gets)

@@ -1,0 +1,66 @@
+#include "tool/backup/backup_damage.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "backup/scrub/damage_search.h"
+#include "log/status.h"
+#include "settings/time/point_in_time.h"
+#include "tool/output/amounts.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kScrubDay = std::chrono::hours(24);
+
+}  // namespace
+
+absl::StatusOr<std::chrono::milliseconds> ParseScrubPeriod(const std::string& text) {
+  const absl::StatusOr<std::chrono::milliseconds> period = ParseTimeWithUnit(text);
+  if (period.ok() && *period >= kScrubDay) return *period;
+  return absl::InvalidArgumentError("must be at least 1d, such as 30d");
+}
+
+absl::Status RunScrub(const BackupFlags& flags, const std::string& period, const std::string& age_max) {
+  SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags));
+  SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
+  const std::string& location = backup.store->location();
+  if (backup.history.moments.empty())
+    return WithExitCode(absl::NotFoundError(location + " has no moment yet: the backup has not caught up once"),
+                        ExitCode::kCannotStart);
+  const bool is_json = flags.format == "json";
+  const absl::Status is_recent = backup.ReportAge(age_max, is_json);
+  const Timestamp now = TimeOf(*backup.store), today{now.value - now.value % kScrubDay.count()};
+  const DamageOptions options{.known = backup.catalog.head().scrub.damaged,
+                              .is_due = ShareOfScrub(*ParseScrubPeriod(period), today,
+                                                     {today.value + kScrubDay.count()})};  // the flag has checked it
+  SLIP_ASSIGN_OR_RETURN(const BackupDamage damage,
+                        WithBackupExitCode(FindDamage(backup.catalog, options), ExitCode::kRuntime));
+  if (is_json)
+    PrintJsonLine({{"type", "scrub"},
+                   {"objects", damage.read_objects},
+                   {"bytes", damage.read_bytes},
+                   {"archived", damage.archived},
+                   {"damaged_objects", damage.objects.size()},
+                   {"moments_damaged", damage.moments.size()}});
+  else
+    PrintTo(stdout, "scrubbed: {} in {}{}\n", HumanBytes(static_cast<double>(damage.read_bytes)),
+            Counted(damage.read_objects, "object", "objects"),
+            damage.archived > 0 ? absl::StrCat("; ", damage.archived, " more are archived, and were not read") : "");
+  if (damage.objects.empty()) return is_recent;
+  return WithExitCode(DamageAsError(location, damage.objects, damage.moments.size()), ExitCode::kDivergence);
+}
+
+std::string AdviseWholeMoment(const OpenedBackup& backup, const MomentSummary& spoiled) {
+  const absl::StatusOr<BackupDamage> damage =
+      FindDamage(backup.catalog, {.known = backup.catalog.head().scrub.damaged});
+  const MomentSummary* whole = nullptr;
+  for (const MomentSummary& moment : backup.history.moments)
+    if (damage.ok() && moment.entry < spoiled.entry && moment.partitions_lacking == 0 &&
+        !damage->moments.contains(moment.entry))
+      whole = &moment;
+  return whole == nullptr ? "" : absl::StrCat(". The last whole moment is --at '", FormatMomentTime(whole->time), "'");
+}
+
+}  // namespace slipstream

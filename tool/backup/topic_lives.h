@@ -1,0 +1,42 @@
+// The topics in `backup list`: those of the newest moment, and each deleted one that an earlier moment has.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "backup/topic_history.h"
+#include "tool/backup/opened_backup.h"
+
+namespace slipstream {
+
+class TopicLives {
+ public:
+  // `all`: also beyond 20 of each kind. `backup` outlives the result. Blocks.
+  static absl::StatusOr<TopicLives> Find(const OpenedBackup& backup, bool all);
+  // Takes each data object of the catalog, to count the bytes.
+  void Take(const DataObject& object);
+  void Print(bool is_json) const;
+
+ private:
+  struct Life {
+    DeletedTopic topic;         // its last_moment is nullptr for a topic of the newest moment
+    bool is_name_used = false;  // by the newest moment
+    uint64_t bytes = 0;
+  };
+  void Add(DeletedTopic topic, bool is_name_used);
+
+  std::vector<Life> lives_;
+  absl::flat_hash_map<std::string, std::vector<size_t>> by_name_;
+  bool has_moment_ = false, has_more_deleted_ = false;
+  size_t unlisted_ = 0;  // of the newest moment
+};
+
+// Warns that the moment has a newer topic of this name than an earlier one has, or none any more.
+void WarnOfDeletedTopic(const OpenedBackup& backup, const MomentSummary& moment, const std::string& topic,
+                        const BackupEvent& deletion, bool exists);
+
+}  // namespace slipstream
