@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "audit/audited_cluster.h"
+#include "audit/deletion_rules.h"
 #include "audit/judge.h"
 #include "log/deletion_settings.h"
 #include "log/status.h"
@@ -26,8 +27,8 @@ constexpr std::chrono::milliseconds kSecondRestoreAuditAfter{500};  // a broker 
 
 absl::Status TopicIsInUse(const std::string& topic, absl::string_view how) {
   return absl::FailedPreconditionError(absl::StrCat("topic ", topic, " of the target ", how,
-                                                    ", and a restore never appends; choose another name with "
-                                                    "--topic-prefix or --rename OLD=NEW"));
+                                                    "; choose another name with --topic-prefix or --rename OLD=NEW, "
+                                                    "or write after its records with --append"));
 }
 
 }  // namespace
@@ -52,25 +53,69 @@ asio::awaitable<absl::Status> ClusterRestore::Check() {
 
 asio::awaitable<absl::Status> ClusterRestore::CheckTopics() {
   std::vector<TopicPartition> unnoted;
+  std::vector<std::pair<const RestoredTopic*, std::vector<TopicPartition>>> with_others;
   for (const auto& [name, topic] : order_.topics) {
     const auto there = target_.metadata().topics.find(topic.target);
     if (there == target_.metadata().topics.end()) continue;
+    const auto count = std::ssize(there->second.partitions);
     bool has_notes = false;
+    std::vector<TopicPartition> others;
     for (const auto& [number, leader] : there->second.partitions) {
-      const auto note = target_.notes().find({topic.target, number});
-      if (note == target_.notes().end()) continue;
-      has_notes = true;
-      if (note->second.point != order_.point || note->second.source_topic != name)
+      const TopicPartition partition{topic.target, number};
+      const auto note = target_.notes().find(partition);
+      const bool is_noted = note != target_.notes().end();
+      const bool is_same = is_noted && note->second.point == order_.point && note->second.source_topic == name;
+      if (!partitions_.contains({name, number})) {
+        if (!is_same) others.push_back(partition);
+      } else if (!is_noted) {
+        unnoted.push_back(partition);
+      } else if (!is_same) {
         co_return TopicIsInUse(topic.target, "was restored from another moment, backup or topic");
+      } else if (const std::string& flags = note->second.range_flags; flags != order_.range_flags) {
+        co_return TopicIsInUse(topic.target,
+                               flags.empty() ? "was restored without a range" : "was restored with " + flags);
+      } else {
+        has_notes = true;
+      }
     }
-    for (const auto& [number, leader] : there->second.partitions)
-      if (!has_notes || (partitions_.contains({name, number}) && !partitions_.at({name, number}).is_begun()))
-        unnoted.push_back({topic.target, number});
-    if (const auto count = std::ssize(there->second.partitions); !has_notes && count > topic.partitions)
+    if (has_notes) continue;
+    if (count > topic.partitions)
       co_return TopicIsInUse(topic.target, absl::StrCat("has ", count, " partitions instead of ", topic.partitions));
+    if (!others.empty()) with_others.emplace_back(&topic, std::move(others));
   }
   const auto ends = co_await EndsOfEmpty(std::move(unnoted));
-  co_return ends.status();
+  if (!ends.ok()) co_return ends.status();
+  for (const auto& [topic, others] : with_others)
+    SLIP_CO_RETURN_IF_ERROR(co_await CheckOtherPartitions(*topic, others));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ClusterRestore::CheckOtherPartitions(const RestoredTopic& topic,
+                                                                   std::vector<TopicPartition> others) {
+  bool has_records = false;
+  SettingsByTopic present;
+  const std::vector<std::string> names(1, topic.target);
+  const RestoreTarget::Step look = [&]() -> asio::awaitable<absl::Status> {
+    const PartitionReader::Offsets starts = co_await target_.reader().StartsOf(others);
+    const PartitionReader::Offsets ends = co_await target_.reader().EndsOf(others);
+    for (const TopicPartition& partition : others) {
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, starts.at(partition));
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset end, ends.at(partition));
+      has_records |= end > start;
+    }
+    if (!has_records) co_return absl::OkStatus();
+    SLIP_CO_ASSIGN_OR_RETURN(present, co_await ReadSettingsOf(target_.admin(), names));
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(look));
+  if (!has_records) co_return absl::OkStatus();
+  for (const auto& [name, value] : topic.settings)
+    if (DeletesMore(name, value, present[topic.target][name].value))
+      co_return TopicIsInUse(topic.target, absl::StrCat("has records in other partitions, which ", name, "=", value,
+                                                        " of this moment could delete"));
+  target_.Warn(
+      absl::StrCat("topic ", topic.target, " has records in other partitions, and gets the settings of this moment"));
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> ClusterRestore::CheckGroups() {
@@ -145,30 +190,8 @@ asio::awaitable<absl::Status> ClusterRestore::BeginPartitions() {
   for (const auto& [name, partition] : partitions_)
     if (!partition.is_begun()) fresh.push_back(partition.copy.target);
   if (fresh.empty()) co_return absl::OkStatus();
-  ProducerStamp producer;
-  const RestoreTarget::Step get_id = [&]() -> asio::awaitable<absl::Status> {
-    const absl::StatusOr<ProducerStamp> given = co_await target_.admin().NewProducerId(BrokerId());
-    if (given.ok()) producer = *given;
-    co_return absl::IsAborted(given.status()) ? Restate(given.status(), absl::StatusCode::kUnavailable)
-                                              : given.status();
-  };
-  SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(get_id));
-  if (target_.refuses_notes()) co_return co_await StoreFirstNotes(std::move(fresh), producer);
-
-  RestoreClaim claim(io_, config_.target.client, target_);
-  const absl::Status claimed = co_await claim.Take();
-  if (!claimed.ok())
-    target_.Warn(absl::StrCat("start no second restore of these topics, because this one cannot claim them: ",
-                              claimed.message(), "; allow this client to READ group ", kRestoreClaimGroup));
-  absl::Status result = co_await StoreFirstNotes(std::move(fresh), producer);
-  if (result.ok() && claimed.ok()) {
-    const absl::StatusOr<bool> is_held = co_await claim.IsStillHeld();
-    if (!is_held.value_or(false))
-      result = absl::AbortedError(
-          "this restore has lost its claim before it wrote a record; unless another one runs, run it again");
-  }
-  co_await claim.Release();
-  co_return result;
+  const StoreFirstNotesOf store = [&](ProducerStamp producer) { return StoreFirstNotes(fresh, producer); };
+  co_return co_await BeginWithClaim(io_, config_.target.client, target_, store);
 }
 
 asio::awaitable<absl::Status> ClusterRestore::StoreFirstNotes(std::vector<TopicPartition> fresh,
@@ -191,6 +214,8 @@ asio::awaitable<absl::Status> ClusterRestore::StoreFirstNotes(std::vector<TopicP
                       .producer = producer,
                       .epoch_start = ends.at(to),
                       .next = {partition.start, ends.at(to)}};
+    partition.note.range_flags = order_.range_flags;
+    if (order_.ranges.contains(name)) partition.note.range = order_.ranges.at(name);
     partition.is_note_stored = false;
   }
   co_return co_await StoreChangedNotes(target_, partitions_);
@@ -257,8 +282,16 @@ std::vector<const RestoredTopic*> ClusterRestore::TopicsAt(RestoreStep step) con
 }
 
 ClusterRestoreTotals ClusterRestore::Totals() const {
-  ClusterRestoreTotals totals{.groups = groups_, .failed_groups = failed_groups_, .retention = retention_};
-  for (const auto& [name, partition] : partitions_) {
+  ClusterRestoreTotals totals = TotalsOf(partitions_);
+  totals.groups = groups_;
+  totals.failed_groups = failed_groups_;
+  totals.retention = retention_;
+  return totals;
+}
+
+ClusterRestoreTotals TotalsOf(const RestoredPartitions& partitions) {
+  ClusterRestoreTotals totals;
+  for (const auto& [name, partition] : partitions) {
     totals.bytes += partition.copy.bytes;
     totals.records += partition.copy.records;
     if (partition.is_begun())

@@ -24,6 +24,9 @@ struct ClusterRestoreTotals {
   absl::Status first_failure;  // of a partition
 };
 
+// Returns all but what concerns groups and retention.
+ClusterRestoreTotals TotalsOf(const RestoredPartitions& partitions);
+
 // Used on one thread.
 class ClusterRestore {
  public:
@@ -43,6 +46,8 @@ class ClusterRestore {
 
  private:
   asio::awaitable<absl::Status> CheckTopics();
+  // The settings of a restore also apply to the records of these partitions, which it leaves alone.
+  asio::awaitable<absl::Status> CheckOtherPartitions(const RestoredTopic& topic, std::vector<TopicPartition> others);
   asio::awaitable<absl::Status> CheckGroups();
   // Returns the log end offsets of these partitions. kFailedPrecondition: one has records.
   asio::awaitable<absl::StatusOr<std::map<TopicPartition, Offset>>> EndsOfEmpty(std::vector<TopicPartition> partitions);

@@ -128,6 +128,7 @@ constexpr char kBackupKeyExamples[] =
 constexpr char kRestoreExamples[] =
     "Examples:\n"
     "  slipstream restore s3://bucket/east --at '2026-12-22 14:29' --topic orders --target broker1:9092\n"
+    "  slipstream restore s3://bucket/east --topic orders --target broker1:9092 --append\n"
     "  slipstream restore s3://bucket/east --at '2h ago' --log-dir /data/kafka\n"
     "  slipstream restore s3://bucket/east --check\n\n"
     "docs/guides/restore.md has the steps for a deleted topic, for bad records and for a hosted cluster.\n";

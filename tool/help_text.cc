@@ -31,7 +31,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kMainFlags[] = {
      "--bootstrap-server --to --topic --exclude --until --interval --keep --endpoint --property --config --dry-run "
      "--http --format"},
     {"restore",
-     "--at --log-dir --target --topic --exclude --accept-gaps --dry-run --check --target-config --property "
+     "--at --log-dir --target --topic --exclude --append --accept-gaps --dry-run --check --target-config --property "
      "--topic-prefix --format --config --endpoint"},
     {"verify",
      "--bootstrap-server --target --topic --exclude --records --complete --group --excuse --config --property --at "

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+
 #include "log/compression.h"
 #include "log/old_message.h"
 #include "log/record_batch_writer.h"
@@ -51,8 +53,9 @@ absl::Status ForEachRecord(const RecordBatchView& batch, Offset from, std::vecto
   return Annotate(cursor.status(), absl::StrCat("batch at offset ", batch.base_offset().value));
 }
 
-absl::StatusOr<std::vector<std::byte>> CutBatch(const RecordBatchView& batch, Offset from) {
+absl::StatusOr<std::vector<std::byte>> CutBatch(const RecordBatchView& batch, Offset from, std::optional<Offset> to) {
   SLIP_RETURN_IF_ERROR(CheckCrc(batch));
+  const Offset end = std::min(to.value_or(batch.next_offset()), batch.next_offset());
   RecordBatchWriter writer(
       {.base_offset = from,
        .partition_leader_epoch = batch.partition_leader_epoch(),
@@ -65,13 +68,13 @@ absl::StatusOr<std::vector<std::byte>> CutBatch(const RecordBatchView& batch, Of
   std::vector<std::byte> storage;
   std::vector<RecordHeader> headers;
   SLIP_RETURN_IF_ERROR(ForEachRecord(batch, from, storage, [&](const Record& record) {
-    if (record.offset > batch.last_offset()) return;
+    if (record.offset >= end) return;
     headers.clear();
     for (RecordHeaders left = record.headers; std::optional<RecordHeader> header = left.Next();)
       headers.push_back(*header);
     writer.AppendAt(static_cast<int32_t>(record.offset - from), {record.timestamp, record.key, record.value, headers});
   }));
-  writer.SkipTo(static_cast<int32_t>(batch.next_offset() - from));
+  writer.SkipTo(static_cast<int32_t>(end - from));
   return std::move(writer).Finish();
 }
 

@@ -4,6 +4,7 @@
 #include <absl/status/statusor.h>
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "log/record.h"
@@ -34,7 +35,8 @@ absl::Status ForEachRecord(const RecordBatchView& batch, Offset from, std::vecto
                            const std::function<void(const Record&)>& visit);
 
 // Returns the batch without its records below `from`, for sources that build new batches for each fetch.
-// REQUIRES: `from` lies within the batch.
-absl::StatusOr<std::vector<std::byte>> CutBatch(const RecordBatchView& batch, Offset from);
+// With `to` it also lacks those from there on. REQUIRES: `from` lies within the batch, and `to` after it.
+absl::StatusOr<std::vector<std::byte>> CutBatch(const RecordBatchView& batch, Offset from,
+                                                std::optional<Offset> to = std::nullopt);
 
 }  // namespace slipstream

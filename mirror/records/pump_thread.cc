@@ -30,7 +30,8 @@ PumpThread::PumpThread(asio::io_context& main, std::unique_ptr<IoThread> thread,
       owner_(owner),
       notice_([this, &notice](const FollowNotice& said) { Tell([&notice, said] { notice(said); }); }),
       publish_timer_(thread_->io()),
-      pump_(thread_->io(), config, {source_, target_, clusters.fixed_source, clusters.rate}, notice_, *this) {}
+      pump_(thread_->io(), config, {source_, target_, clusters.fixed_source, clusters.rate, clusters.has_other_writers},
+            notice_, *this) {}
 
 PumpThread::~PumpThread() {
   Resume();

@@ -49,6 +49,7 @@ BatchSenderConfig SenderConfig(const MirrorConfig& config) {
 RecordPump::RecordPump(asio::io_context& io, const MirrorConfig& config, const Clusters& clusters,
                        const MirrorNotices& notice, Owner& owner)
     : target_(clusters.target),
+      has_other_writers_(clusters.has_other_writers),
       notice_(notice),
       owner_(owner),
       workers_(io, config.limits.join_threads_max),
@@ -297,7 +298,8 @@ void RecordPump::SendWaiting(Flow& flow) {
 void RecordPump::OnSent(BatchSender::Partition& sender, OutgoingBatch batch, Offset base_offset) {
   Flow& flow = *static_cast<Flow*>(BatchSender::Owner(sender));
   MirroredPartition& partition = flow.partition;
-  if (base_offset.value >= 0 && base_offset != partition.target_end)
+  if (has_other_writers_) partition.target_end = std::max(partition.target_end, base_offset);
+  if ((base_offset.value >= 0 || has_other_writers_) && base_offset != partition.target_end)
     return owner_.LookForPosition(
         partition, {.why = absl::AbortedError(absl::StrCat("the target appended a batch at offset ", base_offset.value,
                                                            " instead of ", partition.target_end.value))});

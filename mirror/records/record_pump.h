@@ -43,6 +43,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
     const ClusterMetadata &source, &target;         // the owner keeps them fresh
     FixedSource* fixed_source = nullptr;            // nullptr: the source's brokers are reached over the network
     std::shared_ptr<ByteRateLimit> rate = nullptr;  // of all pumps; nullptr: that of the config, for this one
+    bool has_other_writers = false;                 // their records may lie between the batches at the target
   };
 
   // All outlive this.
@@ -134,6 +135,7 @@ class RecordPump : private Consumer::Events, private BatchSender::Events, privat
   void Warn(const MirroredPartition& partition, absl::string_view what);
 
   const ClusterMetadata& target_;
+  const bool has_other_writers_;
   const MirrorNotices& notice_;
   Owner& owner_;
   JoinWorkers workers_;

@@ -33,6 +33,8 @@ void RecordPump::OnRefused(BatchSender::Partition& sender, KafkaError error, con
     case KafkaError::kOutOfOrderSequenceNumber: {
       // Twice at one offset: the target remembers this epoch from records that have expired.
       const bool is_again = std::exchange(flow.out_of_order_at, partition.target_end) == partition.target_end;
+      // Among other writers it may remember records that the count has missed, and a new epoch would duplicate them.
+      if (is_again && has_other_writers_) break;
       return owner_.LookForPosition(partition, {.why = absl::AbortedError(text), .must_jump = is_again});
     }
     case KafkaError::kInvalidProducerEpoch:

@@ -26,12 +26,26 @@ absl::Status NotOnlyRestored(absl::string_view how) {
       how, ". A producer may still write there: stop it, and restore under another name with --topic-prefix"));
 }
 
+bool AreAppended(const RestoredPartitions& partitions) {
+  return !partitions.empty() && partitions.begin()->second.note.append.has_value();
+}
+
+// An object may have been damaged or repaired since the last run, so that other records are counted.
+absl::Status JudgeCount(const RecordCount& count, const std::optional<LastRecord>& at_target) {
+  if (absl::IsOutOfRange(count.status)) return CannotResume(count.status.message());
+  if (!count.status.ok() || CompareContents(at_target, count.last) != Sameness::kDifferent) return count.status;
+  return CannotResume(
+      "its last record is not the one that the backup has there. Objects may have been lost or repaired since the "
+      "restore began; restore under another name with --topic-prefix");
+}
+
 }  // namespace
 
 asio::awaitable<absl::Status> StoreChangedNotes(RestoreTarget& target, RestoredPartitions& partitions) {
   RestoreTarget::Notes notes;
   for (auto& [name, partition] : partitions)
     if (!std::exchange(partition.is_note_stored, true)) notes.emplace(partition.copy.target, partition.note);
+  if (AreAppended(partitions) && !notes.empty()) return target.StoreAppends(std::move(notes));
   return target.StoreNotes(std::move(notes));
 }
 
@@ -41,7 +55,8 @@ RecordRestore::RecordRestore(asio::io_context& io, const MirrorConfig& config, R
       target_(target),
       source_(source),
       partitions_(partitions),
-      pump_(io, config, {source.metadata(), target.metadata(), &source}, target.notice(), *this),
+      appends_(AreAppended(partitions)),
+      pump_(io, config, {source.metadata(), target.metadata(), &source, nullptr, appends_}, target.notice(), *this),
       pause_(io.get_executor()) {}
 
 asio::awaitable<absl::Status> RecordRestore::Run(const std::function<void()>& on_progress) {
@@ -87,7 +102,10 @@ asio::awaitable<absl::Status> RecordRestore::Write(const std::function<void()>& 
     if (now >= refresh_from && (std::exchange(wants_refresh_, false) || !lost_.empty())) {
       SLIP_CO_RETURN_IF_ERROR(co_await target_.Persist(refresh));
       pump_.UseLeaders();
-      if (!lost_.empty()) SLIP_CO_RETURN_IF_ERROR(co_await FindPositions());
+      if (!lost_.empty()) {
+        asio::awaitable<absl::Status> find = appends_ ? FindAppendPositions() : FindPositions();
+        SLIP_CO_RETURN_IF_ERROR(co_await std::move(find));
+      }
       refresh_from = std::chrono::steady_clock::now() + kRestoreRefreshPause;
     }
     on_progress();
@@ -132,10 +150,53 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
       continue;
     }
     found.push_back(&partition);
-    if (!lost.at(&partition).must_jump) continue;
-    ++partition.note.producer.producer_epoch;
-    partition.note.epoch_start = count.target_end;
-    partition.is_note_stored = false;
+  }
+  co_return co_await Resume(std::move(found), lost);
+}
+
+asio::awaitable<absl::Status> RecordRestore::FindAppendPositions() {
+  const Lost lost = std::exchange(lost_, {});
+  std::vector<RestoredPartition*> sought;
+  std::vector<AppendCount> at_target;
+  for (const auto& [partition, why] : lost) {
+    if (const absl::Status same = CheckSameTopic(*partition); !same.ok()) {
+      OnFailure(*partition, same, why);
+      continue;
+    }
+    sought.push_back(partition);
+    at_target.push_back(AppendCount::AtCheckpoint(partition->note));
+  }
+  const auto count_on = [&](size_t i) {
+    return CountAppendedSince(target_.uncommitted_reader(), sought[i]->copy.target, at_target[i]);
+  };
+  const std::vector<absl::Status> read = co_await AskEachIndex(io_, sought.size(), kAppendsReadAtOnce, count_on);
+  std::vector<RecordCount> counts;
+  std::vector<OffsetPair> noted;
+  for (size_t i = 0; i < sought.size(); ++i) {
+    noted.push_back(sought[i]->note.next);
+    counts.push_back({sought[i], Offset{at_target[i].records}, std::nullopt, read[i]});
+  }
+  co_await CountRestoredRecords(io_, source_, counts);
+  std::vector<RestoredPartition*> found;
+  for (size_t i = 0; i < sought.size(); ++i) {
+    RestoredPartition& partition = *sought[i];
+    if (const absl::Status judged = read[i].ok() ? JudgeCount(counts[i], at_target[i].last) : read[i]; !judged.ok()) {
+      partition.Rewind(noted[i]);
+      OnFailure(partition, judged, lost.at(&partition));
+      continue;
+    }
+    at_target[i].MoveCheckpoint(partition.note);
+    found.push_back(&partition);
+  }
+  co_return co_await Resume(std::move(found), lost);
+}
+
+asio::awaitable<absl::Status> RecordRestore::Resume(std::vector<RestoredPartition*> found, const Lost& lost) {
+  for (RestoredPartition* const partition : found) {
+    if (!lost.at(partition).must_jump) continue;
+    ++partition->note.producer.producer_epoch;
+    partition->note.epoch_start = partition->note.next.target;
+    partition->is_note_stored = false;
   }
   SLIP_CO_RETURN_IF_ERROR(co_await StoreChangedNotes(target_, partitions_));
   for (RestoredPartition* const partition : found) Attach(*partition);
@@ -143,12 +204,18 @@ asio::awaitable<absl::Status> RecordRestore::FindPositions() {
   co_return absl::OkStatus();
 }
 
+absl::Status RecordRestore::CheckSameTopic(const RestoredPartition& partition) const {
+  const auto topic = target_.metadata().topics.find(partition.copy.target.topic);
+  if (topic == target_.metadata().topics.end() ||
+      !AreDifferentTopics(topic->second.topic_id, partition.note.target_topic_id))
+    return absl::OkStatus();
+  constexpr char kIsNew[] = "its topic was deleted and created again";
+  return appends_ ? absl::AbortedError(kIsNew) : NotOnlyRestored(kIsNew);
+}
+
 asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end) {
   const TopicPartition& name = partition.copy.target;
-  const auto topic = target_.metadata().topics.find(name.topic);
-  if (topic != target_.metadata().topics.end() &&
-      AreDifferentTopics(topic->second.topic_id, partition.note.target_topic_id))
-    co_return NotOnlyRestored("its topic was deleted and created again");
+  SLIP_CO_RETURN_IF_ERROR(CheckSameTopic(partition));
   if (!end.ok()) co_return end.status();
   std::optional<ProducerStamp> after_last;
   if (*end > partition.note.epoch_start) {
@@ -158,17 +225,12 @@ asio::awaitable<absl::Status> RecordRestore::CheckEnd(RestoredPartition& partiti
   co_return NotOnlyRestored(absl::StrCat("below offset ", end->value, " it has other records than the restore wrote"));
 }
 
-// An object may have been damaged or repaired since the last run, so that other records are counted.
 asio::awaitable<absl::Status> RecordRestore::CheckCount(const RecordCount& count) {
-  if (absl::IsOutOfRange(count.status)) co_return CannotResume(count.status.message());
-  if (!count.status.ok() || !count.last) co_return count.status;
+  if (!count.status.ok() || !count.last) co_return JudgeCount(count, std::nullopt);
   SLIP_CO_ASSIGN_OR_RETURN(
       const std::optional<LastRecord> last,
       co_await ReadLastCommitted(target_.reader(), count.partition->copy.target, count.target_end));
-  if (CompareContents(last, count.last) != Sameness::kDifferent) co_return absl::OkStatus();
-  co_return CannotResume(
-      "its last record is not the one that the backup has there. Objects may have been lost or repaired since the "
-      "restore began; restore under another name with --topic-prefix");
+  co_return JudgeCount(count, last);
 }
 
 void RecordRestore::OnFailure(RestoredPartition& partition, const absl::Status& why, const LostPosition& lost) {
@@ -181,8 +243,9 @@ void RecordRestore::Attach(RestoredPartition& partition) {
   const RestoreNote& note = partition.note;
   ProducerStamp producer = note.producer;
   producer.base_sequence = SequenceAfter(0, note.next.target - note.epoch_start);
+  const Offset end = appends_ ? note.append->checkpoint : note.next.target;
   pump_.Seek(partition.copy,
-             {.source_next = note.next.source, .last_epoch = {}, .target_end = note.next.target, .producer = producer});
+             {.source_next = note.next.source, .last_epoch = {}, .target_end = end, .producer = producer});
   pump_.Attach(partition.copy, producer);
   partition.copy.BecomeRunning();
 }
@@ -239,7 +302,7 @@ void RecordRestore::StopPartition(MirroredPartition& partition, MirrorState stat
 }
 
 void RecordRestore::OnCopied(MirroredPartition& partition, const OffsetRun& run) {
-  partitions_.at(partition.source).Pass(run);
+  partitions_.at(partition.source).Confirm(run);
   has_copied_ = true;
 }
 

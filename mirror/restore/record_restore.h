@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "mirror/records/record_pumps.h"
+#include "mirror/restore/append_count.h"
 #include "mirror/restore/record_count.h"
 #include "mirror/restore/restore_target.h"
 
@@ -15,7 +16,7 @@ namespace slipstream {
 // Used on one thread.
 class RecordRestore final : private RecordPumps::Owner {
  public:
-  // All outlive this. REQUIRES: each partition has a note with a producer.
+  // All outlive this. REQUIRES: each partition has a note with a producer. All are those of an append, or none.
   RecordRestore(asio::io_context& io, const MirrorConfig& config, RestoreTarget& target, FixedSource& source,
                 RestoredPartitions& partitions);
 
@@ -28,6 +29,9 @@ class RecordRestore final : private RecordPumps::Owner {
   asio::awaitable<absl::Status> Write(const std::function<void()>& on_progress);
   // Partitions whose position cannot be found now stay in lost_.
   asio::awaitable<absl::Status> FindPositions();
+  asio::awaitable<absl::Status> FindAppendPositions();
+  asio::awaitable<absl::Status> Resume(std::vector<RestoredPartition*> found, const Lost& lost);
+  absl::Status CheckSameTopic(const RestoredPartition& partition) const;
   asio::awaitable<absl::Status> CheckEnd(RestoredPartition& partition, absl::StatusOr<Offset> end);
   asio::awaitable<absl::Status> CheckCount(const RecordCount& count);
   void OnFailure(RestoredPartition& partition, const absl::Status& why, const LostPosition& lost);
@@ -49,6 +53,7 @@ class RecordRestore final : private RecordPumps::Owner {
   RestoreTarget& target_;
   FixedSource& source_;
   RestoredPartitions& partitions_;
+  const bool appends_;
   RecordPumps pump_;
   Lost lost_;
   InterruptibleSleep pause_;

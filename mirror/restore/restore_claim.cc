@@ -126,4 +126,32 @@ asio::awaitable<void> RestoreClaim::Release() {
   joined_.reset();
 }
 
+asio::awaitable<absl::Status> BeginWithClaim(asio::io_context& io, const ClientConfig& client, RestoreTarget& target,
+                                             const StoreFirstNotesOf& store) {
+  ProducerStamp producer;
+  const RestoreTarget::Step get_id = [&]() -> asio::awaitable<absl::Status> {
+    const absl::StatusOr<ProducerStamp> given = co_await target.admin().NewProducerId(BrokerId());
+    if (given.ok()) producer = *given;
+    co_return absl::IsAborted(given.status()) ? Restate(given.status(), absl::StatusCode::kUnavailable)
+                                              : given.status();
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await target.Persist(get_id));
+  if (target.refuses_notes()) co_return co_await store(producer);
+
+  RestoreClaim claim(io, client, target);
+  const absl::Status claimed = co_await claim.Take();
+  if (!claimed.ok())
+    target.Warn(absl::StrCat("start no second restore of these topics, because this one cannot claim them: ",
+                             claimed.message(), "; allow this client to READ group ", kRestoreClaimGroup));
+  absl::Status result = co_await store(producer);
+  if (result.ok() && claimed.ok()) {
+    const absl::StatusOr<bool> is_held = co_await claim.IsStillHeld();
+    if (!is_held.value_or(false))
+      result = absl::AbortedError(
+          "this restore has lost its claim before it wrote a record; unless another one runs, run it again");
+  }
+  co_await claim.Release();
+  co_return result;
+}
+
 }  // namespace slipstream

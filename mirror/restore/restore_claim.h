@@ -6,6 +6,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,5 +55,10 @@ class RestoreClaim {
   std::string other_member_;
   std::chrono::steady_clock::time_point other_member_since_;
 };
+
+// Gets a new producer id, and calls `store` with it while it holds the claim. Warns if the target gives none.
+using StoreFirstNotesOf = std::function<asio::awaitable<absl::Status>(ProducerStamp)>;
+asio::awaitable<absl::Status> BeginWithClaim(asio::io_context& io, const ClientConfig& client, RestoreTarget& target,
+                                             const StoreFirstNotesOf& store);
 
 }  // namespace slipstream

@@ -1,15 +1,79 @@
 #include "mirror/restore/restore_note.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
+#include <tuple>
+#include <utility>
 
 #include "log/crc32c.h"
 
 namespace slipstream {
 namespace {
 
-constexpr int kRestoreNoteFormat = 1;
+// Releases that know no ranges must not resume a note with one, so it has another format.
+constexpr int kRestoreNoteFormat = 1, kRangeNoteFormat = 2;
+
+void SortRangesOfLives(std::vector<RangeOfLife>& ranges) {
+  std::ranges::sort(ranges, [](const RangeOfLife& one, const RangeOfLife& other) {
+    return std::tie(one.life, one.offsets.from) < std::tie(other.life, other.offsets.from);
+  });
+}
+
+Offset NotedOffset(const nlohmann::json& number) { return Offset{number.get<int64_t>()}; }
+
+nlohmann::json PrintAppendNote(const AppendNote& note) {
+  nlohmann::json earlier = nlohmann::json::array();
+  for (const auto& [life, offsets] : note.earlier)
+    earlier.push_back(nlohmann::json::array({life, offsets.from.value, offsets.to.value}));
+  const AppendedRecords& records = note.records;
+  return {{"life", note.life},
+          {"since", note.since},
+          {"records", {records.count, records.bytes, records.age_ms, records.lead_ms}},
+          {"batches", {note.first_batch.value, note.checkpoint.value}},
+          {"earlier", std::move(earlier)}};
+}
+
+// Throws as nlohmann::json does.
+AppendNote ParseAppendNote(const nlohmann::json& json) {
+  const auto number = [&](size_t index) { return json.at("records").at(index).get<int64_t>(); };
+  AppendNote note;
+  note.life = json.at("life").get<std::string>();
+  note.since = json.at("since").get<std::string>();
+  note.records = {number(0), number(1), number(2), number(3)};
+  note.first_batch = NotedOffset(json.at("batches").at(0));
+  note.checkpoint = NotedOffset(json.at("batches").at(1));
+  for (const nlohmann::json& each : json.at("earlier"))
+    note.earlier.push_back({each.at(0).get<std::string>(), {NotedOffset(each.at(1)), NotedOffset(each.at(2))}});
+  return note;
+}
 
 }  // namespace
+
+std::vector<OffsetRange> LeaveOutRanges(const RangeOfLife& wanted, std::vector<RangeOfLife> taken) {
+  SortRangesOfLives(taken);
+  std::vector<OffsetRange> left;
+  Offset from = wanted.offsets.from;
+  for (const auto& [life, offsets] : taken) {
+    if (life != wanted.life || offsets.from >= std::min(offsets.to, wanted.offsets.to)) continue;
+    if (offsets.from > from) left.push_back({from, offsets.from});
+    from = std::max(from, offsets.to);
+  }
+  if (from < wanted.offsets.to) left.push_back({from, wanted.offsets.to});
+  return left;
+}
+
+std::vector<RangeOfLife> RestoreNote::AppendedRanges() const {
+  std::vector<RangeOfLife> all = append->earlier, joined;
+  if (range->from < range->to) all.push_back({append->life, *range});
+  SortRangesOfLives(all);
+  for (RangeOfLife& each : all) {
+    if (joined.empty() || joined.back().life != each.life || joined.back().offsets.to < each.offsets.from)
+      joined.push_back(std::move(each));
+    else
+      joined.back().offsets.to = std::max(joined.back().offsets.to, each.offsets.to);
+  }
+  return joined;
+}
 
 bool RestoreNote::ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const {
   if (end <= epoch_start) return end == epoch_start;
@@ -26,7 +90,7 @@ uint32_t HashOfWords(absl::string_view text) { return Crc32c(std::as_bytes(std::
 
 std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
   nlohmann::json json = {
-      {"restore", kRestoreNoteFormat},
+      {"restore", note.range ? kRangeNoteFormat : kRestoreNoteFormat},
       {"point", note.point},
       {"words", note.words},
       {"from", note.source_topic},
@@ -40,6 +104,9 @@ std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
   if (note.has_retention) json["retention"] = true;
   if (note.is_short) json["short"] = true;
   if (!note.limits.empty()) json["limits"] = note.limits;
+  if (note.range)
+    json["range"] = nlohmann::json::array({note.range->from.value, note.range->to.value, note.range_flags});
+  if (note.append) json["append"] = PrintAppendNote(*note.append);
   if (note.places) {
     nlohmann::json& places = json["places"] = nlohmann::json::array();
     for (const auto& [source, target] : *note.places) places.push_back({source.value, target.value});
@@ -52,10 +119,10 @@ std::string PrintRestoreNote(const RestoreNote& note, size_t bytes_max) {
 std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
   try {
     const nlohmann::json json = nlohmann::json::parse(text.begin(), text.end());
-    const auto offset = [](const nlohmann::json& number) { return Offset{number.get<int64_t>()}; };
     const absl::StatusOr<Uuid> id = Uuid::Parse(json.at("id").get<std::string>());
     const int step = json.at("step").get<int>();
-    if (json.at("restore") != kRestoreNoteFormat || !id.ok() || step < 0 ||
+    const bool has_range = json.contains("range");
+    if (json.at("restore") != (has_range ? kRangeNoteFormat : kRestoreNoteFormat) || !id.ok() || step < 0 ||
         step > static_cast<int>(RestoreStep::kConfigured))
       return std::nullopt;
     const nlohmann::json& producer = json.at("producer");
@@ -64,10 +131,10 @@ std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
                      .source_topic = json.at("from").get<std::string>(),
                      .target_topic_id = *id,
                      .step = static_cast<RestoreStep>(step),
-                     .first = offset(json.at("first")),
+                     .first = NotedOffset(json.at("first")),
                      .producer = {producer.at(0).get<int64_t>(), producer.at(1).get<int16_t>(), 0},
-                     .epoch_start = offset(producer.at(2)),
-                     .next = {offset(json.at("next").at(0)), offset(json.at("next").at(1))},
+                     .epoch_start = NotedOffset(producer.at(2)),
+                     .next = {NotedOffset(json.at("next").at(0)), NotedOffset(json.at("next").at(1))},
                      .places = std::nullopt,
                      .unset_groups = std::nullopt,
                      .has_hole = json.contains("hole"),
@@ -75,10 +142,15 @@ std::optional<RestoreNote> ParseRestoreNote(absl::string_view text) {
                      .is_short = json.contains("short")};
     if (json.contains("unset")) note.unset_groups = json.at("unset").get<std::set<uint32_t>>();
     if (json.contains("limits")) note.limits = json.at("limits").get<std::map<std::string, std::string>>();
+    if (has_range) {
+      note.range = OffsetRange{NotedOffset(json.at("range").at(0)), NotedOffset(json.at("range").at(1))};
+      note.range_flags = json.at("range").at(2).get<std::string>();
+      if (json.contains("append")) note.append = ParseAppendNote(json.at("append"));
+    }
     if (!json.contains("places")) return note;
     note.places.emplace();
     for (const nlohmann::json& place : json.at("places"))
-      note.places->emplace(offset(place.at(0)), offset(place.at(1)));
+      note.places->emplace(NotedOffset(place.at(0)), NotedOffset(place.at(1)));
     return note;
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;

@@ -1,7 +1,7 @@
 // What a restore writes down about a partition of the target, so that the next run resumes on any machine. Plain data.
 //
 // Only the restore writes there, and its source never changes. So the partition's log end offset tells how many records
-// it has, and the sequence of its last batch proves that all are the restore's.
+// it has, and the sequence of its last batch proves that all are the restore's. An append counts its batches instead.
 #pragma once
 
 #include <absl/strings/string_view.h>
@@ -11,7 +11,9 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "fetcher/follow_notice.h"
 #include "mirror/groups/copied_offsets.h"
 #include "mirror/position/position_note.h"
 
@@ -21,6 +23,32 @@ enum class RestoreStep : uint8_t {
   kWriting,
   kWritten,     // it has all records; others may write there from now on
   kConfigured,  // its topic has the settings of the restore point
+};
+
+// Offsets of one topic of the source. A topic that is created again begins another life.
+struct RangeOfLife {
+  std::string life;
+  OffsetRange offsets;
+  bool operator==(const RangeOfLife&) const = default;
+};
+
+// Returns the parts of `wanted` that none of `taken` has, in order.
+std::vector<OffsetRange> LeaveOutRanges(const RangeOfLife& wanted, std::vector<RangeOfLife> taken);
+
+// The records that an append is to write into a partition.
+struct AppendedRecords {
+  int64_t count = 0, bytes = 0;
+  int64_t age_ms = 0, lead_ms = 0;  // how far their timestamps reached into the past and the future, at its start
+};
+
+// What only an append notes. The other target offsets of its RestoreNote count its own records, from 0.
+struct AppendNote {
+  std::string life;
+  std::string since;  // the restore point at whose log start offsets the records begin
+  AppendedRecords records;
+  Offset first_batch;                // at the target; -1: none is written yet
+  Offset checkpoint;                 // after its last batch there, or where the log ended before its first one
+  std::vector<RangeOfLife> earlier;  // what finished appends have written there
 };
 
 struct RestoreNote {
@@ -43,11 +71,16 @@ struct RestoreNote {
   bool is_short = false;       // its topic was wrong after its last record, so it was never handed over
   // The retention settings that the target has refused to lift, with the values that the restore has left.
   std::map<std::string, std::string> limits = {};
+  std::string range_flags = {};                     // as in RestoreOrder; those of an append include --at
+  std::optional<OffsetRange> range = std::nullopt;  // at the source; nullopt: all records. An append has one
+  std::optional<AppendNote> append = std::nullopt;
 
   // Returns true if a log with this end has no other records. `after_last`: who wrote its last batch.
   bool ExplainsEnd(Offset end, const std::optional<ProducerStamp>& after_last) const;
   bool is_handed_over() const { return step == RestoreStep::kConfigured && !is_short; }  // clients may use it
   bool LacksGroup(const std::string& group) const;
+  // Returns the ranges of this append and the earlier ones, with neighbours joined. REQUIRES: it is an append.
+  std::vector<RangeOfLife> AppendedRanges() const;
 };
 
 uint32_t HashOfWords(absl::string_view text);  // the same in every process

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "fetcher/follow_notice.h"
 #include "log/offset.h"
 #include "log/topic_partition.h"
 #include "session/wire/messages/create_acls.h"
@@ -13,6 +14,7 @@
 namespace slipstream {
 
 using SettingValues = std::map<std::string, std::string>;
+using PartitionRanges = std::map<TopicPartition, OffsetRange>;  // by the source's names and offsets
 
 struct RestoredTopic {
   std::string target;  // its name there
@@ -37,6 +39,8 @@ struct RestoreOrder {
   std::map<std::string, RestoredTopic> topics;                    // by their names at the source
   std::map<TopicPartition, std::vector<RestoredCommit>> commits;  // the same
   std::map<TopicPartition, Offset> ends;                          // of the chosen partitions at the source
+  std::string range_flags;  // as the user has typed them; "": all records are restored
+  PartitionRanges ranges;   // that they choose
 };
 
 }  // namespace slipstream

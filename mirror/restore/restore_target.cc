@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <cstdint>
 #include <set>
 #include <utility>
 
@@ -18,6 +19,13 @@ constexpr std::chrono::seconds kQuietStepTime{5};
 // The coordinator writes a request as one batch, with about 100 bytes more for each offset.
 constexpr size_t kCommitRequestBytes = 256 << 10, kCommitOverheadBytes = 100;
 
+absl::Status LacksAppendNotes(const absl::Status& why) {
+  if (why.ok() || absl::IsUnauthenticated(why)) return why;
+  return absl::FailedPreconditionError(absl::StrCat("an append needs notes in the target: ", why.message(),
+                                                    "; allow this client to READ the topics, and the groups ",
+                                                    kRestoreNotesGroup, " and ", kAppendNotesGroup));
+}
+
 }  // namespace
 
 RestoreTarget::RestoreTarget(asio::io_context& io, const MirroredCluster& cluster, MirrorNotices notice)
@@ -26,6 +34,7 @@ RestoreTarget::RestoreTarget(asio::io_context& io, const MirroredCluster& cluste
       cluster_(io, cluster.bootstrap, cluster.client),
       admin_(io, cluster.client, cluster_, "target"),
       reader_(io, cluster.client, cluster_.metadata(), "target"),
+      uncommitted_reader_(io, cluster.client, cluster_.metadata(), "target", ReadMode::kAllRecords),
       pause_(io.get_executor()) {}
 
 asio::awaitable<absl::Status> RestoreTarget::Open(bool only_looks) {
@@ -45,6 +54,7 @@ void RestoreTarget::Close() {
   cluster_.Close();
   admin_.Close();
   reader_.Close();
+  uncommitted_reader_.Close();
 }
 
 asio::awaitable<absl::Status> RestoreTarget::Refresh() { co_return Annotate(co_await cluster_.Refresh(), "target"); }
@@ -156,6 +166,66 @@ asio::awaitable<absl::Status> RestoreTarget::StoreNotes(Notes notes) {
   co_return absl::OkStatus();
 }
 
+asio::awaitable<absl::Status> RestoreTarget::ReadAppends(bool only_looks) {
+  if (refuses_notes_) co_return LacksAppendNotes(absl::PermissionDeniedError("it does not show those of restores"));
+  const Admin::GroupFilter has_notes = [](const ListedGroup& group) { return group.group_id == kAppendNotesGroup; };
+  const Step read = [&]() -> asio::awaitable<absl::Status> {
+    if (only_looks) {
+      const GroupsOfCluster listed = co_await admin_.ListGroups(has_notes);
+      if (listed.ids.empty()) co_return listed.incomplete;
+    }
+    SLIP_CO_ASSIGN_OR_RETURN(appends_, co_await ReadPresentAppends());
+    co_return absl::OkStatus();
+  };
+  const absl::Status result = co_await Persist(read);
+  co_return absl::IsDataLoss(result) ? result : LacksAppendNotes(result);
+}
+
+asio::awaitable<absl::StatusOr<RestoreTarget::Notes>> RestoreTarget::ReadPresentAppends() {
+  SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await admin_.ReadOffsets(kAppendNotesGroup));
+  Notes present;
+  for (const FetchedOffsetsOfTopic& topic : topics) {
+    const auto there = metadata().topics.find(topic.name);
+    if (there == metadata().topics.end()) continue;
+    for (const FetchedOffset& partition : topic.partitions) {
+      std::optional<RestoreNote> note = ParseRestoreNote(partition.metadata.value_or(""));
+      if (!note || !note->append)
+        co_return absl::DataLossError(absl::StrCat("group ", kAppendNotesGroup, " has a note about topic ", topic.name,
+                                                   " that this release cannot read; use the one that wrote it"));
+      if (!AreDifferentTopics(note->target_topic_id, there->second.topic_id))
+        present[{topic.name, partition.partition_index}] = *std::move(note);
+    }
+  }
+  co_return present;
+}
+
+// A process that was frozen must not replace the note of a later append.
+asio::awaitable<absl::Status> RestoreTarget::StoreAppends(Notes notes) {
+  Notes present;
+  const Step read = [&]() -> asio::awaitable<absl::Status> {
+    SLIP_CO_ASSIGN_OR_RETURN(present, co_await ReadPresentAppends());
+    co_return absl::OkStatus();
+  };
+  SLIP_CO_RETURN_IF_ERROR(LacksAppendNotes(co_await Persist(read)));
+  std::vector<Commit> commits;
+  for (const auto& [partition, note] : notes) {
+    const auto now = present.find(partition), before = appends_.find(partition);
+    const int64_t own = note.producer.producer_id,
+                  noted = now == present.end() ? own : now->second.producer.producer_id;
+    if (noted != own && (before == appends_.end() || before->second.producer.producer_id != noted))
+      co_return absl::AlreadyExistsError(absl::StrCat("another append has just begun in topic ", partition.topic,
+                                                      "; let it finish, or run this again if it has stopped"));
+    commits.push_back({partition, note.append->checkpoint, PrintRestoreNote(note, SIZE_MAX)});
+  }
+  const absl::StatusOr<KafkaError> error =
+      co_await CommitOffsets(kAppendNotesGroup, std::move(commits), CommitKind::kNotes);
+  if (!error.ok() || *error == KafkaError::kNone) co_return LacksAppendNotes(error.status());
+  if (*error == KafkaError::kOffsetMetadataTooLarge)
+    co_return absl::FailedPreconditionError(
+        "an append needs notes in the target, which refuses their size; raise its offset.metadata.max.bytes");
+  co_return LacksAppendNotes(admin_.GroupRefusal(kAppendNotesGroup, "writing notes", *error));
+}
+
 asio::awaitable<absl::StatusOr<std::set<std::string>>> RestoreTarget::ForgetEmptiedTopics(Notes notes) {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, note] : notes) partitions.push_back(partition);
@@ -166,21 +236,21 @@ asio::awaitable<absl::StatusOr<std::set<std::string>>> RestoreTarget::ForgetEmpt
     for (const auto& [partition, note] : notes) {
       SLIP_CO_ASSIGN_OR_RETURN(const Offset start, starts.at(partition));
       SLIP_CO_ASSIGN_OR_RETURN(const Offset end, ends.at(partition));
-      if (start > note.first) shortened.insert(partition.topic);
+      const bool has_lost_log = note.is_handed_over() && end == start && end < note.next.target;
+      if (start > note.first || has_lost_log) shortened.insert(partition.topic);
       if (end > start) with_records.insert(partition.topic);
     }
     co_return absl::OkStatus();
   };
   SLIP_CO_RETURN_IF_ERROR(co_await Persist(look));
-  for (const auto& [partition, note] : notes_)
-    if (shortened.contains(partition.topic) && !with_records.contains(partition.topic))
-      void_producers_.emplace(partition.topic, note.producer.producer_id);
+  for (const auto& [partition, note] : notes) {
+    if (!shortened.contains(partition.topic) || with_records.contains(partition.topic)) continue;
+    void_producers_.emplace(partition.topic, note.producer.producer_id);
+    notes_.erase(partition);
+  }
   std::set<std::string> partial;
   for (const std::string& topic : shortened)
     if (with_records.contains(topic)) partial.insert(topic);
-  std::erase_if(notes_, [&](const auto& note) {
-    return shortened.contains(note.first.topic) && !partial.contains(note.first.topic);
-  });
   co_return partial;
 }
 

@@ -16,6 +16,7 @@
 namespace slipstream {
 
 inline constexpr char kRestoreNotesGroup[] = "slipstream-mirror-restores";
+inline constexpr char kAppendNotesGroup[] = "slipstream-mirror-restores-appends";
 
 // Used by one coroutine at a time.
 class RestoreTarget {
@@ -46,33 +47,40 @@ class RestoreTarget {
                                                             CommitKind kind);
 
   const Notes& notes() const { return notes_; }  // as Open has read them
-  // Forgets the notes of topics that have no record left, so that a restore begins again there. Returns the topics
-  // that have deleted a part of their restored records. `notes`: those to look at.
+  // Reads the notes of appends, which need them. `only_looks` is as for Open.
+  asio::awaitable<absl::Status> ReadAppends(bool only_looks);
+  const Notes& appends() const { return appends_; }
+  // Forgets `notes` where their partitions of a topic have no record left, so that a restore begins again there.
+  // Returns the topics that have deleted a part of their restored records.
   asio::awaitable<absl::StatusOr<std::set<std::string>>> ForgetEmptiedTopics(Notes notes);
   // Reads the notes again. Returns the topic of one of these partitions that another restore has begun since Open.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> FindBegunByOther(std::vector<TopicPartition> partitions);
   bool refuses_notes() const { return refuses_notes_; }
   // A refusal is no error: the user hears once that this run cannot be resumed.
   asio::awaitable<absl::Status> StoreNotes(Notes notes);
+  // A refusal is an error. kAlreadyExists: another append has begun in one of the partitions since ReadAppends.
+  asio::awaitable<absl::Status> StoreAppends(Notes notes);
 
   const ClusterMetadata& metadata() const { return cluster_.metadata(); }
   Admin& admin() { return admin_; }
   PartitionReader& reader() { return reader_; }
+  PartitionReader& uncommitted_reader() { return uncommitted_reader_; }  // no open transaction holds it up
   const MirrorNotices& notice() const { return notice_; }
   void Warn(std::string text) const { notice_({.severity = NoticeSeverity::kWarning, .text = std::move(text)}); }
 
  private:
   asio::awaitable<absl::Status> ReadNotes(bool only_if_listed);
   asio::awaitable<absl::StatusOr<Notes>> ReadAllNotes();  // also those of deleted topics
+  asio::awaitable<absl::StatusOr<Notes>> ReadPresentAppends();
   void RefuseNotes(const absl::Status& why);
 
   const MirrorNotices notice_;
   LoginWatch login_;
   ClusterClient cluster_;
   Admin admin_;
-  PartitionReader reader_;
+  PartitionReader reader_, uncommitted_reader_;
   InterruptibleSleep pause_;
-  Notes notes_;
+  Notes notes_, appends_;
   std::set<std::pair<std::string, int64_t>> void_producers_;  // of the notes of deleted and emptied topics
   size_t note_bytes_max_ = 4096;  // the brokers' default for offset.metadata.max.bytes; 0 if they take less
   bool refuses_notes_ = false;

@@ -21,6 +21,13 @@ void RestoredPartition::Pass(const OffsetRun& run) {
   is_note_stored = false;
 }
 
+void RestoredPartition::Confirm(const OffsetRun& run) {
+  if (!note.append) return Pass(run);
+  if (note.append->first_batch < Offset{0}) note.append->first_batch = run.target;
+  note.append->checkpoint = run.target + run.count;
+  Pass({run.source, note.next.target, run.count});
+}
+
 void RestoredPartition::Finish(Offset source_end) {
   Place(source_end, {source_end, note.next.target});
   note.next.source = source_end;

@@ -29,6 +29,8 @@ struct RestoredPartition {
   void Rewind(const OffsetPair& to);
   // Moves the note after these records. The groups that read one of them next get their places.
   void Pass(const OffsetRun& run);
+  // Passes records that the target has confirmed at these offsets.
+  void Confirm(const OffsetRun& run);
   // Notes that all records are passed.
   void Finish(Offset source_end);
   void BecomeConfigured();  // REQUIRES: it has all records

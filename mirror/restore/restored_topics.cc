@@ -38,10 +38,17 @@ asio::awaitable<absl::StatusOr<std::map<std::string, DescribedSettings>>> Restor
         changes[topic->target] = std::move(some);
     return changes;
   };
-  for (const RestoredTopic* const topic : topics)
-    if (replicas_[topic->target] < topic->replicas)
-      target_.Warn(absl::StrCat("topic ", topic->target, " has a replication factor of ", replicas_[topic->target],
-                                " at the target, and had ", topic->replicas));
+  for (const RestoredTopic* const topic : topics) {
+    const int16_t replicas = replicas_[topic->target];
+    if (replicas >= topic->replicas) continue;
+    const auto had = topic->settings.find("min.insync.replicas");
+    const std::optional<std::string> in_sync =
+        had != topic->settings.end() ? had->second : settings_[topic->target]["min.insync.replicas"].value;
+    target_.Warn(absl::StrCat(
+        "topic ", topic->target, " has a replication factor of ", replicas, " at the target, and had ", topic->replicas,
+        LimitOf(in_sync) > replicas ? absl::StrCat("; it gets min.insync.replicas=", replicas, " instead of ", *in_sync)
+                                    : ""));
+  }
   SLIP_CO_RETURN_IF_ERROR(co_await Change(plan()));
   int looks = 0;
   const RestoreTarget::Step await_settings = [&]() -> asio::awaitable<absl::Status> {

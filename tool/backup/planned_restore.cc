@@ -12,6 +12,7 @@
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
 #include "tool/backup/backup_damage.h"
+#include "tool/backup/restore_ranges.h"
 #include "tool/backup/topic_lives.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"
@@ -89,6 +90,9 @@ void PrintPlan(const PlannedRestore& restore, const OpenedBackup& backup, const 
                    {"disk_bytes", costs.disk_bytes}});
   } else {
     if (at) PrintTo(stdout, "--at means {}\n", FormatMomentTime(*at));
+    for (const auto& [flag, text] : {std::pair("--from-time", flags.from_time), std::pair("--to-time", flags.to_time)})
+      if (const std::optional<Timestamp> time = ParseMomentTime(text).value_or(std::nullopt); time && !resumes)
+        PrintTo(stdout, "{} means {}\n", flag, FormatMomentTime(*time));
     if (resumes) PrintTo(stdout, "resuming an earlier run, with its moment\n");
     PrintTo(stdout, "moment {}: {}, {}; {} to download in {}, {} {}\n", FormatMomentTime(plan.summary.time),
             Counted(plan.source.topics.size(), "topic", "topics"),
@@ -163,6 +167,55 @@ absl::Status CheckListing(const OpenedBackup& backup, const RestorePlan& plan, c
       ExitCode::kDivergence);
 }
 
+// The newest moment that can be read may be much older than the user thinks.
+absl::Status RefuseDamagedCatalog(const OpenedBackup& backup, const RestoreFlags& flags, bool resumes) {
+  if (backup.catalog.damage().ok() || !flags.at.empty() || resumes || flags.accepts_gaps) return absl::OkStatus();
+  return WithExitCode(absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest moment, or give "
+                                          "--at a whole one from `backup list`"),
+                      ExitCode::kDivergence);
+}
+
+absl::StatusOr<PartitionRanges> ChooseRanges(const OpenedBackup& backup, const RestorePlan& whole,
+                                             const RestoreFlags& flags, const PartitionRanges& noted) {
+  PartitionRanges ranges, kept;
+  for (const auto& [name, partition] : whole.partitions) {
+    if (noted.contains(name))
+      kept[name] = noted.at(name);
+    else if (!IsInternalTopic(name.topic))
+      ranges[name] = LimitByOffsetFlags({partition.mark.start, partition.mark.end}, flags);
+  }
+  if (!ranges.empty()) {
+    SLIP_ASSIGN_OR_RETURN(ranges, LimitByTimeFlags(backup, whole.summary, std::move(ranges), flags));
+  }
+  ranges.merge(kept);
+  if (std::ranges::any_of(ranges, [](const auto& each) { return each.second.from < each.second.to; })) return ranges;
+  return CannotStart(absl::NotFoundError(absl::StrCat(
+      "at ", FormatMomentTime(whole.summary.time), ", the chosen topics have no records for ", RangeFlagsOf(flags))));
+}
+
+// Prints the plan and its flaws, and refuses those that the flags do not accept.
+absl::StatusOr<PlannedRestore> AnnouncePlan(RestorePlan plan, PartitionRanges ranges, const OpenedBackup& backup,
+                                            const RestoreFlags& flags, bool resumes) {
+  RestoreCosts costs = EstimateCosts(plan);
+  for (const auto& [name, range] : ranges) {
+    for (auto each = plan.partitions.at(name).ranges.From(range.to); !each.at_end(); each.Advance()) {
+      if (each.range().from < range.to) continue;
+      costs.download_bytes -= each.range().size;
+      costs.disk_bytes -= each.range().size;
+    }
+  }
+  PlannedRestore restore{std::move(plan), costs, std::move(ranges)};
+  PrintPlan(restore, backup, flags, resumes);
+  if (!resumes) WarnIfFarBefore(restore.plan, backup, flags.at);
+  if (WarnOfFlaws(restore.plan) && !flags.accepts_gaps) return RefuseGaps(restore.plan, backup.history);
+  SLIP_RETURN_IF_ERROR(CheckListing(backup, restore.plan, flags));
+  if (flags.accepts_gaps || flags.check)
+    restore.plan.on_damage = [lost = restore.lost](const PlannedRange& range, const absl::Status& why) {
+      lost->Report(range, why);
+    };
+  return restore;
+}
+
 }  // namespace
 
 absl::StatusOr<TopicPatterns> ParsePatternFlag(const char* flag, const std::vector<std::string>& texts) {
@@ -192,24 +245,21 @@ size_t LostRangeReporter::count() const {
 }
 
 absl::StatusOr<PlannedRestore> PlannedRestore::Make(const OpenedBackup& backup, const RestoreFlags& flags,
-                                                    const MomentSummary* noted) {
-  // The newest moment that can be read may be much older than the user thinks.
-  if (!backup.catalog.damage().ok() && flags.at.empty() && noted == nullptr && !flags.accepts_gaps)
-    return WithExitCode(absl::DataLossError("the catalog is damaged; add --accept-gaps for the newest moment, or give "
-                                            "--at a whole one from `backup list`"),
-                        ExitCode::kDivergence);
-  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanChosen(backup, flags, noted));
-  const RestoreCosts costs = EstimateCosts(plan);
-  PlannedRestore restore{std::move(plan), costs};
-  PrintPlan(restore, backup, flags, /*resumes=*/noted != nullptr);
-  if (noted == nullptr) WarnIfFarBefore(restore.plan, backup, flags.at);
-  if (WarnOfFlaws(restore.plan) && !flags.accepts_gaps) return RefuseGaps(restore.plan, backup.history);
-  SLIP_RETURN_IF_ERROR(CheckListing(backup, restore.plan, flags));
-  if (flags.accepts_gaps || flags.check)
-    restore.plan.on_damage = [lost = restore.lost](const PlannedRange& range, const absl::Status& why) {
-      lost->Report(range, why);
-    };
-  return restore;
+                                                    const MomentSummary* noted, const PartitionRanges& noted_ranges) {
+  const bool resumes = noted != nullptr;
+  SLIP_RETURN_IF_ERROR(RefuseDamagedCatalog(backup, flags, resumes));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan whole, PlanChosen(backup, flags, noted));
+  if (RangeFlagsOf(flags).empty()) return AnnouncePlan(std::move(whole), {}, backup, flags, resumes);
+  SLIP_ASSIGN_OR_RETURN(PartitionRanges chosen, ChooseRanges(backup, whole, flags, noted_ranges));
+  return OfRanges(backup, flags, whole.summary, std::move(chosen), resumes);
+}
+
+absl::StatusOr<PlannedRestore> PlannedRestore::OfRanges(const OpenedBackup& backup, const RestoreFlags& flags,
+                                                        const MomentSummary& moment, PartitionRanges ranges,
+                                                        bool resumes) {
+  SLIP_RETURN_IF_ERROR(RefuseDamagedCatalog(backup, flags, resumes));
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, PlanRanges(backup, moment, ranges));
+  return AnnouncePlan(std::move(plan), std::move(ranges), backup, flags, resumes);
 }
 
 size_t PlannedRestore::partitions() const {

@@ -12,6 +12,7 @@
 
 #include "audit/audit_report.h"
 #include "backup/restore.h"
+#include "mirror/restore/restore_order.h"
 #include "tool/backup/opened_backup.h"
 #include "tool/backup/restore_command.h"
 #include "tool/output/copy_figures.h"
@@ -39,11 +40,16 @@ class LostRangeReporter {
 struct PlannedRestore {
   RestorePlan plan;
   RestoreCosts costs;
+  PartitionRanges ranges;  // of all partitions; empty: they are restored whole
   std::shared_ptr<LostRangeReporter> lost = std::make_shared<LostRangeReporter>();  // that a reader has passed
 
-  // `noted`: the moment that an earlier run with the same --at has chosen; nullptr: there is none.
+  // `noted`: the moment that an earlier run with the same --at has chosen; nullptr: there is none. `noted_ranges`: what
+  // that run has made of the same flags for a range.
   static absl::StatusOr<PlannedRestore> Make(const OpenedBackup& backup, const RestoreFlags& flags,
-                                             const MomentSummary* noted);
+                                             const MomentSummary* noted, const PartitionRanges& noted_ranges = {});
+  // The same for a caller that has chosen the moment and the ranges.
+  static absl::StatusOr<PlannedRestore> OfRanges(const OpenedBackup& backup, const RestoreFlags& flags,
+                                                 const MomentSummary& moment, PartitionRanges ranges, bool resumes);
   size_t partitions() const;  // without Kafka's internal topics
 };
 

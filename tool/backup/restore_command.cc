@@ -2,11 +2,14 @@
 
 #include <csignal>
 
+#include "log/status.h"
 #include "mirror/mirror_config.h"
 #include "settings/copy_threads.h"
+#include "settings/follow_settings.h"
 #include "settings/mirror/copy_memory.h"
 #include "tool/backup/backup_damage.h"
 #include "tool/backup/opened_backup.h"
+#include "tool/backup/restore_ranges.h"
 #include "tool/common_flags.h"
 #include "tool/exit_code.h"
 #include "tool/flag_checks.h"
@@ -14,6 +17,23 @@
 #include "tool/setting_flags.h"
 
 namespace slipstream {
+namespace {
+
+PropertyTable RestoreRateProperties(int64_t& bytes_per_second) {
+  PropertyTable table;
+  AddThrottleProperty(table, bytes_per_second);
+  return table;
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> ReadRestoreRate(const RestoreFlags& flags) {
+  int64_t bytes_per_second = kUnlimitedRate;
+  PropertyTable table = RestoreRateProperties(bytes_per_second);
+  SLIP_RETURN_IF_ERROR(WithExitCode(table.ApplyGivenFlags(flags.throttle), ExitCode::kUsage));
+  SLIP_RETURN_IF_ERROR(WithExitCode(table.CheckBounds(), ExitCode::kUsage));
+  return bytes_per_second;
+}
 
 PropertyTable RestoreLimitProperties(MirrorLimits& limits) {
   PropertyTable table;
@@ -30,10 +50,11 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   CLI::Option* const target =
       AddTextFlag(command, "--target", flags.target, "HOST:PORT of brokers of a running cluster, to write there")
           ->excludes(log_dir);
-  AddListFlag(
-      command, "--topic", flags.topics,
-      "regular expression for whole topic names, or several separated by commas; may be repeated (default: all)")
-      ->check(NotEmpty());
+  CLI::Option* const topic =
+      AddListFlag(
+          command, "--topic", flags.topics,
+          "regular expression for whole topic names, or several separated by commas; may be repeated (default: all)")
+          ->check(NotEmpty());
   AddExcludeFlag(command, flags.exclude);
   AddListFlag(command, "--partition", flags.partitions, "only this partition of each topic; may be repeated")
       ->delimiter(',')
@@ -51,7 +72,8 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
           "stop: refuse a moment that lacks records (default); continue: same as --accept-gaps")
       ->transform(OneOf({"stop", "continue"}))
       ->excludes(accepts_gaps);
-  command.add_flag("--dry-run", flags.dry_run, "say what would be restored and what it costs; download no records");
+  command.add_flag("--dry-run", flags.dry_run,
+                   "say what would be restored and what it costs; only --append and times download records");
   CLI::Option* const check =
       command.add_flag("--check", flags.check, "download and check everything, but write nothing")
           ->excludes(log_dir)
@@ -76,11 +98,23 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
   command.add_flag("--no-groups", flags.no_groups, "leave the offsets of the target's groups as they are")
       ->excludes(group)
       ->needs(target);
-  command.add_flag("--acls", flags.acls, "also restore the topics' ACLs")->needs(target);
+  CLI::Option* const acls = command.add_flag("--acls", flags.acls, "also restore the topics' ACLs")->needs(target);
+  CLI::Option* const applies_retention =
+      command
+          .add_flag("--apply-retention", flags.applies_retention,
+                    "give restored topics their old retention; the target then deletes older records")
+          ->needs(target);
   command
-      .add_flag("--apply-retention", flags.applies_retention,
-                "give restored topics their old retention; the target then deletes older records")
-      ->needs(target);
+      .add_flag("--append", flags.appends,
+                "write the records that a topic lacks after those that it has, while its producers go on")
+      ->needs(target)
+      ->needs(topic)
+      ->excludes(group)
+      ->excludes(acls)
+      ->excludes(applies_retention);
+  AddRangeFlags(command, flags, target);
+  int64_t unlimited = kUnlimitedRate;
+  AddSettingFlags(command, RestoreRateProperties(unlimited), flags.throttle);
   MirrorLimits defaults;
   AddSettingFlags(command, RestoreLimitProperties(defaults), flags.limits);
   for (const char* flag : {"--memory", "--threads"}) command.get_option(flag)->needs(target);
@@ -90,6 +124,7 @@ void AddRestoreFlags(CLI::App& command, RestoreFlags& flags) {
 absl::Status RunRestore(const RestoreFlags& flags) {
   if (flags.log_dir.empty() && flags.target.empty() && !flags.check && !flags.dry_run)
     return UsageError("--target or --log-dir is required, or --check or --dry-run");
+  SLIP_RETURN_IF_ERROR(CheckRangeFlags(flags));
   std::signal(SIGPIPE, SIG_IGN);  // go on when nobody reads our progress any more
   if (!flags.scrub.empty()) return RunScrub(flags.backup, flags.scrub, flags.age_max);
   return flags.target.empty() ? RestoreToLogDir(flags) : RestoreToCluster(flags);

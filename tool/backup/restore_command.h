@@ -1,9 +1,10 @@
 // `slipstream restore`: writes a moment of a backup into a running cluster, or into a new log dir.
 #pragma once
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,15 +20,20 @@ struct RestoreFlags {
   std::vector<std::string> topics, exclude, groups;
   std::vector<int32_t> partitions;
   bool accepts_gaps = false, dry_run = false, check = false;
+  GivenFlags throttle;  // see ReadRestoreRate
   // For a running cluster.
   std::string target, target_config, topic_prefix;
   std::vector<std::string> renames, properties;
-  bool no_groups = false, acls = false, applies_retention = false;
+  bool no_groups = false, acls = false, applies_retention = false, appends = false;
+  std::string from_time, to_time;
+  std::optional<int64_t> from_offset, to_offset;
   GivenFlags limits;  // see RestoreLimitProperties
 };
 
 // Returns the settings of a restore that a mirror has too. REQUIRES: `limits` outlives the table.
 PropertyTable RestoreLimitProperties(MirrorLimits& limits);
+// Returns the bytes per second of --throttle, or kUnlimitedRate. An error has its exit code.
+absl::StatusOr<int64_t> ReadRestoreRate(const RestoreFlags& flags);
 void AddRestoreFlags(CLI::App& command, RestoreFlags& flags);
 absl::Status RunRestore(const RestoreFlags& flags);
 

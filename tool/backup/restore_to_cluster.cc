@@ -12,15 +12,17 @@
 #include "fetcher/client/topic_filter.h"
 #include "log/status.h"
 #include "mirror/cluster_restore.h"
+#include "mirror/restore/ranged_source.h"
 #include "settings/client_settings.h"
 #include "settings/time/point_in_time.h"
 #include "tool/backup/planned_restore.h"
+#include "tool/backup/restore_append.h"
+#include "tool/backup/restore_end.h"
 #include "tool/backup/restore_order_of.h"
+#include "tool/backup/restore_ranges.h"
 #include "tool/backup/restore_retention.h"
 #include "tool/exit_code.h"
 #include "tool/output/amounts.h"
-#include "tool/output/copy_figures.h"
-#include "tool/output/json_line.h"
 #include "tool/output/print.h"
 #include "tool/process_limits.h"
 #include "tool/rename_flag.h"
@@ -44,6 +46,7 @@ absl::StatusOr<MirrorConfig> ReadRestoreTarget(const RestoreFlags& flags) {
   PropertyTable limits = RestoreLimitProperties(config.limits);
   SLIP_RETURN_IF_ERROR(limits.ApplyGivenFlags(flags.limits));
   SLIP_RETURN_IF_ERROR(limits.CheckBounds());
+  SLIP_ASSIGN_OR_RETURN(config.bytes_per_second, ReadRestoreRate(flags));
   config.limits.FitToProcess(1);
   KeepResponsesOffHeap();
   return config;
@@ -79,7 +82,7 @@ class ClusterRestoreRun {
 
   asio::awaitable<absl::Status> OpenAndRestore() {
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run)));
-    SLIP_CO_ASSIGN_OR_RETURN(RestoreTarget::Notes notes, ChosenNotes());
+    SLIP_CO_ASSIGN_OR_RETURN(RestoreTarget::Notes notes, ChosenNotes(flags_.partitions));
     const std::set<std::string> own = FindOwnTopics(notes);
     if (flags_.applies_retention) {
       for (const std::string& topic : DropNotesOfOtherBackups(notes))
@@ -94,18 +97,20 @@ class ClusterRestoreRun {
       if (own.contains(topic))
         target_.Warn(
             absl::StrCat("topic ", topic, " has deleted restored records since; --topic-prefix restores them again"));
-    SLIP_CO_ASSIGN_OR_RETURN(notes, ChosenNotes());
+    // Further partitions get the moment of those that were restored before. One that is filled again does not.
+    SLIP_CO_ASSIGN_OR_RETURN(notes, ChosenNotes(notes.empty() ? std::vector<int32_t>() : flags_.partitions));
     DropNotesOfOtherBackups(notes);
     co_return co_await RestoreTopics(notes);
   }
 
-  // Returns the notes that earlier runs with these topics and these names have left.
-  absl::StatusOr<RestoreTarget::Notes> ChosenNotes() const {
+  // Returns the notes that earlier runs with these topics and these names have left. `partitions`: empty for all.
+  absl::StatusOr<RestoreTarget::Notes> ChosenNotes(const std::vector<int32_t>& partitions) const {
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
     SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags_));
     const TopicFilter filter{topics, exclude};
     RestoreTarget::Notes chosen;
     for (const auto& [partition, note] : target_.notes()) {
+      if (!partitions.empty() && std::ranges::count(partitions, partition.partition) == 0) continue;
       SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(note.source_topic));
       if (matches && names_.Of(note.source_topic) == partition.topic) chosen.emplace(partition, note);
     }
@@ -176,17 +181,32 @@ class ClusterRestoreRun {
     return nullptr;
   }
 
+  // The same for "--from-time '2h ago'".
+  PartitionRanges NotedRanges(const RestoreTarget::Notes& notes, const MomentSummary* noted) const {
+    PartitionRanges ranges;
+    if (noted == nullptr) return ranges;
+    const std::string point = backup_.NameOfPoint(*noted), range_flags = RangeFlagsOf(flags_);
+    for (const auto& [partition, note] : notes)
+      if (note.range && note.point == point && note.range_flags == range_flags)
+        ranges[{note.source_topic, partition.partition}] = *note.range;
+    return ranges;
+  }
+
   asio::awaitable<absl::Status> RestoreTopics(const RestoreTarget::Notes& notes) {
     const MomentSummary* const noted = NotedMoment(notes);
-    SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned, PlannedRestore::Make(backup_, flags_, noted));
+    SLIP_CO_ASSIGN_OR_RETURN(const PlannedRestore planned,
+                             PlannedRestore::Make(backup_, flags_, noted, NotedRanges(notes, noted)));
     if (noted != nullptr && noted != backup_.Choose(flags_.at))
       SLIP_CO_RETURN_IF_ERROR(CannotStart(CheckFurtherTopics(notes, planned.plan)));
     RestoreOrder order{.point = backup_.NameOfPoint(planned.plan.summary), .words = HashOfWords(flags_.at)};
+    order.range_flags = RangeFlagsOf(flags_);
+    order.ranges = planned.ranges;
     SLIP_CO_RETURN_IF_ERROR(AddRestoredTopics(planned.plan, flags_, names_, order));
     TransactionLedger ledger;
     SLIP_CO_RETURN_IF_ERROR(WithBackupExitCode(AddRestoredCommits(*backup_.store, planned.plan, flags_, ledger, order),
                                                ExitCode::kCannotStart));
-    RestorePointSource source(*backup_.store, planned.plan, ledger, TakeMemoryForDownloads(config_.limits));
+    RestorePointSource whole(*backup_.store, planned.plan, ledger, TakeMemoryForDownloads(config_.limits));
+    RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate);
     ClusterRestore restore(io_, config_, target_, order, source);
     SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await restore.Check()));
     SLIP_CO_RETURN_IF_ERROR(ReportEarlierHoles(notes));
@@ -208,59 +228,21 @@ class ClusterRestoreRun {
     const ClusterRestoreTotals totals = restore.Totals();
     if (totals.retention == RestoredRetention::kLimited)
       PrintTrouble("the target refuses endless retention, so it may soon delete the oldest restored records");
-    PrintEnd(totals, is_disproved, planned, progress.seconds());
+    const bool is_whole = totals.failed_partitions + totals.failed_groups == 0 && !is_disproved;
+    const char* const outcome = is_whole ? "restored" : is_disproved ? "written, but not proven" : "restored in part";
+    PrintClusterRestoreEnd(totals, outcome, is_whole, planned, flags_, progress.seconds());
     co_return result;
   }
 
   static absl::Status FailureOf(const ClusterRestoreTotals& totals) {
-    if (totals.failed_partitions > 0) {
-      const bool is_damage = absl::IsDataLoss(totals.first_failure);
-      const char* const advice =
-          totals.spoiled_partitions > 0 ? "restore under another name with --topic-prefix, or delete the topic first"
-          : is_damage                   ? "the same command resumes, and with --accept-gaps it passes what is damaged"
-                                        : "the same command resumes";
-      return WithBackupExitCode(
-          absl::Status(is_damage ? absl::StatusCode::kDataLoss : absl::StatusCode::kAborted,
-                       absl::StrCat(Counted(totals.failed_partitions, "partition is", "partitions are"),
-                                    " not restored; ", advice)),
-          ExitCode::kRuntime);
-    }
+    SLIP_RETURN_IF_ERROR(
+        FailureOfPartitions(totals, "restore under another name with --topic-prefix, or delete the topic first"));
     if (totals.retention == RestoredRetention::kBelowSource)
       return absl::FailedPreconditionError(
           "the records are written, but the target keeps less than the source did; raise the topics' retention now");
     if (totals.failed_groups == 0) return absl::OkStatus();
     return absl::AbortedError(absl::StrCat("the records are restored, but the offsets of ",
                                            Counted(totals.failed_groups, "group", "groups"), " are not"));
-  }
-
-  void PrintEnd(const ClusterRestoreTotals& result, bool is_disproved, const PlannedRestore& planned,
-                double seconds) const {
-    const bool is_whole = result.failed_partitions + result.failed_groups == 0 && !is_disproved;
-    const CopyTotals totals{result.bytes, result.records, planned.partitions(), seconds, CpuSeconds()};
-    if (flags_.backup.format == "json")
-      return PrintJsonLine({{"type", "end"},
-                            {"outcome", is_whole ? "restored" : "failed"},
-                            {"moment", JsonTime(planned.plan.summary.time)},
-                            {"bytes", totals.bytes},
-                            {"records", totals.records},
-                            {"records_in_all", result.records_in_all},
-                            {"partitions", totals.partitions},
-                            {"failed_partitions", result.failed_partitions},
-                            {"groups", result.groups},
-                            {"failed_groups", result.failed_groups},
-                            {"lost_ranges", planned.lost->count()},
-                            {"seconds", totals.seconds},
-                            {"cpu_seconds", totals.cpu_seconds}});
-    PrintTo(stdout, "{}\n",
-            DescribeTotals(is_whole       ? "restored"
-                           : is_disproved ? "written, but not proven"
-                                          : "restored in part",
-                           totals));
-    if (result.records_in_all > result.records)
-      PrintTo(stdout, "{} with those of earlier runs\n", Counted(result.records_in_all, "record", "records"));
-    PrintTo(stdout, "{}\n", Counted(result.groups, "group", "groups"));
-    if (is_whole && result.records > 0 && result.retention == RestoredRetention::kEndless)
-      PrintTo(stdout, "The topics keep all records until you run this command with --apply-retention.\n");
   }
 
   const RestoreFlags& flags_;
@@ -281,7 +263,10 @@ absl::Status RestoreToCluster(const RestoreFlags& flags) {
   SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run));
   SLIP_ASSIGN_OR_RETURN(const OpenedBackup backup, OpenedBackup::Open(settings));
   const SignalThread signals = EndOnSignal();  // the next run resumes, as after a kill
-  return ClusterRestoreRun(flags, std::move(config), std::move(names), backup).Run();
+  if (!flags.appends) return ClusterRestoreRun(flags, std::move(config), std::move(names), backup).Run();
+  config.names = std::move(names);
+  const uint64_t download_bytes = TakeMemoryForDownloads(config.limits);
+  return AppendToCluster(flags, config, backup, download_bytes);
 }
 
 }  // namespace slipstream

@@ -2,10 +2,14 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <chrono>
 #include <filesystem>
+#include <thread>
+#include <utility>
 
 #include "log/status.h"
 #include "settings/time/point_in_time.h"
+#include "throttle/byte_rate_limit.h"
 #include "tool/backup/planned_restore.h"
 #include "tool/output/amounts.h"
 #include "tool/output/copy_figures.h"
@@ -91,6 +95,7 @@ void PrintRestored(const RestoreResult& result, const PlannedRestore& restore, c
 
 absl::Status RestoreToLogDir(const RestoreFlags& flags) {
   SLIP_ASSIGN_OR_RETURN(const TopicPatterns groups, ParsePatternFlag("--group", flags.groups));
+  SLIP_ASSIGN_OR_RETURN(const int64_t bytes_per_second, ReadRestoreRate(flags));
   SLIP_ASSIGN_OR_RETURN(const BackupSettings settings, ReadBackupSettings(flags.backup));
   SLIP_RETURN_IF_ERROR(RefuseDryRunOfFile(settings, !flags.dry_run && !flags.check));
   const bool writes = !flags.log_dir.empty();
@@ -106,12 +111,18 @@ absl::Status RestoreToLogDir(const RestoreFlags& flags) {
   if (flags.dry_run) return is_recent;
 
   RestoreProgress progress(flags, restore.costs.disk_bytes);
+  ByteRateLimit rate(bytes_per_second, std::chrono::steady_clock::now());
+  uint64_t taken_bytes = 0;
+  const auto on_progress = [&](uint64_t bytes, uint64_t kept_bytes) {
+    if (progress.is_due()) progress.Print(bytes, kept_bytes);
+    const auto now = std::chrono::steady_clock::now();
+    rate.Take(static_cast<int64_t>(bytes - std::exchange(taken_bytes, bytes)), now);
+    std::this_thread::sleep_for(rate.Wait(now));
+  };
   const RestoreOptions options{.log_dir = flags.log_dir,
                                .point = {backup.NameOfPoint(restore.plan.summary), flags.at},
                                .groups = groups,
-                               .on_progress = [&progress](uint64_t bytes, uint64_t kept_bytes) {
-                                 if (progress.is_due()) progress.Print(bytes, kept_bytes);
-                               }};
+                               .on_progress = on_progress};
   const SignalThread signals = EndOnSignal();  // the log dir is marked as unfinished
   const absl::StatusOr<RestoreResult> result = Restore(SystemFileIo(), *backup.store, restore.plan, options);
   if (absl::IsDataLoss(result.status()) && !restore.plan.on_damage)

@@ -131,6 +131,7 @@ void WarnOfOtherRestores(const RestoreTarget::Notes& notes, const BackupSource& 
     const auto& [copy, note] = *found;
     if (note.step == RestoreStep::kWriting)
       return PrintTrouble(absl::StrCat("the restore of topic ", copy.topic, " is not complete; run it again"));
+    if (note.range) return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored with ", note.range_flags));
     if (note.point == point) continue;
     const MomentSummary* const other = backup.backup().FindPoint(note.point);
     return PrintTrouble(absl::StrCat("topic ", copy.topic, " was restored from another moment",
@@ -147,7 +148,7 @@ asio::awaitable<absl::Status> CompareAllRestored(RestoreTarget& target, const Ba
   const std::string point = backup.backup().NameOfPoint(plan.summary);
   const auto is_restored = [&](const TopicPartition& each) {
     const auto note = target.notes().find(names.Of(each));
-    return note != target.notes().end() && note->second.point == point;
+    return note != target.notes().end() && note->second.point == point && !note->second.range;
   };
   std::vector<TopicPartition> restored;
   std::ranges::copy_if(partitions, std::back_inserter(restored), is_restored);
@@ -182,7 +183,8 @@ asio::awaitable<absl::Status> AskAboutRestoreOrder(TaskGroup& tasks, const Clien
         partitions.try_emplace(from, from, to, plan.partitions.at(from).mark.start).first->second;
     if (order.commits.contains(from)) partition.commits = order.commits.at(from);
     const auto noted = target.notes().find(to);
-    if (noted != target.notes().end() && noted->second.point == order.point && noted->second.source_topic == from.topic)
+    if (noted != target.notes().end() && noted->second.point == order.point &&
+        noted->second.source_topic == from.topic && !noted->second.range)
       partition.note = noted->second;
   }
   facts = ExpectRestored(order, partitions, RestoreTarget::Notes());

@@ -1,0 +1,33 @@
+// Reads the records of a plan to learn what the catalog does not say: where a time lies, and what a range holds.
+// Both functions block, and their errors are those of the store.
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <cstdint>
+#include <map>
+
+#include "backup/read/transaction_ledger.h"
+#include "backup/restore_plan.h"
+
+namespace slipstream {
+
+// The two differ where offsets are missing between the records.
+struct PlaceOfTime {
+  Offset after_earlier;  // after the record before the one that was found; the mark's start if there is none
+  Offset found;          // of the first record with that timestamp or a later one; the mark's end if there is none
+};
+// Searches the chosen partitions from the starts of their marks. Damaged ranges count as missing offsets.
+absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindPlacesOfTime(ObjectStore& store, const RestorePlan& plan,
+                                                                       Timestamp time);
+
+struct RecordSurvey {
+  int64_t records = 0, bytes = 0;
+  Timestamp oldest, newest;  // as the headers of the batches tell; -1: no record has a timestamp
+};
+// Counts the committed records of these ranges. kDataLoss: one is damaged, and the plan does not pass damage.
+absl::StatusOr<std::map<TopicPartition, RecordSurvey>> SurveyRanges(
+    ObjectStore& store, const RestorePlan& plan, const TransactionLedger& ledger,
+    const std::map<TopicPartition, OffsetRange>& ranges);
+
+}  // namespace slipstream

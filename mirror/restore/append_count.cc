@@ -1,0 +1,144 @@
+#include "mirror/restore/append_count.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <boost/asio/this_coro.hpp>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "fetcher/client/committed_batches.h"
+#include "log/async_event.h"
+#include "log/status.h"
+#include "log/trouble.h"
+
+namespace slipstream {
+namespace {
+
+constexpr std::chrono::milliseconds kPauseForFollowers{20};
+constexpr int kPausesForFollowersMax = 100;
+
+using VisitTargetBatch = std::function<absl::Status(const RecordBatchView&)>;
+
+absl::Status AppendIsSpoiled(absl::string_view why) {
+  return WithTrouble(absl::FailedPreconditionError(why), TroubleKind::kDiverged);
+}
+
+absl::Status HasLostAppended(Offset below) {
+  return AppendIsSpoiled(absl::StrCat("the target has lost records below offset ", below.value,
+                                      " that it had confirmed, as after an unclean leader election"));
+}
+
+// Returns the leader's log end offset, if it tells. A batch above the high watermark may still become part of the log.
+asio::awaitable<absl::StatusOr<Offset>> FindLeadersEnd(PartitionReader& reader, TopicPartition partition,
+                                                       Offset confirmed) {
+  SLIP_CO_ASSIGN_OR_RETURN(const LeaderEpoch epoch, co_await reader.LeaderEpochOf(partition));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition, confirmed));
+  if (end < confirmed) co_return HasLostAppended(confirmed);
+  if (epoch < LeaderEpoch{0}) co_return end;
+  SLIP_CO_ASSIGN_OR_RETURN(const std::optional<EpochEndOffset> of_epoch, co_await reader.EndOfEpoch(partition, epoch));
+  co_return of_epoch ? std::max(end, of_epoch->end_offset) : end;
+}
+
+asio::awaitable<absl::Status> ReadTargetBatches(PartitionReader& reader, TopicPartition partition, Offset from,
+                                                Offset to, const VisitTargetBatch& visit) {
+  const auto executor = co_await asio::this_coro::executor;
+  InterruptibleSleep pause(executor);
+  for (int pauses = 0; from < to; ++pauses) {
+    if (pauses == kPausesForFollowersMax)
+      co_return absl::UnavailableError("not all in-sync replicas have the leader's last records yet");
+    if (pauses > 0) co_await pause.For(kPauseForFollowers);
+    CommittedBatches batches(reader, partition, from, kFirstReadBytes);
+    batches.ExpectEndAt(to);
+    while (from < to) {
+      SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const batch, co_await batches.Next());
+      if (batch == nullptr) break;
+      SLIP_CO_RETURN_IF_ERROR(visit(batch->view));
+      from = batch->view.next_offset();
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+AppendCount AppendCount::AtCheckpoint(const RestoreNote& note) {
+  return {.producer = note.producer,
+          .records = note.next.target.value,
+          .epoch_start = note.epoch_start.value,
+          .first_batch = note.append->first_batch,
+          .checkpoint = note.append->checkpoint};
+}
+
+void AppendCount::MoveCheckpoint(RestoreNote& note) const {
+  note.producer = producer;
+  note.epoch_start = Offset{epoch_start};
+  note.append->first_batch = first_batch;
+  note.append->checkpoint = checkpoint;
+}
+
+absl::Status AppendCount::Take(const RecordBatchView& batch) {
+  if (batch.producer_id() != producer.producer_id) return absl::OkStatus();
+  if (batch.producer_epoch() > producer.producer_epoch) {
+    producer.producer_epoch = batch.producer_epoch();
+    epoch_start = records;
+  }
+  const int32_t expected = SequenceAfter(0, records - epoch_start);
+  if (batch.producer_epoch() != producer.producer_epoch || batch.base_sequence() != expected)
+    return AppendIsSpoiled(absl::StrCat("appended records are missing or duplicated at offset ",
+                                        batch.base_offset().value, ": the batch has sequence ", batch.base_sequence(),
+                                        " instead of ", expected));
+  if (first_batch < Offset{0}) first_batch = batch.base_offset();
+  records += batch.record_count();
+  checkpoint = batch.next_offset();
+  return absl::OkStatus();
+}
+
+bool AppendCount::EndsWith(const RecordBatchView& batch) const {
+  return batch.producer_id() == producer.producer_id && batch.next_offset() == checkpoint &&
+         (records == epoch_start || batch.last_sequence() == SequenceAfter(0, records - epoch_start - 1));
+}
+
+asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition,
+                                                 AppendCount& count) {
+  const Offset checkpoint = count.checkpoint;
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
+  if (start > checkpoint)
+    co_return AppendIsSpoiled(absl::StrCat("the target has deleted its records from offset ", checkpoint.value,
+                                           " on, so the appended ones cannot be counted"));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await FindLeadersEnd(reader, partition, checkpoint));
+  bool checks_last_batch = count.records > 0 && start < checkpoint;
+  const Offset from = checks_last_batch ? checkpoint + -1 : checkpoint;
+  std::vector<std::byte> last;
+  const VisitTargetBatch take = [&](const RecordBatchView& batch) {
+    if (std::exchange(checks_last_batch, false))
+      return count.EndsWith(batch) ? absl::OkStatus() : HasLostAppended(checkpoint);
+    if (batch.producer_id() == count.producer.producer_id) last.assign(batch.bytes().begin(), batch.bytes().end());
+    return count.Take(batch);
+  };
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadTargetBatches(reader, partition, from, end, take));
+  if (!last.empty()) count.last = LastRecordOf(RecordBatchView(last));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition,
+                                            const RestoreNote& note) {
+  const AppendNote& append = *note.append;
+  if (note.next.target == Offset{0}) co_return absl::OkStatus();
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await reader.StartOf(partition));
+  if (start > append.first_batch)
+    co_return AppendIsSpoiled(absl::StrCat("the target has deleted appended records: they began at offset ",
+                                           append.first_batch.value, ", and its log starts at ", start.value));
+  SLIP_CO_ASSIGN_OR_RETURN(const Offset end, co_await reader.EndOf(partition, append.checkpoint));
+  if (end < append.checkpoint) co_return HasLostAppended(append.checkpoint);
+  AppendCount count;
+  count.producer.producer_id = note.producer.producer_id;
+  const VisitTargetBatch take = [&](const RecordBatchView& batch) { return count.Take(batch); };
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadTargetBatches(reader, partition, append.first_batch, append.checkpoint, take));
+  if (count.records == note.next.target.value) co_return absl::OkStatus();
+  co_return AppendIsSpoiled(
+      absl::StrCat("the target has ", count.records, " of the ", note.next.target.value, " appended records"));
+}
+
+}  // namespace slipstream

@@ -1,0 +1,40 @@
+// Counts the records of an append at the target, where they lie between those of other producers.
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <cstdint>
+#include <optional>
+
+#include "fetcher/client/partition_reader.h"
+#include "fetcher/client/same_topic.h"
+#include "mirror/restore/restore_note.h"
+
+namespace slipstream {
+
+inline constexpr size_t kAppendsReadAtOnce = 16;  // partitions; each holds a response
+
+struct AppendCount {
+  ProducerStamp producer;                // its sequence is unused
+  int64_t records = 0, epoch_start = 0;  // so far; and before the producer's present epoch
+  Offset first_batch, checkpoint;        // as in AppendNote
+  std::optional<LastRecord> last;        // of those that CountAppendedSince has found
+
+  // REQUIRES for both: the note is that of an append.
+  static AppendCount AtCheckpoint(const RestoreNote& note);
+  void MoveCheckpoint(RestoreNote& note) const;
+
+  // Counts the next batch of the log, if it is the producer's. An error if its sequence does not follow the last one.
+  absl::Status Take(const RecordBatchView& batch);
+  // Returns true if this is the batch that the count ends with.
+  bool EndsWith(const RecordBatchView& batch) const;
+};
+
+// Both read uncommitted records. Errors that may pass are kUnavailable, and TroubleKind::kDiverged marks a final one.
+
+// Counts on from the checkpoint to the end of the leader's log, and waits until the followers have that.
+asio::awaitable<absl::Status> CountAppendedSince(PartitionReader& reader, TopicPartition partition, AppendCount& count);
+// Reads all batches from the append's first to its last, and checks that each of its records is there once, in order.
+asio::awaitable<absl::Status> ProveAppended(PartitionReader& reader, TopicPartition partition, const RestoreNote& note);
+
+}  // namespace slipstream

@@ -1,0 +1,305 @@
+#include "tool/backup/restore_append.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "backup/read/coordinator_state.h"
+#include "backup/read/record_survey.h"
+#include "backup/restore_point_source.h"
+#include "fetcher/client/topic_filter.h"
+#include "link/topics/noted_origins.h"
+#include "log/status.h"
+#include "mirror/cluster_append.h"
+#include "mirror/restore/ranged_source.h"
+#include "settings/time/point_in_time.h"
+#include "tool/backup/append_choice.h"
+#include "tool/backup/restore_end.h"
+#include "tool/output/amounts.h"
+#include "tool/output/json_line.h"
+#include "tool/output/print.h"
+#include "tool/rename_flag.h"
+#include "tool/run_main.h"
+#include "tool/status/progress_printer.h"
+
+namespace slipstream {
+namespace {
+
+// The topics whose records end in one moment.
+struct AppendOfMoment {
+  std::map<std::string, AppendChoice> topics;  // by their names at the target
+  std::optional<PlannedRestore> planned;
+  TransactionLedger ledger;
+};
+
+bool IsNewAppend(const RestoreNote& note) { return note.producer.producer_id < 0; }
+
+bool HasWorkLeft(const AppendChoice& choice) {
+  return std::ranges::any_of(choice.notes, [](const auto& each) { return each.second.step == RestoreStep::kWriting; });
+}
+
+AppendedRecords AppendedRecordsOf(const RecordSurvey& survey) {
+  const int64_t now = absl::ToUnixMillis(absl::Now());
+  if (survey.oldest < Timestamp{0}) return {survey.records, survey.bytes};
+  return {survey.records, survey.bytes, std::max<int64_t>(now - survey.oldest.value, 0),
+          std::max<int64_t>(survey.newest.value - now, 0)};
+}
+
+// One run of `restore --append`. It plans and checks all topics before it writes to one.
+class ClusterAppendRun {
+ public:
+  // All outlive this.
+  ClusterAppendRun(const RestoreFlags& flags, const MirrorConfig& config, const OpenedBackup& backup,
+                   uint64_t download_bytes)
+      : flags_(flags),
+        config_(config),
+        backup_(backup),
+        download_bytes_(download_bytes),
+        target_(io_, config.target, PrintNoticeLine) {}
+
+  absl::Status Run() { return RunMain(io_, AppendAndClose()); }
+
+ private:
+  asio::awaitable<absl::Status> AppendAndClose() {
+    absl::Status result = co_await PlanAll();
+    if (result.ok() && !flags_.dry_run) {
+      for (const auto& [entry, append] : appends_) {
+        const absl::Status appended = co_await Append(append);
+        if (!result.ok() && !appended.ok()) PrintTrouble(appended.message());
+        result.Update(appended);
+      }
+    }
+    target_.Close();
+    co_return result;
+  }
+
+  asio::awaitable<absl::Status> PlanAll() {
+    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.Open(/*only_looks=*/flags_.dry_run)));
+    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await target_.ReadAppends(/*only_looks=*/flags_.dry_run)));
+    SLIP_CO_ASSIGN_OR_RETURN(const MirroredTopics names, SelectTopics());
+    std::vector<std::string> at_target;
+    for (const auto& [from, to] : names) at_target.push_back(to);
+    absl::StatusOr<TopicsInUse> in_use = co_await LookAtTopicsInUse(target_, std::move(at_target));
+    if (!in_use.ok()) co_return CannotStart(in_use.status());
+    in_use_ = *std::move(in_use);
+    SLIP_CO_RETURN_IF_ERROR(ChooseAll(names));
+    SLIP_CO_RETURN_IF_ERROR(CannotStart(co_await RefuseCopies()));
+    for (auto& [entry, append] : appends_) SLIP_CO_RETURN_IF_ERROR(Plan(append));
+    co_return absl::OkStatus();
+  }
+
+  // The newest moment may lack a topic that was deleted, so the names come from the target too.
+  absl::StatusOr<MirroredTopics> SelectTopics() const {
+    SLIP_ASSIGN_OR_RETURN(const TopicPatterns topics, ParsePatternFlag("--topic", flags_.topics));
+    SLIP_ASSIGN_OR_RETURN(const TopicPatterns exclude, ParseExcludeFlag(flags_));
+    std::set<std::string> known;
+    if (const MomentSummary* const summary = backup_.Choose(flags_.at)) {
+      SLIP_ASSIGN_OR_RETURN(const Moment moment,
+                            WithBackupExitCode(ReadMoment(backup_.catalog, *summary), ExitCode::kCannotStart));
+      for (const auto& [name, described] : moment.source.topics) known.insert(name);
+    }
+    for (const std::string& name : TopicFilter::Offered(target_.metadata()))
+      if (config_.names.Of(name) == name) known.insert(name);
+    for (const auto& [partition, note] : target_.appends())
+      if (config_.names.Of(note.source_topic) == partition.topic) known.insert(note.source_topic);
+    for (const std::string& name : config_.names.PlainNames()) known.insert(name);
+    for (const std::string& name : topics.LiteralNames())
+      if (config_.names.Of(name) != name) known.insert(name);
+    const TopicFilter filter{topics, exclude};
+    std::vector<std::string> selected;
+    for (const std::string& name : known) {
+      SLIP_ASSIGN_OR_RETURN(const bool matches, filter.Matches(name));
+      if (matches && !IsInternalTopic(name)) selected.push_back(name);
+    }
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> misses,
+                          topics.ExplainMisses({{known.begin(), known.end()}, {}}));
+    if (misses.empty() && !selected.empty()) return RenameAll(config_.names, selected);
+    return CannotStart(absl::NotFoundError(
+        misses.empty()
+            ? "all matching topics are excluded"
+            : absl::StrCat(absl::StrJoin(misses, "; "), ". A topic that nobody has created again needs no --append")));
+  }
+
+  absl::Status ChooseAll(const MirroredTopics& names) {
+    std::set<std::string> topics;
+    for (const auto& [from, to] : names) topics.insert(from);
+    TopicMoments moments(backup_.catalog, backup_.history, std::move(topics));
+    std::vector<std::string> remarks;
+    for (const auto& [from, to] : names) {
+      if (!in_use_.contains(to))
+        return CannotStart(absl::NotFoundError(absl::StrCat(
+            "the target has no topic ", to, "; restore it without --append, or leave it out with --exclude")));
+      SLIP_ASSIGN_OR_RETURN(AppendChoice choice,
+                            ChooseAppend({backup_, moments, target_}, from, in_use_.at(to), flags_));
+      remarks.insert(remarks.end(), choice.remarks.begin(), choice.remarks.end());
+      if (choice.moment == nullptr) continue;
+      if (HasWorkLeft(choice)) SLIP_RETURN_IF_ERROR(CannotStart(CheckTopic(in_use_.at(to), from, choice.described)));
+      AppendOfMoment& append = appends_[choice.moment->entry];
+      append.topics[to] = std::move(choice);
+    }
+    const std::string last = appends_.empty() ? remarks.back() : "";
+    for (const std::string& remark : remarks)
+      if (remark != last) PrintTrouble(remark);
+    return appends_.empty() ? CannotStart(absl::NotFoundError(absl::StrCat("nothing to append: ", last)))
+                            : absl::OkStatus();
+  }
+
+  absl::Status CheckTopic(const TopicInUse& topic, const std::string& from, const DescribedTopic& described) const {
+    SLIP_RETURN_IF_ERROR(topic.CheckIsNotCompacted());
+    SLIP_RETURN_IF_ERROR(topic.CheckAccepts({}));
+    // A producer that creates a topic gives it the default policy, and its owner will compact it again.
+    if (from == topic.name && IsCompacted(described))
+      return absl::FailedPreconditionError(
+          absl::StrCat("topic ", from,
+                       " had cleanup.policy=compact, so old values would replace newer ones; restore "
+                       "under another name with --topic-prefix, without --append"));
+    const auto count = std::ssize(topic.partitions);
+    if (count < described.partitions)
+      return absl::FailedPreconditionError(
+          absl::StrCat("topic ", topic.name, " of the target has ", Counted(count, "partition", "partitions"),
+                       " and had ", described.partitions, "; add the others with: kafka-topics.sh --bootstrap-server ",
+                       flags_.target, " --alter --topic ", topic.name, " --partitions ", described.partitions));
+    if (count > described.partitions)
+      PrintTrouble(
+          absl::StrCat("topic ", topic.name, " has ", count, " partitions and had ", described.partitions,
+                       "; records keep their partition, so old and new records of a key may lie in different ones"));
+    return absl::OkStatus();
+  }
+
+  asio::awaitable<absl::Status> RefuseCopies() {
+    std::vector<std::string> names;
+    for (const auto& [entry, append] : appends_)
+      for (const auto& [name, choice] : append.topics)
+        if (HasWorkLeft(choice)) names.push_back(name);
+    if (names.empty()) co_return absl::OkStatus();
+    const RestoreTarget::Step look = [&]() -> asio::awaitable<absl::Status> {
+      SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> copies, co_await FindCopiesOfLinks(target_.admin(), names));
+      if (copies.empty()) co_return co_await RefuseCopiesOfMirrors(target_, names);
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("topic ", *copies.begin(),
+                       " of the target is the copy of a link; append at its source, or promote it first"));
+    };
+    co_return co_await target_.Persist(look);
+  }
+
+  absl::Status Plan(AppendOfMoment& append) {
+    PartitionRanges ranges, uncounted;
+    for (const auto& [name, choice] : append.topics) {
+      for (const auto& [to, note] : choice.notes) {
+        const TopicPartition from{note.source_topic, to.partition};
+        ranges[from] = *note.range;
+        if (IsNewAppend(note)) uncounted[from] = *note.range;
+      }
+    }
+    const bool resumes = uncounted.size() < ranges.size();
+    SLIP_ASSIGN_OR_RETURN(
+        append.planned,
+        PlannedRestore::OfRanges(backup_, flags_, *append.topics.begin()->second.moment, std::move(ranges), resumes));
+    const RestorePlan& plan = append.planned->plan;
+    SLIP_ASSIGN_OR_RETURN(append.ledger, WithBackupExitCode(ReadLedger(*backup_.store, plan), ExitCode::kCannotStart));
+    const auto surveys = SurveyRanges(*backup_.store, plan, append.ledger, uncounted);
+    if (absl::IsDataLoss(surveys.status()))
+      return WithExitCode(
+          absl::DataLossError(absl::StrCat(surveys.status().message(), "; --accept-gaps appends the whole records")),
+          ExitCode::kDivergence);
+    if (!surveys.ok()) return WithBackupExitCode(surveys.status(), ExitCode::kCannotStart);
+    for (auto& [name, choice] : append.topics) {
+      for (auto& [to, note] : choice.notes)
+        if (IsNewAppend(note)) note.append->records = AppendedRecordsOf(surveys->at({note.source_topic, to.partition}));
+      PrintChoice(name, choice);
+      SLIP_RETURN_IF_ERROR(CheckRecords(in_use_.at(name), choice));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckRecords(const TopicInUse& topic, const AppendChoice& choice) const {
+    for (const auto& [to, note] : choice.notes) {
+      if (note.has_hole && !flags_.accepts_gaps)
+        return WithExitCode(
+            absl::DataLossError(absl::StrCat(
+                to.ToString(), " lacks records that an earlier run has passed; add --accept-gaps to continue")),
+            ExitCode::kDivergence);
+      if (note.step != RestoreStep::kWriting) continue;
+      SLIP_RETURN_IF_ERROR(CannotStart(topic.CheckKeeps(to.partition, note.append->records, IsNewAppend(note))));
+      SLIP_RETURN_IF_ERROR(CannotStart(topic.CheckAccepts(note.append->records)));
+    }
+    return absl::OkStatus();
+  }
+
+  void PrintChoice(const std::string& topic, const AppendChoice& choice) const {
+    int64_t records = 0;
+    for (const auto& [to, note] : choice.notes) records += note.append->records.count;
+    const std::string counted = Counted(records, "record", "records"), since = FormatMomentTime(choice.since->time);
+    if (flags_.backup.format == "json")
+      PrintJsonLine({{"type", "append"},
+                     {"topic", topic},
+                     {"records", records},
+                     {"since", JsonTime(choice.since->time)},
+                     {"same_topic", choice.is_same_topic},
+                     {"finished", !HasWorkLeft(choice)}});
+    else if (!HasWorkLeft(choice))
+      PrintTo(stdout, "{}: an earlier run has appended {}; for others, give another --at or range\n", topic, counted);
+    else
+      PrintTo(stdout, "{}: {} {} {}. They come after newer records, and its consumers will read them\n", topic, counted,
+              choice.is_same_topic ? "that it has deleted since" : "of the topic as it was at", since);
+    std::fflush(stdout);
+  }
+
+  asio::awaitable<absl::Status> Append(const AppendOfMoment& of_moment) {
+    const PlannedRestore& planned = *of_moment.planned;
+    RestoreTarget::Notes notes;
+    uint64_t bytes = 0, kept_bytes = 0;
+    for (const auto& [name, choice] : of_moment.topics) notes.insert(choice.notes.begin(), choice.notes.end());
+    for (const auto& [to, note] : notes) {
+      const AppendedRecords& all = note.append->records;
+      bytes += static_cast<uint64_t>(all.bytes);
+      if (!IsNewAppend(note) && all.count > 0)
+        kept_bytes += static_cast<uint64_t>(all.bytes / all.count * note.next.target.value);
+    }
+    RestorePointSource whole(*backup_.store, planned.plan, of_moment.ledger, download_bytes_);
+    RangedSource source(whole, planned.ranges, config_.bytes_per_second != kUnlimitedRate);
+    ClusterAppend append(io_, config_, target_, notes, source);
+    RestoreProgress progress(flags_, bytes);
+    const std::function<void()> on_progress = [&] {
+      if (progress.is_due()) progress.Print(append.Totals().bytes, kept_bytes);
+    };
+    const absl::Status written = co_await append.Run(on_progress);
+    SLIP_CO_RETURN_IF_ERROR(absl::IsAlreadyExists(written) ? CannotStart(written) : written);
+    const ClusterRestoreTotals totals = append.Totals();
+    absl::Status result =
+        FailureOfPartitions(totals, "restore under another name with --topic-prefix, without --append");
+    const char* outcome = "appended in part";
+    if (result.ok()) {
+      const absl::Status audited = co_await append.Audit();
+      result = WithBackupExitCode(audited, ExitCode::kDivergence);
+      outcome = result.ok() ? "appended" : "written, but not proven";
+    }
+    PrintClusterRestoreEnd(totals, outcome, result.ok(), planned, flags_, progress.seconds());
+    co_return result;
+  }
+
+  const RestoreFlags& flags_;
+  const MirrorConfig& config_;
+  const OpenedBackup& backup_;
+  const uint64_t download_bytes_;
+  asio::io_context io_{1};
+  RestoreTarget target_;
+  TopicsInUse in_use_;
+  std::map<int64_t, AppendOfMoment> appends_;  // by the entries of their moments
+};
+
+}  // namespace
+
+absl::Status AppendToCluster(const RestoreFlags& flags, const MirrorConfig& config, const OpenedBackup& backup,
+                             uint64_t download_bytes) {
+  return ClusterAppendRun(flags, config, backup, download_bytes).Run();
+}
+
+}  // namespace slipstream

@@ -1,0 +1,141 @@
+#include "tool/backup/restore_ranges.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "backup/read/record_survey.h"
+#include "log/status.h"
+#include "settings/time/point_in_time.h"
+#include "tool/common_flags.h"
+#include "tool/flag_checks.h"
+
+namespace slipstream {
+namespace {
+
+constexpr int64_t kRangeClockLeadMs = 5 * 60'000;  // of a producer's clock over the store's
+
+absl::StatusOr<Timestamp> ParseRangeTime(const std::string& text) {
+  SLIP_ASSIGN_OR_RETURN(const std::optional<Timestamp> time, ParseMomentTime(text));
+  if (time) return *time;
+  return absl::InvalidArgumentError("must be a time, such as '2026-12-22 14:29' or '2h ago'");
+}
+
+// A backup has no index of timestamps. But the records of an earlier moment were written before its time.
+absl::StatusOr<PartitionRanges> SkipMomentsBefore(Timestamp time, const OpenedBackup& backup,
+                                                  const MomentSummary& summary, PartitionRanges ranges) {
+  const Timestamp before{std::min(time.value - kRangeClockLeadMs, summary.time.value)};
+  const MomentSummary* const found = MomentAt(backup.history.moments, before, TimeOf(*backup.store));
+  if (found == nullptr) return ranges;
+  SLIP_ASSIGN_OR_RETURN(const Moment earlier, ReadMoment(backup.catalog, *found));
+  SLIP_ASSIGN_OR_RETURN(const Moment moment, ReadMoment(backup.catalog, summary));
+  for (auto& [name, range] : ranges) {
+    const auto then = earlier.marks.find(name);
+    if (then == earlier.marks.end()) continue;
+    const Offset end = std::min(then->second.end, moment.marks.at(name).lineage.EndOf(then->second.lineage.branch));
+    range.from = std::clamp(end, range.from, range.to);
+  }
+  return ranges;
+}
+
+absl::StatusOr<std::map<TopicPartition, PlaceOfTime>> FindTimeInRanges(const std::string& text,
+                                                                       const OpenedBackup& backup,
+                                                                       const MomentSummary& summary,
+                                                                       const PartitionRanges& ranges) {
+  SLIP_ASSIGN_OR_RETURN(const Timestamp time, ParseRangeTime(text));
+  SLIP_ASSIGN_OR_RETURN(const PartitionRanges searched,
+                        WithBackupExitCode(SkipMomentsBefore(time, backup, summary, ranges), ExitCode::kCannotStart));
+  SLIP_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRanges(backup, summary, searched));
+  return WithBackupExitCode(FindPlacesOfTime(*backup.store, plan, time), ExitCode::kCannotStart);
+}
+
+}  // namespace
+
+void AddRangeFlags(CLI::App& command, RestoreFlags& flags, CLI::Option* target) {
+  const auto add_time = [&](const char* name, std::string& text, const char* help) {
+    return AddTextFlag(command, name, text, help)->check(Parses(ParseRangeTime))->needs(target);
+  };
+  const auto add_offset = [&](const char* name, std::optional<int64_t>& offset, const char* help) {
+    return command
+        .add_option_function<int64_t>(
+            name, [&offset](const int64_t& given) { offset = given; }, help)
+        ->check(NotEmpty())
+        ->check(NotNegative())
+        ->needs(target);
+  };
+  CLI::Option* const from_time =
+      add_time("--from-time", flags.from_time,
+               "begin each partition at its first record of this time or later, written as for --at");
+  CLI::Option* const to_time =
+      add_time("--to-time", flags.to_time, "end each partition before its first record of this time or later");
+  add_offset("--from-offset", flags.from_offset, "begin each partition at this offset of the backup")
+      ->excludes(from_time);
+  add_offset("--to-offset", flags.to_offset, "end each partition before this offset of the backup")->excludes(to_time);
+}
+
+absl::Status CheckRangeFlags(const RestoreFlags& flags) {
+  if (flags.to_offset && flags.from_offset.value_or(0) >= *flags.to_offset)
+    return UsageError("--to-offset must be above the first offset, since it is the one after the last record");
+  if (flags.from_time.empty() || flags.to_time.empty()) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const Timestamp to, BlameFlag("--to-time", ParseRangeTime(flags.to_time)));
+  SLIP_ASSIGN_OR_RETURN(const Timestamp from, BlameFlag("--from-time", ParseRangeTime(flags.from_time)));
+  return from < to ? absl::OkStatus() : UsageError("--to-time must be later than --from-time");
+}
+
+std::string RangeFlagsOf(const RestoreFlags& flags) {
+  std::vector<std::string> words;
+  if (!flags.from_time.empty()) words.push_back(absl::StrCat("--from-time '", flags.from_time, "'"));
+  if (flags.from_offset) words.push_back(absl::StrCat("--from-offset ", *flags.from_offset));
+  if (!flags.to_time.empty()) words.push_back(absl::StrCat("--to-time '", flags.to_time, "'"));
+  if (flags.to_offset) words.push_back(absl::StrCat("--to-offset ", *flags.to_offset));
+  return absl::StrJoin(words, " ");
+}
+
+OffsetRange LimitByOffsetFlags(OffsetRange range, const RestoreFlags& flags) {
+  if (flags.from_offset) range.from = std::clamp(Offset{*flags.from_offset}, range.from, range.to);
+  if (flags.to_offset) range.to = std::clamp(Offset{*flags.to_offset}, range.from, range.to);
+  return range;
+}
+
+// Missing offsets next to a time may have had records of the range, so the range includes them.
+absl::StatusOr<PartitionRanges> LimitByTimeFlags(const OpenedBackup& backup, const MomentSummary& summary,
+                                                 PartitionRanges ranges, const RestoreFlags& flags) {
+  if (!flags.from_time.empty()) {
+    SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(flags.from_time, backup, summary, ranges));
+    for (auto& [name, range] : ranges) range.from = std::clamp(places.at(name).after_earlier, range.from, range.to);
+  }
+  if (!flags.to_time.empty()) {
+    SLIP_ASSIGN_OR_RETURN(const auto places, FindTimeInRanges(flags.to_time, backup, summary, ranges));
+    for (auto& [name, range] : ranges) range.to = std::clamp(places.at(name).found, range.from, range.to);
+  }
+  return ranges;
+}
+
+absl::StatusOr<RestorePlan> PlanRanges(const OpenedBackup& backup, const MomentSummary& summary,
+                                       const PartitionRanges& ranges) {
+  SLIP_ASSIGN_OR_RETURN(Moment moment, WithBackupExitCode(ReadMoment(backup.catalog, summary), ExitCode::kCannotStart));
+  std::vector<TopicPartition> lowered;
+  for (auto& [name, mark] : moment.marks) {
+    const auto found = ranges.find(name);
+    if (found == ranges.end()) continue;
+    const OffsetRange& range = found->second;
+    const Offset start = range.from < range.to ? std::min(range.from, mark.end) : mark.end;
+    if (start < mark.start) lowered.push_back(name);
+    mark.start = start;
+    std::erase_if(mark.gaps, [start](const OffsetRange& gap) { return gap.to <= start; });
+    mark.end_is_unknown &= range.to >= mark.end;
+  }
+  const auto is_chosen = [&](const TopicPartition& each) -> absl::StatusOr<bool> { return ranges.contains(each); };
+  SLIP_ASSIGN_OR_RETURN(RestorePlan plan, WithBackupExitCode(PlanRestore(backup.catalog, std::move(moment), is_chosen),
+                                                             ExitCode::kCannotStart));
+  // A mark does not list the gaps below its start, so a hole there is no sign of a lost entry.
+  for (const TopicPartition& name : lowered) plan.partitions.at(name).lacks_ranges = false;
+  return plan;
+}
+
+}  // namespace slipstream
