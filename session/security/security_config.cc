@@ -36,8 +36,8 @@ constexpr std::pair<SaslMechanism, absl::string_view> kMechanismNames[] = {
 constexpr SecuritySetting kSecuritySettings[] = {
     {"security.protocol", "whether the brokers expect TLS (SSL), a login (SASL), both or neither"},
     {"ssl.truststore.location",
-     "PEM, PKCS12 or JKS file with the CAs that signed the brokers' certificates; default: the CAs that the system "
-     "trusts",
+     "PEM, PKCS12 or JKS file with the CAs that signed the brokers' certificates, or a directory of *.crt and *.pem "
+     "files; default: the CAs that the system trusts",
      "ssl.ca.location"},
     {"ssl.truststore.certificates", "these CAs as PEM text, instead of a file", "ssl.ca.pem"},
     {"ssl.truststore.password", "password of a PKCS12 truststore", "", true},

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
+#include <iterator>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -29,6 +31,34 @@ absl::Status CertificateFileError(absl::string_view source, absl::string_view wh
   return absl::InvalidArgumentError(absl::StrCat(source, ": ", why));
 }
 
+// Returns the location itself, or the *.crt and *.pem files below it. Names that begin with a dot are left out:
+// Kubernetes keeps the earlier content of a Secret under those.
+std::vector<std::string> TruststoreFilesAt(const std::string& location) {
+  std::error_code error, ignored;
+  if (!std::filesystem::is_directory(location, ignored)) return {location};
+  std::vector<std::string> files;
+  for (std::filesystem::recursive_directory_iterator each(location, error), end; !error && each != end;
+       each.increment(error)) {
+    const std::filesystem::path& path = each->path();
+    if (path.filename().string().starts_with('.'))
+      each.disable_recursion_pending();
+    else if ((path.extension() == ".crt" || path.extension() == ".pem") && each->is_regular_file(ignored))
+      files.push_back(path);
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+absl::StatusOr<CertificateStore> ReadTruststore(const TlsConfig& config) {
+  CertificateStore all;
+  for (const std::string& file : TruststoreFilesAt(config.truststore_location)) {
+    SLIP_ASSIGN_OR_RETURN(CertificateStore one,
+                          ReadStoreFile(file, config.truststore_password, "ssl.truststore.location"));
+    std::ranges::move(one.certificates, std::back_inserter(all.certificates));
+  }
+  return all;
+}
+
 absl::Status TrustCertificates(const TlsConfig& config, TlsRole role, SSL_CTX* context) {
   const bool is_text = !config.truststore_certificates.empty();
   if (!is_text && config.truststore_location.empty()) {
@@ -43,10 +73,9 @@ absl::Status TrustCertificates(const TlsConfig& config, TlsRole role, SSL_CTX* c
     ERR_clear_error();  // without CAs the handshake fails, and says why
     return absl::OkStatus();
   }
-  SLIP_ASSIGN_OR_RETURN(
-      const CertificateStore store,
-      is_text ? ReadPem(config.truststore_certificates, Secret(), "ssl.truststore.certificates ")
-              : ReadStoreFile(config.truststore_location, config.truststore_password, "ssl.truststore.location"));
+  SLIP_ASSIGN_OR_RETURN(const CertificateStore store,
+                        is_text ? ReadPem(config.truststore_certificates, Secret(), "ssl.truststore.certificates ")
+                                : ReadTruststore(config));
   if (store.certificates.empty())
     return CertificateFileError(is_text ? "ssl.truststore.certificates "
                                         : absl::StrCat("ssl.truststore.location '", config.truststore_location, "'"),
@@ -117,7 +146,10 @@ using FileStamp = std::array<int64_t, 4>;
 
 std::vector<FileStamp> StampsOf(const TlsConfig& config) {
   std::vector<FileStamp> stamps;
-  for (const std::string& path : {config.truststore_location, config.certificate_location, config.key_location}) {
+  std::vector<std::string> paths = TruststoreFilesAt(config.truststore_location);
+  paths.insert(paths.end(), {config.certificate_location, config.key_location});
+  stamps.reserve(paths.size());
+  for (const std::string& path : paths) {
     struct stat found = {};
     if (!path.empty() && ::stat(path.c_str(), &found) != 0) found = {};
     stamps.push_back({static_cast<int64_t>(found.st_ino), found.st_size, found.st_mtim.tv_sec, found.st_mtim.tv_nsec});

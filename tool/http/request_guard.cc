@@ -17,6 +17,11 @@ absl::string_view WithoutPort(absl::string_view host) {
   return host.substr(0, host.find(':'));
 }
 
+// No public DNS has these names.
+bool IsOfKubernetesService(absl::string_view name) {
+  return absl::EndsWithIgnoreCase(name, ".svc") || absl::EndsWithIgnoreCase(name, ".svc.cluster.local");
+}
+
 }  // namespace
 
 absl::Status CheckHost(absl::string_view host, absl::string_view own_name) {
@@ -24,11 +29,10 @@ absl::Status CheckHost(absl::string_view host, absl::string_view own_name) {
   boost::system::error_code no_address, ignored;
   asio::ip::make_address(std::string(name), no_address);
   if (!no_address || absl::EqualsIgnoreCase(name, "localhost") || absl::EqualsIgnoreCase(name, own_name) ||
-      (!name.empty() && absl::EqualsIgnoreCase(name, asio::ip::host_name(ignored))))
+      IsOfKubernetesService(name) || (!name.empty() && absl::EqualsIgnoreCase(name, asio::ip::host_name(ignored))))
     return absl::OkStatus();
-  return absl::PermissionDeniedError(absl::StrCat("the name '", name,
-                                                  "' is not known here: use the IP address, or start the program with "
-                                                  "this name in --http"));
+  return absl::PermissionDeniedError(
+      absl::StrCat("the name '", name, "' is not known here: use the IP address, or NAME.NAMESPACE.svc in Kubernetes"));
 }
 
 absl::Status CheckChange(const HttpRequest& request) {

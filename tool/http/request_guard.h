@@ -8,9 +8,9 @@
 
 namespace slipstream {
 
-// Accepts the name by which a request calls this program if it is an IP address, "localhost", the name of this machine
-// or `own_name`. A page whose own name was made to lead here (DNS rebinding) sends that name. kPermissionDenied says
-// what to do.
+// Accepts the name by which a request calls this program if it is an IP address, "localhost", the name of this machine,
+// `own_name`, or that of a Service in Kubernetes. A page whose own name was made to lead here (DNS rebinding) sends
+// that name. kPermissionDenied says what to do.
 absl::Status CheckHost(absl::string_view host, absl::string_view own_name);
 
 // For requests that change something: a browser sends JSON to another site only after it asked that site, and names the

@@ -255,6 +255,24 @@ TEST_F(SecuredConnectionTest, ReplacedCertificateFilesCountForTheNextConnection)
   EXPECT_EQ(Fetch(), absl::OkStatus());
 }
 
+TEST_F(SecuredConnectionTest, TheCasInADirectoryAreTrusted) {
+  UseTls();
+  const std::filesystem::path trusted = *files_ / "trusted";
+  client_.security.tls.truststore_location = trusted;
+  const auto add = [&](const char* file, const char* name) {
+    std::filesystem::create_directories((trusted / name).parent_path());
+    std::filesystem::copy_file(*files_ / file, trusted / name);
+  };
+  add("foreign.pem", "other.pem");
+  add("ca.pem", "..earlier/ca.crt");
+  add("ca.pem", "ca.txt");
+  ExpectRefused("not trusted");
+  add("ca.pem", "secret/ca-2026.crt");
+  EXPECT_EQ(Fetch(), absl::OkStatus());
+  std::filesystem::remove(trusted / "secret/ca-2026.crt");
+  ExpectRefused("not trusted");
+}
+
 TEST_F(SecuredConnectionTest, APortWithoutTlsIsNamed) {
   client_.security.protocol = SecurityProtocol::kSsl;
   const absl::Status status = Fetch();

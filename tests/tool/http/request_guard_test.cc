@@ -8,13 +8,14 @@ namespace slipstream {
 namespace {
 
 TEST(RequestGuardTest, AcceptsOnlyNamesThatAreOurs) {
-  for (const char* host : {"127.0.0.1:8080", "10.1.2.3", "[::1]:8080", "[::1]", "localhost:8080", "LocalHost",
-                           "mirror.example:8080", "MIRROR.example"})
+  for (const char* host :
+       {"127.0.0.1:8080", "10.1.2.3", "[::1]:8080", "[::1]", "localhost:8080", "LocalHost", "mirror.example:8080",
+        "MIRROR.example", "east.kafka.svc:8080", "east.kafka.svc.cluster.local"})
     EXPECT_TRUE(CheckHost(host, "mirror.example").ok()) << host;
   EXPECT_TRUE(CheckHost(boost::asio::ip::host_name() + ":80", "").ok());
   // Names that somebody else's DNS may lead here.
   for (const char* host : {"", ":8080", "evil.example:8080", "localhost.evil.example", "127.0.0.1.evil.example",
-                           "mirror.example.evil.example", "[evil.example]"})
+                           "mirror.example.evil.example", "[evil.example]", "east.svc.evil.example"})
     EXPECT_TRUE(absl::IsPermissionDenied(CheckHost(host, "mirror.example"))) << host;
 }
 
