@@ -26,7 +26,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kMainFlags[] = {
      "--format"},
     {"mirror",
      "--config --source --target --source-config --target-config --property --topic --exclude --group --until "
-     "--on-gap --dry-run --format"},
+     "--mode --throttle --dry-run --http --format"},
     {"backup",
      "--bootstrap-server --to --topic --exclude --until --interval --keep --endpoint --property --config --dry-run "
      "--http --format"},
@@ -36,7 +36,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kMainFlags[] = {
     {"verify",
      "--bootstrap-server --target --topic --exclude --records --complete --group --excuse --config --property --at "
      "--format"},
-    {"doctor", "--bootstrap-server --log-dir --target --exclude --group --property --topic --config --format"},
+    {"doctor", "--bootstrap-server --log-dir --target --exclude --group --property --topic --config --format --list"},
     {"produce", "--bootstrap-server --topic --from-log-dir --property --producer-property --config --dry-run --format"},
     {"consume",
      "--bootstrap-server --topic --from-beginning --partition --offset --max-messages --timeout-ms --property "

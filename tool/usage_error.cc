@@ -15,6 +15,20 @@
 namespace slipstream {
 namespace {
 
+// Flags of kcat and rpk, and ours for the same job.
+struct ForeignFlag {
+  absl::string_view theirs, ours, value = {};
+};
+constexpr ForeignFlag kForeignFlags[] = {{"--json", "--format", " json"},
+                                         {"-J", "--format", " json"},
+                                         {"-o", "--offset"},
+                                         {"-p", "--partition"},
+                                         {"-c", "--max-messages"},
+                                         {"--num", "--max-messages"},
+                                         {"-F", "--config"},
+                                         {"--brokers", "--bootstrap-server"},
+                                         {"--brokers", "--source"}};
+
 std::vector<std::string> FlagNames(const CLI::App& command) {
   std::vector<std::string> names;
   for (const CLI::Option* option : command.get_options()) names.push_back(option->get_name());
@@ -98,10 +112,12 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error,
   if (absl::c_linear_search(known, word))
     return absl::StrCat("'", word, "' belongs behind '", absl::StripSuffix(path, " "), "': slipstream ", path, word,
                         " ...", help);
+  if (word == "-L") return "slipstream doctor --list lists a cluster's topics and groups";
   if (const std::string with = command == &app ? SubcommandsWith(word, app) : ""; !with.empty())
     return absl::StrCat("the subcommand comes first; '", word, "' is a flag of ", with, help);
-  if ((word == "--json" || word == "-J") && absl::c_linear_search(known, "--format"))
-    return absl::StrCat("unknown argument '", word, "'", DidYouMean("--format json"), help);
+  for (const auto& [theirs, ours, value] : kForeignFlags)
+    if (word == theirs && absl::c_linear_search(known, ours))
+      return absl::StrCat("unknown argument '", word, "'", DidYouMean(absl::StrCat(ours, value)), help);
   for (std::string& name : SubcommandNames(*command)) known.push_back(std::move(name));
   return absl::StrCat("unknown argument '", word, "'", DidYouMean(MeantName(word, known)), help);
 }

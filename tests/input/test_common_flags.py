@@ -117,6 +117,9 @@ class FlagsWorkTest(WithLeadersTestCase):
 
     def test_a_refusal_says_what_to_write(self):
         self.assert_one_line(EXIT_USAGE, ["'--format json'"], "follow", "--json")
+        for theirs, ours in {"-o": "--offset", "-p": "--partition", "-c": "--max-messages", "-F": "--config", "--brokers": "--bootstrap-server",
+                             "-L": "doctor --list"}.items():
+            self.assert_one_line(EXIT_USAGE, [ours], "consume", "-t", "orders", theirs, "1")
         self.assert_one_line(EXIT_USAGE, ["never stops at a gap"], "backup", "--on-gap", "stop")
         self.assert_one_line(EXIT_USAGE, ["as a setting into the file"], "mirror", "--config", "flow.properties", "--source", "127.0.0.1:1")
 

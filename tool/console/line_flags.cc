@@ -46,8 +46,12 @@ absl::Status ApplyClientFlags(const std::vector<std::string>& texts, PropertyTab
 absl::StatusOr<std::vector<Endpoint>> ReadBootstrapServers(const std::string& flag, const std::string& written,
                                                            const PropertyTable& table, const SecurityConfig& security) {
   const std::string& servers = flag.empty() ? written : flag;
-  if (servers.empty())
-    return absl::InvalidArgumentError("--bootstrap-server is required, or bootstrap.servers in a --config file");
+  if (servers.empty()) {
+    const std::string warnings = table.Warnings();  // they may name a misspelt variable
+    return absl::InvalidArgumentError(
+        absl::StrCat("--bootstrap-server is required, or bootstrap.servers in a --config file",
+                     warnings.empty() ? "" : ". ", warnings));
+  }
   absl::StatusOr<std::vector<Endpoint>> bootstrap = ParseEndpoints(servers);
   const absl::Status read = bootstrap.ok() ? CheckListenerProtocols(servers, security) : bootstrap.status();
   SLIP_RETURN_IF_ERROR(flag.empty() ? table.Blame("bootstrap.servers", read) : Annotate(read, "--bootstrap-server"));

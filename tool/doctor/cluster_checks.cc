@@ -130,17 +130,21 @@ FollowConfig WayTo(const MirroredCluster& cluster) {
   return config;
 }
 
-absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
-                           bool json, std::vector<std::string>* chosen) {
-  if (!choice.patterns.ok()) return WithExitCode(choice.patterns.status(), ExitCode::kUsage);
-  absl::Status failure;
-  const ReportFinding report = [&failure](const Finding& finding) {
+ReportFinding ReportTroubles(absl::Status& failure) {
+  return [&failure](const Finding& finding) {
     if (finding.health == Health::kOk) return;
     const std::string text = absl::StrCat(finding.check, ": ", finding.text);
     PrintTrouble(Printable(text));
     if (finding.health == Health::kFailed)
       failure.Update(MarkReported(WithExitCode(absl::FailedPreconditionError(text), ExitCodeOf(finding))));
   };
+}
+
+absl::Status PrintCopyPlan(const FollowConfig& config, const TopicChoice& choice, const std::string& destination,
+                           bool json, std::vector<std::string>* chosen) {
+  if (!choice.patterns.ok()) return WithExitCode(choice.patterns.status(), ExitCode::kUsage);
+  absl::Status failure;
+  const ReportFinding report = ReportTroubles(failure);
   ClusterCheckup checkup(config, report, ClusterUse::kAny);
   if (!checkup.Find()) {
     failure.Update(CannotStart(absl::UnavailableError("the cluster names no broker")));

@@ -41,6 +41,9 @@ std::vector<std::string> ChooseTopics(ClusterCheckup& checkup, const TopicChoice
 // Blocks until everything is checked.
 void CheckCluster(const FollowConfig& config, const TopicChoice& choice, const ReportFinding& report);
 
+// Prints warnings and failures on stderr, and keeps the first failure in `failure`, which outlives the result.
+ReportFinding ReportTroubles(absl::Status& failure);
+
 // For --dry-run of `follow`, `backup` and a link.
 // Prints the topics that would be copied to `destination`, and on stderr what `doctor` finds wrong with the cluster.
 // Changes nothing. Fails if a check does, or if no topic would be copied. `chosen` gets the topics.

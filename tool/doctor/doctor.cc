@@ -18,6 +18,7 @@
 #include "settings/printable.h"
 #include "tool/common_flags.h"
 #include "tool/doctor/cluster_checks.h"
+#include "tool/doctor/cluster_listing.h"
 #include "tool/doctor/disk_checks.h"
 #include "tool/doctor/mirror_checks.h"
 #include "tool/doctor/system_checks.h"
@@ -168,6 +169,9 @@ void AddDoctorFlags(CLI::App& command, DoctorFlags& flags) {
       "file of KEY=VALUE lines, as for follow; --property wins. With the file of a mirror (MirrorMaker 2) it "
       "plans each flow");
   AddFormatFlag(command, flags.format);
+  command
+      .add_flag("-L,--list", flags.list, "list the cluster's topics with their sizes, and its groups with their lag")
+      ->excludes(command.get_option("--target"), log_dir);
   command.get_option("--source")->excludes(brokers);
   command.get_option("--target")->excludes(log_dir);
   for (CLI::Option* const option : of_mirror)
@@ -186,7 +190,7 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   if (!mirror.source.empty()) options.given["--bootstrap-server"] = {mirror.source};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
   const char* const target_variable = std::getenv("SLIPSTREAM_TARGET_BOOTSTRAP_SERVERS");
-  const bool is_for_follow = !options.config.empty() || options.given.contains("--log-dir");
+  const bool is_for_follow = flags.list || !options.config.empty() || options.given.contains("--log-dir");
   if (!mirror.target.empty() || (!is_for_follow && target_variable != nullptr && *target_variable != '\0')) {
     mirror.source = TextOfFlag(options.given, "--bootstrap-server");
     if (options.given.contains("--topic")) mirror.given["--topic"] = options.given.at("--topic");
@@ -197,6 +201,8 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   if (options.config.empty()) options.config = mirror.source_config;
   mirror.config = ExpandHome(options.config);
   if (IsMirrorFile(mirror.config)) {
+    if (flags.list)
+      return UsageError("--list is for one cluster: name it with --bootstrap-server, not in a mirror's file");
     SLIP_RETURN_IF_ERROR(RefuseFlagsOfFollow(options, mirror.config));
     return CheckMirrors(mirror, flags.format);
   }
@@ -206,6 +212,8 @@ absl::Status RunDoctor(const DoctorFlags& flags) {
   if (const WipeFreedMemory wipe; read.ok()) read = ReadSomeSettings(options, settings);
   if (!read.ok()) return WithExitCode(read, ExitCode::kUsage);
   for (const std::string& notice : settings.notices) PrintTrouble(notice);
+  if (flags.list && settings.follow.bootstrap.empty()) return UsageError("--list needs --bootstrap-server");
+  if (flags.list) return ListCluster(settings.follow, TopicChoiceOf(settings), flags.format == "json");
 
   DoctorReport report(flags.format);
   const ReportFinding add = [&report](const Finding& finding) { report.Add(finding); };

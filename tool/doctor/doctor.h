@@ -15,6 +15,7 @@ struct DoctorFlags {
   FollowOptions follow;  // also has --topic and --config
   MirrorFlags mirror;
   std::string format = "human";  // or "json"
+  bool list = false;
 };
 
 // Adds those flags of `follow` and `mirror` that say what to check.
