@@ -57,10 +57,13 @@ asio::awaitable<std::vector<FollowedRead>> ConsumerReads::Read(std::vector<Follo
     }
     read.changes_seen = read.watch->changes;
     LogOwner::Look look = [round, &read, read_committed](PartitionLog* log) {
-      if (log == nullptr)
+      if (log == nullptr) {
         read.data.error_code = KafkaError::kReplicaNotAvailable;
-      else
+      } else {
         read.records = ReadForConsumer(*log, read.asked, read_committed, read.data);
+        const Offset bound = read_committed ? read.data.last_stable_offset : read.data.high_watermark;
+        read.has_more = log->HasMoreInLaterSegment(read.asked.fetch_offset, bound);
+      }
       round->Count(round);
     };
     if (!replicas_.followed().LookAt(read.partition, look)) look(nullptr);

@@ -49,7 +49,7 @@ asio::awaitable<void> LedLogMaintenance::Maintain(ReplicaManager* replicas) {
   }
   if (removes_deleted_logs_ && !removing_logs_ && !stopped_) RemoveDeletedLogs();
   const absl::Status written = co_await WriteCheckpoints(replicas);
-  TellOfChange("checkpoints", written);
+  ReportChange("checkpoints", written, nullptr);
 }
 
 // Removes them beside the rest: a large topic takes minutes.
@@ -105,17 +105,25 @@ asio::awaitable<void> LedLogMaintenance::MaintainOne(HostedPartition& partition)
   partition.log.RemoveLater(deleted.paths);
   done.Update(removed);
   done.Update(Annotate(partition.log.write_error(), "records are refused"));
-  TellOfChange(partition.log.partition().ToString(), done);
+  ReportChange(partition.log.partition().ToString(), done, &partition.log.partition());
 }
 
-// Tells of an error once, when it begins, and once more when it is over.
-void LedLogMaintenance::TellOfChange(const std::string& what, const absl::Status& status) {
+// Reports an error once, when it begins, and once more when it is over.
+void LedLogMaintenance::ReportChange(const std::string& what, const absl::Status& status,
+                                     const TopicPartition* partition, NoticeSeverity severity) {
+  FollowNotice notice{.kind = partition == nullptr ? NoticeKind::kLogDir : NoticeKind::kPartition};
   if (status.ok()) {
-    if (trouble_.erase(what) > 0) notice_(absl::StrCat(what, ": works again"));
-  } else if (const auto [known, begins] = trouble_.try_emplace(what, status); begins || known->second != status) {
-    known->second = status;
-    notice_(absl::StrCat(what, ": ", status.message()));
+    if (trouble_.erase(what) == 0) return;
+    notice.text = absl::StrCat(what, ": works again");
+    notice.ends_trouble = true;
+  } else {
+    if (std::exchange(trouble_[what], status) == status) return;
+    notice.text = absl::StrCat(what, ": ", status.message());
+    notice.severity = severity;
+    notice.trouble = TroubleOf(status).value_or(TroubleKind::kFailed);
   }
+  if (partition != nullptr) notice.partitions = {*partition};
+  notice_(notice);
 }
 
 asio::awaitable<void> LedLogMaintenance::Compact() {
@@ -151,7 +159,8 @@ asio::awaitable<void> LedLogMaintenance::CompactOne(HostedPartition& partition) 
     partition.append_turn.Release();
   }
   // The partition is still served. After a disk failure the next write takes the log dir offline.
-  TellOfChange(absl::StrCat("compaction of ", partition.log.partition().ToString()), status);
+  ReportChange(absl::StrCat("compaction of ", partition.log.partition().ToString()), status, &partition.log.partition(),
+               NoticeSeverity::kWarning);
 }
 
 asio::awaitable<void> LedLogMaintenance::Stop() {

@@ -34,6 +34,9 @@ class LedLogMaintenance {
     removes_deleted_logs_ = removes_deleted_logs;
   }
 
+  // Replaces `notice` with one that also gets the severity, the partition and the trouble.
+  void ReportTo(std::function<void(const FollowNotice&)> notice) { notice_ = std::move(notice); }
+
   // Compacts logs that are due until Stop.
   asio::awaitable<void> Compact();
   // Sets log.cleaner.backoff.ms. It counts from now on.
@@ -50,14 +53,16 @@ class LedLogMaintenance {
   asio::awaitable<absl::Status> WriteCheckpoints(ReplicaManager* replicas);
   asio::awaitable<void> CompactOne(HostedPartition& partition);
   std::vector<TopicPartition> Partitions() const;
-  void TellOfChange(const std::string& what, const absl::Status& status);
+  // `partition`: nullptr if it concerns a whole log dir.
+  void ReportChange(const std::string& what, const absl::Status& status, const TopicPartition* partition,
+                    NoticeSeverity severity = NoticeSeverity::kError);
 
   asio::io_context& io_;
   IoQueue& queue_;
   LogManager& logs_;
   TopicCatalog& catalog_;
   std::chrono::milliseconds compaction_pause_;
-  const std::function<void(const std::string&)> notice_;
+  std::function<void(const FollowNotice&)> notice_;
   LogCleaner cleaner_;                           // compacts one log at a time
   const HostedPartition* removing_ = nullptr;    // the partition whose deleted files are being removed
   std::map<std::string, absl::Status> trouble_;  // as reported last

@@ -33,9 +33,11 @@ struct AssignedPartition {
 // A partition that this broker must neither lead nor follow any more.
 struct StoppedReplica {
   TopicPartition partition;
-  LeaderEpoch leader_epoch;     // that the controller knows; below 0: stop it in any case
-  bool delete_records = false;  // delete its log too
-  bool keep_files = false;      // with delete_records: no decision of the controller says so, so set the log aside
+  LeaderEpoch leader_epoch;      // that the controller knows; below 0: stop it in any case
+  bool delete_records = false;   // delete its log too
+  bool keep_files = false;       // with delete_records: no decision of the controller says so, so set the log aside
+  Uuid topic_id = {};            // a replica of another topic stays as it is; zero: whichever this broker has
+  int32_t partition_epoch = -1;  // of the state that has removed it, which needs `topic_id`; below 0: unknown
 };
 
 struct MetadataDelta {

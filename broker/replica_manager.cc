@@ -83,69 +83,10 @@ asio::awaitable<DeltaResult> ReplicaManager::Apply(MetadataDelta delta) {
     co_await followed_.SetBrokers(std::move(delta.brokers));
     result.stopped = co_await Stop(std::move(delta.stopped));
     result.changed = co_await Become(std::move(delta.changed));
+    if (config_.fences != nullptr) (void)co_await SaveFences(/*sync=*/false);
     if (!closed_) followed_.Tend();
   }
   co_return result;
-}
-
-asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<StoppedReplica> stopped) {
-  std::vector<KafkaError> errors(stopped.size());
-  std::vector<TopicPartition> used;
-  for (size_t i = 0; i < stopped.size(); ++i) {
-    const StoppedReplica& replica = stopped[i];
-    without_log_.erase(replica.partition);
-    unusable_.erase(replica.partition);
-    const auto known = replicas_.find(replica.partition);
-    if (known == replicas_.end()) continue;
-    if (replica.leader_epoch >= LeaderEpoch{0} && replica.leader_epoch < known->second.state.leader_epoch)
-      errors[i] = KafkaError::kFencedLeaderEpoch;
-    else
-      used.push_back(replica.partition);
-  }
-  co_await StopUsing(std::move(used));
-  for (size_t i = 0; i < stopped.size(); ++i) {
-    if (errors[i] != KafkaError::kNone) continue;
-    if (logs_.IsOffline(stopped[i].partition)) {
-      errors[i] = KafkaError::kKafkaStorageError;
-    } else if (stopped[i].delete_records && stopped[i].keep_files) {
-      errors[i] = SetAside(stopped[i].partition);
-      co_await LetOthersRun();
-    } else if (stopped[i].delete_records) {
-      errors[i] = co_await Delete(stopped[i].partition);
-      co_await LetOthersRun();
-    }
-  }
-  co_return errors;
-}
-
-asio::awaitable<KafkaError> ReplicaManager::Delete(TopicPartition partition) {
-  replicas_.erase(partition);
-  if (logs_.Find(partition) == nullptr) co_return KafkaError::kNone;
-  const std::vector<TopicPartition> only = {partition};
-  const absl::Status deleted = co_await logs_.DeleteAll(only);
-  if (deleted.ok()) {
-    undeleted_.erase(partition);
-    co_return KafkaError::kNone;
-  }
-  if (undeleted_.insert(partition).second)
-    Report(partition, absl::StrCat(" cannot be deleted: ", deleted.message()), TroubleOf(deleted));
-  co_return KafkaError::kKafkaStorageError;
-}
-
-KafkaError ReplicaManager::SetAside(const TopicPartition& partition) {
-  replicas_.erase(partition);
-  if (logs_.Find(partition) == nullptr) return KafkaError::kNone;
-  const absl::StatusOr<std::filesystem::path> aside = logs_.SetAside(partition);
-  if (!aside.ok()) {
-    Report(partition, absl::StrCat(" cannot be set aside: ", aside.status().message()), TroubleOf(aside.status()));
-    return KafkaError::kKafkaStorageError;
-  }
-  notice_({.kind = NoticeKind::kPartition,
-           .severity = NoticeSeverity::kWarning,
-           .text = absl::StrCat(partition.ToString(), " does not belong to this broker any more: its log is kept in ",
-                                aside->native()),
-           .partitions = {partition}});
-  return KafkaError::kNone;
 }
 
 asio::awaitable<void> ReplicaManager::TryLogsAgain() {
@@ -153,15 +94,18 @@ asio::awaitable<void> ReplicaManager::TryLogsAgain() {
   std::vector<AssignedPartition> states;
   for (const auto& [partition, state] : without_log_) states.push_back(state);
   if (!states.empty()) (void)co_await Become(std::move(states));
+  if (config_.fences != nullptr) (void)co_await SaveFences(/*sync=*/false);
 }
 
-KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why) {
+KafkaError ReplicaManager::RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why,
+                                     std::optional<TroubleKind> trouble) {
   if (unusable_.insert_or_assign(partition, why).second)
-    Report(partition, absl::StrCat(" is not used: ", why), TroubleKind::kLogOffline);
+    Report(partition, absl::StrCat(" is not used: ", why), trouble.value_or(TroubleKind::kLogOffline));
   return error;
 }
 
 KafkaError ReplicaManager::Check(const AssignedPartition& state) {
+  if (IsFencedOut(state)) return KafkaError::kStaleControllerEpoch;
   const auto known = replicas_.find(state.partition);
   std::optional<Uuid> id;
   if (known != replicas_.end()) {
@@ -172,6 +116,7 @@ KafkaError ReplicaManager::Check(const AssignedPartition& state) {
     id = log->topic_id();
   }
   if (id && !id->IsZero() && !state.topic_id.IsZero() && *id != state.topic_id) {
+    if (config_.takes_all_states && TopicIdOf(state.partition) == *id) contested_[state.partition] = state.topic_id;
     return RefuseLog(state.partition, KafkaError::kInconsistentTopicId,
                      absl::StrCat("the log dir has one of an earlier topic with this name (id ", id->ToString(),
                                   "); check that log dir and controller are the right ones, then move its ",
@@ -203,6 +148,7 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Become(std::vector<Assi
   std::vector<KafkaError> errors(states.size());
   std::set<TopicPartition> named;  // each has one owner of its log
   std::vector<NewLog> new_logs;
+  std::vector<TopicPartition> given_up;
   for (size_t i = 0; i < states.size(); ++i) {
     const AssignedPartition& state = states[i];
     bool has_old_log = undeleted_.contains(state.partition);
@@ -210,31 +156,42 @@ asio::awaitable<std::vector<KafkaError>> ReplicaManager::Become(std::vector<Assi
     errors[i] = !named.insert(state.partition).second ? KafkaError::kInvalidRequest
                 : has_old_log                         ? KafkaError::kKafkaStorageError
                                                       : Check(state);
+    const bool is_late = errors[i] == KafkaError::kStaleControllerEpoch && IsFencedOut(state);
     if (has_old_log)
       without_log_.insert_or_assign(state.partition, state);
-    else if (errors[i] != KafkaError::kNone)
+    else if (errors[i] != KafkaError::kNone && !is_late)
       without_log_.erase(state.partition);
-    if (errors[i] == KafkaError::kNone && logs_.Find(state.partition) == nullptr)
-      new_logs.push_back({state.partition, state.topic_id, {}});
+    if (errors[i] == KafkaError::kUnknownTopicOrPartition && config_.takes_all_states && EndRole(state)) {
+      errors[i] = KafkaError::kNone;
+      given_up.push_back(state.partition);
+    } else if (errors[i] == KafkaError::kNone) {
+      NoteComeback(state);
+      const bool begins_epoch = config_.queue != nullptr && state.leader == config_.broker;
+      if (logs_.Find(state.partition) == nullptr)
+        new_logs.push_back({state.partition, state.topic_id, {}, begins_epoch ? state.leader_epoch : LeaderEpoch{}});
+    }
   }
-  if (!new_logs.empty()) logs_.CreateMissing(new_logs);
-  std::vector<TopicPartition> given_up;
+  if (!new_logs.empty() && config_.queue == nullptr) logs_.CreateMissing(new_logs);
+  if (!new_logs.empty() && config_.queue != nullptr) co_await logs_.CreateAll(*config_.queue, new_logs);
   std::vector<Change> leaders;
   std::vector<FollowedReplicas::Followed> followers;
   for (size_t i = 0; i < states.size(); ++i) {
     const AssignedPartition& state = states[i];
-    if (errors[i] != KafkaError::kNone) continue;
+    if (errors[i] != KafkaError::kNone || !state.HasReplica(config_.broker)) continue;
     const absl::StatusOr<PartitionLog*> log = OpenLog(state);
     if (!log.ok()) {
       if (!logs_.IsOffline(state.partition)) without_log_.insert_or_assign(state.partition, state);
-      errors[i] = RefuseLog(state.partition, KafkaError::kKafkaStorageError, std::string(log.status().message()));
+      errors[i] = RefuseLog(state.partition, KafkaError::kKafkaStorageError, std::string(log.status().message()),
+                            TroubleOf(log.status()));
       given_up.push_back(state.partition);
       continue;
     }
     without_log_.erase(state.partition);
     unusable_.erase(state.partition);
+    contested_.erase(state.partition);
     const Role role = state.leader == config_.broker ? Role::kLeader : Role::kFollower;
     Replica& replica = replicas_[state.partition];
+    replica.is_stopped = false;
     const bool new_epoch = role != replica.role || state.leader_epoch > replica.state.leader_epoch;
     // The same request again. To lead again would forget a proposal that the controller may accept.
     if (role == Role::kLeader && !new_epoch && state.partition_epoch == replica.state.partition_epoch) continue;
@@ -295,6 +252,7 @@ asio::awaitable<void> ReplicaManager::Lead(std::vector<Change> leaders, std::vec
   std::vector<Change*> unsaved;  // their epochs are saved together
   const bool are_many = std::ranges::count(leaders, true, &Change::new_epoch) >= static_cast<ptrdiff_t>(kManyLogs);
   for (Change& leader : leaders) {
+    if (config_.queue != nullptr && unsaved.size() % kManyLogs == 1) co_await LetOthersRun();
     co_await PrepareToLead(leader);
     const LeaderEpoch epoch = leader.state.leader_epoch;
     if (leader.new_epoch && are_many) {
@@ -438,7 +396,7 @@ asio::awaitable<void> ReplicaManager::ShrinkIsrs() {
   while (!closed_) {
     co_await pause_.For(HalfOfLagMax(config_));
     {
-      const bool tries_again = !closed_ && (!undeleted_.empty() || !without_log_.empty());
+      const bool tries_again = !closed_ && (!undeleted_.empty() || !without_log_.empty() || has_unsaved_fences_);
       LogsTurn::Held logs;
       if (tries_again) logs = co_await config_.logs_turn.Take();
       co_await turn_.Take();

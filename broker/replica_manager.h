@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "broker/replicas/epoch_saver.h"
 #include "broker/replicas/followed_replicas.h"
 #include "broker/replicas/isr_proposals.h"
+#include "broker/replicas/replica_fences.h"
 #include "broker/topic_catalog.h"
 #include "log/log_manager.h"
 
@@ -44,6 +46,12 @@ struct ReplicaManagerConfig {
   // wants to know.
   std::function<void(const TopicPartition&)> on_high_watermark = {};
   LogsTurn logs_turn = {};  // for brokers that share their LogManager
+  // For a controller whose states may come late or twice. nullptr: they come in order, as in KRaft's log.
+  std::shared_ptr<ReplicaFences> fences = {};
+  // True: nothing but states may tell this broker that it has lost a replica. So a state without it ends its role, and
+  // one with another topic id makes CheckTopicId fail. REQUIRES: there are `fences`.
+  bool takes_all_states = false;
+  IoQueue* queue = nullptr;  // creates logs and saves the fences; nullptr: the manager's own thread does
 };
 
 // Returns the settings of the fetchers, for a `make_fetchers`.
@@ -55,6 +63,7 @@ class ReplicaManager {
   struct Replica {
     AssignedPartition state;  // as the controller has set it last
     Role role = Role::kNone;
+    bool is_stopped = false;  // by the controller; otherwise Role::kNone may be on the way to another role
   };
 
   struct IsrChanges {  // of the partitions that this broker leads, since the start
@@ -87,6 +96,11 @@ class ReplicaManager {
   const std::map<TopicPartition, Replica>& replicas() const { return replicas_; }
   // Returns the replicas that are neither led nor followed because of their logs, each with the reason.
   const std::map<TopicPartition, std::string>& unusable() const { return unusable_; }
+  // Returns kInconsistentTopicId if the replica is of another topic than `topic_id`. Zero: than the one that the
+  // controller has named last.
+  KafkaError CheckTopicId(const TopicPartition& partition, const Uuid& topic_id) const;
+  BrokerId broker() const { return config_.broker; }
+  int32_t controller_epoch() const { return controller_epoch_; }
   const IsrChanges& isr_changes() const { return isr_changes_; }
   // For the checkpoints. Any thread, while role_changes() is taken.
   std::vector<LogOffsets> FollowedOffsets() const { return followed_.Offsets(); }
@@ -105,14 +119,27 @@ class ReplicaManager {
     absl::Status elected;  // an error of the log: the partition cannot be led
   };
 
+  // In replica_manager_stops.cc.
+  const AssignedPartition* LastStateOf(const TopicPartition& partition) const;  // nullptr: none since the start
+  Uuid TopicIdOf(const TopicPartition& partition) const;                        // zero: unknown
+  const ReplicaFence* FenceOf(const TopicPartition& partition, const Uuid& topic_id) const;  // nullptr: none
+  bool IsFencedOut(const AssignedPartition& state) const;
+  bool IsStale(const StoppedReplica& stop) const;
+  void RaiseFence(const StoppedReplica& stop);
+  void NoteComeback(const AssignedPartition& state);
+  // Takes a state without this broker. Returns true if it has a replica, which the caller must then stop using.
+  bool EndRole(const AssignedPartition& state);
+  asio::awaitable<absl::Status> SaveFences(bool sync);  // reports an error, and ShrinkIsrs tries again
   asio::awaitable<std::vector<KafkaError>> Stop(std::vector<StoppedReplica> stopped);
   asio::awaitable<KafkaError> Delete(TopicPartition partition);
   KafkaError SetAside(const TopicPartition& partition);
+
   asio::awaitable<std::vector<KafkaError>> Become(std::vector<AssignedPartition> states);
   KafkaError Check(const AssignedPartition& state);
   void Report(const TopicPartition& partition, absl::string_view what, std::optional<TroubleKind> trouble);
   // Reports once why the log in the log dir cannot be used. Returns `error`.
-  KafkaError RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why);
+  KafkaError RefuseLog(const TopicPartition& partition, KafkaError error, const std::string& why,
+                       std::optional<TroubleKind> trouble = std::nullopt);
   absl::StatusOr<PartitionLog*> OpenLog(const AssignedPartition& state);
   // The controller does not repeat what it has said.
   asio::awaitable<void> TryLogsAgain();
@@ -141,11 +168,13 @@ class ReplicaManager {
   std::map<TopicPartition, std::string> unusable_;           // reported already
   std::set<TopicPartition> undeleted_;                       // their old logs are still there
   std::map<TopicPartition, AssignedPartition> without_log_;  // theirs could not be made
+  std::map<TopicPartition, Uuid> contested_;                 // a state has named this other topic id
   IsrChanges isr_changes_;
   EpochSaver epochs_;
   AppendTurn turn_;  // of the deltas
   InterruptibleSleep pause_;
   int32_t controller_epoch_ = 0;
+  bool has_unsaved_fences_ = false;
   bool closed_ = false;
 };
 

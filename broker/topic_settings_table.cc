@@ -219,7 +219,8 @@ std::vector<TopicSetting> WithoutPartInDeletion() {
 }  // namespace
 
 const std::vector<TopicSetting>& TopicSettingsTable() {
-  static const std::vector<TopicSetting> table = [] {
+  // Never destroyed: threads may use it while the process ends.
+  static const std::vector<TopicSetting>& table = *new auto([] {
     std::vector<TopicSetting> settings = OfRecords();
     for (TopicSetting& setting : WithoutPartInDeletion()) {
       setting.substitute = kDefault;
@@ -227,7 +228,7 @@ const std::vector<TopicSetting>& TopicSettingsTable() {
     }
     std::ranges::sort(settings, {}, [](const TopicSetting& setting) { return absl::string_view(setting.name); });
     return settings;
-  }();
+  }());
   return table;
 }
 

@@ -88,6 +88,7 @@ asio::awaitable<absl::Status> ClusterMember::Join(Endpoint advertised) {
       .config_of = [this](const std::string& topic) { return ConfigOf(topic); },
       .make_fetchers = config_.make_fetchers,
       .is_alive = [this](BrokerId broker) { return view_.IsAlive(broker); },
+      .fences = config_.fences,
   };
   replicas_ = std::make_unique<ReplicaManager>(io_, replicas, logs_, catalog_, *to_controller_, notice_);
   if (controller_ != nullptr) asio::co_spawn(io_, controller_->WatchBrokers(), RethrowException{});

@@ -31,6 +31,8 @@ struct ClusterMemberConfig {
   ClientConfig client;                                // to the other brokers
   bool has_clean_mark = false;                        // the log dir had a clean-shutdown marker before it was opened
   MakePartitionFetchers make_fetchers;                // empty: fetcher threads
+  // In memory they are enough: the broker epoch keeps requests to an earlier process out.
+  std::shared_ptr<ReplicaFences> fences = std::make_shared<ReplicaFences>();
 };
 
 class ClusterMember final : public Cluster {

@@ -78,7 +78,10 @@ asio::awaitable<void> ClusterMember::Apply(const StopReplicaRequest& request, St
         if (!stopped->delete_records) continue;
         if (stopped->leader_epoch < LeaderEpoch{0}) assigned_.erase(stopped->partition);  // else it may be refused
         stopped->delete_records = !HasLogOfOtherTopic(stopped->partition, topic.topic_id);
-        if (!stopped->delete_records) foreign.push_back(stopped->partition);
+        if (stopped->delete_records)
+          stopped->topic_id = topic.topic_id;
+        else
+          foreign.push_back(stopped->partition);
       }
     }
     applied = co_await replicas_->Apply(std::move(delta));

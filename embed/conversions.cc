@@ -69,7 +69,7 @@ absl::Status ToFlags(const Follower::Options& options, FollowOptions& flags) {
                  .topics = "topics",
                  .log_dirs = "log_dirs",
                  .properties = "properties",
-                 .help = "slipstream follow --help-all"};
+                 .help = "docs/reference/settings.md"};
   if (!options.bootstrap_servers.empty()) flags.given["--bootstrap-server"] = {options.bootstrap_servers};
   if (!options.accept_keys.empty()) flags.given["--accept-keys"] = options.accept_keys;
   std::vector<std::string>& topics = flags.given["--topic"] = options.topics;

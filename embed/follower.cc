@@ -1,6 +1,8 @@
 // The public functions: no exception leaves them.
 #include "slipstream/follower.h"
 
+#include <unistd.h>
+
 #include <exception>
 #include <new>
 #include <utility>
@@ -37,8 +39,11 @@ Follower::Status Follower::Start(const Options& options, std::unique_ptr<Followe
   });
 }
 
-Follower::Follower(std::unique_ptr<Engine> engine) : engine_(std::move(engine)) {}
-Follower::~Follower() = default;
+Follower::Follower(std::unique_ptr<Engine> engine) : engine_(std::move(engine)), process_(::getpid()) {}
+
+Follower::~Follower() {
+  if (process_ != ::getpid()) engine_.release();  // NOLINT(bugprone-unused-return-value): its threads are not here
+}
 
 Follower::Status Follower::WaitUntilCaughtUp(std::chrono::milliseconds timeout) {
   return WithoutExceptions([&] { return engine_->WaitUntilCaughtUp(timeout); });
@@ -62,7 +67,10 @@ Follower::Status Follower::DescribeSource(Source& source) {
 void Follower::Stop() { engine_->Stop(); }
 
 Follower::Status Follower::Close() {
-  return WithoutExceptions([&] { return engine_->Close(); });
+  return WithoutExceptions([&] {
+    return process_ == ::getpid() ? engine_->Close()
+                                  : absl::FailedPreconditionError("a child of fork may not call Close");
+  });
 }
 
 }  // namespace slipstream

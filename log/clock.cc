@@ -48,7 +48,7 @@ std::unique_ptr<Alarm> Clock::MakeAlarm(const asio::any_io_executor& executor) {
 }
 
 Clock& SystemClock() {
-  static MachineClock clock;
+  static Clock& clock = *new MachineClock;  // never destroyed: threads may use it while the process ends
   return clock;
 }
 

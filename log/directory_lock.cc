@@ -15,14 +15,14 @@
 namespace slipstream {
 namespace {
 
-// A record lock does not exclude its own process, and closing any descriptor of the file releases it. So the process
-// remembers which directories it has locked, and checks that before it opens a lock file.
+// The directories that this process has locked: a simulated disk has no record locks. Never destroyed, as a handler of
+// atexit may release one.
 std::mutex& HeldMutex() {
-  static std::mutex mutex;
+  static std::mutex& mutex = *new std::mutex;
   return mutex;
 }
 std::set<std::pair<const FileIo*, std::string>>& Held() {
-  static std::set<std::pair<const FileIo*, std::string>> held;
+  static auto& held = *new std::set<std::pair<const FileIo*, std::string>>;
   return held;
 }
 
@@ -32,19 +32,30 @@ std::string KeyOf(const std::filesystem::path& directory) {
   return (error ? directory.lexically_normal() : canonical).string();
 }
 
+// `bytes` 0: to the end of the file.
+struct flock LockRange(short type, off_t start, off_t bytes) {
+  struct flock range {};
+  range.l_type = type;
+  range.l_whence = SEEK_SET;
+  range.l_start = start;
+  range.l_len = bytes;
+  return range;
+}
+
+// Takes two locks, and each keeps out a program that locks the whole file, as Kafka does. That of the first byte
+// belongs to the open file, so it stays when the process closes another descriptor of the file. That of the rest is
+// lost then, but it tells others the holder's process id.
 absl::Status LockRecord(const File& file) {
   if (file.descriptor() < 0) return absl::OkStatus();  // a simulated disk has no other processes
-  struct flock whole_file {};
-  whole_file.l_type = F_WRLCK;
-  whole_file.l_whence = SEEK_SET;
-  if (::fcntl(file.descriptor(), F_SETLK, &whole_file) == 0) return absl::OkStatus();
+  struct flock first = LockRange(F_WRLCK, 0, 1), rest = LockRange(F_WRLCK, 1, 0);
+  const bool goes_on = ::fcntl(file.descriptor(), F_OFD_SETLK, &first) == 0 || errno == EINVAL;  // or it has none
+  if (goes_on && ::fcntl(file.descriptor(), F_SETLK, &rest) == 0) return absl::OkStatus();
   if (errno != EACCES && errno != EAGAIN) return ErrnoToStatus(errno, "lock", file.path());
   // The holder is unknown if it has just ended, or runs in another container or on another machine.
-  const bool known =
-      ::fcntl(file.descriptor(), F_GETLK, &whole_file) == 0 && whole_file.l_type != F_UNLCK && whole_file.l_pid > 0;
-  return absl::FailedPreconditionError(absl::StrCat(
-      "log dir ", file.path().parent_path().string(), " is in use by ",
-      known ? absl::StrCat("process ", whole_file.l_pid) : "another process", ": stop it, or choose another log dir"));
+  const bool known = ::fcntl(file.descriptor(), F_GETLK, &rest) == 0 && rest.l_type != F_UNLCK && rest.l_pid > 0;
+  return absl::FailedPreconditionError(absl::StrCat("log dir ", file.path().parent_path().string(), " is in use by ",
+                                                    known ? absl::StrCat("process ", rest.l_pid) : "another process",
+                                                    ": stop it, or choose another log dir"));
 }
 
 // Returns false if the previous owner has removed the file after we opened it and before we locked it: the next process
@@ -92,19 +103,19 @@ bool DirectoryLock::IsHeld(FileIo& io, const std::filesystem::path& directory) {
     const std::lock_guard guard(HeldMutex());
     const std::string key = KeyOf(directory);
     for (const auto& [holder, held] : Held())
-      if (held == key) return true;  // without opening the file: closing it would release the lock
+      if (held == key) return true;  // without opening the file: closing it would release one of the locks
   }
   const absl::StatusOr<std::unique_ptr<File>> file = io.Open(directory / ".lock", OpenMode::kRead);
   if (!file.ok() || (*file)->descriptor() < 0) return false;
-  struct flock whole_file {};
-  whole_file.l_type = F_WRLCK;
-  whole_file.l_whence = SEEK_SET;
+  struct flock whole_file = LockRange(F_WRLCK, 0, 0);
   return ::fcntl((*file)->descriptor(), F_GETLK, &whole_file) == 0 && whole_file.l_type != F_UNLCK;
 }
 
 DirectoryLock::~DirectoryLock() {
   if (file_ != nullptr) {
-    (void)io_.Remove(path_);  // a stale empty file does no harm
+    (void)io_.Remove(path_);                        // a stale empty file does no harm
+    struct flock first = LockRange(F_UNLCK, 0, 1);  // a child of fork may still have the open file
+    if (file_->descriptor() >= 0) (void)::fcntl(file_->descriptor(), F_OFD_SETLK, &first);
     file_.reset();
   }
   const std::lock_guard guard(HeldMutex());

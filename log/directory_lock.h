@@ -1,5 +1,5 @@
 // Locks a log directory for one user at a time, with an exclusive POSIX record lock on its `.lock` file. A Kafka broker
-// respects it too (LOG-57).
+// respects it too (LOG-57). It stays if other code of the process opens and closes that file.
 #pragma once
 
 #include <absl/status/statusor.h>

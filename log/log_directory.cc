@@ -226,24 +226,56 @@ absl::StatusOr<PartitionLog*> LogDirectory::GetOrCreate(const TopicPartition& pa
   return log;
 }
 
-void LogDirectory::CreateMissing(const std::vector<NewLog>& wanted) {
+void LogDirectory::CreateMissing(const std::vector<NewLog>& wanted) { TakeLogs(MakeLogs(MissingOf(wanted))); }
+
+asio::awaitable<void> LogDirectory::CreateAll(IoQueue& queue, std::vector<NewLog> wanted) {
+  const std::vector<NewLog> missing = MissingOf(std::move(wanted));
+  std::vector<std::unique_ptr<PartitionLog>> made;
+  const std::function<absl::Status()> make = [&] {
+    made = MakeLogs(missing);
+    return absl::OkStatus();
+  };
+  (void)co_await queue.DoBlocking(make);
+  TakeLogs(std::move(made));
+}
+
+std::vector<NewLog> LogDirectory::MissingOf(std::vector<NewLog> wanted) {
   SLIP_CHECK(lock_ != nullptr);
-  std::vector<NewLog> missing;
+  std::erase_if(wanted, [this](const NewLog& log) {
+    return Find(log.partition) != nullptr || !CheckName(log.partition, log.partition.ToString()).ok();
+  });
+  return wanted;
+}
+
+std::vector<std::unique_ptr<PartitionLog>> LogDirectory::MakeLogs(const std::vector<NewLog>& missing) {
   std::vector<TopicPartition> names;
-  for (const NewLog& log : wanted) {
-    if (Find(log.partition) != nullptr || !CheckName(log.partition, log.partition.ToString()).ok()) continue;
-    missing.push_back(log);
-    names.push_back(log.partition);
-  }
-  if (!ForgetCheckpoints(names).ok()) return;  // GetOrCreate tries again
+  for (const NewLog& log : missing) names.push_back(log.partition);
+  if (!ForgetCheckpoints(names).ok()) return {};  // GetOrCreate tries again
   // If this fails, each directory is created by itself; if the disk was the cause, the log dir is offline.
   const bool together = missing.size() >= kManyLogs && MakePartitionDirectories(io_, *handle_, missing).ok();
   std::vector<std::unique_ptr<PartitionLog>> made(missing.size());
   // Once the directories exist, the rest needs the processor and no fsyncs, so fewer threads are enough.
   const int32_t threads = together ? config_.num_recovery_threads : config_.num_sync_threads;
-  InParallel(missing.size(), static_cast<size_t>(threads), [&](size_t i) { made[i] = TryOpenNew(missing[i]); });
-  for (size_t i = 0; i < missing.size(); ++i)
-    if (made[i] != nullptr) logs_[missing[i].partition] = std::move(made[i]);
+  InParallel(missing.size(), static_cast<size_t>(threads), [&](size_t i) {
+    made[i] = TryOpenNew(missing[i]);
+    const LeaderEpoch epoch = missing[i].leader_epoch;
+    if (made[i] == nullptr || epoch < LeaderEpoch{0} || made[i]->latest_epoch()) return;
+    (void)made[i]->epochs().NoteToBeSaved(epoch, made[i]->log_end_offset());
+    if (!together) (void)made[i]->epochs().Save();  // after an error the log's owner saves it
+  });
+  std::vector<LeaderEpochCache*> unsaved;
+  for (size_t i = 0; together && i < missing.size(); ++i)
+    if (made[i] != nullptr && missing[i].leader_epoch >= LeaderEpoch{0}) unsaved.push_back(&made[i]->epochs());
+  if (!unsaved.empty()) (void)SaveEpochsTogether(unsaved, *handle_);
+  return made;
+}
+
+void LogDirectory::TakeLogs(std::vector<std::unique_ptr<PartitionLog>> made) {
+  for (std::unique_ptr<PartitionLog>& log : made) {
+    if (log == nullptr) continue;
+    std::unique_ptr<PartitionLog>& place = logs_[log->partition()];
+    place = std::move(log);
+  }
 }
 
 std::unique_ptr<PartitionLog> LogDirectory::TryOpenNew(const NewLog& wanted) {

@@ -75,6 +75,8 @@ class LogDirectory {
   absl::StatusOr<PartitionLog*> GetOrCreate(const TopicPartition& partition, Uuid topic_id);
   // Creates the logs that do not exist yet, many at once. Skips one that fails: GetOrCreate then returns its error.
   void CreateMissing(const std::vector<NewLog>& wanted);
+  // Does the same without blocking the thread. REQUIRES: until this returns, nobody else creates them.
+  asio::awaitable<void> CreateAll(IoQueue& queue, std::vector<NewLog> wanted);
   PartitionLog* Find(const TopicPartition& partition);  // nullptr: there is none
   // True if the partition's directory exists, even if its log could not be opened.
   bool HasDirectoryOf(const TopicPartition& partition);
@@ -154,6 +156,10 @@ class LogDirectory {
   LogOpenOptions OptionsFor(const Found& found);
   absl::Status TakeFuture(std::unique_ptr<PartitionLog> future);
   absl::Status RaiseRecoveryPoint(const TopicPartition& partition, Offset offset);
+  std::vector<NewLog> MissingOf(std::vector<NewLog> wanted);
+  // Returns a log for each; nullptr: it has failed. Any thread.
+  std::vector<std::unique_ptr<PartitionLog>> MakeLogs(const std::vector<NewLog>& missing);
+  void TakeLogs(std::vector<std::unique_ptr<PartitionLog>> made);
   std::unique_ptr<PartitionLog> TryOpenNew(const NewLog& wanted);
   absl::StatusOr<std::unique_ptr<PartitionLog>> OpenNew(const TopicPartition& partition, const std::string& name);
   absl::Status MarkDeleted(const PartitionLog& log);

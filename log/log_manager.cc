@@ -223,18 +223,35 @@ void LogManager::CreateMissing(const std::vector<NewLog>& wanted) {
   if (offline_directories().empty()) CreateNew(wanted);  // else the partitions may be there
 }
 
-void LogManager::CreateNew(const std::vector<NewLog>& wanted) {
+LogManager::Placed LogManager::PlaceMissing(const std::vector<NewLog>& wanted) {
   Placed placed;
   for (const NewLog& log : wanted) {
     if (DirectoryOf(log.partition) != nullptr || FindFuture(log.partition) != nullptr) continue;
     LogDirectory* const chosen = PlaceFor(log.partition, log.log_dir, placed);
-    if (chosen == nullptr) return;  // all log dirs have just gone offline
+    if (chosen == nullptr) return {};  // all log dirs have just gone offline
     placed[chosen].push_back(log);
   }
-  for (const auto& [directory, logs] : placed) {
+  return placed;
+}
+
+void LogManager::SetHomes(const std::vector<NewLog>& logs, LogDirectory& directory) {
+  for (const NewLog& log : logs)
+    if (directory.Find(log.partition) != nullptr) SetHome(log.partition, &directory);
+}
+
+void LogManager::CreateNew(const std::vector<NewLog>& wanted) {
+  for (const auto& [directory, logs] : PlaceMissing(wanted)) {
     directory->CreateMissing(logs);
-    for (const NewLog& log : logs)
-      if (directory->Find(log.partition) != nullptr) SetHome(log.partition, directory);
+    SetHomes(logs, *directory);
+  }
+}
+
+asio::awaitable<void> LogManager::CreateAll(IoQueue& queue, std::vector<NewLog> wanted) {
+  if (!offline_directories().empty()) co_return;
+  const Placed placed = PlaceMissing(wanted);
+  for (const Placed::value_type& some : placed) {
+    co_await some.first->CreateAll(queue, some.second);
+    SetHomes(some.second, *some.first);
   }
 }
 

@@ -66,6 +66,8 @@ class LogManager {
   void CreateMissing(const std::vector<NewLog>& wanted);
   // Does the same while a log dir is offline too. REQUIRES: the partitions are new here, so that it cannot hold them.
   void CreateNew(const std::vector<NewLog>& wanted);
+  // As CreateMissing, without blocking the thread. REQUIRES: until this returns, nobody else creates them.
+  asio::awaitable<void> CreateAll(IoQueue& queue, std::vector<NewLog> wanted);
   PartitionLog* Find(const TopicPartition& partition);  // nullptr: there is none
   // Deletes the partition; Maintain removes its files later (LOG-59). REQUIRES: no thread uses the log.
   absl::Status Delete(const TopicPartition& partition);
@@ -148,6 +150,8 @@ class LogManager {
   // one of ours, else the least loaded. nullptr: all are offline.
   LogDirectory* PlaceFor(const TopicPartition& partition, const std::filesystem::path& wish, const Placed& placed);
   LogDirectory* LeastLoaded(const Placed& placed);
+  Placed PlaceMissing(const std::vector<NewLog>& wanted);
+  void SetHomes(const std::vector<NewLog>& logs, LogDirectory& directory);  // of those that it holds
 
   LogConfig log_config_;
   Clock* clock_ = nullptr;

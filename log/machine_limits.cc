@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <fstream>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "log/io/file_io.h"
 
 namespace slipstream {
 namespace {
@@ -18,9 +20,14 @@ constexpr int64_t kProgramMemoryBytes = 32 << 20, kCopyMemoryBytes = 288 << 20;
 constexpr double kBufferShareMin = 0.125;
 constexpr int64_t kCgroupV1NoLimit = int64_t{1} << 62;  // version 1 writes a number above this
 
+// Returns nothing if it cannot be read. Child processes would inherit the descriptor of a std::ifstream.
+std::istringstream ReadCgroupFile(const std::filesystem::path& path) {
+  return std::istringstream(ReadUserFile(path, /*bytes_max=*/1 << 20).value_or(""));
+}
+
 // Returns the positive numbers at the start of a file. "max" and -1 mean that there is no limit.
 std::vector<int64_t> ReadCgroupNumbers(const std::filesystem::path& path) {
-  std::ifstream file(path);
+  std::istringstream file = ReadCgroupFile(path);
   std::vector<int64_t> numbers;
   for (int64_t number = 0; file >> number && number > 0 && number < kCgroupV1NoLimit;) numbers.push_back(number);
   return numbers;
@@ -47,7 +54,7 @@ const CgroupLimits& OwnCgroupLimits() {
 
 CgroupLimits ReadCgroupLimits(const std::filesystem::path& root) {
   CgroupLimits limits;
-  std::ifstream memberships(root / "proc/self/cgroup");
+  std::istringstream memberships = ReadCgroupFile(root / "proc/self/cgroup");
   // Version 2 has the line "0::/a/b", and version 1 lines such as "4:cpu,cpuacct:/a/b".
   for (std::string line; std::getline(memberships, line);) {
     const std::vector<std::string> fields = absl::StrSplit(line, absl::MaxSplits(':', 2));

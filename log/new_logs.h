@@ -16,6 +16,7 @@ struct NewLog {
   TopicPartition partition;
   Uuid topic_id;                  // zero: not known yet
   std::filesystem::path log_dir;  // where to create it; empty: the LogManager decides
+  LeaderEpoch leader_epoch = {};  // with which it begins; -1: none
 };
 
 // Creates the missing partition directories in `log_dir`, with their partition.metadata; all are durable on return.

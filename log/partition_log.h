@@ -286,6 +286,8 @@ class PartitionLog {
   uint64_t truncations() const { return truncations_; }
   FilePosition append_position() const;  // where the next append goes, unless the log rolls first
   size_t segment_count() const { return segments_.size(); }
+  // True if a Read from `offset` ends with its segment, although later ones have records below `bound`.
+  bool HasMoreInLaterSegment(Offset offset, Offset bound) const { return SegmentEnd(FloorSegment(offset)) < bound; }
   LeaderEpochCache& epochs() { return *epochs_; }
   const LeaderEpochCache& epochs() const { return *epochs_; }
   std::optional<LeaderEpoch> latest_epoch() const { return epochs_->latest_epoch(); }

@@ -1,5 +1,6 @@
 #include "session/background_call.h"
 
+#include <fcntl.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -33,7 +34,7 @@ asio::awaitable<absl::Status> BackgroundCall::Run(std::function<void()> work) {
   shared->work = std::move(work);
   shared->signal = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   // A duplicated descriptor, so that either side may close its own first.
-  const int watched = shared->signal < 0 ? -1 : ::dup(shared->signal);
+  const int watched = shared->signal < 0 ? -1 : ::fcntl(shared->signal, F_DUPFD_CLOEXEC, 0);
   if (watched < 0) co_return absl::UnavailableError(std::system_category().message(errno));
   ended_.assign(watched);
   std::string no_thread;

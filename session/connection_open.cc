@@ -7,6 +7,7 @@
 #include "session/backoff.h"
 #include "session/cluster_metadata.h"
 #include "session/connection.h"
+#include "session/own_sockets.h"
 #include "session/security/tls_stream.h"
 #include "session/wire/kafka_error.h"
 #include "session/wire/messages/api_versions.h"
@@ -83,7 +84,11 @@ asio::awaitable<absl::Status> Connection::Connect() {
   for (size_t left = addresses->size(); const asio::ip::address& address : *addresses) {
     const tcp::endpoint peer(address, endpoint_.port);
     socket_.close(ignored);
-    socket_.open(peer.protocol(), ignored);
+    if (const boost::system::error_code refused = OpenOwnSocket(socket_, peer.protocol())) {
+      last = absl::UnavailableError(absl::StrCat("cannot connect: ", refused.message()));
+      --left;
+      continue;
+    }
     // Before connecting, because the handshake fixes the window scale.
     if (config_.socket_receive_buffer_bytes > 0)
       socket_.set_option(tcp::socket::receive_buffer_size(config_.socket_receive_buffer_bytes), ignored);

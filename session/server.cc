@@ -1,15 +1,16 @@
 #include "session/server.h"
 
 #include <absl/strings/str_cat.h>
+#include <sys/socket.h>
 
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
-#include <csignal>
 
 #include "log/io/open_files.h"
 #include "log/status.h"
 #include "session/connection_table.h"
+#include "session/own_sockets.h"
 #include "session/server_connection.h"
 
 namespace slipstream {
@@ -58,14 +59,14 @@ Server::~Server() {
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Bind(asio::io_context& io, const Endpoint& listen, ServerConfig config,
                                                      RequestHandler& handler) {
-  std::signal(SIGPIPE, SIG_IGN);
   if (config.tls) SLIP_RETURN_IF_ERROR(TlsContextFor(*config.tls, config.tls_role).status());
   boost::system::error_code error;
   const asio::ip::address address = asio::ip::make_address(listen.host, error);
   if (error) return Unavailable(listen, "listen on", error);
   std::unique_ptr<Server> server(new Server(io, std::move(config), handler));
   tcp::acceptor& acceptor = server->acceptor_;
-  acceptor.open(address.is_v6() ? tcp::v6() : tcp::v4(), error);
+  error = OpenOwnSocket(acceptor, address.is_v6() ? tcp::v6() : tcp::v4());
+  if (!error) acceptor.non_blocking(true, error);
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind({address, listen.port}, error);
   if (error) return Unavailable(listen, "listen on", error);
@@ -86,6 +87,8 @@ absl::Status Server::Start() {
 asio::awaitable<void> Server::Stop() {
   stopping_ = true;
   boost::system::error_code ignored;
+  // Frees the port even while a child of fork has a copy of the descriptor.
+  if (acceptor_.is_open()) (void)::shutdown(acceptor_.native_handle(), SHUT_RDWR);
   acceptor_.close(ignored);
   accept_pause_.Interrupt();
   for (const auto& connection : connections_) connection->Close();
@@ -94,7 +97,13 @@ asio::awaitable<void> Server::Stop() {
 
 asio::awaitable<void> Server::Accept() {
   while (!stopping_) {
-    auto [error, socket] = co_await acceptor_.async_accept(kAwait);
+    tcp::socket socket(io_);
+    const boost::system::error_code error = AcceptOwnSocket(acceptor_, socket);
+    if (error == asio::error::would_block) {
+      co_await acceptor_.async_wait(tcp::acceptor::wait_read, kAwait);
+      continue;
+    }
+    co_await LetOthersRun();
     if (stopping_) break;
     const auto now = std::chrono::steady_clock::now();
     if (error == asio::error::no_descriptors && config_.connections->CloseOne(now)) continue;

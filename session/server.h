@@ -49,7 +49,7 @@ class WaitingClient {
 
   // Returns who the client is.
   virtual const ClientIdentity& identity() const {
-    static const ClientIdentity anonymous;
+    static const ClientIdentity& anonymous = *new ClientIdentity;  // threads may use it while the process ends
     return anonymous;
   }
   // Calls `left` once if the client closes the connection, or the server stops, before Unwatch. Does not notice a
@@ -99,7 +99,7 @@ class Server {
  public:
   // Binds the address; clients that connect wait until Start. kUnavailable names the address and the system's message,
   // kInvalidArgument the TLS setting that is wrong.
-  // `io` and `handler` outlive the server. Ignores SIGPIPE for the whole process, since sendfile has no flag for that.
+  // `io` and `handler` outlive the server. A client that leaves raises no SIGPIPE.
   static absl::StatusOr<std::unique_ptr<Server>> Bind(asio::io_context& io, const Endpoint& listen, ServerConfig config,
                                                       RequestHandler& handler);
   ~Server();

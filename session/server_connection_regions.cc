@@ -1,6 +1,5 @@
 // ServerConnection: sending records from their files.
 #include <absl/strings/str_cat.h>
-#include <sys/sendfile.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -8,6 +7,7 @@
 
 #include "log/io/disk_threads.h"
 #include "log/status.h"
+#include "session/own_sockets.h"
 #include "session/server_connection.h"
 
 namespace slipstream {
@@ -34,7 +34,7 @@ asio::awaitable<absl::Status> ServerConnection::SendRegion(const FileRegion& reg
     const uint64_t part = std::min<uint64_t>(left, kSendFileBytes);
     const FilePosition next{static_cast<uint64_t>(at)};
     if (!region.file->IsCached(next, part)) SLIP_CO_RETURN_IF_ERROR(co_await Cache(*region.file, next, part));
-    const ssize_t sent = ::sendfile(socket_.native_handle(), file, &at, part);
+    const ssize_t sent = SendFileWithoutSignal(socket_.native_handle(), file, at, part);
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0 && errno != EAGAIN) co_return LostWhileSending({errno, boost::system::system_category()});
     // The response's size is already sent, so the connection has to be closed (LOG-152).

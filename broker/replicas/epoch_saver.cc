@@ -8,6 +8,11 @@
 #include "log/status.h"
 
 namespace slipstream {
+namespace {
+
+constexpr size_t kEpochFilesInOneGo = 16;  // about 1 ms; then requests for other partitions get their turn
+
+}  // namespace
 
 asio::awaitable<std::vector<absl::Status>> EpochSaver::Save(std::vector<PartitionLog*> logs) {
   std::vector<absl::Status> results(logs.size());
@@ -24,12 +29,20 @@ asio::awaitable<std::vector<absl::Status>> EpochSaver::Save(std::vector<Partitio
 
 // Only the syncs are done on the other thread: a flush may save the epochs of a log meanwhile.
 asio::awaitable<absl::Status> EpochSaver::SaveIn(std::filesystem::path log_dir, std::vector<LeaderEpochCache*> caches) {
+  std::erase_if(caches, [](const LeaderEpochCache* cache) { return !cache->unsaved(); });
+  if (caches.empty()) co_return absl::OkStatus();
   // Opened before the files are written: a sync reports only writes that failed since.
   SLIP_CO_ASSIGN_OR_RETURN(const std::unique_ptr<File> directory,
                            logs_.io(log_dir).Open(log_dir, OpenMode::kDirectory));
-  for (LeaderEpochCache* cache : caches) SLIP_CO_RETURN_IF_ERROR(cache->BeginSave());
+  for (size_t i = 0; i < caches.size(); ++i) {
+    SLIP_CO_RETURN_IF_ERROR(caches[i]->BeginSave());
+    if ((i + 1) % kEpochFilesInOneGo == 0) co_await LetOthersRun();
+  }
   SLIP_CO_RETURN_IF_ERROR(co_await Sync(*directory));
-  for (LeaderEpochCache* cache : caches) SLIP_CO_RETURN_IF_ERROR(cache->FinishSave());
+  for (size_t i = 0; i < caches.size(); ++i) {
+    SLIP_CO_RETURN_IF_ERROR(caches[i]->FinishSave());
+    if ((i + 1) % kEpochFilesInOneGo == 0) co_await LetOthersRun();
+  }
   co_return co_await Sync(*directory);
 }
 

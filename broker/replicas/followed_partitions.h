@@ -36,6 +36,7 @@ struct FollowedRead {
   LogSlice records{};
   std::shared_ptr<FollowedWatch> watch{};  // set unless there is an error
   uint64_t changes_seen = 0;               // by the watch, before the log was read
+  bool has_more = false;                   // see PartitionLog::HasMoreInLaterSegment
 };
 
 class FollowedPartitions {

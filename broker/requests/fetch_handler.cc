@@ -170,6 +170,7 @@ void FetchHandler::Read(FetchContext& context, const Limits& limits, FollowedRea
       pass.respond_now |= limits.replica >= BrokerId{0} && LogStartMoved(*wanted, data);
     }
     pass.bytes += static_cast<int64_t>(read.records.bytes);
+    pass.respond_now |= read.has_more && read.records.bytes > 0;
     pass.respond_now |= data.error_code != KafkaError::kNone || data.diverging_epoch.end_offset >= Offset{0} ||
                         data.preferred_read_replica >= BrokerId{0};
   }
@@ -182,7 +183,8 @@ FetchHandler::PartitionRead FetchHandler::Take(FollowedRead read, const Limits& 
   if (!fits || limits.is_throttled) read.records = {};  // the session's next fetch begins with this partition
   return {.records = ToRegion(std::move(read.records)),
           .followed = std::move(read.watch),
-          .changes_seen = read.changes_seen};
+          .changes_seen = read.changes_seen,
+          .has_more = read.has_more};
 }
 
 bool FetchHandler::MayRead(const Limits& limits, const SessionPartition& wanted, const HostedPartition* partition) {
@@ -258,7 +260,9 @@ FetchHandler::PartitionRead FetchHandler::ReadPartition(SessionPartition& wanted
                                .empty = limits.replica >= BrokerId{0} ? EmptyBatches::kRead : EmptyBatches::kSkip},
                               data);
   if (data.error_code != KafkaError::kNone) return {};
-  return {.partition = partition, .records = ToRegion(std::move(read))};
+  return {.partition = partition,
+          .records = ToRegion(std::move(read)),
+          .has_more = log.HasMoreInLaterSegment(asked.fetch_offset, bound)};
 }
 
 HostedPartition* FetchHandler::Resolve(SessionPartition& wanted, KafkaError& error) {

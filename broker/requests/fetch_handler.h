@@ -71,6 +71,7 @@ class FetchHandler {
     // Of a partition that this broker follows; nullptr: it leads it.
     std::shared_ptr<FollowedWatch> followed = nullptr;
     uint64_t changes_seen = 0;
+    bool has_more = false;  // in a later segment: however long the fetch waits, `records` do not grow
   };
   using FollowedReads = absl::flat_hash_map<const SessionPartition*, FollowedRead>;
   // The result of reading all partitions of a fetch once.

@@ -76,6 +76,12 @@ slipstream_code slipstream_controller_set_min_isr(slipstream_state* state, int32
 slipstream_code slipstream_controller_spread_replicas(const int32_t* brokers, size_t broker_count, int32_t partitions,
                                                       int32_t factor, slipstream_ids* replicas,
                                                       slipstream_error* error) {
+  return slipstream_controller_spread_replicas_after(brokers, broker_count, partitions, factor, 0, replicas, error);
+}
+
+slipstream_code slipstream_controller_spread_replicas_after(const int32_t* brokers, size_t broker_count,
+                                                            int32_t partitions, int32_t factor, size_t placed,
+                                                            slipstream_ids* replicas, slipstream_error* error) {
   return Call(error, [&] {
     Need(replicas, "replicas");
     const controller::Brokers all = ReadBrokerIds(brokers, broker_count, "brokers");
@@ -83,8 +89,8 @@ slipstream_code slipstream_controller_spread_replicas(const int32_t* brokers, si
     if (partitions < 1) RefuseArgument(absl::StrCat("partitions is ", partitions, ", but must be 1 or more"));
     if (factor < 1 || factor > factor_max)
       RefuseArgument(absl::StrCat("factor is ", factor, ", but these brokers allow 1 to ", factor_max));
-    std::ranges::transform(controller::SpreadReplicas(all, partitions, static_cast<int16_t>(factor)), replicas,
-                           ShowIds);
+    std::ranges::transform(controller::SpreadReplicasAfter(all, partitions, static_cast<int16_t>(factor), placed),
+                           replicas, ShowIds);
   });
 }
 

@@ -2,20 +2,13 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 
-#include <atomic>
 #include <chrono>
 #include <deque>
 #include <memory>
 #include <utility>
 
-#include "embed/c/event_queue.h"
+#include "embed/c/follower_handle.h"
 #include "log/topic_partition.h"
-
-struct slipstream_follower {
-  slipstream::c::EventQueue events;  // outlives the follower, whose destructor pushes events
-  std::unique_ptr<slipstream::Follower> follower;
-  std::atomic<bool> is_closed = false;
-};
 
 namespace slipstream::c {
 namespace {
@@ -178,20 +171,25 @@ slipstream_code slipstream_follower_stop(slipstream_follower* follower, slipstre
 
 slipstream_code slipstream_follower_close(slipstream_follower* follower, slipstream_error* error) {
   return Call(error, [&] {
-    if (Need(follower, "follower").is_closed.exchange(true)) RefuseClosed();
+    if (NeedOwn(follower, "follower").is_closed.exchange(true)) RefuseClosed();
     const Follower::Status closed = follower->follower->Close();
+    follower->calls.Finish();
     follower->events.Close();
     Check(closed);
   });
 }
 
-void slipstream_follower_free(slipstream_follower* follower) { delete follower; }
+void slipstream_follower_free(slipstream_follower* follower) {
+  if (follower == nullptr || follower->process != ::getpid()) return;
+  slipstream_follower_close(follower, nullptr);  // ends a call with a tag that waits
+  delete follower;
+}
 
 slipstream_code slipstream_follower_poll(slipstream_follower* follower, slipstream_event** events, size_t capacity,
                                          int32_t timeout_ms, size_t* count, slipstream_error* error) {
   return Call(error, [&] {
     size_t& taken = NeedResult(count, "count");
-    Need(follower, "follower").events.Poll(events, capacity, timeout_ms, taken);
+    NeedOwn(follower, "follower").events.Poll(events, capacity, timeout_ms, taken);
   });
 }
 

@@ -90,7 +90,8 @@ void ShowReplica(const Replicas::Replica& replica, ReplicaItem& item) {
                 .state = &item.state,
                 .log_start = replica.log_start,
                 .log_end = replica.log_end,
-                .high_watermark = replica.high_watermark};
+                .high_watermark = replica.high_watermark,
+                .trouble = replica.trouble.data()};
   std::ranges::fill(item.shown.follower_ends, -1);
   for (size_t i = 0; replica.role == Role::kLeader && i < replica.state.replicas.size(); ++i) {
     const int32_t broker = replica.state.replicas[i];
@@ -177,21 +178,26 @@ slipstream_code slipstream_replicas_adopt_copy(const slipstream_replicas_options
 
 slipstream_code slipstream_replicas_close(slipstream_replicas* replicas, slipstream_error* error) {
   return Call(error, [&] {
-    if (Need(replicas, "replicas").is_closed.exchange(true)) RefuseClosed();
+    if (NeedOwn(replicas, "replicas").is_closed.exchange(true)) RefuseClosed();
     { const std::lock_guard wait(replicas->beginning); }
     const Replicas::Status closed = replicas->replicas->Close();
+    replicas->calls.Finish();
     replicas->events.Close();
     Check(closed);
   });
 }
 
-void slipstream_replicas_free(slipstream_replicas* replicas) { delete replicas; }
+void slipstream_replicas_free(slipstream_replicas* replicas) {
+  if (replicas == nullptr || replicas->process != ::getpid()) return;
+  replicas->is_closed = true;  // calls with a tag that have not begun end at once
+  delete replicas;
+}
 
 slipstream_code slipstream_replicas_poll(slipstream_replicas* replicas, slipstream_event** events, size_t capacity,
                                          int32_t timeout_ms, size_t* count, slipstream_error* error) {
   return Call(error, [&] {
     size_t& taken = NeedResult(count, "count");
-    Need(replicas, "replicas").events.Poll(events, capacity, timeout_ms, taken);
+    NeedOwn(replicas, "replicas").events.Poll(events, capacity, timeout_ms, taken);
   });
 }
 
@@ -262,6 +268,11 @@ slipstream_code slipstream_replicas_stop(slipstream_replicas* replicas, const sl
 slipstream_code slipstream_replicas_delete(slipstream_replicas* replicas, const slipstream_partition* partition,
                                            slipstream_error* error) {
   return Call(error, [&] { Check(ReplicasOf(replicas).Delete(ReadPartition(partition))); });
+}
+
+slipstream_code slipstream_replicas_remove(slipstream_replicas* replicas, const slipstream_state* state,
+                                           slipstream_error* error) {
+  return Call(error, [&] { Check(ReplicasOf(replicas).Remove(ReadState(ReadStruct(state, "state")))); });
 }
 
 slipstream_code slipstream_replicas_configure(slipstream_replicas* replicas, const char* topic, const char* properties,

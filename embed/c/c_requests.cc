@@ -1,6 +1,7 @@
 // The functions of slipstream/c/requests.h.
 #include <absl/strings/str_cat.h>
 
+#include <array>
 #include <chrono>
 #include <new>
 #include <utility>
@@ -68,7 +69,8 @@ struct MarkerEvent final : Event {
 template <class Kind, class Begin>
 void BeginRequest(slipstream_replicas& handle, std::unique_ptr<Kind> event, const Begin& begin) {
   const std::shared_lock guard(handle.beginning);
-  begin(ReplicasOf(&handle),
+  if (handle.is_closed) RefuseClosed();
+  begin(*handle.replicas,
         [events = &handle.events, waiting = event.get()](const Replicas::Status& status, auto&... result) {
           waiting->SetResult(status);
           waiting->Fill(result...);
@@ -120,7 +122,8 @@ slipstream_code slipstream_replicas_append(slipstream_replicas* replicas, const 
         .batch = {bytes, length},
         .acks = HasFlag(given, SLIPSTREAM_ACKS_LEADER) ? Replicas::Acks::kLeader : Replicas::Acks::kAll,
         .leader_epoch = LeaderEpochOf(given),
-        .flush = HasFlag(given, SLIPSTREAM_FLUSH)};
+        .flush = HasFlag(given, SLIPSTREAM_FLUSH),
+        .topic_id = std::to_array(given.topic_id)};
     if (given.timeout_ms != 0) append.timeout = ReadDuration(given.timeout_ms, "timeout_ms");
     if (given.version != 0) append.version = ReadNarrow<int16_t>(given.version, "version");
     if (transactional_id != nullptr) append.transactional_id = transactional_id;
@@ -175,7 +178,8 @@ slipstream_code slipstream_replicas_read(slipstream_replicas* replicas, const sl
         .leader_epoch = LeaderEpochOf(given),
         .last_fetched_epoch = HasFlag(given, SLIPSTREAM_CHECK_LAST_EPOCH) ? given.last_fetched_epoch : -1,
         .leader_only = HasFlag(given, SLIPSTREAM_LEADER_ONLY),
-        .as_region = HasFlag(given, SLIPSTREAM_AS_REGION)};
+        .as_region = HasFlag(given, SLIPSTREAM_AS_REGION),
+        .topic_id = std::to_array(given.topic_id)};
     if (given.bytes_min != 0) read.bytes_min = given.bytes_min;
     if (given.bytes_max != 0) read.bytes_max = given.bytes_max;
     BeginRequest(handle, std::make_unique<FetchEvent>(given.tag),
@@ -192,7 +196,7 @@ slipstream_code slipstream_replicas_list_offset(slipstream_replicas* replicas, c
     WriteStruct({.leader_epoch = -1, .offset = -1, .timestamp = -1}, listed, "listed");
     Replicas::ListedOffset found;
     Check(open.ListOffset({ReadPartition(&given.partition), given.timestamp, HasFlag(given, SLIPSTREAM_READ_COMMITTED),
-                           LeaderEpochOf(given)},
+                           LeaderEpochOf(given), std::to_array(given.topic_id)},
                           found));
     WriteStruct({.leader_epoch = found.leader_epoch, .offset = found.offset, .timestamp = found.timestamp}, listed,
                 "listed");

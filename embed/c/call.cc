@@ -59,6 +59,11 @@ void RefuseClosed() {
   throw Failure{SLIPSTREAM_CLOSED, static_cast<int32_t>(KafkaError::kNotLeaderOrFollower), "the handle is closed"};
 }
 
+void RefuseChildOfFork() {
+  throw Failure{SLIPSTREAM_REFUSED, static_cast<int32_t>(KafkaError::kInvalidRequest),
+                "the handle belongs to the process from which this one was forked"};
+}
+
 void Check(const Replicas::Status& status) {
   if (!status.ok()) throw Failure{CodeOf(status.code), status.kafka_error, status.message};
 }

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cxxabi.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstring>
 #include <exception>
 #include <map>
@@ -25,6 +27,7 @@ struct Failure {
 };
 [[noreturn]] void RefuseArgument(std::string message);
 [[noreturn]] void RefuseClosed();
+[[noreturn]] void RefuseChildOfFork();
 // These throw a Failure unless the status is OK.
 void Check(const Replicas::Status& status);
 void Check(const Follower::Status& status);
@@ -59,10 +62,16 @@ template <class T>
 T& NeedResult(T* pointer, const char* name) {
   return Need(pointer, name) = T{};
 }
+// Throws a Failure in a child of fork: the handle's threads are not there.
+template <class Handle>
+Handle& NeedOwn(Handle* handle, const char* name) {
+  if (Need(handle, name).process != ::getpid()) RefuseChildOfFork();
+  return *handle;
+}
 // Throws a Failure unless the handle is open.
 template <class Handle>
 Handle& NeedOpen(Handle* handle, const char* name) {
-  if (Need(handle, name).is_closed) RefuseClosed();
+  if (NeedOwn(handle, name).is_closed) RefuseClosed();
   return *handle;
 }
 std::string ReadText(const char* text, const char* name);
@@ -73,6 +82,12 @@ void CheckFlags(uint32_t flags, uint32_t allowed, const char* name);
 // The size that a struct had in the release that brought it. When one grows, specialize this with its old size.
 template <class Struct>
 inline constexpr size_t kFirstSize = sizeof(Struct);
+template <>
+inline constexpr size_t kFirstSize<slipstream_append_request> = offsetof(slipstream_append_request, topic_id);
+template <>
+inline constexpr size_t kFirstSize<slipstream_read_request> = offsetof(slipstream_read_request, topic_id);
+template <>
+inline constexpr size_t kFirstSize<slipstream_offset_request> = offsetof(slipstream_offset_request, topic_id);
 
 // Returns the `size` of a struct, if it can be right.
 size_t ReadSize(const void* given, size_t first_size, size_t known_size, const char* name);

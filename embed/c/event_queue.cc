@@ -38,6 +38,16 @@ void Event::SetResult(const Replicas::Status& status) {
   }
 }
 
+void Event::SetResult(const slipstream_error& error) {
+  shown()->code = error.code;
+  shown()->kafka_error = error.kafka_error;
+  try {
+    SetMessage(error.message);
+  } catch (const std::bad_alloc&) {
+    shown()->message = "there is no memory for the message";
+  }
+}
+
 EventQueue::EventQueue() : signal_(CheckSystemCall(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), "eventfd")) {}
 
 EventQueue::~EventQueue() {
@@ -63,6 +73,12 @@ void EventQueue::Push(std::unique_ptr<Event> event) {
   (first_ == nullptr ? first_ : last_->next_) = added;
   last_ = added;
   if (replicas_ == nullptr) UpdateSignal();  // otherwise Take or Close follows
+}
+
+void EventQueue::PushAndWake(std::unique_ptr<Event> event) {
+  Push(std::move(event));
+  const std::lock_guard guard(mutex_);
+  UpdateSignal();
 }
 
 void EventQueue::End(State state) {

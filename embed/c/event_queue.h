@@ -20,6 +20,7 @@ class Event : public Allocated<slipstream_event> {
     shown()->message = "";
   }
   void SetResult(const Replicas::Status& status);  // does not throw
+  void SetResult(const slipstream_error& error);   // likewise
   void SetMessage(const std::string& message);
   template <class Partition>
   void SetPartitions(const std::vector<Partition>& partitions) {
@@ -71,6 +72,7 @@ class EventQueue {
   void RunCallbacksOf(Replicas& replicas);
 
   void Push(std::unique_ptr<Event> event);
+  void PushAndWake(std::unique_ptr<Event> event);  // for threads other than that of Poll
   // Pushes what `make` returns. If that throws, the queue has failed: a later delivery must not hide a lost one.
   template <class Make>
   void PushMade(const Make& make) {

@@ -122,9 +122,15 @@ std::optional<State> SetMinIsr(const State& state, int32_t min_isr) {
 }
 
 std::vector<std::vector<int32_t>> SpreadReplicas(const Brokers& brokers, int32_t partitions, int16_t factor) {
+  return SpreadReplicasAfter(brokers, partitions, factor, 0);
+}
+
+std::vector<std::vector<int32_t>> SpreadReplicasAfter(const Brokers& brokers, int32_t partitions, int16_t factor,
+                                                      size_t placed) {
   std::vector<std::vector<int32_t>> assignments;
   if (factor < 1 || brokers.size() < static_cast<size_t>(factor)) return assignments;
-  const std::vector<BrokerId> ids = ToIds({brokers.begin(), brokers.end()});
+  std::vector<BrokerId> ids = ToIds({brokers.begin(), brokers.end()});
+  std::ranges::rotate(ids, ids.begin() + static_cast<ptrdiff_t>(placed % ids.size()));
   for (const std::vector<BrokerId>& replicas : slipstream::SpreadReplicas(ids, 0, partitions, factor))
     assignments.push_back(FromIds(replicas));
   return assignments;

@@ -35,7 +35,7 @@ std::pair<Code, const char*> Explain(KafkaError error) {
     case KafkaError::kNotEnoughReplicasAfterAppend:
       return {Code::kTimeout, "appended, but the ISR has shrunk below min.insync.replicas since"};
     case KafkaError::kRequestTimedOut: return {Code::kTimeout, "appended, but not yet in all in-sync replicas"};
-    case KafkaError::kKafkaStorageError: return {Code::kUnavailable, "its log cannot be used: see on_notice"};
+    case KafkaError::kKafkaStorageError: return {Code::kUnavailable, "its log cannot be used: a notice says why"};
     case KafkaError::kOffsetOutOfRange:
       return {Code::kOutOfRange, "the offset is not between log start and high watermark"};
     case KafkaError::kPolicyViolation:
@@ -110,6 +110,11 @@ Replicas::Stored ToStored(const PartitionLog& log) {
 
 TopicPartition ToTopicPartition(const Replicas::Partition& partition) { return {partition.topic, partition.index}; }
 
+Uuid ToUuid(const Replicas::TopicId& topic_id) {
+  const ByteSpan id = std::as_bytes(std::span(topic_id));
+  return {ReadBigEndian<uint64_t>(id, 0), ReadBigEndian<uint64_t>(id, 8)};
+}
+
 FetchPartition ToFetchPartition(const Replicas::ReadRequest& request) {
   FetchPartition asked;
   asked.partition = request.partition.index;
@@ -132,13 +137,13 @@ absl::StatusOr<AssignedPartition> ToAssigned(const Replicas::State& state) {
                               .leader = BrokerId{state.leader},
                               .leader_epoch = LeaderEpoch{state.leader_epoch},
                               .partition_epoch = state.partition_epoch};
-  const ByteSpan id = std::as_bytes(std::span(state.topic_id));
-  converted.topic_id = {ReadBigEndian<uint64_t>(id, 0), ReadBigEndian<uint64_t>(id, 8)};
+  converted.topic_id = ToUuid(state.topic_id);
   if (converted.topic_id.IsZero()) return refuse("topic_id is all 0");
   for (const int32_t broker : state.replicas) converted.replicas.push_back(BrokerId{broker});
   for (const int32_t broker : state.isr) {
     if (std::ranges::find(state.replicas, broker) == state.replicas.end())
       return refuse("a broker of the isr is not in replicas");
+    if (std::ranges::count(state.isr, broker) > 1) return refuse("a broker is twice in the isr");
     converted.isr.push_back(BrokerId{broker});
   }
   return converted;

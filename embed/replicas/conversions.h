@@ -28,6 +28,7 @@ Replicas::Event ToEvent(const FollowNotice& notice);
 Replicas::Stored ToStored(const PartitionLog& log);
 
 TopicPartition ToTopicPartition(const Replicas::Partition& partition);
+Uuid ToUuid(const Replicas::TopicId& topic_id);
 FetchPartition ToFetchPartition(const Replicas::ReadRequest& request);
 absl::StatusOr<AssignedPartition> ToAssigned(const Replicas::State& state);
 Replicas::State ToState(const AssignedPartition& state);

@@ -175,6 +175,14 @@ std::vector<Replicas::Status> Replicas::Engine::BecomeAll(const std::vector<Stat
   return results;
 }
 
+Replicas::Status Replicas::Engine::Stop(const StoppedReplica& replica) {
+  const MetadataDelta delta{.stopped = {replica}};
+  DeltaResult result;
+  ReplicaShard& shard = ShardOf({replica.partition.topic, replica.partition.partition});
+  const Status whole = shard.Await([&] { return shard.Apply(delta, result); });
+  return whole.ok() ? ToStatus(result.stopped.front(), replica.partition) : whole;
+}
+
 Replicas::Status Replicas::Engine::Configure(const std::string& topic, const TopicSettings& wanted) {
   std::vector<std::string> notices;
   const absl::StatusOr<TopicConfig> config = ReadTopicSettings(topic, wanted, settings_.topics, notices);

@@ -37,6 +37,7 @@ class Replicas::Engine final {
   Status SetBrokers(const std::map<int32_t, std::string>& addresses);
   Status SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs);
   std::vector<Status> BecomeAll(const std::vector<State>& states);
+  Status Stop(const StoppedReplica& replica);
   Status Configure(const std::string& topic, const TopicSettings& wanted);
   Status SetQuotas(const Quotas& quotas);
 

@@ -41,7 +41,10 @@ ProduceRequest ToProduceRequest(const Replicas::AppendRequest& append) {
 
 }  // namespace
 
-KafkaError LedRequests::CheckThatItLeads(const TopicPartition& partition, LeaderEpoch epoch) const {
+KafkaError LedRequests::CheckThatItLeads(const TopicPartition& partition, LeaderEpoch epoch,
+                                         const Replicas::TopicId& topic_id) const {
+  if (const KafkaError error = replicas_.CheckTopicId(partition, ToUuid(topic_id)); error != KafkaError::kNone)
+    return error;
   const auto replica = replicas_.replicas().find(partition);
   if (replica == replicas_.replicas().end()) return KafkaError::kUnknownTopicOrPartition;
   if (const KafkaError error = CheckLeaderEpoch(epoch, replica->second.state.leader_epoch); error != KafkaError::kNone)
@@ -56,8 +59,10 @@ Replicas::Status LedRequests::CheckAppend(const Replicas::AppendRequest& request
                         absl::StrCat("Produce version ", request.version, " is below ", ProduceRequest::kVersionMin),
                         KafkaError::kUnsupportedVersion);
   if (!request.transactional_id.empty() && !checks_.are_possible())
-    return WrongRequest(partition, "transactions are refused, as on_transaction_check is empty");
-  return ToStatus(CheckThatItLeads(partition, LeaderEpoch{request.leader_epoch}), partition);
+    return WrongRequest(
+        partition,
+        "transactions are refused, as on_transaction_check is empty (in C: set SLIPSTREAM_WITH_TRANSACTIONS)");
+  return ToStatus(CheckThatItLeads(partition, LeaderEpoch{request.leader_epoch}, request.topic_id), partition);
 }
 
 asio::awaitable<Replicas::Status> LedRequests::Append(const Replicas::AppendRequest& request,
@@ -118,7 +123,6 @@ asio::awaitable<Replicas::Status> LedRequests::WriteMarker(const Replicas::Marke
 asio::awaitable<Replicas::Status> LedRequests::DeleteRecords(const TopicPartition& partition, Offset offset) {
   if (const KafkaError error = CheckThatItLeads(partition); error != KafkaError::kNone)
     co_return ToStatus(error, partition);
-  if (offset < Offset{0}) co_return ToStatus(KafkaError::kOffsetOutOfRange, partition);
   DeleteRecordsRequest request;  // with a timeout of 0: does not wait for the followers
   request.topics = {
       {.name = partition.topic, .partitions = {{.partition_index = partition.partition, .offset = offset}}}};
@@ -152,7 +156,7 @@ Replicas::Status LedRequests::ListProducers(const TopicPartition& partition,
 Replicas::Status LedRequests::ListOffset(const Replicas::OffsetRequest& request, Replicas::ListedOffset& listed) const {
   const TopicPartition partition = ToTopicPartition(request.partition);
   const LeaderEpoch epoch{request.leader_epoch};
-  if (const KafkaError error = CheckThatItLeads(partition, epoch); error != KafkaError::kNone)
+  if (const KafkaError error = CheckThatItLeads(partition, epoch, request.topic_id); error != KafkaError::kNone)
     return ToStatus(error, partition);
   ListOffsetsRequest list;
   list.isolation_level = request.read_committed ? 1 : 0;

@@ -30,7 +30,8 @@ class LedRequests {
                       Replicas::EpochEnd& end) const;
 
  private:
-  KafkaError CheckThatItLeads(const TopicPartition& partition, LeaderEpoch epoch = {}) const;
+  KafkaError CheckThatItLeads(const TopicPartition& partition, LeaderEpoch epoch = {},
+                              const Replicas::TopicId& topic_id = {}) const;
   Status CheckAppend(const Replicas::AppendRequest& request, const TopicPartition& partition) const;
 
   Broker& broker_;

@@ -93,12 +93,24 @@ asio::awaitable<Replicas::Status> ReplicaReads::LookAt(const TopicPartition& par
   co_return ToStatus(KafkaError::kReplicaNotAvailable, partition);
 }
 
-KafkaError ReplicaReads::CheckRole(const Replicas::ReadRequest& request, const TopicPartition& partition) const {
-  if (request.leader_epoch < 0 && !request.leader_only) return KafkaError::kNone;
+bool ReplicaReads::HasRole(const TopicPartition& partition) const {
   const auto replica = replicas_.replicas().find(partition);
-  if (replica == replicas_.replicas().end()) return KafkaError::kUnknownTopicOrPartition;
+  return replica != replicas_.replicas().end() && !replica->second.is_stopped;
+}
+
+// A broker may read its own logs before it has heard of its controller. A client's request needs a role.
+KafkaError ReplicaReads::CheckRole(const Replicas::ReadRequest& request, const TopicPartition& partition) const {
+  const Uuid topic_id = ToUuid(request.topic_id);
+  if (const KafkaError error = replicas_.CheckTopicId(partition, topic_id); error != KafkaError::kNone) return error;
+  const bool needs_role = request.leader_epoch >= 0 || request.leader_only || !topic_id.IsZero();
+  const auto replica = replicas_.replicas().find(partition);
+  if (replica == replicas_.replicas().end())
+    return needs_role ? KafkaError::kUnknownTopicOrPartition : KafkaError::kNone;
   const KafkaError error = CheckLeaderEpoch(LeaderEpoch{request.leader_epoch}, replica->second.state.leader_epoch);
-  if (error != KafkaError::kNone || !request.leader_only) return error;
+  if (error != KafkaError::kNone) return error;
+  if (replica->second.is_stopped && (needs_role || !replica->second.state.HasReplica(replicas_.broker())))
+    return KafkaError::kNotLeaderOrFollower;
+  if (!request.leader_only) return KafkaError::kNone;
   const HostedPartition* const led = broker_.catalog().FindPartition(partition);
   return led != nullptr && !led->leaving ? KafkaError::kNone : KafkaError::kNotLeaderOrFollower;
 }
@@ -123,7 +135,9 @@ ReplicaReads::Located ReplicaReads::Locate(PartitionLog& log, const Replicas::Re
     for (const AbortedTransaction& aborted : *data.aborted_transactions)
       fetched.aborted.push_back({aborted.producer_id, aborted.first_offset.value});
   const LogSlice& slice = located.slice;
-  located.must_wait = may_wait && slice.bytes < request.bytes_min && fetched.diverging.end_offset < 0;
+  const Offset bound = request.read_committed ? data.last_stable_offset : data.high_watermark;
+  located.must_wait = may_wait && slice.bytes < request.bytes_min && fetched.diverging.end_offset < 0 &&
+                      (slice.bytes == 0 || !log.HasMoreInLaterSegment(asked.fetch_offset, bound));
   if (located.must_wait) return located;
   located.is_loaded = slice.bytes == 0 || ((request.as_region || slice.bytes <= kCopiedAtOnceMax) &&
                                            slice.file->IsCached(slice.position, slice.bytes));
@@ -135,11 +149,20 @@ ReplicaReads::Located ReplicaReads::Locate(PartitionLog& log, const Replicas::Re
 asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::ReadRequest& request,
                                                               Replicas::Fetched& fetched) {
   const TopicPartition partition = ToTopicPartition(request.partition);
-  bool may_wait = request.wait.count() > 0 && replicas_.replicas().contains(partition);
+  const bool wants_to_wait = request.wait.count() > 0 && replicas_.replicas().contains(partition);
+  bool may_wait = wants_to_wait;
+  // While the read waits, its topic may be deleted and created again.
+  std::optional<Uuid> topic_id;
+  if (const auto known = replicas_.replicas().find(partition); known != replicas_.replicas().end())
+    topic_id = known->second.state.topic_id;
+  bool is_other_topic = false;
   Located located;
   const LogSlice& slice = located.slice;
   uint64_t truncations = 0;
-  const Look locate = [&](PartitionLog& log) { located = Locate(log, request, may_wait, fetched); };
+  const Look locate = [&](PartitionLog& log) {
+    is_other_topic = topic_id && log.topic_id() != topic_id;
+    located = Locate(log, request, may_wait, fetched);
+  };
   const Look count_truncations = [&](PartitionLog& log) { truncations = log.truncations(); };
   for (int tries = 0; tries < kReadTriesMax; ++tries) {
     fetched.records.batches.clear();
@@ -147,12 +170,18 @@ asio::awaitable<Replicas::Status> ReplicaReads::ReadWhenReady(const Replicas::Re
     if (const KafkaError error = CheckRole(request, partition); error != KafkaError::kNone)
       co_return ToStatus(error, partition);
     if (Status seen = co_await LookAt(partition, locate); !seen.ok()) co_return seen;
+    if (is_other_topic) co_return ToStatus(KafkaError::kInconsistentTopicId, partition);
     if (located.must_wait) {
       may_wait = false;
       located = {};  // or a long wait would keep a deleted segment on the disk
-      co_await waiting_.Wait(request);
+      co_await waiting_.Wait(request, *topic_id);
       continue;
     }
+    // Its log may end before the leader's. A consumer would reset its position, or wait here for ever.
+    const bool lacks_records = located.status.code == Replicas::Code::kOutOfRange ||
+                               fetched.diverging.end_offset >= 0 || (wants_to_wait && slice.bytes == 0);
+    if (lacks_records && !HasRole(partition))
+      co_return ToStatus(KafkaError::kNotLeaderOrFollower, partition, "this broker neither leads nor follows it");
     if (located.status.ok() && !located.is_loaded) {
       if (!disk_) disk_.emplace(kDiskReaders);
       const absl::Status loaded = co_await OnPool(disk_->get(), [&] {
@@ -182,6 +211,9 @@ asio::awaitable<Replicas::Status> ReplicaReads::Read(const Replicas::ReadRequest
 
 asio::awaitable<Replicas::Status> ReplicaReads::FindOffset(const TopicPartition& partition, Timestamp timestamp,
                                                            int64_t& offset) {
+  const Replicas::ReadRequest any;
+  if (const KafkaError error = CheckRole(any, partition); error != KafkaError::kNone)
+    co_return ToStatus(error, partition);
   absl::Status read;
   const Look find = [&](PartitionLog& log) {
     const auto record = log.OffsetForTimestamp(timestamp);

@@ -41,6 +41,7 @@ class ReplicaReads {
   // Runs `look` on the thread that owns the partition's log.
   asio::awaitable<Status> LookAt(const TopicPartition& partition, const Look& look);
   asio::awaitable<KafkaError> TryToLookAt(const TopicPartition& partition, const Look& look);
+  bool HasRole(const TopicPartition& partition) const;  // or is on its way to one
   KafkaError CheckRole(const Replicas::ReadRequest& request, const TopicPartition& partition) const;
   asio::awaitable<Status> ReadWhenReady(const Replicas::ReadRequest& request, Replicas::Fetched& fetched);
   static Located Locate(PartitionLog& log, const Replicas::ReadRequest& request, bool may_wait,

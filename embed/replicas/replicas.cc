@@ -2,6 +2,7 @@
 #include "slipstream/replicas.h"
 
 #include <absl/strings/str_cat.h>
+#include <unistd.h>
 
 #include <exception>
 #include <type_traits>
@@ -61,8 +62,11 @@ Status Replicas::Open(const Options& options, std::unique_ptr<Replicas>& replica
   });
 }
 
-Replicas::Replicas(std::unique_ptr<Engine> engine) : engine_(std::move(engine)) {}
-Replicas::~Replicas() = default;
+Replicas::Replicas(std::unique_ptr<Engine> engine) : engine_(std::move(engine)), process_(::getpid()) {}
+
+Replicas::~Replicas() {
+  if (process_ != ::getpid()) engine_.release();  // NOLINT(bugprone-unused-return-value): its threads are not here
+}
 
 std::string Replicas::address() const { return engine_->address(); }
 
@@ -93,20 +97,27 @@ std::vector<Status> Replicas::BecomeAll(const std::vector<State>& states) {
   return results;
 }
 
-Status Replicas::StopOne(const Partition& partition, bool delete_log) {
+Status Replicas::Stop(const Partition& partition) {
+  return WithoutExceptions([&] { return engine_->Stop({ToTopicPartition(partition), LeaderEpoch{-1}}); });
+}
+
+Status Replicas::Delete(const Partition& partition) {
   return WithoutExceptions([&] {
-    const TopicPartition name = ToTopicPartition(partition);
-    MetadataDelta delta;
-    delta.stopped.push_back({name, LeaderEpoch{-1}, delete_log});
-    DeltaResult result;
-    ReplicaShard& shard = engine_->ShardOf(partition);
-    const Status whole = shard.Await([&] { return shard.Apply(std::move(delta), result); });
-    return whole.ok() ? ToStatus(result.stopped.front(), name) : whole;
+    return engine_->Stop({ToTopicPartition(partition), LeaderEpoch{-1}, /*delete_records=*/true});
   });
 }
 
-Status Replicas::Stop(const Partition& partition) { return StopOne(partition, /*delete_log=*/false); }
-Status Replicas::Delete(const Partition& partition) { return StopOne(partition, /*delete_log=*/true); }
+Status Replicas::Remove(const State& state) {
+  return WithoutExceptions([&] {
+    const absl::StatusOr<AssignedPartition> last = ToAssigned(state);
+    if (!last.ok()) return ToStatus(last.status());
+    return engine_->Stop({.partition = last->partition,
+                          .leader_epoch = last->leader_epoch,
+                          .delete_records = true,
+                          .topic_id = last->topic_id,
+                          .partition_epoch = last->partition_epoch});
+  });
+}
 
 void Replicas::Append(AppendRequest request, std::function<void(const Status& status, const Appended& appended)> done) {
   ReplicaShard& shard = engine_->ShardOf(request.partition);
@@ -232,7 +243,10 @@ int Replicas::event_descriptor() const { return engine_->calls().descriptor(); }
 size_t Replicas::RunCallbacks() { return engine_->calls().Run(); }
 
 Status Replicas::Close() {
-  return WithoutExceptions([&] { return engine_->Close(); });
+  return WithoutExceptions([&] {
+    if (process_ != ::getpid()) return ToStatus(absl::FailedPreconditionError("a child of fork may not call Close"));
+    return engine_->Close();
+  });
 }
 
 }  // namespace slipstream

@@ -4,6 +4,8 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
+#include <boost/asio/ip/tcp.hpp>
+
 #include <algorithm>
 #include <array>
 #include <limits>
@@ -20,6 +22,7 @@ namespace {
 
 PropertyTable PropertiesOf(ReplicasSettings& settings, WrittenSecurity& security) {
   PropertyTable table;
+  table.SetHelpCommand("docs/develop/embedding.md");
   AddLogProperties(table, settings.logs.log);
   AddLeaderProperties(table, settings.logs.log);
   AddCleanerProperties(table, settings.compaction);
@@ -106,6 +109,19 @@ absl::Status ReadProperties(const Replicas::Options& options, ReplicasSettings& 
   return table.Locate(settings.replicas.fetcher.Validate());
 }
 
+// Of several addresses it prefers IPv4. The other brokers try them all.
+absl::StatusOr<std::string> IpToListenOn(const std::string& host) {
+  boost::system::error_code error;
+  if (asio::ip::make_address(host, error); !error) return host;
+  asio::io_context io;
+  const auto found = asio::ip::tcp::resolver(io).resolve(host, "", error);
+  if (error || found.empty())
+    return absl::UnavailableError(absl::StrCat("listen: cannot resolve ", host, ": ", error.message()));
+  for (const auto& entry : found)
+    if (entry.endpoint().address().is_v4()) return entry.endpoint().address().to_string();
+  return found.begin()->endpoint().address().to_string();
+}
+
 }  // namespace
 
 absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) {
@@ -127,6 +143,7 @@ absl::StatusOr<ReplicasSettings> ReadSettings(const Replicas::Options& options) 
   absl::StatusOr<Endpoint> listen = ParseEndpoint(options.listen, /*allow_any_port=*/true);
   if (!listen.ok()) return Annotate(listen.status(), "listen");
   settings.listen = *std::move(listen);
+  SLIP_ASSIGN_OR_RETURN(settings.listen_ip, IpToListenOn(settings.listen.host));
   if (options.leader_threads < 1 || options.leader_threads > kLeaderThreadsMax)
     return absl::InvalidArgumentError(
         absl::StrCat("leader_threads is ", options.leader_threads, ", it must be 1 to ", kLeaderThreadsMax));

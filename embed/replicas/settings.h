@@ -23,8 +23,9 @@ struct ReplicasSettings {
   LogManagerConfig logs;
   CompactionLimits compaction;
   ReplicaManagerConfig replicas;
-  TopicConfig topics;  // of topics without settings of their own
-  Endpoint listen;     // of the first thread
+  TopicConfig topics;     // of topics without settings of their own
+  Endpoint listen;        // of the first thread
+  std::string listen_ip;  // of its host
   size_t threads = 1;
   std::optional<TlsConfig> tls;      // between brokers; nullopt: none
   std::vector<std::string> notices;  // about the properties, to report once

@@ -55,15 +55,27 @@ absl::Status ReplicaShard::OpenBroker(const ReplicaShard* first) {
                             .logs = settings_.logs,
                             .compaction = settings_.compaction,
                             .ends_if_a_log_dir_fails = false};
-  const Broker::Notice notice = [this](const std::string& line) { Notice(line); };
+  const Broker::Notice notice = [this](const std::string& line) {
+    if (broker_ == nullptr) start_lines_.push_back(line);
+    if (broker_ != nullptr) Notice(NoticeSeverity::kWarning, line);
+  };
   asio::io_context& io = control_.io();
   SLIP_ASSIGN_OR_RETURN(
       broker_, first == nullptr ? Broker::Open(io, SystemFileIo(), *queue_, config, notice)
                                 : Broker::OpenBeside(*first->broker_, io, SystemFileIo(), *queue_, config, notice));
   ++group_.users_of_logs;
+  ReportStart();
+  broker_->maintenance().ReportTo(group_.notice);
   clean_stop_epoch_ = broker_->logs().previous_broker_epoch();
   broker_->logs().SetBrokerEpoch(clean_stop_epoch_);  // a process that never registers loses nothing
   broker_->catalog().ReleaseAll();                    // the embedder says what this broker leads
+  if (first == nullptr) {
+    SLIP_ASSIGN_OR_RETURN(settings_.replicas.fences, ReplicaFences::Open(broker_->logs()));
+  } else {
+    settings_.replicas.fences = first->settings_.replicas.fences;
+  }
+  settings_.replicas.takes_all_states = true;
+  settings_.replicas.queue = queue_.get();
   if (settings_.threads == 1) return absl::OkStatus();
   settings_.replicas.logs_turn = LogsTurn(group_.logs_turn, broker_->logs(), *queue_);
   broker_->maintenance().ShareLogs(settings_.replicas.logs_turn, /*removes_deleted_logs=*/first == nullptr);
@@ -84,8 +96,8 @@ absl::Status ReplicaShard::OpenAll(const ReplicaShard* first) {
   ServerConfig server;
   server.tls = settings_.tls;
   server.tls_role = TlsRole::kServerWithClientId;
-  SLIP_RETURN_IF_ERROR(broker_->Listen(settings_.listen, std::move(server)));
-  address_ = broker_->endpoint().ToString();
+  SLIP_RETURN_IF_ERROR(broker_->Listen({settings_.listen_ip, settings_.listen.port}, std::move(server)));
+  address_ = Endpoint{settings_.listen.host, broker_->endpoint().port}.ToString();
   is_open_ = true;
   return absl::OkStatus();
 }
@@ -107,13 +119,14 @@ void ReplicaShard::ChangeRequests(RequestTable& requests) {
 Replicas::Status ReplicaShard::Closed() const {
   if (!group_.failed) return MakeStatus(Replicas::Code::kClosed, KafkaError::kNotLeaderOrFollower, "closed");
   return MakeStatus(Replicas::Code::kFailed, KafkaError::kNotLeaderOrFollower,
-                    "ended by an error, see on_notice; close these Replicas and open them again");
+                    "ended by an error that a notice names; close these Replicas and open them again");
 }
 
 Replicas::Status ReplicaShard::EndCall(const std::exception_ptr& thrown, Status status) {
   if (--running_calls_ == 0 && closing_) calls_ended_->NotifyAll();
   if (thrown)
-    return MakeStatus(Replicas::Code::kFailed, KafkaError::kUnknownServerError, "an internal error, see on_notice");
+    return MakeStatus(Replicas::Code::kFailed, KafkaError::kUnknownServerError,
+                      "an internal error that a notice names");
   const bool was_cut_off =
       status.code == Replicas::Code::kClosed || (closing_ && status.code == Replicas::Code::kNotLeader);
   return was_cut_off ? Closed() : std::move(status);
@@ -176,7 +189,7 @@ bool ReplicaShard::StopAfterFailure(const absl::Status& failure) {
     try {
       io.run_until(give_up_at);
     } catch (const std::exception& thrown) {
-      Notice(thrown.what());
+      Notice(NoticeSeverity::kError, thrown.what());
     }
   }
   return has_stopped;
@@ -184,7 +197,7 @@ bool ReplicaShard::StopAfterFailure(const absl::Status& failure) {
 
 // Leaks the objects that stuck coroutines still use. The log dirs stay locked as long as the process runs.
 void ReplicaShard::Abandon() {
-  Notice("the log dirs are free again only after a restart of the process");
+  Notice(NoticeSeverity::kError, "the log dirs are free again only after a restart of the process");
   replicas_->Close();
   reads_->StopReaders();
   (void)new auto(std::make_tuple(std::move(queue_), std::move(broker_), std::move(replicas_), std::move(checks_),

@@ -85,10 +85,13 @@ class ReplicaShard final : private Cluster {
   bool StopAfterFailure(const absl::Status& failure);
   void Abandon();
   int64_t EpochOf(BrokerId broker) const;  // -1: unknown
-  void Notice(std::string text) const { group_.notice({.text = std::move(text)}); }
+  void Notice(NoticeSeverity severity, std::string text) const {
+    group_.notice({.severity = severity, .text = std::move(text)});
+  }
   Replicas::Replica Describe(const ReplicaManager::Replica& replica,
                              const std::map<TopicPartition, LogOffsets>& followed);
-  void ReportOfflineLogDirs();
+  void ReportStart();
+  asio::awaitable<Status> ReportOfflineLogDir(LogManager::OfflineDirectory offline);
   void ReportLeadersWithoutAddress();
 
   // Cluster. The embedder serves its clients itself.
@@ -117,6 +120,7 @@ class ReplicaShard final : private Cluster {
   std::unique_ptr<AsyncEvent> calls_ended_;
   size_t running_calls_ = 0;
   Replicas::Counters counters_;                // those of led_ and reads_
+  std::vector<std::string> start_lines_;       // what the broker says while it opens
   std::set<std::filesystem::path> offline_;    // log dirs that were reported
   std::set<BrokerId> without_address_;         // leaders that were reported
   std::map<std::string, TopicConfig> topics_;  // with settings of their own

@@ -2,34 +2,65 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <utility>
+#include <variant>
 
 #include "embed/replicas/shard.h"
 
 namespace slipstream {
 
+// Adds the partition to each line that comes from a log. An offline log dir is an error, which OnMaintained reports.
+void ReplicaShard::ReportStart() {
+  if (start_lines_.empty()) return;
+  std::map<std::string, TopicPartition> sources;
+  for (const TopicPartition& partition : broker_->logs().partitions())
+    for (const std::string& line : broker_->logs().Find(partition)->load_notices()) sources[line] = partition;
+  for (std::string& line : std::exchange(start_lines_, {})) {
+    FollowNotice notice{.kind = NoticeKind::kLogDir, .severity = NoticeSeverity::kWarning};
+    if (const auto source = sources.find(line); source != sources.end()) notice.partitions = {source->second};
+    notice.text = std::move(line);
+    group_.notice(notice);
+  }
+}
+
 void ReplicaShard::OnMaintained() {
   if (closing_) return;
-  if (index_ == 0) ReportOfflineLogDirs();
+  for (const LogManager::OfflineDirectory& offline : broker_->logs().offline_directories())
+    if (index_ == 0 && offline_.insert(offline.path).second)
+      Start(
+          std::monostate(), [this, offline](std::monostate) { return ReportOfflineLogDir(offline); },
+          [](const Status&, std::monostate) {});
   ReportLeadersWithoutAddress();
 }
 
-void ReplicaShard::ReportOfflineLogDirs() {
-  for (const LogManager::OfflineDirectory& offline : broker_->logs().offline_directories())
-    if (offline_.insert(offline.path).second)
-      group_.notice(
-          {.kind = NoticeKind::kLogDir,
-           .severity = NoticeSeverity::kError,
-           .text = absl::StrCat("log dir ", offline.path.native(), " is offline: ", offline.cause.message())});
+asio::awaitable<Replicas::Status> ReplicaShard::ReportOfflineLogDir(LogManager::OfflineDirectory offline) {
+  const LogsTurn::Held turn = co_await settings_.replicas.logs_turn.Take();
+  FollowNotice notice{.kind = NoticeKind::kLogDir, .severity = NoticeSeverity::kError};
+  notice.text = absl::StrCat("log dir ", offline.path.native(), " is offline: ", offline.cause.message());
+  notice.trouble = TroubleKind::kLogOffline;
+  for (const TopicPartition& partition : broker_->logs().partitions())
+    if (broker_->logs().log_dir(partition) == offline.path) notice.partitions.push_back(partition);
+  group_.notice(notice);
+  co_return Status();
 }
 
 // A follower that waits for an address looks like one whose leader is idle.
 void ReplicaShard::ReportLeadersWithoutAddress() {
   std::set<BrokerId> leaders = replicas_->followed().LeadersWithoutAddress();
-  for (const BrokerId leader : leaders)
-    if (!without_address_.contains(leader))
-      group_.notice({.severity = NoticeSeverity::kError,
-                     .text = absl::StrCat("nothing is fetched from leader ", leader.value,
-                                          ", as it has no address: pass it to SetBrokers")});
+  for (const BrokerId leader : leaders) {
+    if (without_address_.contains(leader)) continue;
+    FollowNotice notice{.kind = NoticeKind::kLeader,
+                        .severity = NoticeSeverity::kError,
+                        .text = absl::StrCat("nothing is fetched from leader ", leader.value,
+                                             ", as it has no address: pass it to SetBrokers (in C: "
+                                             "slipstream_replicas_set_broker)"),
+                        .leader = leader,
+                        .trouble = TroubleKind::kNoLeader};
+    for (const auto& [partition, replica] : replicas_->replicas())
+      if (replica.role == ReplicaManager::Role::kFollower && replica.state.leader == leader)
+        notice.partitions.push_back(partition);
+    group_.notice(notice);
+  }
   without_address_ = std::move(leaders);
 }
 
@@ -45,7 +76,9 @@ Replicas::Replica ReplicaShard::Describe(const ReplicaManager::Replica& replica,
   using Role = Replicas::Replica::Role;
   const TopicPartition& partition = replica.state.partition;
   Replicas::Replica described{.state = ToState(replica.state)};
-  if (broker_->logs().IsOffline(partition)) return described;
+  const bool is_offline = broker_->logs().IsOffline(partition);
+  if (is_offline || replicas_->unusable().contains(partition)) described.trouble = NameOf(TroubleKind::kLogOffline);
+  if (is_offline) return described;
   if (replica.role == ReplicaManager::Role::kLeader) described.role = Role::kLeader;
   if (replica.role == ReplicaManager::Role::kFollower) described.role = Role::kFollower;
   LogOffsets offsets;
@@ -57,9 +90,12 @@ Replicas::Replica ReplicaShard::Describe(const ReplicaManager::Replica& replica,
   described.log_start = offsets.log_start_offset.value;
   described.log_end = offsets.log_end_offset.value;
   described.high_watermark = offsets.high_watermark.value;
-  if (const HostedPartition* const hosted = broker_->catalog().FindPartition(partition))
-    for (const auto& [follower, log_end] : hosted->replicas.LogEnds())
-      described.followers[follower.value] = log_end.value;
+  const HostedPartition* const hosted = broker_->catalog().FindPartition(partition);
+  if (hosted == nullptr) return described;
+  for (const auto& [follower, log_end] : hosted->replicas.LogEnds())
+    described.followers[follower.value] = log_end.value;
+  const absl::Status failure = hosted->log.failure().ok() ? hosted->log.write_error() : hosted->log.failure();
+  if (!failure.ok()) described.trouble = NameOf(TroubleOf(failure).value_or(TroubleKind::kFailed));
   return described;
 }
 
@@ -67,7 +103,14 @@ asio::awaitable<Replicas::Status> ReplicaShard::AddReplicas(std::vector<Replicas
   const LogsTurn::Held turn = co_await settings_.replicas.logs_turn.Take();
   std::map<TopicPartition, LogOffsets> followed;
   for (const LogOffsets& offsets : replicas_->FollowedOffsets()) followed[offsets.partition] = offsets;
-  for (const auto& [partition, replica] : replicas_->replicas()) all.push_back(Describe(replica, followed));
+  std::map<TopicPartition, TroubleKind> failed;
+  for (const FollowedReplicas::State& state : replicas_->followed().States())
+    if (state.snapshot.state == PartitionState::kFailed)
+      failed[state.snapshot.partition] = state.snapshot.cause.value_or(TroubleKind::kFailed);
+  for (const auto& [partition, replica] : replicas_->replicas()) {
+    all.push_back(Describe(replica, followed));
+    if (const auto found = failed.find(partition); found != failed.end()) all.back().trouble = NameOf(found->second);
+  }
   co_return Status();
 }
 

@@ -22,6 +22,7 @@ constexpr int16_t kLeaderOnlyFetchVersion = 10;
 WaitingReads::WaitingReads(asio::io_context& io, TopicCatalog& catalog, ReplicaManager& replicas,
                            DelayedOperations& delayed)
     : io_(io),
+      replicas_(replicas),
       delayed_(delayed),
       followed_(io, replicas, [](const Uuid&) { return std::string(); }),
       sessions_({}, 0),
@@ -30,9 +31,17 @@ WaitingReads::WaitingReads(asio::io_context& io, TopicCatalog& catalog, ReplicaM
   fetch_.ServeFollowed([this] { return &followed_; });
 }
 
-asio::awaitable<void> WaitingReads::Wait(const Replicas::ReadRequest& request) {
+bool WaitingReads::MayGetRecords(const TopicPartition& partition, const Uuid& topic_id) const {
+  const auto known = replicas_.replicas().find(partition);
+  if (known == replicas_.replicas().end() || known->second.is_stopped) return false;
+  const bool has_failed = known->second.role == ReplicaManager::Role::kNone && replicas_.unusable().contains(partition);
+  return !has_failed && known->second.state.topic_id == topic_id;
+}
+
+asio::awaitable<void> WaitingReads::Wait(const Replicas::ReadRequest& request, Uuid topic_id) {
+  const TopicPartition partition = ToTopicPartition(request.partition);
   const Clock::TimePoint deadline = delayed_.clock().Now() + std::min(request.wait, kLongestRead);
-  for (;;) {
+  while (MayGetRecords(partition, topic_id)) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - delayed_.clock().Now());
     const Outcome outcome = co_await Fetch(request, std::clamp(left, std::chrono::milliseconds(0), kWaitMax));
     if (outcome == Outcome::kDone || delayed_.stopped() || delayed_.clock().Now() >= deadline) break;
@@ -57,6 +66,7 @@ asio::awaitable<WaitingReads::Outcome> WaitingReads::Fetch(const Replicas::ReadR
   std::vector<FileRegion> records;
   ThisProcess client;
   const int16_t version = read.leader_only ? kLeaderOnlyFetchVersion : FetchRequest::kVersionWithNames;
+  const Clock::TimePoint deadline = delayed_.clock().Now() + wait;
   co_await fetch_.Handle(request, version, client, response, records);
   if (response.responses.empty() || response.responses.front().partitions.empty()) co_return Outcome::kTooLittle;
   const PartitionData& data = response.responses.front().partitions.front();
@@ -70,7 +80,8 @@ asio::awaitable<WaitingReads::Outcome> WaitingReads::Fetch(const Replicas::ReadR
   int64_t bytes = 0;
   for (const FileRegion& region : records) bytes += static_cast<int64_t>(region.bytes);
   const bool diverges = data.diverging_epoch.end_offset >= Offset{0};
-  co_return bytes >= request.min_bytes || diverges ? Outcome::kDone : Outcome::kTooLittle;
+  const bool ends_segment = bytes > 0 && delayed_.clock().Now() < deadline;  // the handler has responded early
+  co_return bytes >= request.min_bytes || diverges || ends_segment ? Outcome::kDone : Outcome::kTooLittle;
 }
 
 }  // namespace slipstream

@@ -13,8 +13,8 @@ class WaitingReads {
   WaitingReads(asio::io_context& io, TopicCatalog& catalog, ReplicaManager& replicas, DelayedOperations& delayed);
 
   // Returns once there are the request's `bytes_min`, after its `wait`, or when a read would return an error. `request`
-  // outlives the call.
-  asio::awaitable<void> Wait(const Replicas::ReadRequest& request);
+  // outlives the call. `topic_id`: of the replica.
+  asio::awaitable<void> Wait(const Replicas::ReadRequest& request, Uuid topic_id);
 
  private:
   enum class Outcome {
@@ -22,9 +22,11 @@ class WaitingReads {
     kTooLittle,    // after `wait`
     kChangesRole,  // the partition may be readable soon
   };
+  bool MayGetRecords(const TopicPartition& partition, const Uuid& topic_id) const;
   asio::awaitable<Outcome> Fetch(const Replicas::ReadRequest& read, std::chrono::milliseconds wait);
 
   asio::io_context& io_;
+  const ReplicaManager& replicas_;
   DelayedOperations& delayed_;
   ConsumerReads followed_;
   FetchSessionCache sessions_;  // stays empty

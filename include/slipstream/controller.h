@@ -14,6 +14,7 @@
 // stopped cleanly is neither, provided that you tell BrokerStarted how it stopped.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -42,6 +43,10 @@ std::optional<State> SetMinIsr(const State& state, int32_t min_isr);
 // Returns the replicas for the partitions 0 to `partitions` - 1 of a topic, `factor` for each. Every broker leads as
 // many as the others, as far as that is possible. Empty: there are fewer brokers than `factor`.
 std::vector<std::vector<int32_t>> SpreadReplicas(const Brokers& brokers, int32_t partitions, int16_t factor);
+// Goes on where other topics have ended, so that small topics get different leaders. `placed`: how many partitions they
+// have.
+std::vector<std::vector<int32_t>> SpreadReplicasAfter(const Brokers& brokers, int32_t partitions, int16_t factor,
+                                                      size_t placed);
 
 // Decides on a change of the ISR that a leader wants. Refuses it, by a new partition epoch with the old ISR, if a
 // member is not alive. nullopt: the change is based on an older state, and the leader has yet to hear of this one.
@@ -87,8 +92,8 @@ std::optional<State> MoveLeader(const State& state, int32_t broker, const Broker
 
 // Returns the next step towards `replicas`, the preferred leader first. New replicas are added, and old ones leave once
 // all new ones are in sync. Keep `replicas`, and call this after each change of the state until state.replicas equals
-// it. Then call Replicas::Delete on the brokers that have left. nullopt: nothing to do now, or `replicas` is empty or
-// names a broker twice.
+// it. Then pass that state to Replicas::Remove on the brokers that have left. nullopt: nothing to do now, or `replicas`
+// is empty or names a broker twice.
 std::optional<State> Reassign(const State& state, const std::vector<int32_t>& replicas, const Brokers& alive);
 
 }  // namespace slipstream::controller

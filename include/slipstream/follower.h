@@ -189,7 +189,8 @@ class Follower final {
  private:
   class Engine;
   explicit Follower(std::unique_ptr<Engine> engine);
-  const std::unique_ptr<Engine> engine_;
+  std::unique_ptr<Engine> engine_;
+  const int process_;  // a child of fork must leave the engine alone
 };
 
 template <>

@@ -33,7 +33,7 @@ class Replicas final : public ReplicasOptions {
   Replicas(const Replicas&) = delete;
   Replicas& operator=(const Replicas&) = delete;
 
-  // Returns where followers fetch: "IP:PORT" with the real port; one for each of the leader_threads, with commas.
+  // Returns where followers fetch: "HOST:PORT" with the real port; one for each of the leader_threads, with commas.
   std::string address() const;
   // Takes the address() of other brokers, by broker id. Brokers that are not named keep their address.
   Status SetBrokers(const std::map<int32_t, std::string>& addresses);
@@ -50,14 +50,19 @@ class Replicas final : public ReplicasOptions {
   Status SetBrokerEpochs(const std::map<int32_t, int64_t>& epochs);
 
   // Becomes the leader or a follower of a partition, and returns when it is one. Creates the log if there is none. A
-  // follower truncates what its leader does not have. kStale: this broker has a newer state already.
+  // follower truncates what its leader does not have. kStale: this broker has had a newer state already.
+  // A state without this broker ends its role, and keeps its log; kNotFound: it has none.
   Status Become(const State& state);
   // As Become, for many partitions at once. Returns a status for each; one that fails does not stop the others.
   std::vector<Status> BecomeAll(const std::vector<State>& states);
   // Neither leads nor follows the partition any more, but keeps its log.
   Status Stop(const Partition& partition);
-  // Stops, and deletes the log.
+  // Stops, and deletes the log, whatever its topic id and epochs are.
   Status Delete(const Partition& partition);
+  // Deletes the replica as of `state`: the first without this broker, or the last of a deleted topic. The call may come
+  // late or twice: it leaves the replica of another topic id alone, and returns kStale if there was a newer state. From
+  // now on neither that state nor an older one gives this broker a role, also after a restart.
+  Status Remove(const State& state);
 
   // Appends a record batch, as a producer sends it. Writes its offsets and leader epoch into the batch, which then has
   // the bytes of the log, unless the topic's compression.type recompresses it. A batch that an idempotent producer
@@ -85,7 +90,8 @@ class Replicas final : public ReplicasOptions {
   Status ListProducers(const Partition& partition, std::vector<ActiveProducer>& producers) const;
 
   // Reads from the batch that holds the offset on, on the leader or on a follower. Waiting costs no CPU time. No bytes:
-  // there are no newer records yet. `done` may move them out of `fetched`.
+  // there are no newer records yet. `done` may move them out of `fetched`. A replica without a role returns the records
+  // that it has, unless the request checks an epoch or id, or a state has removed it; all else is kNotLeader.
   void Read(ReadRequest request, std::function<void(const Status& status, Fetched& fetched)> done) const;
   // Short forms, which read up to the high watermark. The first one returns what is there now.
   Status Read(const Partition& partition, int64_t offset, size_t bytes_max, Records& records) const;
@@ -102,7 +108,8 @@ class Replicas final : public ReplicasOptions {
   // Gives a topic settings of its own, by Kafka's names: {"retention.ms", "3600000"}. They replace those of the last
   // call, and are not stored: call it after Open, before Become. kInvalidArgument: nothing has changed.
   Status Configure(const std::string& topic, const std::map<std::string, std::string>& properties);
-  // Deletes the records below `offset`, on the leader. The followers delete them with their next fetches.
+  // Deletes the records below `offset`, on the leader; -1: below the high watermark. The followers delete them with
+  // their next fetches.
   Status DeleteRecords(const Partition& partition, int64_t offset);
   // Replaces the replication quotas. kInvalidArgument: one is 0, or below -1.
   Status SetQuotas(const Quotas& quotas);
@@ -128,8 +135,8 @@ class Replicas final : public ReplicasOptions {
  private:
   class Engine;
   explicit Replicas(std::unique_ptr<Engine> engine);
-  Status StopOne(const Partition& partition, bool delete_log);
-  const std::unique_ptr<Engine> engine_;
+  std::unique_ptr<Engine> engine_;
+  const int process_;  // a child of fork must leave the engine alone
 };
 
 }  // namespace slipstream

@@ -11,6 +11,7 @@
 //   `size` is that of the library's release: set it again in a copy that you pass in.
 // - Several threads may call functions at the same time, also with the same handle. No call may run with, or follow,
 //   the function that frees the handle.
+// - A handle belongs to the process that made it. After fork, the child gets SLIPSTREAM_REFUSED, and frees nothing.
 #ifndef SLIPSTREAM_SLIPSTREAM_H
 #define SLIPSTREAM_SLIPSTREAM_H
 
@@ -22,6 +23,7 @@
 #include "slipstream/c/replicas.h"    // leads and follows partitions for a broker
 #include "slipstream/c/requests.h"    // passes its clients' requests on
 #include "slipstream/c/states.h"      // the states of partitions and replicas
+#include "slipstream/c/tagged.h"      // the calls that wait, for event loops
 #include "slipstream/version.h"
 
 #endif

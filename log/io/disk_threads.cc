@@ -1,5 +1,8 @@
 #include "log/io/disk_threads.h"
 
+#include <unistd.h>
+
+#include <atomic>
 #include <system_error>
 
 #include "log/block_signals.h"
@@ -12,9 +15,20 @@ constexpr size_t kDiskThreadsMax = 8;
 
 }  // namespace
 
+// Never destroyed: other threads may use them while the process ends. A child of fork has none of its parent's threads.
 DiskThreads& DiskThreads::OfProcess() {
-  static DiskThreads threads(kDiskThreadsMax);
-  return threads;
+  struct OfOneProcess {
+    pid_t process;
+    const OfOneProcess* of_parent;  // for leak checkers
+    DiskThreads threads{kDiskThreadsMax};
+  };
+  static std::atomic<OfOneProcess*> current = nullptr;
+  OfOneProcess* known = current;
+  if (known != nullptr && known->process == ::getpid()) return known->threads;
+  auto* const made = new OfOneProcess{::getpid(), known};
+  if (current.compare_exchange_strong(known, made)) return made->threads;
+  delete made;
+  return known->threads;
 }
 
 DiskThreads::~DiskThreads() {

@@ -348,7 +348,7 @@ absl::Status ReplaceFile(FileIo& io, const std::filesystem::path& path, absl::st
 }
 
 FileIo& SystemFileIo() {
-  static SystemIo io;
+  static FileIo& io = *new SystemIo;  // never destroyed: threads may use it while the process ends
   return io;
 }
 

@@ -5,6 +5,7 @@
 #include <malloc.h>
 #include <openssl/ssl.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -15,6 +16,11 @@
 
 namespace slipstream {
 namespace {
+
+// Child processes would inherit the sockets that libcurl opens itself.
+curl_socket_t OpenSocketForCurl(void* /*data*/, curlsocktype /*purpose*/, curl_sockaddr* address) {
+  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
 
 // libcurl copies headers and bodies, so its memory is overwritten when it is freed.
 void FreeWiped(void* memory) {
@@ -96,6 +102,7 @@ absl::Status CurlHandle::Prepare(const std::string& method, const std::string& u
   Set(CURLOPT_HTTPHEADER, headers_);
   Set(CURLOPT_USERAGENT, "slipstream/" SLIPSTREAM_VERSION);
   Set(CURLOPT_NOSIGNAL, 1L);
+  Set(CURLOPT_OPENSOCKETFUNCTION, OpenSocketForCurl);
   Set(CURLOPT_ERRORBUFFER, why_.data());
   const SystemCas cas = FindSystemCas();
   Set(CURLOPT_PROXY_CAINFO, cas.file);

@@ -1,6 +1,7 @@
 #include "session/security/tls_context.h"
 
 #include <absl/strings/str_cat.h>
+#include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/stat.h>
@@ -164,6 +165,10 @@ struct KeptContext {
   TlsContext context;
   std::vector<FileStamp> unusable;  // what the files were when a server reported them; empty: they were good
 };
+
+// OpenSSL would free its state at exit, under threads that still use it. Only its first user in a process can prevent
+// that, so this runs when the code is loaded.
+[[maybe_unused]] const int kOpenSslOutlivesExit = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
 void KeepKeysOutOfCoreFiles() {
   if (CRYPTO_secure_malloc_initialized() == 0) CRYPTO_secure_malloc_init(kSecureHeapBytes, kSecureHeapBlockMin);

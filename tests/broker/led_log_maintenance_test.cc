@@ -2,7 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <cerrno>
+
+#include "tests/support/batches.h"
+#include "tests/support/failing_io.h"
 #include "tests/support/failing_queue.h"
+#include "tests/support/log_configs.h"
 #include "tests/support/run.h"
 #include "tests/support/temp_dir.h"
 
@@ -44,6 +49,39 @@ TEST(LedLogMaintenanceTest, MaintenanceGoesOnWhileADeletedTopicIsRemoved) {
   may_remove.NotifyAll();
   RunUntil(io, [&] { return left() == 0; });
   run(maintenance.Stop());
+}
+
+TEST(LedLogMaintenanceTest, AFullDiskIsAnErrorOfItsPartition) {
+  TempDir dir;
+  asio::io_context io;
+  BlockingIoQueue queue;
+  FailingIo files;
+  absl::Status written;
+  files.before_write_at = [&written](const std::filesystem::path& path) {
+    return path.extension() == ".log" ? written : absl::OkStatus();
+  };
+  LogManagerConfig config;
+  config.log_dirs = {dir.path()};
+  config.log = KeepsAll();
+  const std::unique_ptr<LogManager> logs = *LogManager::Open(files, config);
+  PartitionLog& log = **logs->GetOrCreate({"t", 0}, Uuid{7, 7});
+  const std::unique_ptr<TopicCatalog> catalog = *TopicCatalog::Open(*logs, files, dir.path());
+  LedLogMaintenance maintenance(io, queue, *logs, *catalog, CompactionLimits(), [](const std::string&) {});
+  std::vector<FollowNotice> notices;
+  maintenance.ReportTo([&notices](const FollowNotice& notice) { notices.push_back(notice); });
+  for (const bool is_full : {true, true, false}) {
+    written = is_full ? ErrnoToStatus(ENOSPC, "write", dir.path()) : absl::OkStatus();
+    std::vector<std::byte> batch = MakeBatch({});
+    EXPECT_EQ(RunToEnd(log.AppendAsLeader(queue, batch, LeaderEpoch{0})).ok(), !is_full);
+    asio::co_spawn(io, maintenance.Maintain(nullptr), RethrowException{});
+    io.restart();
+    io.run();
+  }
+  ASSERT_EQ(notices.size(), 2U);
+  EXPECT_EQ(notices[0].severity, NoticeSeverity::kError);
+  EXPECT_EQ(notices[0].trouble, TroubleKind::kDiskFull);
+  EXPECT_EQ(notices[1].severity, NoticeSeverity::kInfo);
+  for (const FollowNotice& notice : notices) EXPECT_EQ(notice.partitions, std::vector{log.partition()});
 }
 
 }  // namespace

@@ -5,10 +5,14 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
+#include <atomic>
 #include <deque>
+#include <future>
 #include <memory>
 #include <set>
+#include <thread>
 
+#include "log/io/io_ring.h"
 #include "log/many_logs.h"
 #include "tests/session/producer/served_leader.h"
 #include "tests/support/batches.h"
@@ -71,6 +75,7 @@ class ReplicaManagerTest : public ::testing::Test {
     replicas.replica_lag_max = replica_lag_max_;
     replicas.leads_alone = [this](const std::string&) { return leads_alone_; };
     replicas.may_join_isr = [this](BrokerId broker) { return !refused_.contains(broker); };
+    replicas.queue = queue_.get();
     replicas_ =
         std::make_unique<ReplicaManager>(context_, replicas, *logs_, *catalog_, controller_, [](const std::string&) {});
   }
@@ -104,6 +109,7 @@ class ReplicaManagerTest : public ::testing::Test {
   TempDir dir_;
   FailingIo io_;
   asio::io_context context_;
+  std::unique_ptr<IoQueue> queue_;  // nullptr: the manager creates logs on its own thread
   FakeController controller_;
   std::map<BrokerId, int64_t> registration_epochs_;
   bool leads_alone_ = false;
@@ -258,6 +264,46 @@ TEST_F(ReplicaManagerTest, ManyPartitionsBeginALeaderEpochAtOnce) {
     const bool has_failed = logs_->log_dir({"t", partition}) == failing;
     EXPECT_EQ(errors[static_cast<size_t>(partition)], has_failed ? KafkaError::kKafkaStorageError : KafkaError::kNone);
     EXPECT_EQ(catalog_->FindPartition({"t", partition}) == nullptr, has_failed);
+  }
+}
+
+// The disk stands still for the new logs until an append to another one has ended.
+TEST_F(ReplicaManagerTest, AnAppendEndsBeforeNewLogsAreThere) {
+  Close();
+  queue_ = MakeIoQueue(context_);
+  Open();
+  Become({State(0, kOwnId, 0, 0)});
+  PartitionLog& old_log = *logs_->Find({"t", 0});
+  int32_t next = 1;
+  for (const size_t count : {size_t{1}, 2 * kManyLogs}) {
+    std::promise<void> go_on;
+    std::atomic<bool> stands_still = false;
+    io_.before_write = [&, own = std::this_thread::get_id(),
+                        released = go_on.get_future().share()](const std::filesystem::path& path) {
+      if (path.parent_path() == old_log.directory()) return absl::OkStatus();
+      stands_still = true;
+      EXPECT_NE(std::this_thread::get_id(), own) << path;
+      if (std::this_thread::get_id() != own) std::shared_future(released).wait();
+      return absl::OkStatus();
+    };
+    MetadataDelta delta;
+    while (delta.changed.size() < count) delta.changed.push_back(State(next++, kOwnId, 4, 4));
+    std::optional<DeltaResult> result;
+    asio::co_spawn(context_, replicas_->Apply(std::move(delta)),
+                   [&](const std::exception_ptr&, DeltaResult applied) { result = std::move(applied); });
+    RunUntil(context_, [&] { return stands_still.load(); });
+    std::vector<std::byte> batch = MakeBatch({});
+    bool is_appended = false;
+    asio::co_spawn(context_, old_log.AppendAsLeader(*queue_, batch, LeaderEpoch{0}),
+                   [&](const std::exception_ptr&, const absl::StatusOr<Offset>& at) { is_appended = at.ok(); });
+    RunUntil(context_, [&] { return is_appended; });
+    EXPECT_FALSE(result.has_value());
+    go_on.set_value();
+    RunUntil(context_, [&] { return result.has_value(); });
+    io_.before_write = nullptr;
+    EXPECT_THAT(result->changed, Each(KafkaError::kNone));
+    const std::filesystem::path epochs = logs_->Find({"t", next - 1})->directory() / "leader-epoch-checkpoint";
+    EXPECT_EQ(LeaderEpochCache::Load(SystemFileIo(), epochs)->latest_epoch(), LeaderEpoch{4});
   }
 }
 

@@ -17,8 +17,8 @@ static_assert(kHasLayout<slipstream_error, 1024> && kHasLayout<slipstream_partit
 static_assert(kHasLayout<slipstream_state, 820> && kHasLayout<slipstream_isr_change, 656>);
 static_assert(kHasLayout<slipstream_stored, 336> && kHasLayout<slipstream_counters, 152>);
 static_assert(kHasLayout<slipstream_replicas_options, 48> && kHasLayout<slipstream_follower_options, 72>);
-static_assert(kHasLayout<slipstream_append_request, 288> && kHasLayout<slipstream_marker_request, 296>);
-static_assert(kHasLayout<slipstream_read_request, 304> && kHasLayout<slipstream_offset_request, 280>);
+static_assert(kHasLayout<slipstream_append_request, 304> && kHasLayout<slipstream_marker_request, 296>);
+static_assert(kHasLayout<slipstream_read_request, 320> && kHasLayout<slipstream_offset_request, 296>);
 static_assert(kHasLayout<slipstream_listed_offset, 24> && kHasLayout<slipstream_record, 64>);
 static_assert(kHasLayout<slipstream_batch_producer, 24>);
 
@@ -81,6 +81,24 @@ void ForEachCallOf(slipstream_replicas* handle, const Visit& visit) {
   VISIT(0, slipstream_replicas_find_epoch_end, handle, &kOrders, 0, -1, &small, &large);
   VISIT(0, slipstream_replicas_delete_records, handle, &kOrders, 0);
   VISIT(0, slipstream_replicas_producers, handle, &kOrders, &producers);
+  VISIT(0, slipstream_replicas_remove, handle, &state);
+  VISIT(0, slipstream_replicas_begin_set_broker, handle, 0, 2, "127.0.0.1:1");
+  VISIT(0, slipstream_replicas_begin_set_own_epoch, handle, 0, 1);
+  VISIT(0, slipstream_replicas_begin_set_broker_epoch, handle, 0, 2, 1);
+  VISIT(0, slipstream_replicas_begin_become, handle, 0, &state, 1);
+  VISIT(0, slipstream_replicas_begin_stop, handle, 0, &kOrders);
+  VISIT(0, slipstream_replicas_begin_delete, handle, 0, &kOrders);
+  VISIT(0, slipstream_replicas_begin_remove, handle, 0, &state);
+  VISIT(1 << 3, slipstream_replicas_begin_configure, handle, 0, "orders", "");
+  VISIT(0, slipstream_replicas_begin_set_quotas, handle, 0, -1, -1);
+  VISIT(0, slipstream_replicas_begin_list, handle, 0);
+  VISIT(0, slipstream_replicas_begin_stored, handle, 0);
+  VISIT(0, slipstream_replicas_begin_counters, handle, 0);
+  VISIT(0, slipstream_replicas_begin_list_offset, handle, 0, &offsets);
+  VISIT(0, slipstream_replicas_begin_find_offset, handle, 0, &kOrders, 0);
+  VISIT(0, slipstream_replicas_begin_find_epoch_end, handle, 0, &kOrders, 0, -1);
+  VISIT(0, slipstream_replicas_begin_delete_records, handle, 0, &kOrders, 0);
+  VISIT(0, slipstream_replicas_begin_producers, handle, 0, &kOrders);
   VISIT(0, slipstream_replicas_close, handle);
 }
 
@@ -98,6 +116,10 @@ void ForEachCallOf(slipstream_follower* handle, const Visit& visit) {
   VISIT(0, slipstream_follower_read, handle, &kOrders, 0, 1, &batches);
   VISIT(0, slipstream_follower_progress, handle, &list);
   VISIT(0, slipstream_follower_describe_source, handle, &source);
+  VISIT(0, slipstream_follower_begin_wait_until_caught_up, handle, 0, 0);
+  VISIT(0, slipstream_follower_begin_read, handle, 0, &kOrders, 0, 1);
+  VISIT(0, slipstream_follower_begin_progress, handle, 0);
+  VISIT(0, slipstream_follower_begin_describe_source, handle, 0);
   VISIT(0, slipstream_follower_stop, handle);
   VISIT(0, slipstream_follower_close, handle);
 }
@@ -160,6 +182,7 @@ TEST(CArguments, FunctionsWithoutHandleRefuseNull) {
   VISIT(1 << 3, slipstream_controller_create, &state, alive, 1, &flag);
   VISIT(1 << 2, slipstream_controller_set_min_isr, &state, 1, &flag);
   VISIT(0, slipstream_controller_spread_replicas, alive, 1, 1, 1, &ids);
+  VISIT(0, slipstream_controller_spread_replicas_after, alive, 1, 1, 1, 0, &ids);
   VISIT(1 << 3 | 1 << 5, slipstream_controller_accept_isr, &state, &change, alive, nullptr, 1, &flag);
   VISIT(1 << 4, slipstream_controller_broker_died, &state, 1, alive, 1, &flag);
   VISIT(1 << 5, slipstream_controller_broker_started, &state, 1, true, alive, 1, &flag);

@@ -49,6 +49,8 @@ TEST(ControllerTest, OnlyTheBrokerWithTheCopyIsInSync) {
 TEST(ControllerTest, SpreadsReplicas) {
   EXPECT_THAT(SpreadReplicas({1, 2, 3}, 3, 2), ElementsAre(Ids{2, 3}, Ids{3, 1}, Ids{1, 2}));
   EXPECT_THAT(SpreadReplicas({1, 2}, 3, 3), IsEmpty());
+  for (const size_t placed : {0, 1, 2, 5})
+    EXPECT_THAT(SpreadReplicasAfter({1, 2, 3}, 1, 2, placed), ElementsAre(SpreadReplicas({1, 2, 3}, 6, 2)[placed]));
 }
 
 TEST(ControllerTest, AcceptsRefusesOrIgnoresAChangeOfTheIsr) {

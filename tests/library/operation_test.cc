@@ -81,6 +81,26 @@ TEST_F(EmbeddedOperationTest, TheFollowersQuotaHoldsANewReplicaBack) {
   ExpectThrottled(2, "follower", {.follower = 1000});
 }
 
+TEST_F(EmbeddedOperationTest, AMemberOfTheIsrCountsOnce) {
+  Open(1);
+  state_.isr = {1, 1};
+  EXPECT_EQ(broker(1).Become(state_).code, Code::kInvalidArgument);
+}
+
+// No read ever has `bytes_min`, because each batch gets a segment of its own.
+TEST_F(EmbeddedOperationTest, NoReadWaitsAtTheEndOfASegment) {
+  StartTwo();
+  for (const int32_t id : {1, 2})
+    EXPECT_THAT(broker(id).Configure("orders", {{"segment.bytes", "1048576"}}), Succeeds());
+  const Bytes batch = BatchOf(std::string(600'000, 'a'));
+  const Replicas::ReadRequest request{.bytes_min = 700'000, .wait = std::chrono::milliseconds::max()};
+  EXPECT_THAT(Append(1, batch), Succeeds());
+  std::future<ReadResult> waiting[] = {StartRead(1, request), StartRead(2, request)};
+  EXPECT_THAT(Append(1, batch), Succeeds());
+  for (std::future<ReadResult>& read : waiting) EXPECT_EQ(read.get().records.next_offset, 1);
+  for (const int32_t id : {1, 2}) EXPECT_EQ(Read(id, request).records.next_offset, 1);
+}
+
 TEST_F(EmbeddedOperationTest, QuotasMustLetSomethingThrough) {
   Open(1);
   EXPECT_THAT(broker(1).SetQuotas({.leader = 0}), FailsWith(Code::kInvalidArgument, KafkaError::kInvalidConfig));

@@ -1,6 +1,7 @@
 #include "tool/broker/broker_run.h"
 
 #include <boost/asio/co_spawn.hpp>
+#include <csignal>
 #include <exception>
 #include <limits>
 #include <utility>
@@ -64,6 +65,7 @@ absl::Status BrokerRun::OpenBroker() {
     SLIP_ASSIGN_OR_RETURN(cluster, task_->Prepare({io_, *queue_, broker_->logs(), broker_->catalog(), *member_}));
   }
   broker_->Join(*cluster);
+  std::signal(SIGPIPE, SIG_IGN);  // go on serving when nobody reads our output any more
   for (ServedListener& listener : settings_.listeners) {
     listener.server.listener = listener.name;
     listener.server.on_error = [](const absl::Status& status) { PrintTrouble(status.message()); };

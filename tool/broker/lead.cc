@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <memory>
 
 #include "broker/broker.h"
@@ -106,6 +107,7 @@ absl::Status Lead::OpenBroker() {
 }
 
 absl::Status Lead::Listen() {
+  std::signal(SIGPIPE, SIG_IGN);  // go on serving when nobody reads our output any more
   const std::shared_ptr<ConnectionTable> connections = MakeConnectionTable(options_.connections);
   for (const LeadListener& listener : options_.listeners) {
     ServerConfig server;

@@ -26,6 +26,10 @@ slipstream_code slipstream_controller_set_min_isr(slipstream_state* state, int32
 slipstream_code slipstream_controller_spread_replicas(const int32_t* brokers, size_t broker_count, int32_t partitions,
                                                       int32_t factor, slipstream_ids* replicas,
                                                       slipstream_error* error);
+// Goes on where other topics have ended. `placed`: how many partitions they have.
+slipstream_code slipstream_controller_spread_replicas_after(const int32_t* brokers, size_t broker_count,
+                                                            int32_t partitions, int32_t factor, size_t placed,
+                                                            slipstream_ids* replicas, slipstream_error* error);
 
 // `alive_epochs`: the newest broker epoch of each of `alive` (KIP-903); NULL: they are not compared.
 slipstream_code slipstream_controller_accept_isr(slipstream_state* state, const slipstream_isr_change* change,

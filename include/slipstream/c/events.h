@@ -102,7 +102,8 @@ enum {
   SLIPSTREAM_EVENT_ISR_CHANGE = 5,         // isr_change; repeated every second until a new state comes
   SLIPSTREAM_EVENT_TRANSACTION_CHECK = 6,  // check
   SLIPSTREAM_EVENT_READABLE = 7,           // partitions: their high watermark has advanced
-  SLIPSTREAM_EVENT_DELIVERY = 8            // delivery; it counts for buffer_bytes until the event is freed
+  SLIPSTREAM_EVENT_DELIVERY = 8,           // delivery; it counts for buffer_bytes until the event is freed
+  SLIPSTREAM_EVENT_DONE = 9                // tag, the result, and what slipstream/c/tagged.h names
 };
 typedef struct slipstream_event {
   uint32_t size;
@@ -120,6 +121,17 @@ typedef struct slipstream_event {
   const slipstream_isr_change* isr_change;
   const slipstream_transaction_check* check;
   const slipstream_delivery* delivery;
+  // Of SLIPSTREAM_EVENT_DONE; they are freed with the event. Older libraries have a `size` that ends before them.
+  const slipstream_error* results;
+  size_t result_count;
+  const slipstream_replica_list* replica_list;
+  const slipstream_stored_list* stored_list;
+  const slipstream_counters* counters;
+  const struct slipstream_listed_offset* listed;
+  const struct slipstream_producer_list* producer_list;
+  const slipstream_batches* batches;
+  const struct slipstream_progress_list* progress_list;
+  const struct slipstream_source* source;
 } slipstream_event;
 
 // Frees the events of one poll with one call.

@@ -23,7 +23,7 @@ typedef struct slipstream_replicas_options {
   int32_t leader_threads;  // 0: 1
   const char* cluster_id;
   const char* log_dirs;    // "/data/1,/data/2"
-  const char* listen;      // "IP:PORT" where followers fetch; port 0: any free one
+  const char* listen;      // "HOST:PORT" where followers fetch; port 0: any free one
   const char* properties;  // the text of a properties file: "min.insync.replicas=2\n"; or NULL
 } slipstream_replicas_options;
 
@@ -69,8 +69,12 @@ slipstream_code slipstream_replicas_become(slipstream_replicas* replicas, const 
 // Neither leads nor follows the partition any more, but keeps its log.
 slipstream_code slipstream_replicas_stop(slipstream_replicas* replicas, const slipstream_partition* partition,
                                          slipstream_error* error);
-// Stops, and deletes the log.
+// Stops, and deletes the log, whatever its topic id and epochs are.
 slipstream_code slipstream_replicas_delete(slipstream_replicas* replicas, const slipstream_partition* partition,
+                                           slipstream_error* error);
+// Deletes the replica as of `state`: the first without this broker, or the last of a deleted topic. The call may come
+// late or twice. From now on neither that state nor an older one gives this broker a role.
+slipstream_code slipstream_replicas_remove(slipstream_replicas* replicas, const slipstream_state* state,
                                            slipstream_error* error);
 
 // Replaces a topic's own settings, such as "retention.ms=3600000\n". They are not stored: set them before its states.

@@ -35,6 +35,7 @@ typedef struct slipstream_append_request {
   int32_t timeout_ms;  // 0: 30 seconds
   int32_t version;     // of the client's Produce request; 0: 11
   uint32_t reserved;
+  uint8_t topic_id[16];  // all 0: it is not checked
 } slipstream_append_request;
 // Appends one record batch, as a producer sends it. `transactional_id`: for a batch of a transaction; else NULL.
 slipstream_code slipstream_replicas_append(slipstream_replicas* replicas, const slipstream_append_request* request,
@@ -70,11 +71,12 @@ typedef struct slipstream_read_request {
   int32_t wait_ms;     // for bytes_min
   int32_t leader_epoch, last_fetched_epoch;
   uint32_t reserved;
+  uint8_t topic_id[16];  // all 0: it is not checked
 } slipstream_read_request;
 slipstream_code slipstream_replicas_read(slipstream_replicas* replicas, const slipstream_read_request* request,
                                          slipstream_error* error);
 
-// The other requests wait for their result, and need the leader.
+// The other requests wait for their result, and need the leader. slipstream/c/tagged.h has forms that do not wait.
 
 // ListOffsets.
 enum { SLIPSTREAM_LATEST = -1, SLIPSTREAM_EARLIEST = -2, SLIPSTREAM_MAX_TIMESTAMP = -3 };
@@ -85,6 +87,7 @@ typedef struct slipstream_offset_request {
   int64_t timestamp;  // one of the three above, or milliseconds since 1970
   int32_t leader_epoch;
   uint32_t reserved;
+  uint8_t topic_id[16];  // all 0: it is not checked
 } slipstream_offset_request;
 typedef struct slipstream_listed_offset {
   uint32_t size;  // the caller sets it
@@ -102,7 +105,7 @@ slipstream_code slipstream_replicas_find_epoch_end(slipstream_replicas* replicas
                                                    int32_t epoch, int32_t leader_epoch, int32_t* found_epoch,
                                                    int64_t* end_offset, slipstream_error* error);
 
-// DeleteRecords: deletes those below `offset`.
+// DeleteRecords: deletes those below `offset`; -1: below the high watermark.
 slipstream_code slipstream_replicas_delete_records(slipstream_replicas* replicas, const slipstream_partition* partition,
                                                    int64_t offset, slipstream_error* error);
 

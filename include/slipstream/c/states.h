@@ -45,6 +45,8 @@ typedef struct slipstream_replica {
   const slipstream_state* state;  // the last one given, with later changes of the ISR
   int64_t log_start, log_end, high_watermark;
   int64_t follower_ends[SLIPSTREAM_REPLICAS_MAX];  // on the leader, of each of state->replicas; -1: unknown
+  // Why it has failed, as in slipstream_notice; "": it has not. Older libraries have a `size` that ends before it.
+  const char* trouble;
 } slipstream_replica;
 typedef struct slipstream_replica_list {
   size_t count;

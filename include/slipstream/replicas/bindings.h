@@ -39,5 +39,28 @@ struct BoundFields<ReplicasStates::Stored> {
   static constexpr std::tuple kAll{&S::partition, &S::topic_id,       &S::leader_epoch, &S::log_start,
                                    &S::log_end,   &S::high_watermark, &S::bytes,        &S::log_dir};
 };
+template <>
+struct BoundFields<ReplicasStates::Replica> {
+  using S = ReplicasStates::Replica;
+  static constexpr std::tuple kAll{&S::role, &S::state, &S::log_start, &S::log_end, &S::high_watermark, &S::followers};
+};
+template <>
+struct BoundFields<ReplicasRequests::AppendRequest> {
+  using S = ReplicasRequests::AppendRequest;
+  static constexpr std::tuple kAll{&S::partition,        &S::batch,  &S::acks, &S::timeout, &S::leader_epoch, &S::flush,
+                                   &S::transactional_id, &S::version};
+};
+template <>
+struct BoundFields<ReplicasRequests::ReadRequest> {
+  using S = ReplicasRequests::ReadRequest;
+  static constexpr std::tuple kAll{&S::partition,   &S::offset,         &S::bytes_min,    &S::bytes_max,
+                                   &S::wait,        &S::read_committed, &S::leader_epoch, &S::last_fetched_epoch,
+                                   &S::leader_only, &S::as_region};
+};
+template <>
+struct BoundFields<ReplicasRequests::OffsetRequest> {
+  using S = ReplicasRequests::OffsetRequest;
+  static constexpr std::tuple kAll{&S::partition, &S::timestamp, &S::read_committed, &S::leader_epoch};
+};
 
 }  // namespace slipstream

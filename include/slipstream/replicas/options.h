@@ -38,7 +38,7 @@ struct ReplicasOptions : ReplicasRequests {
     int32_t broker_id = 0;                        // of this broker, unique in the cluster
     std::string cluster_id;                       // the same for all brokers of the cluster
     std::vector<std::filesystem::path> log_dirs;  // created when absent; new partitions are spread over them
-    std::string listen;                           // "IP:PORT" where followers fetch; port 0: any free one
+    std::string listen;                           // "HOST:PORT" where followers fetch; port 0: any free one
     // Settings by Kafka's names: {"min.insync.replicas", "2"}. docs/develop/embedding.md says which.
     std::map<std::string, std::string> properties;
     // Called with the changes of the ISR that are wanted now. When the controller has decided, pass its state to

@@ -3,7 +3,8 @@
 //
 // A `leader_epoch` in a request is the one that the caller takes for current (KIP-320); -1: it is not checked. If the
 // broker's is higher, the request fails with FENCED_LEADER_EPOCH (kStale); if lower, with UNKNOWN_LEADER_EPOCH
-// (kUnavailable).
+// (kUnavailable). A `topic_id` that is not all 0 must be the replica's: else INCONSISTENT_TOPIC_ID (kRefused). Requests
+// without one get that error while the last state has named another topic id than the replica's.
 #pragma once
 
 #include <chrono>
@@ -34,6 +35,7 @@ struct ReplicasRequests : ReplicasStates {
     bool flush = false;  // also wait for an fsync of the leader's log. For all replicas, set flush.messages=1 instead
     std::string transactional_id = {};  // needed for a batch of a transaction; empty: none
     int16_t version = 11;  // of the client's Produce request. It decides on error codes, and on TransactionCheck::add
+    TopicId topic_id = {};
   };
   struct Appended {
     int64_t offset = -1;           // of the first record; -1: nothing was appended
@@ -68,6 +70,7 @@ struct ReplicasRequests : ReplicasStates {
     int32_t last_fetched_epoch = -1;  // of the reader's last batch, see Fetched::diverging; -1: it is not checked
     bool leader_only = false;         // a follower returns kNotLeader, as Fetch below version 11 demands
     bool as_region = false;           // return Fetched::region, not a copy
+    TopicId topic_id = {};
   };
   // Bytes of a segment file, for sendfile or pread. They were just in the page cache. They may end with a part of a
   // batch, which Kafka's clients ignore. Only a truncation below the high watermark, after an unclean election, changes
@@ -108,6 +111,7 @@ struct ReplicasRequests : ReplicasStates {
     int64_t timestamp = kLatest;  // or milliseconds since 1970: finds the first record at or after it
     bool read_committed = false;  // the log ends at the last stable offset, not at the high watermark
     int32_t leader_epoch = -1;
+    TopicId topic_id = {};
   };
   struct ListedOffset {
     int64_t offset = -1, timestamp = -1;  // offset -1: there is no such record

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace slipstream {
@@ -79,6 +80,7 @@ struct ReplicasStates {
     int64_t high_watermark = 0;          // all in-sync replicas have the records below
     // On the leader: the log end of each follower, by broker id; -1: it has not fetched yet.
     std::map<int32_t, int64_t> followers = {};
+    std::string_view trouble = "";  // why it has failed, as in Event; "": it has not
   };
 
   // A partition in the log dirs.

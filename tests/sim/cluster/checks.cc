@@ -24,6 +24,7 @@ void Checks::Look(int32_t node, Process& process, SimulatedDisk& disk) {
     const TopicPartition name{kTopic, partition};
     PartitionLog* const log = process.logs().Find(name);
     if (log != nullptr && disk.crashed()) CopyOf(partition, node).end_at_crash = log->log_end_offset();
+    if (log == nullptr && !disk.crashed()) OnDeleted(partition, node);
     if (log == nullptr || disk.crashed() || !log->failure().ok()) continue;
     const HostedPartition* const hosted = process.catalog().FindPartition(name);
     std::optional<LeaderEpoch> leads_in;
@@ -84,6 +85,14 @@ void Checks::CheckIsr(int32_t partition) {
   }
 }
 
+void Checks::OnDeleted(int32_t partition, int32_t node) {
+  Copy& copy = CopyOf(partition, node);
+  if (!copy.is_assigned && copy.batches.empty()) return;  // it has had no log
+  trace_.Tell("node ", node, " has deleted ", kTopic, "-", partition);
+  copy = {.led_on_disk = copy.led_on_disk, .led_before_deletion = copy.led_on_disk};
+  CheckIsr(partition);
+}
+
 void Checks::Truncate(int32_t partition, int32_t node, Offset end) {
   Copy& copy = CopyOf(partition, node);
   trace_.Tell("node ", node, ": ", kTopic, "-", partition, " truncated from ", copy.end.value, " to ", end.value);
@@ -142,6 +151,10 @@ void Checks::BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch) {
   Truth& truth = truths_[static_cast<size_t>(partition)];
   Copy& copy = CopyOf(partition, node);
   copy.led = epoch;
+  copy.led_on_disk = std::max(copy.led_on_disk, epoch);
+  if (epoch <= copy.led_before_deletion)
+    Report("INV-13", partition, "node ", node, " leads in epoch ", epoch.value,
+           " with a log that it has deleted since");
   ++elections_;
   trace_.Tell("node ", node, " leads ", kTopic, "-", partition, " in epoch ", epoch.value, " from offset ",
               copy.end.value);
@@ -153,9 +166,10 @@ void Checks::BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch) {
   copy.below_high_watermark = 0;
   copy.outdated = false;  // what it has counts from now on
   if (common == truth.committed.size()) return;
-  const auto has_more = [&](const Copy& other) { return CommonWithCommitted(truth, other) > common; };
-  if (compared == truth.without_complete.end() || *compared >= epoch ||
-      std::ranges::any_of(copies_[static_cast<size_t>(partition)], has_more))
+  const auto has_more = [&](BrokerId other) {
+    return CommonWithCommitted(truth, CopyOf(partition, other.value)) > common;
+  };
+  if (compared == truth.without_complete.end() || *compared >= epoch || std::ranges::any_of(truth.replicas, has_more))
     return Report("INV-01", partition, "node ", node, " leads in epoch ", epoch.value, " and lacks the committed ",
                   truth.committed[common].ToString());
   trace_.Tell("excused: every replica has lost the newest records");
@@ -210,7 +224,9 @@ void Checks::OnStarted(int32_t node, Process& process, SimulatedDisk& disk, bool
     const Offset end_before = std::max(copy.end, copy.end_at_crash);
     const bool lost_before = copy.lost_power;
     copy = {.end_before_loss = lost_before ? std::max(copy.end_before_loss, end_before) : end_before,
-            .outdated = copy.outdated};
+            .outdated = copy.outdated,
+            .led_on_disk = copy.led_on_disk,
+            .led_before_deletion = copy.led_before_deletion};
     PartitionLog* const log = process.logs().Find({kTopic, partition});
     if (log != nullptr) ReadNew(partition, node, *log, /*leads=*/false);
     copy.lost_power = lost_before || (lost_power && copy.end < end_before);
@@ -249,6 +265,7 @@ void Checks::LookAtController(const ControllerContext& context) {
     trace_.Tell("controller: ", name.ToString(), ": ", leadership.ToString());
     if (leadership.isr.empty() && leadership.eligible.empty()) truth.without_complete.insert(leadership.leader_epoch);
     truth.now = leadership;
+    truth.replicas = context.assignments.at(name);
     CheckIsr(name.partition);
   }
 }

@@ -48,6 +48,10 @@ class Checks {
   // Returns true if each partition has all its committed batches on another node, and no log with other batches in
   // their place ends in a newer epoch. From the logs alone, no controller could tell which of the two was committed.
   bool OthersHaveAll(int32_t node) const;
+  // Returns the last epoch that the node has led with a log that it has deleted since; -1: none.
+  LeaderEpoch LedBeforeDeletion(int32_t partition, int32_t node) const {
+    return copies_[static_cast<size_t>(partition)][static_cast<size_t>(node)].led_before_deletion;
+  }
   // The controller has decided something.
   void LookAtController(const ControllerContext& context);
 
@@ -82,6 +86,7 @@ class Checks {
     Offset end_before_loss{0};
     Offset end_at_crash{0};  // its last write may have ended with the crash; those batches are read at the next start
     bool outdated = false;   // has committed records that are lost by an excuse, until it truncates them
+    LeaderEpoch led_on_disk = {}, led_before_deletion = {};  // as `led`, but in any process
   };
   struct Truth {  // about one partition
     std::vector<Batch> committed;
@@ -93,10 +98,12 @@ class Checks {
     std::vector<std::pair<Offset, uint32_t>> acknowledged;
     std::vector<std::pair<Offset, uint32_t>> durable;  // acknowledged with flush.messages=1, also after an excuse
     Leadership now;                                    // as the controller has it
+    std::vector<BrokerId> replicas;                    // likewise
     std::set<LeaderEpoch> without_complete;            // in which the controller knew of no complete replica
   };
 
   void Look(int32_t node, int32_t partition, PartitionLog& log, std::optional<LeaderEpoch> leads_in);
+  void OnDeleted(int32_t partition, int32_t node);
   void Truncate(int32_t partition, int32_t node, Offset end);
   void ReadNew(int32_t partition, int32_t node, PartitionLog& log, bool leads);
   void BeginToLead(int32_t partition, int32_t node, LeaderEpoch epoch);

@@ -19,6 +19,7 @@ void Faults::AfterStep(const Node& node) {
   LetLastMembersLoseDisks(controller->context());  // first: the next one notes the ISRs
   LetNewMembersTakeOver(controller->context());
   LetNewLeadersFail(controller->context());
+  if (options_.late_state_every.count() > 0) NoteStates(controller->context());
 }
 
 void Faults::Every(Ms mean, std::function<void(Node&)> act) {
@@ -80,6 +81,8 @@ void Faults::Begin() {
   Every(options_.slow_disk_every, [this](Node& node) { SlowDown(node); });
   Every(options_.empty_disk_every, [this](Node& node) { LoseDisk(node); });
   Every(options_.replace_every, [this](Node& node) { Replace(node); });
+  Every(options_.reassign_every, [this](const Node&) { Reassign(); });
+  Every(options_.late_state_every, [this](Node& node) { SendLateState(node); });
 }
 
 void Faults::SlowDown(Node& node) {
@@ -202,6 +205,48 @@ void Faults::MoveLeader(const TopicPartition& partition, BrokerId to) {
   ElectLeadersResponse elected;
   controller.Handle(elect, elected);
   trace_.Tell("node ", to.value, " is the preferred leader of ", partition.ToString());
+}
+
+// To at least two brokers: the only replica of a partition leads even after it has lost records.
+void Faults::Reassign() {
+  Process* const process = nodes_.front()->process.get();
+  if (process == nullptr || nodes_.front()->paused) return;
+  std::vector<BrokerId> replicas;
+  for (const auto count = static_cast<size_t>(random_.Between(2, options_.nodes - 1)); replicas.size() < count;) {
+    const BrokerId broker{random_.Pick(nodes_)->number};
+    if (std::ranges::find(replicas, broker) == replicas.end()) replicas.push_back(broker);
+  }
+  const auto partition = static_cast<int32_t>(random_.Below(static_cast<uint64_t>(options_.partitions)));
+  std::string names;
+  for (const BrokerId broker : replicas) absl::StrAppend(&names, " ", broker.value);
+  AlterPartitionReassignmentsRequest request;
+  request.topics.push_back({kTopic, {{partition, std::move(replicas)}}});
+  AlterPartitionReassignmentsResponse response;
+  process->controller()->Handle(request, response);
+  trace_.Tell(kTopic, "-", partition, " is to move to nodes", names);
+}
+
+void Faults::NoteStates(const ControllerContext& context) {
+  for (const auto& [partition, now] : context.leadership) {
+    std::vector<AssignedPartition>& states = states_[partition.partition];
+    if (!states.empty() && states.back().partition_epoch == now.partition_epoch) continue;
+    states.push_back({partition, context.topic_ids.at(kTopic), context.assignments.at(partition), now.isr, now.leader,
+                      now.leader_epoch, now.partition_epoch});
+  }
+}
+
+// Later states may be meant for an earlier process, which had records that this one has lost.
+void Faults::SendLateState(Node& node) {
+  const auto partition = static_cast<int32_t>(random_.Below(static_cast<uint64_t>(options_.partitions)));
+  const LeaderEpoch newest = checks_.LedBeforeDeletion(partition, node.number);
+  std::vector<const AssignedPartition*> late;
+  for (const AssignedPartition& state : states_[partition])
+    if (state.leader_epoch <= newest && state.HasReplica(BrokerId{node.number})) late.push_back(&state);
+  if (late.empty() || node.process == nullptr) return;
+  const AssignedPartition& state = *random_.Pick(late);
+  trace_.Tell("node ", node.number, " gets ", state.partition.ToString(), " of partition epoch ", state.partition_epoch,
+              " late");
+  node.process->TakeState(state);
 }
 
 // From one other node or client, or from all; sometimes one way only.

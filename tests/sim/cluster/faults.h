@@ -50,6 +50,9 @@ class Faults {
   void WatchProposals(const Node& leader);
   void HarmNewMembers(const Node& leader, const InSyncReplicas& replicas);
   void MoveLeader(const TopicPartition& partition, BrokerId to);
+  void Reassign();
+  void NoteStates(const ControllerContext& context);
+  void SendLateState(Node& node);
   void CutOff(Node& node);
   void Cut(int32_t node, int32_t other, bool out, bool in);
 
@@ -64,6 +67,7 @@ class Faults {
   std::map<TopicPartition, std::vector<BrokerId>> isrs_;  // as the controller had them last
   std::map<TopicPartition, BrokerId> leaders_;            // likewise
   std::map<int32_t, std::set<int32_t>> proposing_;        // by node: the partitions that wait for a decision on the ISR
+  std::map<int32_t, std::vector<AssignedPartition>> states_;  // by partition: all that the controller has had
   bool healed_ = false;
 };
 

@@ -79,6 +79,14 @@ ClusterOptions ClusterOptions::Draw(uint64_t seed) {
     o.empty_disk_every = o.replace_every = Ms(0);
     o.last_loses_disk = {0, 1};
   }
+  // A reassignment may delete the one copy that these faults rely on.
+  const bool needs_each_disk =
+      o.flushes_each || o.empty_disk_every > Ms(0) || o.replace_every > Ms(0) || o.last_loses_disk.part > 0;
+  if (!needs_each_disk && o.nodes > 2 && random.Chance({3, 4})) {
+    o.reassign_every = Ms(random.Between(200, 2000));
+    o.late_state_every = Ms(random.Between(50, 500));
+    o.repeated = {1, static_cast<uint32_t>(random.Between(1, 6))};
+  }
   o.request_timeout = std::max(o.request_timeout, o.fetch_wait_max + 4 * o.delay_max);  // or no fetch would succeed
   return o;
 }
@@ -97,10 +105,11 @@ std::string ClusterOptions::ToString() const {
       rack_at_proposal.part, "/", rack_at_proposal.of, " rack ", rack_fails_every.count(), " fail when elected ",
       fails_when_elected.part, "/", fails_when_elected.of, " all lose power ", all_lose_power.part, "/",
       all_lose_power.of, " empty disk ", empty_disk_every.count(), " last loses disk ", last_loses_disk.part, "/",
-      last_loses_disk.of, " replace ", replace_every.count(), " checkpoint ", checkpoint_every.count(),
-      ", away within ", away_max.count(), " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(),
-      " ms, power cuts ", power_cut.part, "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ",
-      fetch_wait_max.count(), " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);
+      last_loses_disk.of, " replace ", replace_every.count(), " reassign ", reassign_every.count(), " late state ",
+      late_state_every.count(), " checkpoint ", checkpoint_every.count(), ", away within ", away_max.count(),
+      " ms, paused within ", pause_max.count(), " ms, cut within ", cut_max.count(), " ms, power cuts ", power_cut.part,
+      "/", power_cut.of, ", faults last ", faults_last.count(), " ms, long poll ", fetch_wait_max.count(),
+      " ms, i/o within ", disk.io_delay_max.count(), " ms, segment bytes ", disk.segment_bytes);
 }
 
 }  // namespace slipstream::cluster

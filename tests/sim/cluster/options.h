@@ -48,6 +48,8 @@ struct ClusterOptions {
   Ms empty_disk_every{0};       // a broker comes back with an empty disk
   Ratio last_loses_disk{0, 1};  // likewise, when the ISR has shrunk to it
   Ms replace_every{0};          // a process is frozen, a new one with an empty disk takes its id, and it wakes up
+  Ms reassign_every{0};         // a partition gets other replicas, and those that leave delete their logs
+  Ms late_state_every{0};       // a broker gets a state from before such a deletion once more, also after a restart
   Ms faults_last{5000};
 
   Ms fetch_wait_max{500}, fetch_backoff{200}, checkpoint_every{1000};

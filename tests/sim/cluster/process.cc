@@ -61,6 +61,9 @@ absl::Status Process::Open(const std::string& log_dir) {
                              .session_timeout = world_.options.session_timeout,
                              .heartbeat_interval = world_.options.heartbeat_every};
   if (node_ != kController) member.controller = Endpoint{"node1", kController};
+  if (world_.options.reassign_every.count() > 0) {
+    SLIP_ASSIGN_OR_RETURN(member.fences, ReplicaFences::Open(broker_->logs()));
+  }
   member.client.network = &to_controller_;
   member.make_fetchers = [this](FetchEvents& events) {
     auto fetchers = std::make_unique<SimFetchers>(world_, node_, io_, disk_options_, events);
@@ -97,6 +100,19 @@ void Process::StopCleanly() {
 
 void Process::Serve(std::shared_ptr<PendingCall> call) {
   asio::co_spawn(io_, ServeCall(std::move(call)), RethrowException{});
+}
+
+void Process::TakeState(AssignedPartition state) {
+  asio::co_spawn(io_, ApplyState(std::move(state)), RethrowException{});
+}
+
+asio::awaitable<void> Process::ApplyState(AssignedPartition state) {
+  ReplicaManager* const replicas = member_->replicas();
+  if (over_ || is_stopping_ || replicas == nullptr) co_return;
+  MetadataDelta delta;
+  delta.controller_epoch = replicas->controller_epoch();
+  delta.changed.push_back(std::move(state));
+  (void)co_await replicas->Apply(std::move(delta));
 }
 
 asio::awaitable<void> Process::ServeCall(std::shared_ptr<PendingCall> call) {

@@ -36,6 +36,9 @@ class Process {
   // Has the call served, and responds, unless the process ends before.
   void Serve(std::shared_ptr<PendingCall> call);
 
+  // Takes a state as a program of <slipstream/replicas.h> may: no broker epoch says which process it was meant for.
+  void TakeState(AssignedPartition state);
+
   // Hands over what it leads and stops cleanly: ready_to_close() says when Close may follow.
   void StopCleanly();
   bool ready_to_close() const { return ready_to_close_; }
@@ -59,6 +62,7 @@ class Process {
           const sim::Options& disk_options);
   absl::Status Open(const std::string& log_dir);
   asio::awaitable<void> Run();
+  asio::awaitable<void> ApplyState(AssignedPartition state);
   asio::awaitable<void> ServeCall(std::shared_ptr<PendingCall> call);
 
   World& world_;

@@ -1,0 +1,177 @@
+// ReplicaManager: replicas that are stopped or deleted, and the fences that keep late states from bringing them back.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/replica_manager.h"
+
+namespace slipstream {
+
+const AssignedPartition* ReplicaManager::LastStateOf(const TopicPartition& partition) const {
+  if (const auto known = replicas_.find(partition); known != replicas_.end()) return &known->second.state;
+  const auto waiting = without_log_.find(partition);
+  return waiting == without_log_.end() ? nullptr : &waiting->second;
+}
+
+Uuid ReplicaManager::TopicIdOf(const TopicPartition& partition) const {
+  if (const AssignedPartition* const state = LastStateOf(partition)) return state->topic_id;
+  const PartitionLog* const log = logs_.Find(partition);
+  return log == nullptr ? Uuid{} : log->topic_id().value_or(Uuid{});
+}
+
+const ReplicaFence* ReplicaManager::FenceOf(const TopicPartition& partition, const Uuid& topic_id) const {
+  return config_.fences == nullptr ? nullptr : config_.fences->Find(partition, topic_id);
+}
+
+bool ReplicaManager::IsFencedOut(const AssignedPartition& state) const {
+  const ReplicaFence* const fence = FenceOf(state.partition, state.topic_id);
+  if (fence == nullptr) return false;
+  const Uuid own = TopicIdOf(state.partition);
+  const auto contest = contested_.find(state.partition);
+  const bool waits_for_name = contest != contested_.end() && contest->second == state.topic_id;
+  const bool is_of_earlier_topic = !own.IsZero() && own != state.topic_id && !waits_for_name;
+  const bool has_log = logs_.Find(state.partition) != nullptr && !undeleted_.contains(state.partition);
+  return (is_of_earlier_topic && config_.takes_all_states) || FencesOut(*fence, state, config_.broker, has_log);
+}
+
+KafkaError ReplicaManager::CheckTopicId(const TopicPartition& partition, const Uuid& topic_id) const {
+  if (topic_id.IsZero()) return contested_.contains(partition) ? KafkaError::kInconsistentTopicId : KafkaError::kNone;
+  const auto known = replicas_.find(partition);
+  const bool is_other = known != replicas_.end() && known->second.state.topic_id != topic_id;
+  return is_other ? KafkaError::kInconsistentTopicId : KafkaError::kNone;
+}
+
+bool ReplicaManager::IsStale(const StoppedReplica& stop) const {
+  if (stop.partition_epoch < 0) {
+    const auto known = replicas_.find(stop.partition);
+    return known != replicas_.end() && stop.leader_epoch >= LeaderEpoch{0} &&
+           stop.leader_epoch < known->second.state.leader_epoch;
+  }
+  const ReplicaFence* const fence = FenceOf(stop.partition, stop.topic_id);
+  if (fence != nullptr && stop.partition_epoch < fence->partition_epoch) return true;
+  if (const AssignedPartition* const state = LastStateOf(stop.partition))
+    return stop.leader_epoch < state->leader_epoch || stop.partition_epoch < state->partition_epoch;
+  const PartitionLog* const log = logs_.Find(stop.partition);
+  return log != nullptr && log->latest_epoch() > stop.leader_epoch;
+}
+
+void ReplicaManager::RaiseFence(const StoppedReplica& stop) {
+  const Uuid topic_id = stop.topic_id.IsZero() ? TopicIdOf(stop.partition) : stop.topic_id;
+  if (config_.fences == nullptr || topic_id.IsZero()) return;
+  const AssignedPartition* const state = LastStateOf(stop.partition);
+  if (state != nullptr && state->topic_id == topic_id)
+    config_.fences->Raise(stop.partition, topic_id, {state->leader_epoch, state->partition_epoch});
+  if (!stop.delete_records) return;
+  config_.fences->Raise(stop.partition, topic_id, {stop.leader_epoch, stop.partition_epoch, stop.partition_epoch >= 0});
+  const PartitionLog* const log = state == nullptr ? logs_.Find(stop.partition) : nullptr;
+  if (log != nullptr && log->topic_id() == topic_id)
+    config_.fences->Raise(stop.partition, topic_id, {log->latest_epoch().value_or(LeaderEpoch{})});
+}
+
+// Also after a restart a late removal must not take the replica that this broker has got back.
+void ReplicaManager::NoteComeback(const AssignedPartition& state) {
+  const ReplicaFence* const fence = FenceOf(state.partition, state.topic_id);
+  if (fence != nullptr && (fence->is_removed || !replicas_.contains(state.partition)))
+    config_.fences->Raise(state.partition, state.topic_id, {state.leader_epoch, state.partition_epoch});
+}
+
+bool ReplicaManager::EndRole(const AssignedPartition& state) {
+  const TopicPartition& partition = state.partition;
+  const bool has_replica = replicas_.contains(partition) || logs_.Find(partition) != nullptr;
+  if (has_replica || FenceOf(partition, state.topic_id) != nullptr)
+    config_.fences->Raise(partition, state.topic_id, {state.leader_epoch, state.partition_epoch, /*is_removed=*/true});
+  if (!has_replica) return false;
+  unusable_.erase(partition);
+  Replica& replica = replicas_[partition];
+  replica.state = state;
+  replica.is_stopped = true;
+  return true;
+}
+
+asio::awaitable<absl::Status> ReplicaManager::SaveFences(bool sync) {
+  absl::Status saved;
+  if (config_.fences != nullptr && config_.fences->NeedsSave(sync)) {
+    const std::function<absl::Status()> save = [this, sync] { return config_.fences->Save(sync); };
+    if (config_.queue == nullptr) saved = save();
+    if (config_.queue != nullptr) saved = co_await config_.queue->DoBlocking(save);
+  }
+  if (!std::exchange(has_unsaved_fences_, !saved.ok()) && !saved.ok())
+    notice_({.kind = NoticeKind::kLogDir,
+             .severity = NoticeSeverity::kError,
+             .text = absl::StrCat("the epochs of removed replicas cannot be stored: ", saved.message()),
+             .trouble = TroubleOf(saved)});
+  co_return saved;
+}
+
+asio::awaitable<std::vector<KafkaError>> ReplicaManager::Stop(std::vector<StoppedReplica> stopped) {
+  std::vector<KafkaError> errors(stopped.size());
+  std::vector<size_t> accepted;
+  std::vector<TopicPartition> used;
+  for (size_t i = 0; i < stopped.size(); ++i) {
+    const StoppedReplica& replica = stopped[i];
+    const Uuid own = TopicIdOf(replica.partition);
+    if (!replica.topic_id.IsZero() && !own.IsZero() && own != replica.topic_id) {
+      RaiseFence(replica);
+    } else if (IsStale(replica)) {
+      errors[i] = KafkaError::kFencedLeaderEpoch;
+    } else {
+      RaiseFence(replica);
+      without_log_.erase(replica.partition);
+      unusable_.erase(replica.partition);
+      accepted.push_back(i);
+      const auto known = replicas_.find(replica.partition);
+      if (known == replicas_.end()) continue;
+      known->second.is_stopped = true;
+      used.push_back(replica.partition);
+    }
+  }
+  co_await StopUsing(std::move(used));
+  for (const size_t i : accepted) {
+    if (logs_.IsOffline(stopped[i].partition)) {
+      errors[i] = KafkaError::kKafkaStorageError;
+    } else if (stopped[i].delete_records && stopped[i].keep_files) {
+      errors[i] = SetAside(stopped[i].partition);
+      co_await LetOthersRun();
+    } else if (stopped[i].delete_records) {
+      errors[i] = co_await Delete(stopped[i].partition);
+      co_await LetOthersRun();
+    }
+  }
+  co_return errors;
+}
+
+asio::awaitable<KafkaError> ReplicaManager::Delete(TopicPartition partition) {
+  replicas_.erase(partition);
+  absl::Status deleted;
+  if (config_.fences != nullptr) deleted = co_await SaveFences(/*sync=*/true);  // first: the log has its epochs too
+  const std::vector<TopicPartition> only = {partition};
+  const bool has_log = logs_.Find(partition) != nullptr;
+  if (has_log && deleted.ok()) deleted = co_await logs_.DeleteAll(only);
+  if (!has_log || deleted.ok()) {
+    undeleted_.erase(partition);
+    contested_.erase(partition);
+    co_return KafkaError::kNone;
+  }
+  if (undeleted_.insert(partition).second)
+    Report(partition, absl::StrCat(" cannot be deleted: ", deleted.message()), TroubleOf(deleted));
+  co_return KafkaError::kKafkaStorageError;
+}
+
+KafkaError ReplicaManager::SetAside(const TopicPartition& partition) {
+  replicas_.erase(partition);
+  if (logs_.Find(partition) == nullptr) return KafkaError::kNone;
+  const absl::StatusOr<std::filesystem::path> aside = logs_.SetAside(partition);
+  if (!aside.ok()) {
+    Report(partition, absl::StrCat(" cannot be set aside: ", aside.status().message()), TroubleOf(aside.status()));
+    return KafkaError::kKafkaStorageError;
+  }
+  notice_({.kind = NoticeKind::kPartition,
+           .severity = NoticeSeverity::kWarning,
+           .text = absl::StrCat(partition.ToString(), " does not belong to this broker any more: its log is kept in ",
+                                aside->native()),
+           .partitions = {partition}});
+  return KafkaError::kNone;
+}
+
+}  // namespace slipstream

@@ -1,0 +1,142 @@
+#include "broker/replicas/replica_fences.h"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <tuple>
+
+#include "log/crc32c.h"
+#include "log/status.h"
+
+namespace slipstream {
+namespace {
+
+constexpr size_t kOutdatedLinesMin = 1000;  // a file is written again once most of its lines are outdated, and so many
+
+struct FenceLine {
+  TopicPartition partition;
+  Uuid topic_id;
+  ReplicaFence fence;
+};
+
+// "orders 0 AQAAAAAAAAAAAAAAAAAAAA 3 7 removed 1459082212": with leader epoch and partition epoch, then the CRC.
+std::string FormatFenceLine(const FenceLine& line) {
+  const std::string text = absl::StrCat(line.partition.topic, " ", line.partition.partition, " ",
+                                        line.topic_id.ToString(), " ", line.fence.leader_epoch.value, " ",
+                                        line.fence.partition_epoch, line.fence.is_removed ? " removed" : " known");
+  return absl::StrCat(text, " ", Crc32c(std::as_bytes(std::span(text))), "\n");
+}
+
+std::optional<FenceLine> ParseFenceLine(absl::string_view text) {
+  const std::vector<absl::string_view> fields = absl::StrSplit(text, ' ');
+  if (fields.size() != 7) return std::nullopt;
+  FenceLine line;
+  line.partition.topic = std::string(fields[0]);
+  line.topic_id = Uuid::Parse(fields[2]).value_or(Uuid{});
+  line.fence.is_removed = fields[5] == "removed";
+  const bool has_numbers = absl::SimpleAtoi(fields[1], &line.partition.partition) &&
+                           absl::SimpleAtoi(fields[3], &line.fence.leader_epoch.value) &&
+                           absl::SimpleAtoi(fields[4], &line.fence.partition_epoch);
+  if (!has_numbers || FormatFenceLine(line) != absl::StrCat(text, "\n")) return std::nullopt;
+  return line;
+}
+
+absl::Status AppendFenceLines(FileIo& io, const std::filesystem::path& path, const std::string& lines, bool sync) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, io.Open(path, OpenMode::kReadWrite));
+  SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  if (!lines.empty()) SLIP_RETURN_IF_ERROR(file->WriteAt(std::as_bytes(std::span(lines)), FilePosition{size}));
+  return sync ? file->Sync() : absl::OkStatus();
+}
+
+}  // namespace
+
+bool FencesOut(const ReplicaFence& fence, const AssignedPartition& state, BrokerId self, bool has_log) {
+  if (state.leader_epoch < fence.leader_epoch || state.partition_epoch < fence.partition_epoch) return true;
+  if (!state.HasReplica(self)) return false;
+  if (fence.is_removed && state.partition_epoch == fence.partition_epoch) return true;
+  // Other replicas have the records that it has written in this leader epoch.
+  return !has_log && state.leader == self && state.leader_epoch == fence.leader_epoch && state.replicas.size() > 1;
+}
+
+absl::StatusOr<std::shared_ptr<ReplicaFences>> ReplicaFences::Open(LogManager& logs, size_t fences_max) {
+  auto fences = std::make_shared<ReplicaFences>(fences_max);
+  fences->logs_ = &logs;
+  for (const std::filesystem::path& log_dir : logs.online_directories()) {
+    const absl::Status read = fences->Read(fences->journals_.emplace_back(Journal{.log_dir = log_dir}));
+    const std::vector<std::filesystem::path> online = logs.online_directories();
+    const bool others_go_on = !online.empty() && std::ranges::find(online, log_dir) == online.end();
+    if (!read.ok() && !others_go_on) return read;
+  }
+  fences->saved_ = fences->changes_;  // the last process may not have synced them
+  return fences;
+}
+
+// The journal stays incomplete, so the first Save replaces the file: it may be torn, or lack what others have.
+absl::Status ReplicaFences::Read(Journal& journal) {
+  FileIo& io = logs_->io(journal.log_dir);
+  if (!io.Exists(journal.log_dir / kFile)) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const std::string content, ReadWholeFile(io, journal.log_dir / kFile, kLargeFileBytesMax));
+  for (const absl::string_view text : absl::StrSplit(content, '\n'))
+    if (const std::optional<FenceLine> line = ParseFenceLine(text)) Raise(line->partition, line->topic_id, line->fence);
+  return absl::OkStatus();
+}
+
+const ReplicaFence* ReplicaFences::Find(const TopicPartition& partition, const Uuid& topic_id) const {
+  if (fences_.empty()) return nullptr;
+  const auto found = fences_.find({partition, topic_id});
+  return found == fences_.end() ? nullptr : &found->second.fence;
+}
+
+void ReplicaFences::Raise(const TopicPartition& partition, const Uuid& topic_id, const ReplicaFence& fence) {
+  const auto [found, is_new] = fences_.try_emplace({partition, topic_id}, Entry{.fence = fence});
+  Entry& entry = found->second;
+  const bool is_newer =
+      std::tie(fence.partition_epoch, fence.is_removed) > std::tie(entry.fence.partition_epoch, entry.fence.is_removed);
+  ReplicaFence raised = is_newer ? fence : entry.fence;
+  raised.leader_epoch = std::max(fence.leader_epoch, entry.fence.leader_epoch);
+  if (!is_new && raised == entry.fence) return;
+  by_change_.erase(entry.change);
+  entry = {raised, ++changes_};
+  by_change_.emplace(entry.change, found->first);
+  if (fences_.size() > fences_max_) fences_.erase(by_change_.extract(by_change_.begin()).mapped());
+}
+
+bool ReplicaFences::NeedsSave(bool sync) const { return !journals_.empty() && (sync ? synced_ : saved_) < changes_; }
+
+absl::Status ReplicaFences::Save(bool sync) {
+  if (!NeedsSave(sync)) return absl::OkStatus();
+  absl::Status failed;
+  bool has_saved = false;
+  for (Journal& journal : journals_) {
+    const absl::Status written = Write(journal, sync);
+    journal.is_complete = written.ok();
+    has_saved |= written.ok();
+    failed.Update(written);
+  }
+  if (!has_saved) return failed;
+  saved_ = changes_;
+  if (sync) synced_ = changes_;
+  return absl::OkStatus();
+}
+
+absl::Status ReplicaFences::Write(Journal& journal, bool sync) {
+  const std::vector<std::filesystem::path> online = logs_->online_directories();
+  if (std::ranges::find(online, journal.log_dir) == online.end())
+    return absl::UnavailableError(absl::StrCat(journal.log_dir.native(), " is offline"));
+  const bool appends = journal.is_complete && journal.lines < 2 * fences_.size() + kOutdatedLinesMin;
+  if (!appends) journal.lines = 0;
+  std::string lines;
+  for (auto each = by_change_.upper_bound(appends ? saved_ : 0); each != by_change_.end(); ++each, ++journal.lines) {
+    const Key& key = each->second;
+    lines += FormatFenceLine({key.first, key.second, fences_.at(key).fence});
+  }
+  FileIo& io = logs_->io(journal.log_dir);
+  const std::filesystem::path path = journal.log_dir / kFile;
+  return appends ? AppendFenceLines(io, path, lines, sync) : ReplaceFile(io, path, lines);
+}
+
+}  // namespace slipstream

@@ -1,0 +1,127 @@
+// Replicas that leave a broker, and the states, removals and requests that come after that.
+#include <future>
+#include <vector>
+
+#include "tests/library/embedded_brokers.h"
+
+namespace slipstream {
+namespace {
+
+class EmbeddedRemovalTest : public EmbeddedBrokers {
+ protected:
+  // Broker 1 leads alone and has the record "a". Broker 2 is a replica, but never runs.
+  void LeadAlone(int32_t index = 0) {
+    state_ = {{"orders", index}, {1}, {1, 2}, {1}, 1, 3, 5};
+    Announce({1});
+    ASSERT_THAT(Append(1, BatchOf("a")), Succeeds());
+  }
+  Replicas::State MovedAway() const { return {state_.partition, state_.topic_id, {2}, {2}, 2, 4, 7}; }
+  Replicas::State CreatedAgain() const { return {state_.partition, {2}, {1}, {1}, 1, 0, 0}; }
+  std::future<ReadResult> StartWaitingRead() {
+    auto read = StartRead(1, {.offset = 1, .wait = std::chrono::milliseconds::max()});
+    EXPECT_TRUE(Eventually([&] { return broker(1).counters().waiting_reads == 1; }));
+    return read;
+  }
+  // The ways to lose a replica. The first one is no decision against its last state.
+  std::vector<std::function<Status()>> Endings() {
+    return {[this] { return broker(1).Stop(state_.partition); }, [this] { return broker(1).Delete(state_.partition); },
+            [this] { return broker(1).Remove(state_); }, [this] { return broker(1).Remove(MovedAway()); },
+            [this] { return broker(1).Become(MovedAway()); }};
+  }
+};
+
+TEST_F(EmbeddedRemovalTest, NoLateStateBringsAReplicaBack) {
+  Open(1);
+  int32_t index = 0;
+  for (const bool restarts : {false, true}) {
+    for (size_t ending = 0; ending < Endings().size(); ++ending) {
+      SCOPED_TRACE(testing::Message() << "ending " << ending << ", restart " << restarts);
+      LeadAlone(index++);
+      ASSERT_THAT(Endings()[ending](), Succeeds());
+      if (restarts) Open(1);
+      Replicas::State older = state_;
+      --older.partition_epoch;
+      EXPECT_EQ(broker(1).Become(older).code, Code::kStale);
+      EXPECT_FALSE(Append(1, BatchOf("late")).ok());
+      EXPECT_EQ(broker(1).Become(state_).code, ending == 0 ? Code::kOk : Code::kStale);
+      EXPECT_EQ(Append(1, BatchOf("late")).ok(), ending == 0);
+      EXPECT_THAT(broker(1).Become({state_.partition, {1}, {2, 1}, {2}, 2, 4, 8}), Succeeds());
+    }
+  }
+}
+
+TEST_F(EmbeddedRemovalTest, EachEndingEndsAReadThatWaits) {
+  Open(1);
+  for (int32_t ending = 0; ending < std::ssize(Endings()); ++ending) {
+    LeadAlone(ending);
+    auto read = StartWaitingRead();
+    ASSERT_THAT(Endings()[ending](), Succeeds());
+    EXPECT_THAT(read.get().code, testing::AnyOf(Code::kNotLeader, Code::kNotFound)) << ending;
+  }
+}
+
+TEST_F(EmbeddedRemovalTest, ALateRemovalLeavesANewerReplicaAlone) {
+  Open(1);
+  LeadAlone();
+  const Replicas::State removal = MovedAway();
+  for (int times = 0; times < 2; ++times) EXPECT_THAT(broker(1).Remove(removal), Succeeds());
+  EXPECT_TRUE(broker(1).stored().empty());
+  EXPECT_THAT(broker(1).Become({state_.partition, {1}, {2, 1}, {2}, 2, 4, 8}), Succeeds());
+  EXPECT_EQ(broker(1).Remove(removal).code, Code::kStale);
+  Open(1);
+  EXPECT_EQ(broker(1).Remove(removal).code, Code::kStale);
+  EXPECT_EQ(broker(1).stored().size(), 1);
+}
+
+TEST_F(EmbeddedRemovalTest, ARemovalMayOvertakeTheFirstState) {
+  Open(1);
+  EXPECT_THAT(broker(1).Remove(state_), Succeeds());
+  Open(1);
+  EXPECT_EQ(broker(1).Become(state_).code, Code::kStale);
+}
+
+TEST_F(EmbeddedRemovalTest, ADeletedTopicIsNotMistakenForItsSuccessor) {
+  Open(1);
+  LeadAlone();
+  const auto is_other_topic = FailsWith(Code::kRefused, KafkaError::kInconsistentTopicId);
+  EXPECT_THAT(Read(1, {.topic_id = {2}}), is_other_topic);
+  EXPECT_THAT(Append(1, BatchOf("b"), {.topic_id = {2}}), is_other_topic);
+  Replicas::ListedOffset listed;
+  EXPECT_THAT(broker(1).ListOffset({.partition = state_.partition, .topic_id = {2}}, listed), is_other_topic);
+
+  EXPECT_THAT(broker(1).Become(CreatedAgain()), is_other_topic);
+  int64_t offset = -1;
+  EXPECT_THAT(Read(1), is_other_topic);
+  EXPECT_THAT(Append(1, BatchOf("b")), is_other_topic);
+  EXPECT_THAT(broker(1).FindOffset(state_.partition, 0, offset), is_other_topic);
+  EXPECT_EQ(ValuesOf(Read(1, {.topic_id = {1}}).records.batches), "a");
+
+  EXPECT_THAT(broker(1).Remove(state_), Succeeds());
+  EXPECT_THAT(broker(1).Become(CreatedAgain()), Succeeds());
+  EXPECT_THAT(broker(1).Remove(state_), Succeeds());
+  ++state_.partition_epoch;
+  EXPECT_EQ(broker(1).Become(state_).code, Code::kStale);
+  EXPECT_THAT(Append(1, BatchOf("c")), Succeeds());
+  EXPECT_EQ(ValuesOf(Read(1).records.batches), "c");
+}
+
+TEST_F(EmbeddedRemovalTest, AReplicaWithoutARoleResetsNoConsumer) {
+  Open(1);
+  LeadAlone();
+  const auto is_elsewhere = FailsWith(Code::kNotLeader, KafkaError::kNotLeaderOrFollower);
+  EXPECT_THAT(broker(1).Stop(state_.partition), Succeeds());
+  EXPECT_THAT(Read(1, {.offset = 2}), is_elsewhere);
+  EXPECT_THAT(Read(1, {.leader_epoch = 3}), is_elsewhere);
+  EXPECT_THAT(Read(1, {.topic_id = {1}}), is_elsewhere);
+  Open(1);
+  EXPECT_THAT(Read(1, {.offset = 2}), is_elsewhere);
+  EXPECT_EQ(ValuesOf(Read(1).records.batches), "a");
+  EXPECT_THAT(broker(1).Become(MovedAway()), Succeeds());
+  EXPECT_THAT(Read(1), is_elsewhere);
+  int64_t offset = -1;
+  EXPECT_THAT(broker(1).FindOffset(state_.partition, 0, offset), is_elsewhere);
+  EXPECT_EQ(broker(1).stored().size(), 1);
+}
+
+}  // namespace
+}  // namespace slipstream
