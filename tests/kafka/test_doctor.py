@@ -1,5 +1,6 @@
 """What `slipstream doctor` says about topics that a user may not read, with a real broker and its ACLs."""
 
+import json
 import re
 import shlex
 
@@ -47,6 +48,15 @@ class DoctorTest(KafkaTestCase):
         found = self.examine(EXIT_RUNTIME, "free", "hidden")
         self.assertRegex(found, "(?m)^failed   describe: this client may not describe hidden: allow it with kafka-acls")
         self.assertRegex(found, "(?m)^ok       read: allowed")
+
+    def test_the_list_has_topics_and_groups_with_their_sizes(self):
+        self.driver.commit_offset("free", "billing", 4)
+        lines = self.check(EXIT_DONE, "doctor", "--list", "-b", self.cluster.bootstrap, "-t", "free", "--format", "json").stdout.splitlines()
+        size = sum(log.stat().st_size for log in self.cluster.log_dir(1).glob("free-0/*.log"))
+        self.assertEqual(list(map(json.loads, lines)), [{"type": "topic", "topic": "free", "partitions": 1, "offsets": 10, "bytes": size},
+                                                        {"type": "group", "group": "billing", "partitions": 1, "lag": 6}])
+        self.assertRegex(self.check(EXIT_DONE, "doctor", "-L", "-b", self.cluster.bootstrap).stdout,
+                         r"(?s)topic +1 +10 [^\n]* free\n.* named\n.*group +1 +6 +billing\n")
 
     def lead(self, name, *flags):
         return self.start("lead", "--log-dir", self.work / name, "--listen", "127.0.0.1:0", *flags).wait_for_output(r"listening on (\S+)")[1]
