@@ -67,6 +67,12 @@ jobs:
           done
           docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           build_image --platform linux/amd64,linux/arm64 --push -t "ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+      - name: Pack the chart with this image as its default, and push it
+        run: |
+          sed -i "s|^  repository: \"\"|  repository: ghcr.io/${GITHUB_REPOSITORY,,}|" packaging/helm/slipstream/values.yaml
+          helm package packaging/helm/slipstream --destination build/dist
+          (cd build/dist && sha256sum slipstream-*.tgz >> SHA256SUMS)
+          helm push build/dist/slipstream-*.tgz "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
       - name: Publish the files, with this version's part of the changelog
         run: |
           awk -v version="${GITHUB_REF_NAME#v}" '/^## / { wanted = $2 == version; next } wanted' CHANGELOG.md |

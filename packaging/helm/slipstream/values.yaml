@@ -4,9 +4,16 @@
 # restore: a Job that writes a restore point from a store to target.
 command: mirror
 
+nameOverride: ""  # objects are named RELEASE-NAME; default: an alias under a parent chart, or else only the release's name
+fullnameOverride: ""
+commonLabels: {}
+commonAnnotations: {}
+
 image:
+  registry: ""
   repository: ""  # a release's image, or one built from packaging/Dockerfile
   tag: ""  # default: the chart's appVersion
+  digest: ""  # replaces the tag
   pullPolicy: IfNotPresent
   pullSecrets: []  # names
 
@@ -16,7 +23,9 @@ source:
   tls:
     enabled: false
     caSecret: {}  # {name, key}; without it the image's CAs are trusted
+    caSecrets: []  # or several; without a key, all *.crt and *.pem of that Secret
     certificateSecret: {}  # {name, certificate, key}, if the brokers ask for a certificate
+    keystoreSecret: {}  # or {name, key, passwordKey} of a PKCS12 or JKS keystore
   sasl:
     mechanism: ""  # PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI or AWS_MSK_IAM
     username: ""
@@ -30,7 +39,9 @@ target:  # the fields are those of source
   tls:
     enabled: false
     caSecret: {}
+    caSecrets: []
     certificateSecret: {}
+    keystoreSecret: {}
   sasl:
     mechanism: ""
     username: ""
@@ -39,12 +50,15 @@ target:  # the fields are those of source
   secretSettings: {}
 
 # Names or regular expressions. An empty list is the command's default: all topics and groups. follow needs topics.
-# A mirror leaves out what MirrorMaker 2 does, such as the groups connect-.*, and its log says so for a name that stands here.
+# For a mirror see mirror.defaults.
 topics: []
 excludeTopics: []
 groups: []  # mirror, backup and restore
 
 mirror:
+  # slipstream: copy what `slipstream mirror --topic ... --group ...` would. Topics keep their names, and aliases have no effect.
+  # mirrormaker: as MirrorMaker 2, also copy ACLs, put the source's alias in front of names, and leave out such as connect-.* and *.replica.
+  defaults: mirrormaker
   replicas: 1  # they share the partitions
   keepTopicNames: false
   syncGroupOffsets: true
@@ -59,6 +73,9 @@ store:  # backup and restore
 
 backup:
   keep: ""  # such as 30d; without it nothing is deleted
+  check:  # a CronJob that runs `restore --check`
+    schedule: ""  # such as "0 3 1 * *"
+    extraArgs: []  # such as --max-age=2h
 
 restore:
   at: ""  # such as 2026-12-22T14:29Z; default: the newest restore point
@@ -72,7 +89,9 @@ volume:
 
 settings: {}  # further lines of the command's file, such as throttle: 50MB/s; they win over the values above. restore: only s3.*
 extraArgs: []
+logFormat: text  # or json
 env: []
+envFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 
@@ -94,7 +113,8 @@ monitoring:
   labels: {}  # of these three, for Prometheus' selectors
 
 serviceAccount:
-  name: ""  # an existing one; default: the release gets its own
+  create: null  # default: true, unless it has a name and no annotations; an account that exists already is left alone
+  name: ""  # default: that of the other objects
   annotations: {}
 
 podAnnotations: {}
@@ -110,3 +130,33 @@ podSecurityContext:  # on OpenShift set the three ids to null
 nodeSelector: {}
 tolerations: []
 affinity: {}
+securityContext:  # of the container
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+topologySpreadConstraints: []
+priorityClassName: ""
+schedulerName: ""
+runtimeClassName: ""
+hostAliases: []
+dnsPolicy: ""
+dnsConfig: {}
+initContainers: []
+sidecars: []
+terminationGracePeriodSeconds: 300  # follow syncs its logs, and backup uploads its last records
+
+startupProbe:  # only follow: after a power cut a large partition may take minutes to load, and nothing responds meanwhile
+  enabled: true
+  periodSeconds: 5
+  timeoutSeconds: 5
+  failureThreshold: 2147483647
+livenessProbe:
+  enabled: true
+  periodSeconds: 20
+  timeoutSeconds: 10
+  failureThreshold: 6
+readinessProbe:
+  enabled: true
+  periodSeconds: 5
+  timeoutSeconds: 5

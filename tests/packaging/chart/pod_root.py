@@ -27,9 +27,12 @@ exec "$@"
 def files_of(volume: dict[str, Any], kubernetes: ControlPlane) -> dict[str, bytes]:
     if "configMap" in volume:
         return {name: text.encode() for name, text in kubernetes.get("configmap", volume["configMap"]["name"])["data"].items()}
-    secrets = [source["secret"] for source in volume["projected"]["sources"]]
-    return {item["path"]: base64.b64decode(kubernetes.get("secret", secret["name"])["data"][item["key"]])
-            for secret in secrets for item in secret["items"]}
+    files = {}
+    for source in volume["projected"]["sources"]:
+        data = kubernetes.get("secret", source["secret"]["name"])["data"]
+        for item in source["secret"].get("items", [{"key": key, "path": key} for key in data]):
+            files[item["path"]] = base64.b64decode(data[item["key"]])
+    return files
 
 
 def write_volumes(root: pathlib.Path, pod: dict[str, Any], kubernetes: ControlPlane) -> None:

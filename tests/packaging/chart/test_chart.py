@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import shutil
 import sys
 import textwrap
 import urllib.request
@@ -19,6 +20,8 @@ from program_runs import EXIT_DONE, make_certificates, wait_until  # noqa: E402
 
 CHART = TESTS.parent / "packaging" / "helm" / "slipstream"
 GUIDE = TESTS.parent / "docs" / "guides" / "run-in-kubernetes.md"
+LEAST = {"image": {"repository": "r"}, "source": {"bootstrapServers": "a:1"}, "target": {"bootstrapServers": "b:1"}}
+KINDS = ("deployment", "configmap", "service", "serviceaccount")
 
 
 class ChartTest(KafkaTestCase):
@@ -96,17 +99,100 @@ class ChartTest(KafkaTestCase):
         store = {"location": "s3://backups/east", "endpoint": s3.endpoint, "region": s3_server.REGION,
                  "credentialsSecret": {"name": "keys", "key": "aws"}, "keySecret": {"name": "keys", "key": "backup"}}
         [pod] = self.install("backup", command="backup", source={"bootstrapServers": self.cluster.bootstrap}, store=store,
-                             backup={"keep": "30d"}, settings={"interval.ms": 1000})
+                             backup={"keep": "30d", "check": {"schedule": "0 3 29 2 *", "extraArgs": ["--max-age=2h"]}},
+                             settings={"interval.ms": 1000})
         backup = self.run_pod(pod)
         self.expect_probes(backup, pod, 200, 200)
         self.wait_while_running(backup, lambda: self.status(self.address_of(pod)).get("newest_moment"), "a restore point", 0.5)
         self.assertEqual(backup.terminate(), EXIT_DONE, backup)
+        self.kubernetes.call("kubectl", "create", "job", "monthly", "--from=cronjob/backup-check")
+        [check] = [each for each in self.pods_of("backup", 2) if each["metadata"]["name"].startswith("monthly")]
+        self.assertEqual(check["spec"]["serviceAccountName"], pod["spec"]["serviceAccountName"])
+        self.assertFalse(self.kubernetes.get("service", "backup")["spec"]["selector"].items() <= check["metadata"]["labels"].items())
+        checking = self.run_pod(check)
+        self.assertEqual(checking.wait(), EXIT_DONE, checking)
         self.assertIn("key_check", (s3.data / "backups" / "east" / "backup.json").read_text())
         [pod] = self.install("restore", command="restore", target={"bootstrapServers": self.target.bootstrap}, store=store, topics=["orders"],
                              extraArgs=["--topic-prefix=restored."])
         restore = self.run_pod(pod)
         self.assertEqual(restore.wait(), EXIT_DONE, restore)
         self.assertEqual(self.target.driver.end_offsets("restored.orders"), self.driver.end_offsets("orders"))
+
+    def test_with_its_own_defaults_a_mirror_copies_what_the_flags_would(self):
+        address = f"127.0.0.1:{free_port_range(1)}"
+        topics = ["db.replica", "target.audience"]  # MirrorMaker's defaults leave out both
+        source = self.start("lead", "--log-dir", self.work / "plain", "--listen", address, *(f"--generate={each}:1:10kB" for each in topics))
+        self.addCleanup(source.kill)
+        [pod] = self.install("flags", source={"bootstrapServers": address}, target={"bootstrapServers": self.target.bootstrap}, topics=[".*"],
+                             mirror={"defaults": "slipstream"}, settings={"topic.prefix": "east."}, logFormat="json")
+        run = self.run_pod(pod)
+        self.expect_probes(run, pod, 200, 200)
+        self.wait_while_running(run, lambda: self.status(self.address_of(pod))["caught_up"] == 2, "both topics", 0.5)
+        for topic in topics:
+            self.check(EXIT_DONE, "verify", f"kafka://{address}/{topic}", f"kafka://{self.target.bootstrap}/east.{topic}", "--records")
+        self.assertNotIn("has no effect", "".join(json.loads(line)["text"] for line in run.stderr.splitlines()))
+
+    def test_a_keystore_and_several_cas(self):
+        address, keys = f"127.0.0.1:{free_port_range(1)}", make_certificates(self.work / "store-keys")
+        (keys / "lead").write_text(f"ssl.keystore.location={keys}/server.p12\nssl.keystore.password=canary-key-password\n"
+                                   f"ssl.client.auth=required\nssl.truststore.location={keys}/ca.pem\n")
+        source = self.start("lead", "--log-dir", self.work / "tls", "--listen", f"SSL://{address}", "--config", keys / "lead", "--generate=t:1:10kB")
+        self.addCleanup(source.kill)
+        other = (make_certificates(self.work / "other-keys") / "ca.pem").read_text()
+        self.store_secret("other-ca", pem=other)
+        self.store_secret("renewed-ca", **{"ca.crt": other, "ca-2026.crt": (keys / "ca.pem").read_text(), "ca.password": "unused"})
+        self.kubernetes.call("kubectl", "create", "secret", "generic", "keystore", f"--from-file=user.p12={keys}/server.p12",
+                             "--from-literal=user.password=canary-key-password")
+        tls = {"caSecrets": [{"name": "other-ca", "key": "pem"}, {"name": "renewed-ca"}],
+               "keystoreSecret": {"name": "keystore", "key": "user.p12", "passwordKey": "user.password"}}
+        [pod] = self.install("keystore", command="follow", source={"bootstrapServers": address, "tls": tls}, topics=["t"])
+        self.expect_probes(self.run_pod(pod), pod, 200, 200)
+
+    def test_the_usual_values_reach_the_pod(self):
+        of_pod = {"schedulerName": "other", "hostAliases": [{"ip": "192.0.2.1", "hostnames": ["east"]}], "terminationGracePeriodSeconds": 7,
+                  "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "ScheduleAnyway"}]}
+        env_from = [{"secretRef": {"name": "more"}}]
+        jaas = {"source": "software.amazon.msk.auth.iam.IAMLoginModule required;",
+                "target": 'a.PlainLoginModule required username="u" password="${env:PASSWORD}";'}
+        clusters = {side: {"bootstrapServers": "127.0.0.1:1", "settings": {"sasl.jaas.config": line}} for side, line in jaas.items()}
+        [pod] = self.install("usual", **clusters, **of_pod, fullnameOverride="copier", commonLabels={"team": "data"}, envFrom=env_from,
+                             image={"registry": "registry.example", "repository": "slipstream", "digest": "sha256:" + 64 * "0"},
+                             livenessProbe={"enabled": False}, readinessProbe={"periodSeconds": 9}, extraArgs=["--log-format=json"])
+        self.assertEqual({name: pod["spec"][name] for name in of_pod}, of_pod)
+        [container] = pod["spec"]["containers"]
+        self.assertEqual((container["image"], container["envFrom"]), ("registry.example/slipstream@sha256:" + 64 * "0", env_from))
+        self.assertEqual((container.get("livenessProbe"), container["readinessProbe"]["periodSeconds"]), (None, 9))
+        self.assertEqual([each for each in container["args"] if "log-format" in each], ["--log-format=json"])
+        self.assertEqual(self.names_of("team=data"), dict.fromkeys(KINDS, ["copier"]))
+
+    def names_of(self, selector):
+        return {kind: sorted(each["metadata"]["name"] for each in self.kubernetes.get(kind, f"--selector={selector}")["items"]) for kind in KINDS}
+
+    def test_the_chart_can_be_there_twice_under_one_parent(self):
+        parent = self.work / "parent"
+        shutil.copytree(CHART, parent / "charts" / "slipstream")
+        dependencies = [{"name": "slipstream", "version": "*", "alias": each, "condition": f"{each}.enabled"} for each in ("east", "west")]
+        (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "standby", "version": "1.0.0", "dependencies": dependencies}))
+        both = {"east": LEAST | {"enabled": True}, "west": LEAST | {"enabled": True}}
+        # The first release has the names that an alias got from chart 0.1.0.
+        earlier = {"east": LEAST | {"nameOverride": "slipstream"}, "west": {"enabled": False}}
+        for release, steps, names in (("new", [both], ["new-east", "new-west"]), ("old", [earlier, both], ["old", "old-west"])):
+            for values in steps:
+                self.kubernetes.call("helm", "upgrade", "--install", release, parent, "--values=-", text=json.dumps(values))
+            self.assertEqual(self.names_of(f"app.kubernetes.io/instance={release}"), dict.fromkeys(KINDS, names))
+            selectors = [self.kubernetes.get("service", name)["spec"]["selector"] for name in names]
+            self.assertNotEqual(*selectors)
+
+    def test_a_named_account_gets_its_role_unless_it_is_somebody_elses(self):
+        self.kubernetes.call("kubectl", "create", "serviceaccount", "theirs")
+        role = {"eks.amazonaws.com/role-arn": "copier"}
+        for account, is_created in ("ours", True), ("theirs", False):
+            for _ in range(2):
+                notes = self.kubernetes.call("helm", "upgrade", "--install", f"with-{account}", CHART, "--values=-",
+                                             text=json.dumps(LEAST | {"serviceAccount": {"name": account, "annotations": role}})).stdout
+                annotations = self.kubernetes.get("serviceaccount", account)["metadata"].get("annotations", {})
+                self.assertEqual((role.items() <= annotations.items(), "WARNING" in notes), (is_created, not is_created))
+            self.assertEqual(self.pods_of(f"with-{account}", 1)[0]["spec"]["serviceAccountName"], account)
 
     def test_follow_copies_to_its_claim(self):
         [pod] = self.install("follow", command="follow", source={"bootstrapServers": self.cluster.bootstrap}, topics=["orders"])
@@ -154,14 +240,15 @@ class ChartTest(KafkaTestCase):
         secrets = [name for name, run in runs.items() if run.wait() != EXIT_DONE and "can read a command line" in run.stderr]
         self.assertIn("sasl.password", secrets)
         keytab = {"extraVolumes": [{"name": "k", "secret": {"secretName": "k"}}], "extraVolumeMounts": [{"name": "k", "mountPath": "/keytab"}]}
-        whole = {"image": {"repository": "r"}, "source": {"bootstrapServers": "a:1"}, "target": {"bootstrapServers": "b:1"}}
         for mistake, words in (({"topic": ["a"]}, "'topic' not allowed"), ({"target": {}}, "target.bootstrapServers is missing"),
                                *(({"settings": {f"source.{name}": "x"}}, "would be readable in a ConfigMap") for name in secrets),
+                               ({"settings": {"sasl.jaas.config": 'a.PlainLoginModule required password="x";'}}, "would be readable"),
+                               ({"mirror": {"defaults": "slipstream"}}, "topics is missing"),
                                ({"command": "restore", "store": {"location": "s3://b/p"}, "settings": {"topics": "a"}}, "no effect on restore"),
                                ({"command": "backup", "store": {"location": "bucket/east"}}, "with volume.existingClaim"),
                                ({"command": "backup", "store": {"location": "/database"}, "volume": {"existingClaim": "c"}}, "below /data"),
                                ({"command": "backup", "store": {"location": "/data/backup"}, **keytab}, "with volume.existingClaim")):
-            self.assertIn(words, self.helm_install("wrong", json.dumps(whole | mistake), check=False).stderr)
+            self.assertIn(words, self.helm_install("wrong", json.dumps(LEAST | mistake), check=False).stderr)
 
     def test_the_settings_of_a_strimzi_connector_have_an_effect(self):
         [pod] = self.install("strimzi", source={"bootstrapServers": "127.0.0.1:1"}, target={"bootstrapServers": "127.0.0.1:2"},
@@ -170,6 +257,11 @@ class ChartTest(KafkaTestCase):
         shown = self.check(EXIT_DONE, "config", "mirror", "--config", next((self.work / "strimzi").rglob("mirror.properties"))).stdout
         self.assertIn("source->target.consumer.auto.offset.reset = latest", shown)
         self.assertRegex(shown, r"source->target.producer.max.request.size = (1000000|1MB)")
+        [pod] = self.install("aliased", source={"alias": "us.east", "bootstrapServers": "127.0.0.1:1"}, target={"bootstrapServers": "127.0.0.1:2"},
+                             settings={"source.consumer.auto.offset.reset": "latest"})
+        write_volumes(self.work / "aliased", pod, self.kubernetes)
+        shown = self.check(EXIT_DONE, "config", "mirror", "--config", next((self.work / "aliased").rglob("mirror.properties"))).stdout
+        self.assertIn("us.east->target.consumer.auto.offset.reset = latest", shown)
 
     def test_the_chart_has_the_programs_version(self):
         version = self.check(EXIT_DONE, "--version").stdout.strip()

@@ -1,48 +1,38 @@
-{{- define "slipstream.args" -}}
-- {{ .Values.command }}
-- --config=/etc/slipstream/config/{{ .Values.command }}.properties
-{{- if eq .Values.command "restore" }}
-- {{ print "--target=" .Values.target.bootstrapServers | quote }}
-- --target-config=/etc/slipstream/config/target.properties
-{{- with .Values.restore.at }}
-- {{ print "--at=" . | quote }}
+{{- define "slipstream.image" -}}
+{{- $image := .Values.image }}
+{{- with $image.registry }}{{ . }}/{{ end }}
+{{- required "image.repository is missing" $image.repository }}
+{{- if $image.digest }}@{{ $image.digest }}{{ else }}:{{ default .Chart.AppVersion $image.tag }}{{ end }}
 {{- end }}
-{{- range .Values.topics }}
-- {{ print "--topic=" . | quote }}
-{{- end }}
-{{- range .Values.excludeTopics }}
-- {{ print "--exclude=" . | quote }}
-{{- end }}
-{{- range .Values.groups }}
-- {{ print "--group=" . | quote }}
-{{- end }}
-{{- else }}
-- --quiet
-- --log-format=text
-{{- end }}
-{{- if and (eq .Values.command "mirror") .Values.volume.existingClaim }}
-- --uncopied-dir=/data/uncopied
-{{- end }}
-{{- range .Values.extraArgs }}
-- {{ quote . }}
+
+{{/* A probe of the path, with the given fields. Takes a list of the field's name, the path and the values. */}}
+{{- define "slipstream.probe" -}}
+{{- $probe := last . }}
+{{- if $probe.enabled }}
+{{ first . }}:
+  {{- merge (omit $probe "enabled") (dict "httpGet" (dict "path" (index . 1) "port" "http")) | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
 
 {{- define "slipstream.pod" -}}
 {{- $secrets := include "slipstream.secrets" . | fromJson }}
+{{- $cas := dict }}
+{{- range $side := splitList " " (include "slipstream.sides" .) | compact }}
+  {{- range $index, $secret := (get $.Values $side).tls.caSecrets }}{{ $_ := set $cas (printf "%s/%d" $side $index) $secret }}{{ end }}
+{{- end }}
 {{- $isJob := eq .Values.command "restore" -}}
 metadata:
   labels:
     {{- merge (include "slipstream.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 4 }}
   annotations:
-    checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum }}
-    {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
+    checksum/config: {{ include "slipstream.configMap" . | sha256sum }}
+    {{- with merge (dict) .Values.podAnnotations .Values.commonAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
-  serviceAccountName: {{ default (include "slipstream.name" .) .Values.serviceAccount.name | quote }}
+  serviceAccountName: {{ include "slipstream.accountName" . | quote }}
   automountServiceAccountToken: false
   enableServiceLinks: false
   restartPolicy: {{ $isJob | ternary "Never" "Always" }}
-  terminationGracePeriodSeconds: 300  # follow syncs its logs, and backup uploads its last records
+  terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
   securityContext:
     {{- toYaml .Values.podSecurityContext | nindent 4 }}
   {{- with .Values.image.pullSecrets }}
@@ -51,7 +41,8 @@ spec:
     - name: {{ quote . }}
     {{- end }}
   {{- end }}
-  {{- range $field := list "nodeSelector" "tolerations" "affinity" }}
+  {{- range $field := list "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" "priorityClassName" "schedulerName"
+                           "runtimeClassName" "hostAliases" "dnsPolicy" "dnsConfig" "initContainers" }}
   {{- with get $.Values $field }}
   {{ $field }}:
     {{- toYaml . | nindent 4 }}
@@ -59,24 +50,21 @@ spec:
   {{- end }}
   containers:
     - name: slipstream
-      image: "{{ required "image.repository is missing" .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}"
+      image: {{ include "slipstream.image" . | quote }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       args:
         {{- include "slipstream.args" . | nindent 8 }}
-      {{- if or .Values.env (hasKey $secrets "store-credentials") }}
+      {{- with include "slipstream.env" . | trim }}
       env:
-        {{- if hasKey $secrets "store-credentials" }}
-        - name: AWS_SHARED_CREDENTIALS_FILE
-          value: /etc/slipstream/secrets/store-credentials
-        {{- end }}
-        {{- with .Values.env }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- nindent 8 . }}
+      {{- end }}
+      {{- with .Values.envFrom }}
+      envFrom:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop: [ALL]
+        {{- toYaml .Values.securityContext | nindent 8 }}
       resources:
         {{- toYaml .Values.resources | nindent 8 }}
       {{- if not $isJob }}
@@ -84,32 +72,24 @@ spec:
         - name: http
           containerPort: {{ int .Values.http.port }}
       {{- if eq .Values.command "follow" }}
-      # After a power cut a large partition may take minutes to load, and nothing responds meanwhile.
-      startupProbe:
-        httpGet: {path: /readyz, port: http}
-        periodSeconds: 5
-        timeoutSeconds: 5
-        failureThreshold: 2147483647
+      {{- include "slipstream.probe" (list "startupProbe" "/readyz" .Values.startupProbe) | trim | nindent 6 }}
       {{- end }}
-      livenessProbe:
-        httpGet: {path: /healthz, port: http}
-        periodSeconds: 20
-        timeoutSeconds: 10
-        failureThreshold: 6
-      readinessProbe:
-        httpGet: {path: /readyz, port: http}
-        periodSeconds: 5
-        timeoutSeconds: 5
+      {{- include "slipstream.probe" (list "livenessProbe" "/healthz" .Values.livenessProbe) | trim | nindent 6 }}
+      {{- include "slipstream.probe" (list "readinessProbe" "/readyz" .Values.readinessProbe) | trim | nindent 6 }}
       {{- end }}
       volumeMounts:
         - {name: config, mountPath: /etc/slipstream/config, readOnly: true}
         {{- if $secrets }}
         - {name: secrets, mountPath: /etc/slipstream/secrets, readOnly: true}
         {{- end }}
+        {{- range $path, $_ := $cas }}
+        - {name: {{ replace "/" "-ca-" $path }}, mountPath: /etc/slipstream/cas/{{ $path }}, readOnly: true}
+        {{- end }}
         {{- if or .Values.volume.existingClaim (eq .Values.command "follow") }}
         - {name: data, mountPath: /data}
         {{- end }}
         {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
+    {{- with .Values.sidecars }}{{ toYaml . | nindent 4 }}{{ end }}
   volumes:
     - name: config
       configMap:
@@ -125,6 +105,18 @@ spec:
               items:
                 - {key: {{ quote $secret.key }}, path: {{ quote $file }}}
           {{- end }}
+    {{- end }}
+    {{- range $path, $secret := $cas }}
+    - name: {{ replace "/" "-ca-" $path }}
+      projected:
+        defaultMode: 288
+        sources:
+          - secret:
+              name: {{ quote $secret.name }}
+              {{- with $secret.key }}
+              items:
+                - {key: {{ quote . }}, path: ca.crt}
+              {{- end }}
     {{- end }}
     {{- with .Values.volume.existingClaim }}
     - name: data

@@ -1,12 +1,18 @@
 {{/*
-The settings files. Each template here except the first returns a map as JSON.
+The settings files. Most templates here return a map as JSON.
 Secrets are files in /etc/slipstream/secrets, so that the program sees them change.
 */}}
 
 {{/* Writes a map as KEY=VALUE lines. Helm reads every number as a float, and would print 1e+06. */}}
 {{- define "slipstream.lines" -}}
 {{- range $key, $value := . }}
-{{- if and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem|endpoint\\.proxy)$" $key) (not (hasPrefix "${" (toString $value))) }}
+{{- $isSecret := and (regexMatch "(password|secret|jaas\\.config|keystore\\.key|key\\.pem|endpoint\\.proxy)$" $key) (not (hasPrefix "${" (toString $value))) }}
+{{- if and (hasSuffix "jaas.config" $key) (contains "LoginModule" (toString $value)) }}
+  {{- $public := "\\b(username|clientId|scope|principal|keyTab|useKeyTab|storeKey|serviceName|aws(ProfileName|RoleArn|RoleSessionName|StsRegion))" }}
+  {{- $rest := regexReplaceAll (print $public "\\s*=\\s*(\"[^\"]*\"|[^\\s\"']+)|=\\s*\"?\\$\\{[^}]*\\}") (toString $value) "" }}
+  {{- $isSecret = contains "=" $rest }}
+{{- end }}
+{{- if $isSecret }}
 {{- fail (printf "%s would be readable in a ConfigMap; put it into a Secret, and name that in secretSettings" $key) }}
 {{- end }}
 {{ $key }}={{ kindIs "string" $value | ternary (toString $value) (toJson $value) | replace "\\" "\\\\" | replace "\n" "\\n" }}
@@ -16,12 +22,16 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{/* The Secrets that the command needs, as {name, key} by the name of their file. */}}
 {{- define "slipstream.secrets" -}}
 {{- $files := dict }}
-{{- range $side := splitList " " (include "slipstream.sides" .) }}
+{{- range $side := splitList " " (include "slipstream.sides" .) | compact }}
   {{- $cluster := get $.Values $side }}
   {{- with $cluster.tls.caSecret }}{{ $_ := set $files (print $side "-ca") . }}{{ end }}
   {{- with $cluster.tls.certificateSecret }}
     {{- $_ := set $files (print $side "-certificate") (dict "name" .name "key" (default "tls.crt" .certificate)) }}
     {{- $_ := set $files (print $side "-key") (dict "name" .name "key" (default "tls.key" .key)) }}
+  {{- end }}
+  {{- with $cluster.tls.keystoreSecret }}
+    {{- $_ := set $files (print $side "-keystore") (dict "name" .name "key" .key) }}
+    {{- if .passwordKey }}{{ $_ := set $files (print $side "-ssl.keystore.password") (dict "name" .name "key" .passwordKey) }}{{ end }}
   {{- end }}
   {{- with $cluster.sasl.passwordSecret }}{{ $_ := set $files (print $side "-sasl.password") . }}{{ end }}
   {{- range $setting, $secret := $cluster.secretSettings }}{{ $_ := set $files (print $side "-" $setting) $secret }}{{ end }}
@@ -40,9 +50,14 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- $cluster := get (first .) $side }}
 {{- $file := print "/etc/slipstream/secrets/" $side }}
 {{- $all := dict "bootstrap.servers" (required (print $side ".bootstrapServers is missing") $cluster.bootstrapServers) }}
-{{- $tls := not (empty (or $cluster.tls.enabled $cluster.tls.caSecret $cluster.tls.certificateSecret)) }}
+{{- $tls := not (empty (or $cluster.tls.enabled $cluster.tls.caSecret $cluster.tls.caSecrets $cluster.tls.certificateSecret $cluster.tls.keystoreSecret)) }}
+{{- range $one, $other := dict "caSecret" "caSecrets" "certificateSecret" "keystoreSecret" }}
+  {{- if and (get $cluster.tls $one) (get $cluster.tls $other) }}{{ fail (printf "%s.tls has %s and %s; keep one of them" $side $one $other) }}{{ end }}
+{{- end }}
 {{- $_ := set $all "security.protocol" (print (empty $cluster.sasl.mechanism | ternary "" "SASL_") ($tls | ternary "SSL" "PLAINTEXT")) }}
 {{- if $cluster.tls.caSecret }}{{ $_ := set $all "ssl.truststore.location" (print $file "-ca") }}{{ end }}
+{{- if $cluster.tls.caSecrets }}{{ $_ := set $all "ssl.truststore.location" (print "/etc/slipstream/cas/" $side) }}{{ end }}
+{{- if $cluster.tls.keystoreSecret }}{{ $_ := set $all "ssl.keystore.location" (print $file "-keystore") }}{{ end }}
 {{- if $cluster.tls.certificateSecret }}
   {{- $_ := set $all "ssl.certificate.location" (print $file "-certificate") }}
   {{- $_ := set $all "ssl.key.location" (print $file "-key") }}
@@ -52,6 +67,7 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
 {{- if and $cluster.sasl.passwordSecret (not $cluster.sasl.mechanism) }}{{ fail (print $side ".sasl.mechanism is missing") }}{{ end }}
 {{- $hidden := keys $cluster.secretSettings }}
 {{- if $cluster.sasl.passwordSecret }}{{ $hidden = append $hidden "sasl.password" }}{{ end }}
+{{- if $cluster.tls.keystoreSecret.passwordKey }}{{ $hidden = append $hidden "ssl.keystore.password" }}{{ end }}
 {{- range $hidden }}{{ $_ := set $all . (printf "${dir:/etc/slipstream/secrets:%s-%s}" $side .) }}{{ end }}
 {{- toJson (mergeOverwrite $all $cluster.settings) }}
 {{- end }}
@@ -115,14 +131,38 @@ Secrets are files in /etc/slipstream/secrets, so that the program sees them chan
   {{- if and .Values.groups (ne $command "follow") }}{{ $_ := set $all "groups" (join "," .Values.groups) }}{{ end }}
 {{- end }}
 {{- range $key, $value := .Values.settings }}
-  {{- if and (eq $command "restore") (not (hasPrefix "s3." $key)) }}
+  {{- if and (eq $command "restore") (not (regexMatch "^(s3\\.|key\\.file$)" $key)) }}
     {{- fail (printf "settings.%s has no effect on restore, which reads only s3.* settings; use topics, groups or extraArgs" $key) }}
   {{- end }}
   {{- /* These are settings of a connector in Strimzi. MirrorMaker's file takes them only for a flow. */}}
-  {{- if and (eq $command "mirror") (regexMatch "^(consumer|producer\\.override)\\." $key) }}
+  {{- $isOfSide := and (regexMatch "^(source\\.consumer|target\\.producer)\\." $key)
+                       (not (has (splitList "." $key | first) (list $.Values.source.alias $.Values.target.alias))) }}
+  {{- if and (eq $command "mirror") (or $isOfSide (regexMatch "^(consumer|producer\\.override)\\." $key)) }}
     {{- $key = printf "%s->%s.%s" $.Values.source.alias $.Values.target.alias $key }}
   {{- end }}
   {{- $_ := set $all $key $value }}
 {{- end }}
 {{- toJson $all }}
+{{- end }}
+
+{{- define "slipstream.configMap" -}}
+{{- $hasFlags := include "slipstream.hasFlags" . -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- $alias := eq .Chart.Name "slipstream" | ternary dict (dict "slipstream/alias" .Chart.Name) }}
+  {{- include "slipstream.metadata" (dict "root" . "annotations" $alias) | nindent 2 }}
+data:
+  {{- if not $hasFlags }}
+  {{ .Values.command }}.properties: |
+    {{- include "slipstream.lines" (include "slipstream.config" . | fromJson) | trim | nindent 4 }}
+  {{- end }}
+  {{- if or $hasFlags (eq .Values.command "restore") }}
+  {{- range $side := splitList " " (include "slipstream.sides" .) | compact }}
+  {{- $all := omit (include "slipstream.cluster" (list $.Values $side) | fromJson) "bootstrap.servers" }}
+  {{- if $hasFlags }}{{ $all = merge $all (dict "bootstrap.timeout.ms" "none") }}{{ end }}
+  {{ $side }}.properties: |
+    {{- include "slipstream.lines" $all | trim | nindent 4 }}
+  {{- end }}
+  {{- end }}
 {{- end }}

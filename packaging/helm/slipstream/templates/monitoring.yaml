@@ -3,8 +3,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  {{- include "slipstream.metadata" . | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- include "slipstream.metadata" (dict "root" . "labels" .Values.monitoring.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels:
@@ -18,8 +17,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  {{- include "slipstream.metadata" . | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- include "slipstream.metadata" (dict "root" . "labels" .Values.monitoring.labels) | nindent 2 }}
 spec:
   {{- $rules := .Files.Get "files/prometheus-rules.yml" | fromYaml }}
   {{- /* A new pod has a new address, so the old one's metrics never come back. What counts is that the release has a pod. */}}
@@ -38,12 +36,8 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "slipstream.name" . }}-dashboard
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "slipstream.labels" . | nindent 4 }}
-    grafana_dashboard: "1"
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- $labels := merge (dict) .Values.monitoring.labels (dict "grafana_dashboard" "1") }}
+  {{- include "slipstream.metadata" (dict "root" . "name" (print (include "slipstream.name" .) "-dashboard") "labels" $labels) | nindent 2 }}
 data:
   slipstream.json: |
     {{- .Files.Get "files/grafana-dashboard.json" | nindent 4 }}

@@ -1,11 +1,8 @@
-{{- if not .Values.serviceAccount.name }}
+{{- if eq (include "slipstream.account" .) "created" }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "slipstream.metadata" . | nindent 2 }}
-  {{- with .Values.serviceAccount.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- $account := .Values.serviceAccount }}
+  {{- include "slipstream.metadata" (dict "root" . "name" $account.name "annotations" $account.annotations) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "slipstream.metadata" . | nindent 2 }}
+  {{- include "slipstream.metadata" (dict "root" .) | nindent 2 }}
 spec:
   clusterIP: None  # each pod has its own status
   selector:

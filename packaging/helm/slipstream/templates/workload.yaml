@@ -2,7 +2,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "slipstream.metadata" . | nindent 2 }}
+  {{- include "slipstream.metadata" (dict "root" .) | nindent 2 }}
 spec:
   backoffLimit: {{ int .Values.restore.backoffLimit }}
   template:
@@ -11,7 +11,7 @@ spec:
 apiVersion: apps/v1
 kind: {{ eq .Values.command "follow" | ternary "StatefulSet" "Deployment" }}
 metadata:
-  {{- include "slipstream.metadata" . | nindent 2 }}
+  {{- include "slipstream.metadata" (dict "root" .) | nindent 2 }}
 spec:
   replicas: {{ eq .Values.command "mirror" | ternary (int .Values.mirror.replicas) 1 }}
   selector:

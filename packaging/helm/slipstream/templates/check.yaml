@@ -1,0 +1,30 @@
+{{- /* The scheduled check of a backup is a `restore --check` with the backup's store and service account. */}}
+{{- if and (eq .Values.command "backup") .Values.backup.check.schedule }}
+{{- $name := include "slipstream.name" . }}
+{{- $values := deepCopy .Values }}
+{{- $_ := set $values "command" "restore" }}
+{{- $_ := set $values "nameOverride" (include "slipstream.chartName" .) }}
+{{- $_ := set $values "fullnameOverride" (print ($name | trunc 46 | trimSuffix "-") "-check") }}
+{{- $_ := set $values "serviceAccount" (dict "name" (include "slipstream.accountName" .)) }}
+{{- $_ := set $values "extraArgs" (prepend .Values.backup.check.extraArgs "--check") }}
+{{- range list "topics" "excludeTopics" "groups" "sidecars" }}{{ $_ := set $values . list }}{{ end }}
+{{- $_ := set $values "settings" dict }}
+{{- range $key, $value := .Values.settings }}
+  {{- if regexMatch "^(s3\\.|key\\.file$)" $key }}{{ $_ := set $values.settings $key $value }}{{ end }}
+{{- end }}
+{{- $check := dict "Values" $values "Release" .Release "Chart" .Chart "IsCheck" true }}
+{{- include "slipstream.configMap" $check }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  {{- include "slipstream.metadata" (dict "root" $check) | nindent 2 }}
+spec:
+  schedule: {{ quote .Values.backup.check.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 0  # each try downloads the whole restore point
+      template:
+        {{- include "slipstream.pod" $check | nindent 8 }}
+{{- end }}
