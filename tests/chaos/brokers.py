@@ -24,7 +24,8 @@ BROKERS, ADDED_BROKER, LINK_BROKER = (1, 2, 3), 4, 100
 REPLICAS = len(BROKERS)
 LOG_SETTINGS = {"log.retention.check.interval.ms": 1000, "log.cleaner.backoff.ms": 1000, "replica.lag.time.max.ms": 6000}
 KAFKA_SETTINGS = (*BROKER_SETTINGS, *(f"{name}={value}" for name, value in LOG_SETTINGS.items()), "log.initial.task.delay.ms=0",
-                  "leader.imbalance.check.interval.seconds=5", "log.index.size.max.bytes=100000", "offsets.topic.segment.bytes=1048576")
+                  "leader.imbalance.check.interval.seconds=5", "log.index.size.max.bytes=100000", "offsets.topic.segment.bytes=1048576",
+                  "num.network.threads=1", "num.io.threads=3", "background.threads=2", "group.coordinator.threads=1")
 REASSIGN = 45
 REASSIGNMENT: messages.Layout = [("timeout_ms", "i"), ("topics", [("name", TEXT), ("partitions", [("index", "i"), ("replicas", ("i",))])])]
 messages.FLEXIBLE_FROM[REASSIGN] = 0

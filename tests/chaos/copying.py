@@ -100,7 +100,8 @@ class Copying:
             new, grown = f"new{number}", chance.choice(("orders", "rows", "payments", "wave"))
             appears, early = chance.uniform(0, seconds), sorted(chance.uniform(0, seconds / 2) for _ in range(3))
             settings = (("aging", "retention.ms", (AGING_DAYS - 2 * min(number, 4)) * DAY_MS + DAY_MS // 2),
-                        ("orders", "retention.ms", (30 + number) * DAY_MS), ("rows", "max.message.bytes", 1_000_000 + number))
+                        ("orders", "retention.ms", (30 + number) * DAY_MS),
+                        ("rows", "max.message.bytes", 1_000_001 + round(early[2] * 1000)))  # it rises, since a mirror lowers no limit
             changes += [(appears, f"{new} appears", functools.partial(applications.create, east, new)),
                         (chance.uniform(appears, seconds), f"{new} grows", functools.partial(applications.grow, east, new)),
                         (chance.uniform(0, seconds), f"{grown} grows", functools.partial(applications.grow, east, grown))]

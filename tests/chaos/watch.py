@@ -12,6 +12,7 @@ from wire_client import Refused
 # A cluster cannot do it now, or a file went away while it was read. The helpers of other tests end their waits with AssertionError.
 PASSING = (Refused, OSError, struct.error, AssertionError)
 END_SECONDS_MAX = 10
+LONG_WAIT_SECONDS = 15  # the story says what it is about
 REST_PER_CPU_SECOND = 8  # after a look that has found something. Reading a copy is costly
 Result = TypeVar("Result")
 
@@ -102,7 +103,7 @@ class Watch:
 
     def until_clean(self, rule: str, what: str, findings: Callable[[], Iterable[str]], step: float = 0.5) -> None:
         """Waits until there are no findings. The last look begins after the deadline, so a slow look is no failure."""
-        deadline = time.monotonic() + self.patience_seconds
+        deadline, note_at = time.monotonic() + self.patience_seconds, time.monotonic() + LONG_WAIT_SECONDS
         while True:
             began, cpu_before = time.monotonic(), time.thread_time()
             try:
@@ -113,6 +114,9 @@ class Watch:
                 return
             if began > deadline:
                 self.require(rule, f"{what}, after {self.patience_seconds:.0f} s", found)
+            if began > note_at:
+                self.note(f"still waiting: {what}: {found[0][:200]}")
+                note_at = began + 2 * LONG_WAIT_SECONDS
             self.sleep(max(step, (time.thread_time() - cpu_before) * REST_PER_CPU_SECOND))
 
     def persist(self, what: str, action: Callable[[], Result]) -> Result:

@@ -29,7 +29,7 @@ KINDS: dict[str, tuple[int, dict[str, object]]] = {
     "doomed": (1, {}),  # is deleted
     "new": (2, {}),  # appears during the faults
 }
-PAUSE_SECONDS = 0.3  # between two rounds of a writer, on average
+PAUSE_SECONDS = 0.6  # between two rounds of a writer, on average
 Rows = list[tuple[bytes, bytes | None]]
 
 
