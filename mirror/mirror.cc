@@ -70,9 +70,14 @@ asio::awaitable<absl::Status> Mirror::Begin() {
     const MirroredTopics topics = co_await WithoutReturning(selected);
     SLIP_CO_RETURN_IF_ERROR(naming_.CheckRules(topics, origins_.NotedOwners()));
   }
+  const auto began = std::chrono::steady_clock::now();
   for (;;) {
     const absl::Status given = co_await control_.notes().GetProducerId(BrokerId());
-    if (!absl::IsAborted(given) || is_ending()) co_return given;
+    // A lost connection gets as much time as the search for the cluster.
+    const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+    const bool may_pass =
+        absl::IsAborted(given) || (IsRetriable(given) && waited < config_.target.client.bootstrap_timeout);
+    if (!may_pass || is_ending()) co_return given;
     co_await pause_.For(kAskForIdAgain);
   }
 }

@@ -31,7 +31,7 @@ class Fault(NamedTuple):
         with contextlib.ExitStack() as stack:
             for turn in self.turns:
                 stack.enter_context(turn)
-            if time.monotonic() < deadline:
+            if time.monotonic() < deadline and not watch.is_over.is_set():
                 watch.note(f"{self.name} for {seconds:.1f} s")
                 with self.during():
                     watch.sleep(seconds)

@@ -6,6 +6,7 @@ import json
 import pathlib
 import re
 import signal
+import subprocess
 import threading
 import urllib.request
 from collections.abc import Iterator
@@ -19,6 +20,18 @@ from watch import Broken, Over, Watch
 FALSE_TROUBLES = {"damaged-records", "diverged", "failed", "gap", "incomplete", "keeps-less", "log-offline", "missed-tombstones",
                   "other-cluster", "written-after-promote"}
 FALSE_WARNINGS = re.compile(r"missed tombstones|lost records|other records|deleted records|another backup|below the high watermark")
+NETWORK_FAULT = re.compile(r"connection lost|no response|cannot connect")
+EXIT_SECONDS_MAX = 30  # from the last line of a run to its end
+
+
+def said_by(run: Slipstream) -> list[str]:
+    """Leaves out the last line if it says that a fault has kept the run from starting."""
+    lines = run.stderr.split("\n")[:-1]
+    if lines and NETWORK_FAULT.search(lines[-1]) and '"level":"error"' in lines[-1]:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            if run.process.wait(EXIT_SECONDS_MAX) == EXIT_CANNOT_START:
+                lines.pop()
+    return lines
 
 
 class Service:
@@ -88,7 +101,7 @@ class Service:
 
     def lines(self) -> list[dict[str, str]]:
         """Returns the `level` and `text` of all that its runs have said on stderr."""
-        said = [line for run in self.runs for line in run.stderr.split("\n")[:-1]]
+        said = [line for run in self.runs for line in said_by(run)]
         return [json.loads(line) if line.startswith("{") else {"level": "error", "text": line} for line in said]
 
     def status(self, seconds: float) -> dict:

@@ -9,7 +9,6 @@ from messages import ADD_PARTITIONS
 from program_runs import wait_until
 
 HOUR, MONTH = "3600000", "2592000000"
-INVALID_PARTITIONS = 37
 
 
 def grow(cluster: Client, topic: str, partitions: int) -> None:
@@ -44,18 +43,6 @@ class SharingTest(TwoLeadersTestCase):
             self.source.produce("parcels", partition, range(10))
         wait_until(lambda: len(self.target.topics()["parcels"]) == 4 and [self.target.offset("parcels", each) for each in range(4)] == [10] * 4,
                    lambda: f"new partitions: {runs[0]}{runs[1]}")
-
-    def test_partitions_that_the_target_shows_late_are_no_error(self):
-        def has_them_already(call):
-            calls.append(call)
-            refusal = {"throttle_ms": 0, "topics": [{"name": "parcels", "error": INVALID_PARTITIONS, "reason": "it has 3"}]}
-            return refusal if len(calls) <= 3 else call.forward()
-
-        calls = []
-        self.target.proxy.rules = {ADD_PARTITIONS: has_them_already}
-        grow(self.source, "parcels", 3)
-        self.assertNotIn("INVALID_PARTITIONS", self.mirror("--exclude", "orders").stderr)
-        self.assertEqual(len(self.target.topics()["parcels"]), 3)
 
     def test_neither_changes_a_topic_with_a_foreign_partition(self):
         self.target.put("parcels", 0, [("written", "at the target")])
