@@ -31,9 +31,9 @@ bool IsBetter(const MirrorPosition& compared, const CopyEnd& end) {
   if (compared.question != OpenQuestion::kNone) return false;
   // Others have written after the note. They were a mirror only if the source has their last record.
   if (end.follows_note) return !compared.has_gap && compared.foreign == 0;
-  const bool must_be_later = end.is_way_back || !end.position.lost_commits.empty();
+  // The target's own records may repeat those before the common end.
   return !compared.has_gap && !compared.is_jump && !compared.is_empty &&
-         (!must_be_later || compared.source_next > end.position.source_next);
+         compared.source_next > end.position.source_next;
 }
 
 // Returns true if the records after the note end as copies do, but are more than the source has had since. Two mirrors

@@ -72,6 +72,7 @@ struct Search {
   std::vector<Offset> after_row;     // where the whole row of records ends, each time that it is there
   std::optional<Offset> after_last;  // where the last one found ends, if compaction removed others
   bool has_last = false;             // the last record of the row is the one that was found last
+  bool begins_with_end = false;      // the records up to `after_last` are just the row's last ones
   bool has_all = false;              // the records, in their order, though others may lie between them
   bool has_batches = false;          // from there on
   bool has_holes = false;            // the log has been compacted
@@ -94,6 +95,7 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
   absl::flat_hash_map<RecordFingerprint, size_t> places;
   for (size_t i = 0; i < records.size(); ++i) places[records[i]] = i;
   size_t last_place = 0, in_order = 0;
+  std::vector<RecordFingerprint> first;  // of the log; at most one more than the row has
   CommittedBatches batches(reader, std::move(partition), beginning.offset, kFirstReadBytes);
   for (Offset at = beginning.offset; search.after_row.size() < places_max;) {
     SLIP_CO_ASSIGN_OR_RETURN(const CommittedBatch* const next, co_await batches.Next());
@@ -101,11 +103,14 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
     const absl::Status visited = batches.VisitRecords([&](const Record& record) {
       const RecordFingerprint print = RecordFingerprint::Of(record);
       if (finder.Add(print) && search.after_row.size() < places_max) search.after_row.push_back(record.offset + 1);
+      if (first.size() <= records.size()) first.push_back(print);
       if (!search.has_all && print == records[in_order]) search.has_all = ++in_order == records.size();
       const auto place = places.find(print);
       if (place == places.end() || place->second < last_place) return;
       last_place = place->second;
-      search.has_last = last_place + 1 == records.size();
+      const bool had_last = std::exchange(search.has_last, last_place + 1 == records.size());
+      search.begins_with_end = search.has_last && !had_last && first.size() <= records.size() &&
+                               std::equal(first.rbegin(), first.rend(), records.rbegin());
       search.after_last = record.offset + 1;
     });
     if (!visited.ok()) co_return visited;
@@ -116,6 +121,16 @@ asio::awaitable<absl::StatusOr<Search>> FindRecords(PartitionReader& reader, Top
     at = batch.next_offset();
   }
   co_return search;
+}
+
+// Returns true if the log has this record several times in the last offsets before `end`. Rows that repeat may be
+// longer than the records that were compared.
+asio::awaitable<absl::StatusOr<bool>> RepeatsBefore(PartitionReader& reader, TopicPartition partition,
+                                                    RecordFingerprint record, Offset start, Offset end) {
+  const std::vector<RecordFingerprint> row(1, record);
+  const Offset from = std::max(start, end + -kComparedOffsets.back());
+  SLIP_CO_ASSIGN_OR_RETURN(const Search search, co_await FindRecords(reader, std::move(partition), row, 2, from));
+  co_return search.after_row.size() > 1;
 }
 
 asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader& source, TopicPartition from,
@@ -157,6 +172,14 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
       co_return position;
     }
     if (search->after_row.size() == 1) {
+      // The source may have deleted other places that had these records.
+      SLIP_CO_ASSIGN_OR_RETURN(const Offset start, co_await source.StartOf(from));
+      if (start > Offset{0} && search->from.value_or(start) <= start) {
+        const RecordFingerprint last = tail.records.back();
+        SLIP_CO_ASSIGN_OR_RETURN(const bool repeats,
+                                 co_await RepeatsBefore(target, to, last, target_start, target_end));
+        if (repeats) break;
+      }
       position.source_next = search->after_row.front();
       co_return position;
     }
@@ -179,9 +202,9 @@ asio::awaitable<absl::StatusOr<MirrorPosition>> FindLastRecords(PartitionReader&
     co_return position;
   }
   const bool all_is_newer = search->from ? *search->from <= source_start : !search->has_batches;
-  // A source that has deleted nothing may have such a record less often: then the target's last one is no copy.
-  const bool has_last = search->has_last && !(last_repeats && source_start == Offset{0});
-  if (all_is_newer && has_last) {  // the source has deleted only older ones of the compared records
+  // The source has deleted only older ones of the compared records. If the last one repeats, the target may have it
+  // more often than the source ever had.
+  if (all_is_newer && search->begins_with_end && !last_repeats) {
     position.source_next = *search->after_last;
   } else if (!all_is_newer || source_start == Offset{0} || search->after_last) {
     // The source deletes its oldest records first. If it has some of the compared ones, it never had the later ones.

@@ -164,6 +164,22 @@ class FailbackTest(TwoLeadersTestCase):
         self.fail_over([*rows, marker(7, COMMIT)], [*rows[:2], aborted_by_promote(7), plain("after"), *again])
         self.assertIn("never copied: offsets 2 to 20, and 1 transaction", self.mirror(expected=EXIT_RUNTIME).stderr)
 
+    def test_rows_that_repeat_pass_for_no_copies(self):
+        """Each cluster's producer writes the same rows again and again. The link has copied 40, and the old source has 40 more."""
+        def rows(period, producer, count):
+            return [plain(f"row {at % period}")._replace(producer=producer, sequence=at, time_ms=TIMESTAMP + at % period)
+                    for at in range(count)]
+
+        cases = [(period, start, own) for period, start, own in itertools.product((1, 4, 40), (0, 39), (0, 2, 16, 40)) if start or own < 40]
+        self.target = self.with_logs(self.target, {"rows": [rows(period, 7, 80) for period, _, _ in cases]})
+        self.source = self.with_logs(self.source, {"rows": [rows(period, 7, 40) + rows(period, 8, own) for period, _, own in cases]})
+        for number, (_, start, _) in enumerate(cases):
+            self.source.delete_records("rows", number, start)
+        said = dict(re.findall(r"rows-(\d+): (\d+) records of the target were never", self.mirror("--start-at", "common-end").stderr))
+        for number, case in enumerate(cases):
+            with self.subTest(case):
+                self.assertEqual((said.get(str(number)), len(self.target.read("rows", number))), ("40", 80 + case[2]))
+
     def test_an_abort_marker_alone_shows_the_copy(self):
         self.fail_over([row(7, 0), row(7, 1), marker(7, COMMIT)], [None, None, aborted_by_promote(7), plain("after")])
         self.assertIn("2 records written", self.replay(self.mirror("--start-at", "common-end")).stdout)
