@@ -37,6 +37,12 @@ void TombstoneWatch::OnNewCopy(const TopicPartition& partition) {
   UpdateSoon();
 }
 
+void TombstoneWatch::OnTakenOver(const TopicPartition& partition, Timestamp last_record_at) {
+  if (last_record_at > SystemClock().WallTime()) return;
+  Timestamp& whole_at = partitions_[partition].now.whole_at;
+  whole_at = std::max(whole_at, last_record_at);
+}
+
 bool TombstoneWatch::AwaitsFirstTime(const TopicPartition& partition) const {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end() || !found->second.is_new || is_refused_ || phase_ != Phase::kRunning) return false;
@@ -233,7 +239,8 @@ asio::awaitable<absl::Status> TombstoneWatch::ReadMarks() {
   if (!marks.ok() && !IsWithoutGroups(marks.status())) co_return marks.status();
   for (auto& [partition, watched] : partitions_) {
     if (std::exchange(watched.is_read, true) || !marks.ok() || !marks->contains(partition)) continue;
-    watched.now = watched.stored = marks->at(partition);
+    watched.stored = marks->at(partition);
+    watched.now = {std::max(watched.now.whole_at, watched.stored.whole_at), watched.stored.is_in_doubt};
     if (watched.is_repaired || options_.accepted.Matches(partition.topic).value_or(false))
       watched.now.is_in_doubt = false;
     if (watched.now.is_in_doubt) Warn(partition, -1);

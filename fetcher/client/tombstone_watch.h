@@ -37,8 +37,11 @@ class TombstoneWatch {
 
   // Stores the time at once, for another process that takes the copy over.
   void OnNewCopy(const TopicPartition& partition);
-  // Returns true while that time is still to be stored, for 10 seconds at most. The first record should wait for it: a
-  // process that finds records without a time marks the copy at its first hole.
+  // For a log that no copy has written. The source has got its later records after `last_record_at`, so the log counts
+  // as having had everything then. A time in the future does not count.
+  void OnTakenOver(const TopicPartition& partition, Timestamp last_record_at);
+  // Returns true while the time of a new copy is still to be stored, for 10 seconds at most. The first record should
+  // wait for it: a process that finds records without a time marks the copy at its first hole.
   bool AwaitsFirstTime(const TopicPartition& partition) const;
   // Takes note that the source lacks offsets which the copy has not read. `open_producer`: of a transaction that is
   // open there in a byte-exact copy; -1: none is.

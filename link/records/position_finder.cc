@@ -149,6 +149,8 @@ asio::awaitable<absl::Status> PositionFinder::SetPosition(LinkedPartition& parti
   if (can_compare) {
     partition.last_batch = *last;
     SLIP_CO_ASSIGN_OR_RETURN(partition.last_record, ReadLastRecordOf(hosted.log, **last));
+    if (partition.last_record && leadership_.WasTakenOver(partition.copy.target.topic))
+      tombstones_.OnTakenOver(partition.copy.source, partition.last_record->print.timestamp);
     // A response begins with the whole batch.
     partition.copy.cursor.Seek(partition.copy.source_topic_id, std::max((*last)->base_offset, start), LeaderEpoch{-1});
   }

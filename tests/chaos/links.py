@@ -18,8 +18,7 @@ from watch import Watch
 from wire_client import LATEST
 from writers import Applications, kind_of
 
-# A topic that --failback takes over has no time at which it was complete: see "Missed tombstones" in docs/reference/sources.md.
-KEYS_IN_DOUBT = re.compile(r"missed.tombstones")
+NO_EXCUSE = re.compile(r"(?!)")
 ABSENCE_SHARE = 0.5  # of the runs of `promote`
 FETCH_WAIT_SECONDS = 0.6  # after this time a fetch has got its response
 
@@ -144,7 +143,7 @@ class Moves:
             self._watch.join([self._watch.spawn(strike)])
         link.await_copy()
         link.judge_replicas(is_linked=True)
-        link.service.refuse_alarms(KEYS_IN_DOUBT)
+        link.service.refuse_alarms(NO_EXCUSE)
         return link
 
     @contextlib.contextmanager

@@ -82,5 +82,19 @@ TEST_F(TombstoneWatchTest, ANewCopyThatMovesAtOnceGetsNoMark) {
   });
 }
 
+TEST_F(TombstoneWatchTest, ALogThatIsTakenOverIsJudgedByItsLastRecord) {
+  constexpr int64_t kHourMs = 3'600'000;
+  for (const KeyMarks& earlier : {KeyMarks(), KeyMarks{{partition_, {.whole_at = Timestamp{1}}}}}) {
+    for (const int64_t hours_ago : {-2, 2, 26}) {
+      marks_ = earlier;
+      RunWatch({{partition_}}, [&](TombstoneWatch& watch) {
+        watch.OnTakenOver(partition_, Timestamp{SystemClock().WallTime().value - hours_ago * kHourMs});
+        PassHole(watch);
+        EXPECT_EQ(watch.IsInDoubt(partition_), hours_ago != 2) << hours_ago;
+      });
+    }
+  }
+}
+
 }  // namespace
 }  // namespace slipstream
