@@ -4,6 +4,7 @@ import pathlib
 import re
 import shutil
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "support"))
@@ -202,6 +203,23 @@ class AuditTest(ProgramTestCase):
                 job.source.proxy.rules = rules
                 run = job.command.start("--timeout-ms", "3000")
                 self.assertEqual(workspace.wait_for_end(run), code, str(run))
+
+    def test_consume_awaits_the_first_response(self):
+        def after(seconds):
+            def rule(call):
+                time.sleep(seconds)
+                return call.forward()
+            return {FETCH: rule}
+
+        def consume(seconds):
+            with Workspace(self.work / f"consume-after-{seconds}") as workspace:
+                job = Job(workspace, Consume, log("abcde"))
+                job.source.proxy.rules = after(seconds)
+                run = job.command.start("--timeout-ms", "100")
+                return workspace.wait_for_end(run), job.command.copied()
+
+        with ThreadPoolExecutor() as pool:
+            self.assertEqual(list(pool.map(consume, (0.5, 7))), [(EXIT_DONE, "abcde"), (EXIT_RUNTIME, "")])
 
     def test_one_failed_listing_of_the_store_is_no_trouble(self):
         job = self.job(FrequentBackup, log("abcde"))

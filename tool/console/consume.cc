@@ -27,6 +27,8 @@ namespace {
 constexpr size_t kTextBytesKept = 256 << 10;              // before they are written
 constexpr size_t kPipeWriteBytes = 4096;                  // a pipe that has room at all takes them without a wait
 constexpr std::chrono::milliseconds kWatchInterval{100};  // of the clock, the reader of our output, and signals
+// A shorter --timeout-ms waits this long for the first responses: before those, nobody knows whether there are records.
+constexpr std::chrono::seconds kFirstResponseWait{5};
 
 class ConsumeRun {
  public:
@@ -88,13 +90,16 @@ class ConsumeRun {
 
   asio::awaitable<void> Watch() {
     InterruptibleSleep pause(io_.get_executor());
+    const auto started_by = std::chrono::steady_clock::now() + kFirstResponseWait;
     while (!ends_) {
       co_await pause.For(kWatchInterval);
       // Without new records no write would notice that `head` has ended.
       pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
       const bool reader_is_gone = ::poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
-      const auto idle = std::chrono::steady_clock::now() - last_written_;
-      const bool is_late = flags_.timeout_ms >= 0 && idle >= std::chrono::milliseconds(flags_.timeout_ms);
+      const auto now = std::chrono::steady_clock::now();
+      const bool is_late = flags_.timeout_ms >= 0 &&
+                           now - last_written_ >= std::chrono::milliseconds(flags_.timeout_ms) &&
+                           (now >= started_by || !reader_->AwaitsFirstResponse());
       if (is_late && !ends_ && !reader_is_gone)
         failure_ = Annotate(reader_->HoldUp(), "--timeout-ms has passed before the end");
       ends_ = ends_ || reader_is_gone || is_late;

@@ -60,11 +60,16 @@ class ConsumedBackup final : public ConsumedRecords {
       absl::Status read = co_await leader->Fetch(exchange, FetchRequest::kVersionMax);
       if (read.ok()) read = TakeResponse(exchange.response.responses.front());
       sink_.on_response_end();
+      has_response_ = true;
       if (!read.ok()) co_return WithBackupExitCode(read, ExitCode::kRuntime);
     }
     co_return absl::OkStatus();
   }
   void Close() override { closed_ = true; }
+  absl::Status HoldUp() const override {
+    return closed_ || next_.empty() ? absl::OkStatus() : absl::UnavailableError("the store has not sent all records");
+  }
+  bool AwaitsFirstResponse() const override { return !has_response_; }
 
  private:
   absl::Status TakeResponse(FetchableTopicResponse& response) {
@@ -91,7 +96,7 @@ class ConsumedBackup final : public ConsumedRecords {
   RestorePointSource source_;
   std::map<int32_t, Offset> next_;  // of the partitions that have more
   std::set<int32_t> begun_;         // their records have reached the time to start at
-  bool closed_ = false;
+  bool has_response_ = false, closed_ = false;
 };
 
 }  // namespace

@@ -70,8 +70,14 @@ absl::Status ConsumedTopic::HoldUp() const {
     if (partition.end)
       return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not sent offsets ",
                                                  cursor.offset().value, " to ", partition.end->value - 1));
+    return absl::UnavailableError(absl::StrCat(cursor.partition().ToString(), ": the leader has not responded"));
   }
-  return absl::OkStatus();
+  return AwaitsFirstResponse() ? absl::UnavailableError("the cluster has not responded") : absl::OkStatus();
+}
+
+bool ConsumedTopic::AwaitsFirstResponse() const {
+  if (partitions_.empty()) return not_found_.ok();
+  return std::ranges::any_of(partitions_, [](const auto& entry) { return !entry.second.end; });
 }
 
 void ConsumedTopic::End(absl::Status result) {

@@ -55,7 +55,8 @@ class ConsumedRecords {
   virtual asio::awaitable<absl::Status> Run() = 0;
   virtual void Close() = 0;
   // Returns why records that exist, or may exist, are not read yet. OK: no partition is known to be held up.
-  virtual absl::Status HoldUp() const { return absl::OkStatus(); }
+  virtual absl::Status HoldUp() const = 0;
+  virtual bool AwaitsFirstResponse() const = 0;  // for one of its partitions
 };
 
 class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, private Subscription::Events {
@@ -65,6 +66,7 @@ class ConsumedTopic final : public ConsumedRecords, private Consumer::Events, pr
   asio::awaitable<absl::Status> Run() override;
   void Close() override;
   absl::Status HoldUp() const override;
+  bool AwaitsFirstResponse() const override;
 
  private:
   struct Outage {
