@@ -26,19 +26,20 @@ void ParcelSize::OnStored(size_t bytes, std::chrono::nanoseconds took, size_t se
       took * (static_cast<double>(spool_bytes_) / static_cast<double>(std::max<size_t>(sent_bytes, 1))));
   if (bytes >= large_bytes_) {
     // In a store that is busy itself, large parcels are slower beside small ones, and those faster than they will be.
-    if (!is_small_ || !large_took_) large_took_ = turnover;
+    if (!is_small_ || !large_turnover_) large_turnover_ = turnover;
     round_ = {};
     parcels_until_next_try_ -= std::min<size_t>(parcels_until_next_try_, 1);
     return;
   }
   if (!is_small_) return;
-  round_.took += turnover;
+  round_.turnovers += turnover;
   round_.sent_bytes_max = std::max(round_.sent_bytes_max, sent_bytes);
   if (++round_.parcels < kSmallParcelsPerSpool) return;
   const Round round = std::exchange(round_, {});
-  const std::optional<std::chrono::nanoseconds> large_took = std::exchange(large_took_, std::nullopt);
+  const std::optional<std::chrono::nanoseconds> large_turnover = std::exchange(large_turnover_, std::nullopt);
   // If that time stays, so does the rate, as with a disk.
-  const bool is_useless = large_took && 5 * round.took / static_cast<int64_t>(round.parcels) > 4 * *large_took;
+  const bool is_useless =
+      large_turnover && 5 * round.turnovers / static_cast<int64_t>(round.parcels) > 4 * *large_turnover;
   const bool is_needed = round.sent_bytes_max * (large_bytes_ / small_bytes_) > spool_bytes_ * 3 / 4;
   is_small_ = is_needed && !is_useless;
   if (is_useless) parcels_until_next_try_ = kParcelsBetweenTries;

@@ -23,13 +23,14 @@ class ParcelSize {
  private:
   struct Round {
     size_t parcels = 0, sent_bytes_max = 0;
-    std::chrono::nanoseconds took{0};
+    std::chrono::nanoseconds turnovers{0};  // their sum
   };
 
   const size_t spool_bytes_, large_bytes_, small_bytes_;
   bool is_small_ = false;
-  std::optional<std::chrono::nanoseconds> large_took_;  // the last large parcel, until small ones are compared with it
-  Round round_;                                         // of small parcels
+  // Of the spool with the last large parcel, until small ones are compared with it.
+  std::optional<std::chrono::nanoseconds> large_turnover_;
+  Round round_;  // of small parcels
   size_t parcels_until_next_try_ = 0;
 };
 
