@@ -9,7 +9,6 @@
 namespace slipstream::link_sim {
 namespace {
 
-constexpr BrokerId kSourceBroker{1};
 constexpr size_t kUsualReplicas = 3;  // without --replication-factor
 
 bool Names(const std::vector<std::string>& lines, const std::string& text) {
@@ -164,7 +163,7 @@ std::optional<sim::Violation> LinkChecks::CheckReplicas(const TopicPartition& na
   if (is_copied && (state.leader != kLink || state.isr.size() != 1)) return broken("LIVE", "is not the link's alone");
   if (!is_copied && own != state.replicas) return broken("LIVE", "is still with the link");
   if (!is_copied && state.isr.size() != own.size()) return broken("LIVE", "is not in sync");
-  if (own.size() < least || own.size() > most) return broken("REPLICAS", "has not as many replicas as were asked for");
+  if (own.size() < least || own.size() > most) return broken("REPLICAS", "has the wrong number of replicas");
   if (racks.size() < std::min(own.size(), static_cast<size_t>(options_.target.racks)))
     return broken("RACKS", "could be in more racks");
   return std::nullopt;

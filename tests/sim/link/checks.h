@@ -37,9 +37,9 @@ class LinkChecks {
   void OnPromoteEnds() { promoted_now_.reset(); }
   // Notes in `promise` what the source has now.
   void TakeStock(Promise& promise) const;
-  // For a promote that has ended with 0. `lines`: of all its tries.
+  // Checks a promote that has ended with 0. `lines`: of all its tries.
   void CheckDelivered(const Promise& promise, const std::vector<std::string>& lines);
-  // For one that has refused, and for a dry run.
+  // Checks that copies keep their settings until the point of no return.
   void CheckUnchanged();
   // Returns what is still wrong after the faults and the writes have ended; nullopt: nothing is.
   std::optional<sim::Violation> FindUnsettled();
@@ -63,8 +63,8 @@ class LinkChecks {
   const std::function<bool(const std::string&)> has_begun_;
   std::optional<Promise> promoted_now_;
   std::set<TopicPartition> was_alone_;          // the link has been the whole ISR once
-  std::set<TopicPartition> guarded_;            // it has become that since the last promote
-  std::map<TopicPartition, Offset> copied_;     // the furthest that a follower has got
+  std::set<TopicPartition> guarded_;            // the same, since the last promote
+  std::map<TopicPartition, Offset> copied_;     // the highest log end offset of a follower
   std::map<TopicPartition, Offset> delivered_;  // by a promote
 };
 

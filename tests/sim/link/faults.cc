@@ -9,7 +9,6 @@ namespace slipstream::link_sim {
 namespace {
 
 constexpr Ms kLookForDead{100};
-constexpr BrokerId kOnlySourceBroker{1};
 
 }  // namespace
 
@@ -24,7 +23,7 @@ void Faults::Start() {
   tasks_.Spawn(BringBack());
   Repeat(options_.link_fault_every, [this] { HitLink(); });
   Repeat(options_.broker_fault_every, [this] { HitBroker(); });
-  Repeat(options_.source_fault_every, [this] { source_.StopBroker(kOnlySourceBroker, world_.random.Chance({1, 2})); });
+  Repeat(options_.source_fault_every, [this] { source_.StopBroker(kSourceBroker, world_.random.Chance({1, 2})); });
   Repeat(options_.adds_broker ? options_.copies_for / 2 : Ms(0), [this] {
     if (const size_t count = target_.brokers().size(); std::cmp_equal(count, options_.target.brokers))
       target_.AddBroker(RackOf(options_, count));
@@ -52,12 +51,12 @@ asio::awaitable<void> Faults::BringBack() {
   const auto is_time = [&] { return !is_on_ || world_.random.Chance(returns); };
   InterruptibleSleep pause(tasks_);
   while (co_await pause.For(kLookForDead)) {
-    if (!link().is_alive() && !std::exchange(is_link_buried_, true) && !link().has_ended()) {
+    if (!link().is_alive() && !std::exchange(is_death_handled_, true) && !link().has_ended()) {
       world_.trace.Tell("link ", links(), " is dead");
       link().Kill();
     }
     if (!link().is_alive() && restarts_link_ && !link().has_left_for_good() && is_time()) StartLink();
-    if (!source_.IsUp(kOnlySourceBroker) && !is_source_lost_ && is_time()) source_.StartBroker(kOnlySourceBroker);
+    if (!source_.IsUp(kSourceBroker) && !is_source_lost_ && is_time()) source_.StartBroker(kSourceBroker);
     for (const auto& [id, broker] : target_.brokers())
       if (!broker.is_up() && id != lost_broker_ && is_time()) target_.StartBroker(id);
   }
@@ -79,7 +78,7 @@ void Faults::StartLink() {
     world_.trace.Tell("link: ", line);
     checks_.OnNotice(line);
   });
-  is_link_buried_ = false;
+  is_death_handled_ = false;
   link().host().on_request = [this] { OnRequestOfLink(); };
   tasks_.Spawn(link().Run());
 }
@@ -90,7 +89,7 @@ void Faults::HitLink() {
     case 0: world_.trace.Tell("link ", links(), " is stopped"); return link().Stop();
     case 1:
       world_.trace.Tell("link ", links(), " is killed");
-      is_link_buried_ = true;
+      is_death_handled_ = true;
       return link().Kill();
     default: return link().disk().CrashAfter(1 + world_.random.Below(30));
   }
@@ -116,7 +115,7 @@ void Faults::LoseBroker() {
 
 void Faults::LoseSource() {
   is_source_lost_ = true;
-  source_.StopBroker(kOnlySourceBroker, /*cleanly=*/false);
+  source_.StopBroker(kSourceBroker, /*cleanly=*/false);
 }
 
 void Faults::SetTrap(std::function<bool()> has_begun) {

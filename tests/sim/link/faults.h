@@ -1,4 +1,4 @@
-// Starts the link again and again, and lets things happen to it and to both clusters.
+// Restarts the link, and injects faults into it and into both clusters.
 #pragma once
 
 #include <functional>
@@ -61,7 +61,7 @@ class Faults {
   std::optional<Trap> trap_;
   std::optional<BrokerId> lost_broker_;
   bool is_on_ = false, is_source_lost_ = false, restarts_link_ = true;
-  bool is_link_buried_ = false;  // the last one was killed, or has ended
+  bool is_death_handled_ = false;  // the last link was killed, or has ended
 };
 
 std::optional<std::string> RackOf(const LinkOptions& options, size_t broker);

@@ -22,7 +22,8 @@
 
 namespace slipstream::link_sim {
 
-inline constexpr BrokerId kLink{100};  // the only broker that is not the model's
+inline constexpr BrokerId kLink{100};        // the only broker that is not the model's
+inline constexpr BrokerId kSourceBroker{1};  // the source has no other
 inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
 
 // What all parts of a simulation use. All of it outlives them.
@@ -40,7 +41,7 @@ struct ModelBroker {
   int64_t epoch = -1;        // of this run's registration; -1: none yet
   int64_t clean_epoch = -1;  // with which the last run stopped cleanly
   std::map<TopicPartition, ReplicaLog> logs;
-  std::vector<int64_t> producer_ids;  // the rest of its block, from the back
+  std::vector<int64_t> producer_ids;  // the rest of its block; the next one is last
 
   bool is_up() const { return host != nullptr; }
 };

@@ -259,7 +259,8 @@ bool ModelController::IsValid(const Brokers& replicas) const {
   });
 }
 
-// Kafka chooses others, by the same rules: over the racks, active brokers first, and fenced ones if it has to.
+// Kafka may choose other brokers, but by the same rules: over the racks, active brokers first, and fenced ones if it
+// has to.
 Brokers ModelController::Place(size_t count) {
   Brokers left, replicas;
   for (const auto& [id, broker] : brokers_) left.push_back(id);

@@ -44,7 +44,7 @@ class SimNetwork {
 
     // Called before and after a request of this host is handled.
     std::function<void()> on_request = [] {};
-    std::function<bool()> has_died = [] { return false; };  // of something that it has not been told of
+    std::function<bool()> has_died = [] { return false; };  // without Kill, as when its disk has crashed
     absl::StatusOr<std::unique_ptr<ByteStream>> Connect(const Endpoint& broker) override;
     // Takes connections to `name`, until Kill. `handler` outlives its requests.
     void Listen(const std::string& name, RequestHandler& handler);

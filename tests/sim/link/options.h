@@ -15,8 +15,8 @@ struct LinkOptions {
 
   struct Target {
     int32_t brokers = 3;              // at the start, without the link
-    int32_t racks = 0;                // at most as many
-    int16_t replication_factor = -1;  // of the link; at most as many
+    int32_t racks = 0;                // at most `brokers`
+    int16_t replication_factor = -1;  // of the link; at most `brokers`
     Ms session_timeout{0};
     Ms follower_pause_max{0};
     Ms foreign_topic_every{0};

@@ -89,10 +89,10 @@ absl::Status LinkProcess::Open(const LinkOptions& options, const ModelCluster& s
   member_->OnFailed([this] { broker_->EndRun(); });
 
   LinkConfig config;
-  config.source = {{source.EndpointOf(BrokerId{1})}, client};
+  config.source = {{source.EndpointOf(kSourceBroker)}, client};
   config.target = {member.controllers, client};
   SLIP_RETURN_IF_ERROR(linked_.Open(*disk_, broker_->logs().online_directories()));
-  std::vector<std::string> topics;  // once it has ended with some, it would begin again with any other
+  std::vector<std::string> topics;  // after a cut-over, the pattern would let it copy new topics
   for (const auto& [name, topic] : linked_.finished()) topics.push_back(name);
   if (!is_complete()) topics = {"t[0-9]+"};
   config.topics = *TopicPatterns::Parse(topics);

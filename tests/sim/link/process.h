@@ -18,7 +18,7 @@
 
 namespace slipstream::link_sim {
 
-// Lives to the end of the simulation. One that is killed has neither disk nor network, and runs to its end unheard.
+// Lives to the end of the simulation. One that is killed has neither disk nor network, and ends without output.
 class LinkProcess {
  public:
   using Notice = std::function<void(const std::string& line)>;

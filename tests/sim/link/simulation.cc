@@ -22,7 +22,7 @@ constexpr Ms kSourceSession{2'000};
 constexpr char kFirstTopic[] = "t0";
 constexpr uint64_t kHandlersAtOnceMax = 200'000;  // while time stands still
 
-// The person who runs `slipstream mirror promote`, until it ends with 0.
+// Acts as a user who runs `slipstream mirror promote` until it ends with 0.
 class Simulation {
  public:
   Simulation(uint64_t seed, const LinkOptions& options, bool echo)
@@ -65,7 +65,7 @@ class Simulation {
   bool HasBegun(const std::string& topic) {
     return has_link_ended() || faults_->link().linked().HasCutOverBegun(topic);
   }
-  // Of a promote of all topics, only the last one can still be to come.
+  // No topic is called "", so that name asks about the cut-over of all topics.
   bool HasBegun(const Promise& promise) { return HasBegun(promise.topic.value_or("")); }
 
   asio::awaitable<void> RunAll() {
@@ -105,7 +105,7 @@ class Simulation {
     is_over_ = true;
   }
 
-  // Ends the faults, and waits until all is as it should be.
+  // Ends the faults, and waits until the checks find nothing.
   asio::awaitable<void> Settle() {
     faults_->SetOn(false);
     faults_->ReturnBroker();
@@ -231,7 +231,7 @@ class Simulation {
     co_await CheckSaysSo(promise);
   }
 
-  // As a service manager would.
+  // Restarts it as a service manager would.
   asio::awaitable<void> RestartEndedLink() {
     faults_->link().Stop();
     while (faults_->link().is_alive()) co_await Sleep(io_, kLookAgain);
@@ -239,7 +239,7 @@ class Simulation {
     co_await Sleep(io_, random_.WaitUpTo(kLateRequests));
   }
 
-  // Its client may have vanished, so the user runs it again.
+  // The user may have missed the end of a promote, and runs it again.
   asio::awaitable<void> CheckSaysSo(Promise& promise) {
     lines_.clear();
     absl::Status result = co_await Promote(promise, /*dry_run=*/false);

@@ -75,7 +75,7 @@ void Workload::Produce() {
     const std::string value = absl::StrCat(world_.random.Next());
     writer.Append({.timestamp = SystemClock().WallTime(), .value = AsBytes(value)});
   }
-  const Offset end = source_.LogOf(BrokerId{1}, partition).end();
+  const Offset end = source_.LogOf(kSourceBroker, partition).end();
   if (!source_.Append(partition, *std::move(writer).Finish())) return;
   records_ += static_cast<uint64_t>(count);
   if (batch.is_transactional) sequences_[partition] += count;
@@ -86,7 +86,7 @@ void Workload::EndTransaction(const std::string& topic, ControlType how) {
   const BatchOptions marker{
       .producer_id = ProducerOf(topic), .producer_epoch = 0, .is_transactional = true, .is_control = true};
   for (const auto& [partition, next] : sequences_)
-    if (partition.topic == topic && !source_.LogOf(BrokerId{1}, partition).OpenTransactions().empty())
+    if (partition.topic == topic && !source_.LogOf(kSourceBroker, partition).OpenTransactions().empty())
       source_.Append(partition, BuildEndTransactionMarker(marker, how, 0, SystemClock().WallTime()));
 }
 

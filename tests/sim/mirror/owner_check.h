@@ -1,4 +1,4 @@
-// Follows which mirror of a group has each partition, and reports one that two mirrors have.
+// Tracks which mirror of a group has each partition, and reports a partition that two mirrors have.
 #pragma once
 
 #include <chrono>
@@ -25,7 +25,7 @@ class OwnerCheck {
  private:
   struct Owned {
     uint32_t holders = 0;            // a bit for each machine
-    const Process* owner = nullptr;  // which has got it last
+    const Process* owner = nullptr;  // the latest one
     std::chrono::steady_clock::time_point since;
     std::optional<std::chrono::milliseconds> overlaps_since;
   };

@@ -19,7 +19,7 @@ namespace {
 constexpr char kAllTopics[] = "orders.*";
 // A mirror that has lost its session notices that within 10 seconds, and then ends copying within 5.
 constexpr std::chrono::seconds kOverlapMax{15};
-constexpr std::chrono::seconds kFirstTimeMax{10};  // for which a new copy waits until its time is stored
+constexpr std::chrono::seconds kFirstTimeMax{10};  // a new copy waits this long until its time is stored
 constexpr std::chrono::seconds kLastRequestsMax{1};
 
 // Sessions expire only for mirrors that are dead, frozen or cut off.
@@ -27,7 +27,7 @@ std::chrono::milliseconds OverlapMaxOf(const SharingOptions& options) {
   return options.common.slow.part > 0 || options.freeze_every.count() > 0 ? kOverlapMax : std::chrono::seconds(0);
 }
 
-// These may be true for a while: the source has just changed, or a cluster has deleted its oldest records.
+// These findings may be true if the source has just changed, or if a cluster has deleted its oldest records.
 bool MayBeTrue(Cause cause) {
   return cause == Cause::kKeepsLess || cause == Cause::kTopicMissing || cause == Cause::kPartitionMissing ||
          cause == Cause::kStartLost;
@@ -55,7 +55,7 @@ class SharingSimulation {
   }
 
  private:
-  using Finder = std::string (SharingSimulation::*)();  // describes what is not as it should be; "": all is
+  using Finder = std::string (SharingSimulation::*)();  // describes what is wrong; "": nothing is
 
   bool are_compacted() const { return options_.common.compact_every.count() > 0; }
 

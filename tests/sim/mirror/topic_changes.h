@@ -1,5 +1,4 @@
-// Creates topics at the source, lets them grow and changes their settings, and finds what the target still lacks of
-// that.
+// Creates, grows and changes topics at the source, and finds the changes that the target still lacks.
 #pragma once
 
 #include <cstdint>
