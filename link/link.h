@@ -50,9 +50,12 @@ class Link final : private Subscription::Events {
   void Stop() { tasks_.Cancel(); }
   bool stopping() const { return tasks_.cancelled(); }
 
-  bool has_target() const { return phase_ > Phase::kFindingTarget; }             // false: it has not responded yet
-  bool has_source() const { return phase_ > Phase::kFindingSource; }             // false: nor has the source
-  bool has_partitions() const { return has_partitions_; }                        // false: none was added yet
+  bool has_target() const { return phase_ > Phase::kFindingTarget; }  // false: it has not responded yet
+  bool has_source() const { return phase_ > Phase::kFindingSource; }  // false: nor has the source
+  bool has_partitions() const { return has_partitions_; }             // false: none was added yet
+  bool clusters_respond() const {
+    return source_failure_.last_failure().empty() && target_failure_.last_failure().empty();
+  }
   const LinkedPartitions::Map& partitions() const { return partitions_.all(); }  // by the source's names
   MirrorTotals Totals() const { return partitions_.Totals(); }
   const TombstoneWatch& tombstones() const { return tombstones_; }

@@ -6,8 +6,7 @@
 namespace slipstream {
 
 struct LinkConfig : MirrorConfig {
-  // Goes on with topics that the target has already, if the source's log continues theirs: the way back after a
-  // cut-over.
+  // Takes over topics that the target has already, if the source's log continues theirs.
   bool failback = false;
 };
 

@@ -30,21 +30,51 @@ constexpr char kOwnSettings[] = "#own-settings ";
 constexpr char kStartsLine[] = "#starts ";      // then TOPIC PARTITION=OFFSET...; likewise
 constexpr char kFinishedLine[] = "#finished ";  // then TOPIC and the words of PrintPromotedTopic; likewise
 constexpr char kReplicasLine[] = "#replicas ";  // then TOPIC PARTITION BROKER...; likewise
+constexpr char kEndsLine[] = "#ends ";          // then TOPIC END,END..., after its kFinishedLine; likewise
+constexpr char kLostLine[] = "#lost ";          // then TOPIC PARTITION TOPIC-ID END BROKER...; likewise
+
+// Returns the brokers that the words from `first` on name; none if one of them is no number.
+std::vector<BrokerId> ParseBrokerWords(const std::vector<std::string>& words, size_t first) {
+  std::vector<BrokerId> brokers;
+  for (size_t i = first; i < words.size(); ++i)
+    if (!absl::SimpleAtoi(words[i], &brokers.emplace_back().value)) return {};
+  return brokers;
+}
+
+std::string PrintBrokerWords(const std::vector<BrokerId>& brokers) {
+  return absl::StrJoin(brokers, " ", [](std::string* out, BrokerId broker) { absl::StrAppend(out, broker.value); });
+}
+
+std::optional<std::vector<Offset>> ParseEndsWord(absl::string_view word) {
+  std::vector<Offset> ends;
+  for (const absl::string_view end : absl::StrSplit(word, ',', absl::SkipEmpty()))
+    if (!absl::SimpleAtoi(end, &ends.emplace_back().value)) return std::nullopt;
+  return ends;
+}
+
+std::string PrintEndsWord(const std::vector<Offset>& ends) {
+  return absl::StrJoin(ends, ",", [](std::string* out, Offset end) { absl::StrAppend(out, end.value); });
+}
 
 void ParseReplicasLine(const std::vector<std::string>& words, LinkedTopics::WantedReplicas& wanted) {
   TopicPartition partition{words[0], 0};
-  if (words.size() < 3 || !absl::SimpleAtoi(words[1], &partition.partition)) return;
-  std::vector<BrokerId> replicas(words.size() - 2);
-  for (size_t i = 0; i < replicas.size(); ++i)
-    if (!absl::SimpleAtoi(words[i + 2], &replicas[i].value)) return;
-  wanted[partition] = std::move(replicas);
+  std::vector<BrokerId> replicas = ParseBrokerWords(words, 2);
+  if (!replicas.empty() && absl::SimpleAtoi(words[1], &partition.partition)) wanted[partition] = std::move(replicas);
+}
+
+void ParseLostLine(const std::vector<std::string>& words, LostPartitions& lost) {
+  TopicPartition partition{words[0], 0};
+  std::vector<BrokerId> replicas = ParseBrokerWords(words, 4);
+  if (replicas.empty() || !absl::SimpleAtoi(words[1], &partition.partition)) return;
+  const absl::StatusOr<Uuid> id = Uuid::Parse(words[2]);
+  if (Offset end; id.ok() && absl::SimpleAtoi(words[3], &end.value)) lost[partition] = {*id, end, std::move(replicas)};
 }
 
 std::optional<PromotedTopic> ParsePromotedLine(const std::vector<std::string>& words) {
   std::optional<PromotedTopic> topic = ParsePromotedTopic(absl::StrJoin(words.begin() + 3, words.end(), " "));
-  if (!topic) return std::nullopt;
-  for (const absl::string_view end : absl::StrSplit(words[2], ',', absl::SkipEmpty()))
-    if (!absl::SimpleAtoi(end, &topic->ends.emplace_back().value)) return std::nullopt;
+  std::optional<std::vector<Offset>> ends = ParseEndsWord(words[2]);
+  if (!topic || !ends) return std::nullopt;
+  topic->ends = *std::move(ends);
   return topic;
 }
 
@@ -87,6 +117,16 @@ absl::StatusOr<LinkedTopics::Version> LinkedTopics::Parse(const std::filesystem:
       const std::pair<std::string, std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 1));
       if (std::optional<PromotedTopic> topic = ParsePromotedTopic(words.second))
         found.content.finished[words.first] = *std::move(topic);
+      continue;
+    }
+    if (absl::ConsumePrefix(&line, kEndsLine)) {
+      const std::pair<std::string, std::string> words = absl::StrSplit(line, ' ');
+      if (const auto topic = found.content.finished.find(words.first); topic != found.content.finished.end())
+        topic->second.ends = ParseEndsWord(words.second).value_or(std::vector<Offset>());
+      continue;
+    }
+    if (absl::ConsumePrefix(&line, kLostLine)) {
+      ParseLostLine(absl::StrSplit(line, ' '), found.content.lost);
       continue;
     }
     if (absl::ConsumePrefix(&line, kReplicasLine)) {
@@ -172,6 +212,7 @@ absl::Status LinkedTopics::Add(const std::map<std::string, LinkedTopic>& topics)
     changed.starts.erase(name);
     changed.finished.erase(name);
   }
+  std::erase_if(changed.lost, [&topics](const auto& lost) { return topics.contains(lost.first.topic); });
   return Replace(std::move(changed));
 }
 
@@ -186,13 +227,14 @@ absl::Status LinkedTopics::EndCutOver() {
   Content changed{.own_settings = content_.own_settings};  // of topics that are still to be given back
   changed.finished = content_.finished;
   changed.wanted_replicas = content_.wanted_replicas;
+  changed.lost = content_.lost;
   for (const auto& [name, link] : content_.topics) changed.own_settings.erase(name);
   return Replace(std::move(changed));
 }
 
 absl::Status LinkedTopics::NoteFinished(const PromotedTopics& topics) {
   Content changed = content_;
-  for (const auto& [name, topic] : topics) (changed.finished[name] = topic).ends.clear();
+  for (const auto& [name, topic] : topics) changed.finished[name] = topic;
   return Replace(std::move(changed));
 }
 
@@ -219,6 +261,12 @@ absl::Status LinkedTopics::SetWantedReplicas(WantedReplicas wanted) {
   if (wanted == content_.wanted_replicas) return absl::OkStatus();
   Content changed = content_;
   changed.wanted_replicas = std::move(wanted);
+  return Replace(std::move(changed));
+}
+
+absl::Status LinkedTopics::SetLost(LostPartitions lost) {
+  Content changed = content_;
+  changed.lost = std::move(lost);
   return Replace(std::move(changed));
 }
 
@@ -302,11 +350,9 @@ absl::Status LinkedTopics::Write(const Content& content) {
   for (const auto& [name, topic] : content.topics)
     absl::StrAppend(&text, name, " ", topic.source_cluster, " ", topic.source_topic, " ",
                     topic.source_topic_id.ToString(), "\n");
-  for (const auto& [name, topic] : content.promoted) {
-    const auto print = [](std::string* out, Offset end) { absl::StrAppend(out, end.value); };
-    absl::StrAppend(&text, kPromotedLine, " ", name, " ", absl::StrJoin(topic.ends, ",", print), " ",
-                    PrintPromotedTopic(topic), "\n");
-  }
+  for (const auto& [name, topic] : content.promoted)
+    absl::StrAppend(&text, kPromotedLine, " ", name, " ", PrintEndsWord(topic.ends), " ", PrintPromotedTopic(topic),
+                    "\n");
   for (const auto& [name, settings] : content.own_settings) {
     absl::StrAppend(&text, kOwnSettings, name);
     for (const auto& [setting, value] : settings) absl::StrAppend(&text, " ", setting, "=", value);
@@ -317,13 +363,16 @@ absl::Status LinkedTopics::Write(const Content& content) {
     for (const auto& [partition, start] : starts) absl::StrAppend(&text, " ", partition, "=", start.value);
     absl::StrAppend(&text, "\n");
   }
-  for (const auto& [name, topic] : content.finished)
+  for (const auto& [name, topic] : content.finished) {
     absl::StrAppend(&text, kFinishedLine, name, " ", PrintPromotedTopic(topic), "\n");
-  for (const auto& [partition, replicas] : content.wanted_replicas) {
-    absl::StrAppend(&text, kReplicasLine, partition.topic, " ", partition.partition);
-    for (const BrokerId replica : replicas) absl::StrAppend(&text, " ", replica.value);
-    absl::StrAppend(&text, "\n");
+    if (!topic.ends.empty()) absl::StrAppend(&text, kEndsLine, name, " ", PrintEndsWord(topic.ends), "\n");
   }
+  for (const auto& [partition, replicas] : content.wanted_replicas)
+    absl::StrAppend(&text, kReplicasLine, partition.topic, " ", partition.partition, " ", PrintBrokerWords(replicas),
+                    "\n");
+  for (const auto& [partition, each] : content.lost)
+    absl::StrAppend(&text, kLostLine, partition.topic, " ", partition.partition, " ", each.topic_id.ToString(), " ",
+                    each.end.value, " ", PrintBrokerWords(each.replicas), "\n");
   absl::Status lost;
   bool is_written = false;
   for (const std::filesystem::path& path : paths_) {

@@ -19,6 +19,15 @@
 
 namespace slipstream {
 
+// What a promote without a link cannot learn from the target once it has changed a partition.
+struct LostPartition {
+  Uuid topic_id;
+  Offset end;                      // from here on clients write; -1: the copy has no open transaction
+  std::vector<BrokerId> replicas;  // in the end
+  bool operator==(const LostPartition&) const = default;
+};
+using LostPartitions = std::map<TopicPartition, LostPartition>;
+
 // Used on one thread. Each change is in the files first.
 class LinkedTopics {
  public:
@@ -48,7 +57,7 @@ class LinkedTopics {
   absl::Status AddPromoted(const PromotedTopics& complete, const PromotedTopics& begun);
   absl::Status ForgetPromoted(const std::vector<std::string>& topics);
 
-  // The topics that links in this log dir have ended with, without their `ends`. Add forgets a topic.
+  // The topics that links in this log dir have ended with. Their `ends` may be unknown. Add forgets a topic.
   const PromotedTopics& finished() const { return content_.finished; }
   absl::Status NoteFinished(const PromotedTopics& topics);
   PromotedTopics HandedOver() const;  // the promoted and the finished ones
@@ -59,6 +68,10 @@ class LinkedTopics {
   using WantedReplicas = std::map<TopicPartition, std::vector<BrokerId>>;
   const WantedReplicas& wanted_replicas() const { return content_.wanted_replicas; }
   absl::Status SetWantedReplicas(WantedReplicas wanted);
+
+  // The partitions that a promote without a link has begun to hand over. Add forgets those of a topic.
+  const LostPartitions& lost() const { return content_.lost; }
+  absl::Status SetLost(LostPartitions lost);
 
   const LinkedTopic* Find(const std::string& topic) const;  // nullptr: it is not linked
   const std::map<std::string, LinkedTopic>& topics() const { return content_.topics; }
@@ -86,6 +99,7 @@ class LinkedTopics {
     std::map<std::string, Starts> starts;               // of linked topics
     PromotedTopics promoted, finished;
     WantedReplicas wanted_replicas;
+    LostPartitions lost;
     bool has_cut_over_begun = false;
     bool operator==(const Content&) const = default;
   };

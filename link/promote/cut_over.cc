@@ -103,7 +103,7 @@ absl::Status CutOver::GiveUp(const absl::Status& why) {
   if (state() == CutOverState::kBegun) return Annotate(why, "the cut-over is not complete, run promote again");
   if (!is_paused_) return why;
   EndPause();
-  return Annotate(why, "the link goes on");
+  return Annotate(why, "the link keeps copying");
 }
 
 asio::awaitable<absl::Status> CutOver::Prove() {
@@ -117,6 +117,7 @@ asio::awaitable<absl::Status> CutOver::Prove() {
 asio::awaitable<absl::Status> CutOver::Pause() {
   co_await TellOfLateRecords();
   if (is_by_topic()) co_await TellOfGroups();
+  SLIP_CO_RETURN_IF_ERROR(CheckChoice());  // a pause of all topics would also let followers into the ISR of a new one
   is_paused_ = true;
   link_.PauseCopying(chosen_);
   const std::function<bool()> has_stopped = [this] { return link_.has_stopped_copying(); };
@@ -213,8 +214,11 @@ PromotedTopics CutOver::DescribeFinished() const {
   PromotedTopics finished = parts_.linked.promoted();
   for (const auto& [name, link] : parts_.linked.topics()) {
     const ClusterTopic* const there = parts_.member.image().FindTopic(name);
-    finished[name] = {
+    PromotedTopic topic{
         .link = link, .topic_id = there == nullptr ? Uuid() : there->id, .broker = parts_.self, .ends = {}};
+    for (TopicPartition source{link.source_topic, 0}; link_.partitions().contains(source); ++source.partition)
+      topic.ends.push_back(std::max(Offset{0}, link_.partitions().at(source)->copy.copied_to));
+    finished.try_emplace(name, std::move(topic));
   }
   return finished;
 }
@@ -236,7 +240,7 @@ asio::awaitable<absl::Status> CutOver::ForgetTopics() {
       tell_(absl::StrCat("the target's notes of the promoted topics are not up to date: ", stored.message()));
   }
   if (chosen_.all) co_return parts_.linked.EndCutOver();
-  tell_(absl::StrCat("promoted ", NameSomeTopics(names), "; the link goes on for ", NameSomeTopics(copied_.Names()),
+  tell_(absl::StrCat("promoted ", NameSomeTopics(names), "; the link continues with ", NameSomeTopics(copied_.Names()),
                      copied_.Names().empty() ? "topics that promote must still complete" : ""));
   co_return absl::OkStatus();
 }

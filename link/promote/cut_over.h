@@ -37,7 +37,7 @@ class CutOver {
 
   // Checks what can be checked, tells what Run would do, and changes nothing but the target's next producer id.
   asio::awaitable<absl::Status> Plan();
-  // The producers at the source must have stopped. After an error the link goes on, or the message says that another
+  // The producers at the source must have stopped. After an error the link continues, or the message says that another
   // call does the rest, also after a restart. A cut-over that is complete already is no error.
   asio::awaitable<absl::Status> Run();
   bool ends_link() const { return chosen_.all; }  // once Run has succeeded
@@ -70,7 +70,7 @@ class CutOver {
   asio::awaitable<absl::Status> WaitForReplicas();
   std::optional<TopicPartition> FirstNotLeft() const;  // see CutOverFacts::has_left
   asio::awaitable<absl::Status> End();
-  PromotedTopics DescribeFinished() const;
+  PromotedTopics DescribeFinished() const;  // without `ends` if this run has not copied
   asio::awaitable<absl::Status> ForgetTopics();
   // Waits until `is_done`. kDeadlineExceeded, with `what`: not in time.
   asio::awaitable<absl::Status> WaitUntil(std::function<bool()> is_done, std::string what);
@@ -87,6 +87,9 @@ class CutOver {
   asio::awaitable<absl::Status> WaitUntilSettled();  // fails only if the link is stopped
   // Returns true if an earlier link has ended with a cut-over, and this one has nothing else to copy.
   asio::awaitable<absl::StatusOr<bool>> WasCompleted();
+  // A failback is meant to continue topics that an earlier link has ended with. Returns an error if the source has got
+  // records in a chosen one since, and this link has not taken it over.
+  asio::awaitable<absl::Status> CheckFinishedTopics();
   asio::awaitable<absl::Status> Check();
   absl::Status CheckPartitions() const;
   // Names a partition that has too few live replicas for clients to write to it; nullopt: there is none.

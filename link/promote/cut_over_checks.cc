@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "audit/judge.h"
+#include "fetcher/client/same_topic.h"
 #include "link/promote/cut_over.h"
 #include "link/topics/replica_placer.h"
 #include "log/status.h"
@@ -96,6 +97,39 @@ asio::awaitable<absl::StatusOr<bool>> CutOver::WasCompleted() {
   };
   co_return parts_.linked.topics().empty() && (wants_finished || !selected.empty()) &&
       std::ranges::all_of(selected, stays_with_target);
+}
+
+asio::awaitable<absl::Status> CutOver::CheckFinishedTopics() {
+  // Without the source, the link has been restarted after its failover.
+  if (!link_.config().failback || (order_.without_source && !link_.has_source())) co_return absl::OkStatus();
+  std::map<std::string, PromotedTopic> finished;  // by the source's names
+  std::vector<TopicPartition> partitions;
+  for (const auto& [copy, topic] : parts_.linked.finished()) {
+    const std::string& name = topic.link.source_topic;
+    if (link_.IsLinked(copy) || parts_.linked.IsPromoted(copy) || !link_.WasFinishedFromSource(copy)) continue;
+    if (!IsWanted(name, link_.config()).value_or(true)) continue;
+    if (is_by_topic() && !order_.topics.Matches(name).value_or(true)) continue;
+    if (!link_.has_source())
+      co_return absl::UnavailableError("the source does not respond, so it is not known whether it has new records");
+    const auto there = link_.source_metadata().topics.find(name);
+    if (there == link_.source_metadata().topics.end()) continue;
+    PromotedTopic& known = finished[name] = topic;
+    if (AreDifferentTopics(there->second.topic_id, topic.link.source_topic_id)) known.ends.clear();
+    for (const auto& [number, leader] : there->second.partitions) partitions.push_back({name, number});
+  }
+  PartitionReader source(tasks_, link_.config().source.client, link_.source_metadata(), "source");
+  const PartitionReader::Offsets ends = co_await source.EndsOf(std::move(partitions));
+  source.Close();
+  for (const auto& [partition, end] : ends) {
+    if (!end.ok()) co_return Annotate(end.status(), "this link has not taken over the topics of an earlier promote");
+    const PromotedTopic& topic = finished.at(partition.topic);
+    if (OffsetsAfterPromote(topic, topic.link.source_topic_id, partition.partition, *end) > 0)
+      co_return absl::FailedPreconditionError(absl::StrCat(
+          "this link has not taken over topic ", partition.topic, ", and the source ",
+          topic.ends.empty() ? "may have" : "has", " records in ", partition.ToString(),
+          " that the earlier promote did not hand over; status says why, and a mirror can continue the topic"));
+  }
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> CutOver::Check() {

@@ -3,6 +3,7 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "link/promote/cut_over.h"
 #include "log/status.h"
@@ -16,6 +17,22 @@ std::string DescribeAge(std::chrono::seconds age) {
   if (age < std::chrono::minutes(2)) return absl::StrCat(age.count(), " s");
   if (age < std::chrono::hours(2)) return absl::StrCat(age / std::chrono::minutes(1), " minutes");
   return absl::StrCat(age / std::chrono::hours(1), " hours");
+}
+
+// Returns lines that name the topics and partitions which the target lacks. All fit into the buffer of a socket.
+std::vector<std::string> NameUncreated(const AuditReport& report) {
+  constexpr size_t kNamesInLine = 50, kLinesMax = 40;
+  std::vector<std::string> names, lines;
+  for (const AuditItem& item : report.items) {
+    if (item.cause == Cause::kTopicMissing) names.push_back(absl::StrCat("topic ", item.name));
+    if (item.cause == Cause::kPartitionMissing) names.push_back(TopicPartition{item.name, item.partition}.ToString());
+  }
+  for (auto next = names.begin(); next != names.end();) {
+    const bool is_last = lines.size() + 1 == kLinesMax || std::cmp_less_equal(names.end() - next, kNamesInLine);
+    const auto first = std::exchange(next, is_last ? names.end() : next + kNamesInLine);
+    lines.push_back(absl::StrCat("never copied: ", ListSomeNames({first, next}, kNamesInLine)));
+  }
+  return lines;
 }
 
 }  // namespace
@@ -72,7 +89,8 @@ asio::awaitable<absl::Status> CutOver::Plan() {
   if (chosen_.all)
     tell_(absl::StrCat("broker ", parts_.self.value, " would leave the cluster"));
   else
-    tell_(absl::StrCat("the link would go on for ", parts_.linked.topics().size() - handed_.Names().size(), " topics"));
+    tell_(absl::StrCat("the link would continue with ", parts_.linked.topics().size() - handed_.Names().size(),
+                       " topics"));
   co_return absl::OkStatus();
 }
 
@@ -105,6 +123,7 @@ asio::awaitable<absl::Status> CutOver::TellWhatMayBeLost() {
                        " partitions since the link was started: nobody knows how many records they lack"));
   if (responding > 0) tell_("the source still responds: without --without-source, promote would copy everything first");
   TellOfFindings(report, "handed over as it is: ");
+  for (const std::string& line : NameUncreated(report)) tell_(line);
   if (const std::optional<std::string> unwritable = DescribeUnwritable())
     tell_(absl::StrCat(*unwritable, "; start that broker if producers with acks=all have to wait"));
   co_return absl::OkStatus();

@@ -42,6 +42,7 @@ asio::awaitable<absl::Status> ReadSourceGroups(Admin& source, const GroupSync& s
 asio::awaitable<absl::Status> CutOver::Choose() {
   SLIP_CO_ASSIGN_OR_RETURN(const bool was_completed, co_await WasCompleted());
   if (const auto line = was_completed ? parts_.linked.DescribeCompleted(order_.topics) : std::nullopt) {
+    SLIP_CO_RETURN_IF_ERROR(co_await CheckFinishedTopics());
     tell_(*line);
     chosen_.all = is_complete_ = true;
     co_return absl::OkStatus();
@@ -55,8 +56,10 @@ asio::awaitable<absl::Status> CutOver::Choose() {
                            ChooseTopics(order_.topics, parts_.linked.topics(), parts_.linked.HandedOver()));
   chosen_ = std::move(choice.copies);
   is_complete_ = chosen_.empty();
-  if (!choice.promoted_before.empty())
+  if (!choice.promoted_before.empty()) {
+    if (state() != CutOverState::kBegun) SLIP_CO_RETURN_IF_ERROR(co_await CheckFinishedTopics());
     tell_(absl::StrCat("promoted already: ", NameSomeTopics(choice.promoted_before)));
+  }
   if (parts_.linked.has_cut_over_begun() && !chosen_.all)
     co_return absl::FailedPreconditionError("a cut-over of all topics has begun: run promote without --topic");
   co_return absl::OkStatus();

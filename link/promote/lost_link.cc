@@ -20,7 +20,7 @@
 namespace slipstream {
 namespace {
 
-constexpr std::chrono::seconds kStepMax{60}, kDryRunWait{3};
+constexpr std::chrono::seconds kStepMax{60}, kDryRunWait{3}, kAskForCopiesWait{10};
 constexpr std::chrono::milliseconds kTryAgain{200};
 constexpr int kTriesToReadNotes = 25;
 constexpr size_t kToldMax = 20;  // partitions that are named
@@ -52,10 +52,13 @@ LostLink::LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell t
       target_(io, config.replicas.client, live_, "target", [this] { return controller_.Open(); }),
       brokers_(io, config.replicas.client, live_, "target") {}
 
-asio::awaitable<absl::Status> LostLink::Run(bool dry_run) {
+asio::awaitable<absl::Status> LostLink::Run(bool dry_run, LostPartitions begun, Note note) {
+  noted_ = std::move(begun);
+  note_ = std::move(note);
   SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kStepMax));
   SLIP_CO_RETURN_IF_ERROR(co_await WaitUntilFenced());
   FindOrphans();
+  AddElected();
   SLIP_CO_ASSIGN_OR_RETURN(const bool had_begun, co_await CompletePromoted(dry_run));
   if (orphans_.empty() && had_begun) {
     if (!dry_run) co_await Unregister();
@@ -92,7 +95,7 @@ asio::awaitable<absl::Status> LostLink::CheckNothingIsLost() {
 }
 
 asio::awaitable<absl::StatusOr<bool>> LostLink::HasCopies() {
-  SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kDryRunWait));
+  SLIP_CO_RETURN_IF_ERROR(co_await ReadMetadata(kAskForCopiesWait));
   for (const auto& [id, topic] : image_.topics())
     for (const auto& [number, partition] : topic.partitions)
       if (DependsOnLink(partition)) co_return true;
@@ -161,6 +164,22 @@ void LostLink::FindOrphans() {
   std::ranges::sort(orphans_, {}, &Orphan::partition);
 }
 
+void LostLink::AddElected() {
+  std::set<TopicPartition> without_leader;
+  for (const Orphan& orphan : orphans_) without_leader.insert(orphan.partition);
+  for (const auto& [name, lost] : noted_) {
+    const AssignedPartition* const partition = image_.Find(name);
+    if (partition == nullptr || partition->topic_id != lost.topic_id || without_leader.contains(name)) continue;
+    NoteHandedOver(name.topic);
+    orphans_.push_back({name, lost.replicas, lost.end, /*is_elected=*/true});
+  }
+}
+
+BrokerId LostLink::LeaderOf(const Orphan& orphan) const {
+  const AssignedPartition* const partition = orphan.is_elected ? image_.Find(orphan.partition) : nullptr;
+  return partition == nullptr ? orphan.replicas.front() : partition->leader;
+}
+
 void LostLink::NoteHandedOver(const std::string& topic) {
   handed_over_[topic] = {.link = {kUnknownSourceCluster, topic, Uuid()},
                          .topic_id = image_.FindTopic(topic)->id,
@@ -183,7 +202,7 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
   std::map<BrokerId, ListOffsetsRequest> requests;
   for (const Orphan& orphan : orphans_) {
     for (const BrokerId replica : orphan.replicas) {
-      if (!image_.IsAlive(replica)) continue;
+      if (orphan.is_elected || !image_.IsAlive(replica)) continue;
       ListOffsetsRequest& request = requests[replica];
       request.replica_id = kDebuggingReplica;
       EntryOf(orphan.partition.topic, request.topics)
@@ -200,6 +219,7 @@ asio::awaitable<absl::Status> LostLink::ChooseLeaders() {
           ends[{topic.name, partition.partition_index}][broker] = partition.offset;
   }
   for (Orphan& orphan : orphans_) {
+    if (orphan.is_elected) continue;
     std::map<BrokerId, Offset>& of_replicas = ends[orphan.partition];
     std::ranges::stable_sort(orphan.replicas, std::greater<>(), [&](BrokerId replica) { return of_replicas[replica]; });
     if (!orphan.replicas.empty()) orphan.end = of_replicas[orphan.replicas.front()];
@@ -220,8 +240,12 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
   std::map<TopicPartition, const Orphan*> by_name;
   for (const Orphan& orphan : orphans_) {
+    if (orphan.end < Offset{0}) continue;
+    if (LeaderOf(orphan) < BrokerId{0})
+      co_return absl::UnavailableError(
+          absl::StrCat(orphan.partition.ToString(), " has lost its new leader: start its brokers, then try again"));
     by_name[orphan.partition] = &orphan;
-    by_leader[orphan.replicas.front()].push_back(orphan.partition);
+    by_leader[LeaderOf(orphan)].push_back(orphan.partition);
   }
   for (const auto& [broker, partitions] : by_leader) {
     SLIP_CO_ASSIGN_OR_RETURN(const auto topics, co_await target_.DescribeProducers(broker, partitions));
@@ -230,10 +254,14 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
         const TopicPartition name{topic.name, partition.partition_index};
         if (partition.error_code != KafkaError::kNone)
           co_return Refusal("list the producers of", name, partition.error_code, partition.error_message);
-        for (const DescribedProducer& producer : partition.active_producers)
-          producers_.push_back({by_name.at(name), producer.producer_id, static_cast<int16_t>(producer.producer_epoch),
-                                std::max(producer.coordinator_epoch, 0),
-                                producer.current_txn_start_offset >= Offset{0}});
+        const Orphan* const orphan = by_name.at(name);
+        for (const DescribedProducer& producer : partition.active_producers) {
+          const Offset start = producer.current_txn_start_offset;
+          // Since the election, the target's own producers may have begun transactions.
+          if (orphan->is_elected && (start < Offset{0} || start >= orphan->end)) continue;
+          producers_.push_back({orphan, producer.producer_id, static_cast<int16_t>(producer.producer_epoch),
+                                std::max(producer.coordinator_epoch, 0), start >= Offset{0}});
+        }
       }
     }
   }
@@ -241,21 +269,28 @@ asio::awaitable<absl::Status> LostLink::FindProducers() {
 }
 
 void LostLink::TellPlan() const {
-  std::set<std::string> topics;
-  for (const Orphan& orphan : orphans_) topics.insert(orphan.partition.topic);
-  tell_(absl::StrCat("broker ", config_.broker.value, ", the link's, is lost, and with it the only in-sync replica of ",
-                     orphans_.size(), " partitions in ", topics.size(), " topics: they have no leader"));
-  tell_("an unclean election makes the replica with the most records the leader; records that no replica has are lost");
-  if (!AbsentBrokers(image_, config_.broker).empty())
-    tell_("records that only brokers which are down have are lost too");
-  for (size_t i = 0; i < std::min(kToldMax, orphans_.size()); ++i)
-    tell_(absl::StrCat(orphans_[i].partition.ToString(), ": broker ", orphans_[i].replicas.front().value,
-                       " leads, from offset ", orphans_[i].end.value, " on clients write"));
-  if (orphans_.size() > kToldMax) tell_(absl::StrCat("and ", orphans_.size() - kToldMax, " more"));
-  tell_("nobody knows how many records of the source were still to be copied");
+  const auto elected = static_cast<size_t>(std::ranges::count_if(orphans_, &Orphan::is_elected));
+  if (elected > 0)
+    tell_(absl::StrCat("an earlier promote has begun to hand over ", elected, " partitions: this one does the rest"));
+  if (elected < orphans_.size()) TellOfElection(orphans_.size() - elected);
   if (const auto open = std::ranges::count_if(producers_, &KnownProducer::is_in_transaction); open > 0)
     tell_(absl::StrCat(open, " open transactions are aborted; the source may still commit them, ",
                        "and a failback with a mirror then saves their records"));
+}
+
+void LostLink::TellOfElection(size_t count) const {
+  std::set<std::string> topics;
+  for (size_t i = 0; i < count; ++i) topics.insert(orphans_[i].partition.topic);
+  tell_(absl::StrCat("broker ", config_.broker.value, ", the link's, is lost, and with it the only in-sync replica of ",
+                     count, " partitions in ", topics.size(), " topics: they have no leader"));
+  tell_("an unclean election makes the replica with the most records the leader; records that no replica has are lost");
+  if (!AbsentBrokers(image_, config_.broker).empty())
+    tell_("records that only brokers which are down have are lost too");
+  for (size_t i = 0; i < std::min(kToldMax, count); ++i)
+    tell_(absl::StrCat(orphans_[i].partition.ToString(), ": broker ", orphans_[i].replicas.front().value,
+                       " leads, from offset ", orphans_[i].end.value, " on clients write"));
+  if (count > kToldMax) tell_(absl::StrCat("and ", count - kToldMax, " more"));
+  tell_("nobody knows how many records of the source were still to be copied");
 }
 
 asio::awaitable<absl::Status> LostLink::SkipProducerIds() {
@@ -277,14 +312,18 @@ asio::awaitable<absl::Status> LostLink::SkipProducerIds() {
 
 // The controller elects the first live replica, so the one with the most records becomes the first.
 asio::awaitable<absl::Status> LostLink::Elect() {
-  std::map<TopicPartition, std::vector<BrokerId>> wanted;
+  std::map<TopicPartition, std::vector<BrokerId>> wanted, reordered;
   std::vector<TopicPartition> partitions;
   partitions.reserve(orphans_.size());
   for (const Orphan& orphan : orphans_) {
     wanted[orphan.partition] = orphan.replicas;
+    if (orphan.is_elected) continue;
+    reordered[orphan.partition] = orphan.replicas;
     partitions.push_back(orphan.partition);
+    noted_[orphan.partition] = {handed_over_.at(orphan.partition.topic).topic_id, orphan.end, orphan.replicas};
   }
-  SLIP_CO_RETURN_IF_ERROR(co_await Reassign(wanted));
+  note_(noted_);
+  SLIP_CO_RETURN_IF_ERROR(co_await Reassign(std::move(reordered)));
   SLIP_CO_ASSIGN_OR_RETURN(const auto refused,
                            co_await target_.ElectLeaders(ElectionType::kUnclean, std::move(partitions)));
   SLIP_CO_RETURN_IF_ERROR(FirstRefusal("elect a leader of", refused));
@@ -332,7 +371,7 @@ asio::awaitable<absl::Status> LostLink::AbortTransactions() {
 asio::awaitable<absl::Status> LostLink::Abort(const KnownProducer& producer) {
   const TopicPartition& partition = producer.in->partition;
   const ProducerStamp stamp{producer.id, producer.epoch};
-  const BrokerId leader = producer.in->replicas.front();
+  const BrokerId leader = LeaderOf(*producer.in);
   const auto end = std::chrono::steady_clock::now() + kStepMax;
   InterruptibleSleep pause(io_.get_executor());
   while (true) {
@@ -385,6 +424,9 @@ asio::awaitable<absl::StatusOr<bool>> LostLink::CompletePromoted(bool dry_run) {
   }
   tell_(absl::StrCat("the cut-over of ", NameSomeTopics(names), " has begun, and is completed too"));
   if (dry_run) co_return true;
+  for (const auto& [name, wanted] : replicas)
+    noted_.try_emplace(name, LostPartition{handed_over_.at(name.topic).topic_id, Offset{-1}, wanted});
+  note_(noted_);
   SLIP_CO_RETURN_IF_ERROR(co_await Leave(std::move(replicas)));
   co_await GiveSourceSettings(brokers_, std::move(names), SettingsByTopic(), tell_);
   if (const absl::Status stored = co_await StorePromotedNotes(brokers_, *std::move(notes)); !stored.ok())

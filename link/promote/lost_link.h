@@ -17,6 +17,7 @@
 #include "kraft/controller_connection.h"
 #include "kraft/member_config.h"
 #include "kraft/metadata_log.h"
+#include "link/linked_topics.h"
 #include "link/promote/producer_ids.h"
 #include "link/promote/promoted_topic.h"
 #include "session/admin/admin.h"
@@ -27,13 +28,14 @@ namespace slipstream {
 class LostLink {
  public:
   using Tell = std::function<void(const std::string& line)>;
+  using Note = std::function<void(const LostPartitions& lost)>;
 
   // `config`: of the link's broker, which does not run; outlives this. `tell` gets a line for each step.
   LostLink(asio::io_context& io, const KraftMemberConfig& config, Tell tell);
 
-  // Tells what it is about to do, and does it unless `dry_run`. After an error another call elects the leaders that are
-  // still missing. kNotFound: this broker has left no partition without one.
-  asio::awaitable<absl::Status> Run(bool dry_run);
+  // Tells what it is about to do, and does it unless `dry_run`. `note` has to store its argument before partitions
+  // change. After an interruption, a call that gets that as `begun` does the rest. kNotFound: there is nothing to do.
+  asio::awaitable<absl::Status> Run(bool dry_run, LostPartitions begun, Note note);
   // The topics that Run has found. It knows their sources only by the names of the copies.
   const PromotedTopics& handed_over() const { return handed_over_; }
   // Instead of Run. Returns true if a link with this broker id has copies in the target, whether it runs or not.
@@ -51,6 +53,7 @@ class LostLink {
     TopicPartition partition;
     std::vector<BrokerId> replicas;  // at the other brokers; the first one shall lead
     Offset end;                      // of the first one's log; -1: none of them responds
+    bool is_elected = false;         // by an earlier call, whose note has the two above
   };
   // What a replica knows of a producer.
   struct KnownProducer {
@@ -68,6 +71,8 @@ class LostLink {
   // Returns true if only the link's broker was in sync, and others are replicas too.
   bool DependsOnLink(const AssignedPartition& partition) const;
   void FindOrphans();
+  void AddElected();  // to the orphans
+  BrokerId LeaderOf(const Orphan& orphan) const;
   // Completes the cut-overs of `promote --topic` that the link had begun. Returns whether there were any.
   asio::awaitable<absl::StatusOr<bool>> CompletePromoted(bool dry_run);
   // Calls `step` until its result is no error that may pass: the controller notices a dead broker only after seconds.
@@ -76,6 +81,7 @@ class LostLink {
   asio::awaitable<absl::Status> ChooseLeaders();
   asio::awaitable<absl::Status> FindProducers();
   void TellPlan() const;
+  void TellOfElection(size_t count) const;  // of the first orphans
   asio::awaitable<absl::Status> SkipProducerIds();
   asio::awaitable<absl::Status> Elect();
   asio::awaitable<absl::Status> Reassign(std::map<TopicPartition, std::vector<BrokerId>> replicas);
@@ -97,7 +103,9 @@ class LostLink {
   ControllerConnection controller_;
   Admin target_;
   Admin brokers_;  // for groups and settings: a controller knows no groups
-  std::vector<Orphan> orphans_;
+  Note note_;
+  LostPartitions noted_;
+  std::vector<Orphan> orphans_;  // the elected ones are last
   std::vector<KnownProducer> producers_;
   PromotedTopics handed_over_;
 };

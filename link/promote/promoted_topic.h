@@ -1,4 +1,4 @@
-// What is noted of a topic that `promote --topic` hands over, while the link goes on for the others. Pure.
+// What is noted of a topic that `promote --topic` hands over, while the link copies the others. Pure.
 #pragma once
 
 #include <absl/strings/string_view.h>

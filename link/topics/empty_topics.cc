@@ -89,7 +89,7 @@ asio::awaitable<void> EmptyTopics::LookAtNotes(const MirroredTopics& topics, Cop
     const OriginsOfTopic& origins = at_source.by_topic[from];
     const auto origin = origins.find(target_.metadata().cluster_id);
     if (origin != origins.end() && (origin->second.topic.empty() || origin->second.topic == to))
-      refused_[topic->id] = "of which the source's is a copy (the way back needs --failback)";
+      refused_[topic->id] = "which was copied to the source before (copying it back needs --failback)";
     else if (!at_target.by_topic[to].empty())
       refused_[topic->id] = "which a link or a mirror has copied there before";
     else if (IsRetriable(incomplete))

@@ -76,7 +76,7 @@ asio::awaitable<MirroredTopics> TopicPlacement::OnlyCopies(MirroredTopics topics
     } else {
       obstacles_[to] = {MirrorState::kDiverged, checked};
       const std::string advice = linked_.finished().contains(to)
-                                     ? "its cut-over is complete, so clients may have written to it"
+                                     ? "an earlier cut-over is complete, so clients may have written to it"
                                      : "let a mirror continue it, or " + HowToCopyAgain(to, target_.metadata());
       TellOnce(to, absl::StrCat("topic ", to, " stays as it is, and with its brokers, because it is no copy: ",
                                 checked.message(), "; ", advice));

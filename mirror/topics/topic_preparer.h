@@ -53,7 +53,7 @@ class TopicPreparer {
   // Finds out whether partitions of the target that the source's topics lack hold records.
   asio::awaitable<void> LookAtFurtherPartitions(const MirroredTopics& topics);
   // Returns the target's topics that may be the originals of the source's: those came from the target, no note shows
-  // the way back, and there is no record to copy.
+  // a failback, and there is no record to copy.
   asio::awaitable<std::set<std::string>> FindPossibleOriginals(const MirroredTopics& topics);
   // Compares the topic's partitions that other mirrors of the group copy, if their evidence is unknown. `also_foreign`:
   // or if they were no copies, which the user may have fixed since.

@@ -1,5 +1,6 @@
 """`slipstream mirror --mode link`: exact copies of a cluster's topics inside another cluster of real Kafka brokers."""
 
+import fcntl
 import os
 import shutil
 import signal
@@ -47,12 +48,15 @@ class LinkTestCase(MirrorTestCase):
     def begin_transaction(self, topic):
         """Writes 10 records to a new topic. Returns the producer, which commits them when its stdin is closed."""
         self.driver.create_topic(topic, [[1]])
-        producer = subprocess.Popen([program(), "produce", "--bootstrap-server", self.cluster.bootstrap, "--topic", topic,
+        return self.start_transaction(self.cluster, topic, end=10)
+
+    def start_transaction(self, cluster, topic, end):
+        producer = subprocess.Popen([program(), "produce", "--bootstrap-server", cluster.bootstrap, "--topic", topic,
                                      "--producer-property", f"transactional.id={topic}", "--producer-property", "linger.ms=0"],
                                     stdin=subprocess.PIPE)
         producer.stdin.write(b"in a transaction\n" * 10)
         producer.stdin.flush()
-        wait_until(lambda: self.driver.end_offsets(topic) == [10], lambda: f"the open transaction: {self.driver.end_offsets(topic)}")
+        wait_until(lambda: cluster.driver.end_offsets(topic) == [end], lambda: f"the open transaction: {cluster.driver.end_offsets(topic)}")
         return producer
 
     def leave_transaction_open(self, topic):
@@ -281,6 +285,18 @@ class PromoteTest(LinkTestCase):
         super().setUp()
         self.target.driver.committed_offsets("any")  # else the link could die while it has partitions of a new __consumer_offsets
 
+    def kill_after_election(self, promote):
+        """Its output has room only for the lines before the election, so it gets no further than that."""
+        room = len(self.check(EXIT_DONE, *promote, "--dry-run").stdout) + len("new producers at the target get ids above 1000000000\n")
+        reader, writer = os.pipe()
+        os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 1) - room))
+        with subprocess.Popen([program(), *promote], stdout=writer) as run, open(reader), open(writer, "w"):
+            try:
+                wait_until(lambda: all(OURS not in p["replicas"] for topic in ("orphan", "orphan-open") for p in self.target.driver.describe(topic)),
+                           "the election")
+            finally:
+                run.kill()
+
     def test_the_targets_replicas_lead_once_the_links_log_dir_is_lost(self):
         """Only the link was in sync. Before, nobody could read its copies any more, or write to them."""
         self.driver.create_topic("orphan", [[1]] * 2, cleanup_policy="compact", min_compaction_lag_ms=3600000)
@@ -298,10 +314,14 @@ class PromoteTest(LinkTestCase):
         self.assertIn("the only in-sync replica of 3 partitions in 2 topics", dry.stdout)
         self.assertRegex(dry.stdout, r"orphan-open-0: broker [12] leads, from offset 10 on")
         self.assertIn("a failback with a mirror then saves their records", dry.stdout)
-        self.check(EXIT_DONE, *promote)
+        self.kill_after_election(promote)
+        producer = self.start_transaction(self.target, "orphan-open", end=20)
+        self.assertIn("an earlier promote has begun to hand over 3 partitions", self.check(EXIT_DONE, *promote).stdout)
+        producer.stdin.close()
+        self.assertEqual(producer.wait(60), EXIT_DONE)
         wait_until(lambda: self.driver.topic_settings("orphan").items() <= self.target.driver.topic_settings("orphan").items(), "the settings")
         self.target.driver.produce("orphan-open", 10, properties={"enable.idempotence": "true"})
-        self.assertEqual(self.target.driver.consume("orphan-open", isolation="read_committed")[0]["records"], 10)
+        self.assertEqual(self.target.driver.consume("orphan-open", isolation="read_committed")[0]["records"], 20)
         self.assertEqual(self.target.driver.end_offsets("orphan"), self.driver.end_offsets("orphan"))
         self.assertIn("the cut-over is complete", self.check(EXIT_DONE, *promote).stdout)
         shutil.rmtree(self.work / "gone")

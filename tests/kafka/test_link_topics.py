@@ -7,7 +7,7 @@ import time
 import urllib.request
 
 from harness import EXIT_CANNOT_START, EXIT_DONE, EXIT_RUNTIME, EXIT_USAGE, write_config
-from kafka_cluster import wait_until
+from kafka_cluster import free_port_range, wait_until
 from kafka_wire import WireClient, int32, request
 from log_files import read_log
 from test_link import OURS, LinkTestCase
@@ -75,7 +75,7 @@ class PromoteByTopicTest(TopicsTestCase):
         in_transaction.stdin.close()
         self.assertEqual(in_transaction.wait(60), EXIT_DONE)
         self.assertRegex(self.promote(config, "shop", expected=EXIT_RUNTIME).stderr, r"records still arrive at the source in shop, from producer \d+")
-        self.assertIn("the link would go on for 2 topics", self.promote(config, "bill.*", extra=("--dry-run",)).stdout)
+        self.assertIn("the link would continue with 2 topics", self.promote(config, "bill.*", extra=("--dry-run",)).stdout)
 
         first = self.promote(config, "bill.*").stdout
         self.assertIn("group lingering still has members at the source", first)
@@ -334,6 +334,9 @@ class PromoteStepsTest(TopicsTestCase):
         assert_complete()  # while the link ends
         self.assertEqual(link.terminate(), EXIT_DONE, str(link))
         assert_complete()
+        (self.work / "unconfirmed").mkdir()
+        shutil.copy(self.work / "done" / "slipstream-linked-topics", self.work / "unconfirmed")
+        without_controller = self.start(*self.promote_args(write_config(self.work, "unconfirmed", f"127.0.0.1:{free_port_range(1)}", OURS)))
         self.promote(config, "done-later", expected=EXIT_CANNOT_START)
         self.target.driver.produce("done-second", 10)
         for flags in (), ("--failback",):
@@ -342,6 +345,14 @@ class PromoteStepsTest(TopicsTestCase):
             assert_complete()
             self.assertEqual(link.terminate(), EXIT_DONE, str(link))
             self.assertNotIn("delete", link.output)
+        self.driver.produce("done-second", 1, first=100)
+        link = self.link(config, "done-second", extra=("--failback",))
+        for flags in (), ("--topic", "done-second"), ("--without-source",):
+            link.wait_for_output("is no copy")
+            self.assertIn("the source has records in done-second-0", self.promote(config, extra=flags, expected=EXIT_RUNTIME).stderr)
+        self.assertEqual(link.terminate(), EXIT_DONE, str(link))
+        self.assertEqual(without_controller.wait(), EXIT_CANNOT_START, str(without_controller))
+        self.assertIn("a later link may have copies", without_controller.stderr)
         link = self.link(config, "done-.*")  # the next wave
         self.assertIn("an earlier promote has handed it over", self.promote(config).stdout)
         self.assertEqual([self.target.driver.end_offsets(topic) for topic in (*topics, "done-later")], [[110], [110], [100]])

@@ -86,7 +86,8 @@ TEST(LinkedTopics, APromotedTopicIsKnownUntilTheLinkEnds) {
 TEST(LinkedTopics, AFinishedTopicIsKnownUntilItIsLinkedAgain) {
   const TempDir dir;
   const LinkedTopic orders{"cluster-1", "orders", Uuid{1, 2}};
-  const PromotedTopics finished = {{"east.orders", {orders, Uuid{5, 6}, BrokerId{100}, -1, {}}}};
+  const PromotedTopics finished = {{"east.orders", {orders, Uuid{5, 6}, BrokerId{100}, -1, {Offset{40}, Offset{0}}}}};
+  const LostPartitions lost = {{{"east.orders", 1}, {Uuid{5, 6}, Offset{-1}, {BrokerId{2}, BrokerId{1}}}}};
   const LinkedTopics::WantedReplicas wanted = {{{"east.orders", 7}, {BrokerId{3}, BrokerId{1}}}};
   const TopicPatterns all = TopicPatterns::Parse({}).value();
   LinkedTopics linked;
@@ -95,6 +96,7 @@ TEST(LinkedTopics, AFinishedTopicIsKnownUntilItIsLinkedAgain) {
   ASSERT_EQ(linked.Add({{"east.orders", orders}}), absl::OkStatus());
   ASSERT_EQ(linked.SetWantedReplicas(wanted), absl::OkStatus());
   ASSERT_EQ(linked.NoteFinished(finished), absl::OkStatus());
+  ASSERT_EQ(linked.SetLost(lost), absl::OkStatus());
   EXPECT_EQ(linked.DescribeCompleted(all), std::nullopt) << "it is still linked";
   ASSERT_EQ(linked.EndCutOver(), absl::OkStatus());
 
@@ -102,6 +104,7 @@ TEST(LinkedTopics, AFinishedTopicIsKnownUntilItIsLinkedAgain) {
   ASSERT_EQ(read.Read(SystemFileIo(), {dir.path()}), absl::OkStatus());
   EXPECT_EQ(read.finished(), finished);
   EXPECT_EQ(read.wanted_replicas(), wanted);
+  EXPECT_EQ(read.lost(), lost);
   EXPECT_NE(read.DescribeCompleted(all), std::nullopt);
   EXPECT_EQ(read.DescribeCompleted(TopicPatterns::Parse({"ord.*"}).value()), "promoted already: east.orders");
   EXPECT_EQ(read.DescribeCompleted(TopicPatterns::Parse({"orders", "other"}).value()), std::nullopt);
@@ -111,6 +114,17 @@ TEST(LinkedTopics, AFinishedTopicIsKnownUntilItIsLinkedAgain) {
 
   ASSERT_EQ(linked.Add({{"east.orders", orders}}), absl::OkStatus());
   EXPECT_TRUE(linked.finished().empty());
+  EXPECT_TRUE(linked.lost().empty());
+}
+
+TEST(LinkedTopics, AFinishedTopicMayLackItsEnds) {
+  const TempDir dir;
+  const PromotedTopic orders{{"cluster-1", "orders", Uuid{1, 2}}, Uuid{5, 6}, BrokerId{100}, -1, {}};
+  const std::string content = "#finished orders " + PrintPromotedTopic(orders) + "\n";
+  ASSERT_EQ(ReplaceFile(SystemFileIo(), dir.path() / LinkedTopics::kFile, content), absl::OkStatus());
+  LinkedTopics linked;
+  ASSERT_EQ(linked.Open(SystemFileIo(), {dir.path()}), absl::OkStatus());
+  EXPECT_EQ(linked.finished().at("orders"), orders);
 }
 
 TEST(LinkedTopics, KeepWhatATopicHadBeforeUntilItIsRestored) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -26,6 +27,7 @@
 #include "tool/run_main.h"
 #include "tool/status/diagnosis.h"
 #include "tool/status/link_status.h"
+#include "tool/status/long_waits.h"
 #include "tool/status/progress_printer.h"
 
 namespace slipstream {
@@ -116,13 +118,23 @@ class LinkTask final : public BrokerTask {
     tick_->async_wait([this](const boost::system::error_code& error) {
       if (error || stopped_) return;
       progress_.Print(ProgressOf(*status_));
+      TellOfLongWaits();
       PrintEverySecond();
     });
+  }
+
+  void TellOfLongWaits() {
+    if (!long_waits_.IsTimeToLook(std::chrono::steady_clock::now())) return;
+    const CopyCounts counts = status_->Summary().counts;
+    std::vector<PartitionStatus> partitions;
+    if (counts.caught_up < counts.partitions && link_->clusters_respond()) partitions = status_->Status().partitions;
+    if (const std::optional<FollowNotice> notice = long_waits_.Look(partitions)) progress_.Notice(*notice);
   }
 
   const LinkConfig config_;
   const BrokerId self_;
   ProgressPrinter progress_;
+  LongWaits long_waits_;
   LinkedTopics linked_;
   std::optional<LinkParts> parts_;
   std::optional<LinkCluster> cluster_;
@@ -166,28 +178,31 @@ asio::awaitable<absl::Status> AskForCopies(LostLink& target, bool& has_copies) {
   co_return absl::OkStatus();
 }
 
-// Returns what to tell the user if the link's file says that this promote is complete.
-std::optional<std::string> FindCompleted(const PromoteFlags& flags, const JoinSettings& settings) {
+// Returns what to tell the user if the link's file says that this promote is complete. An error: the target does not
+// confirm it.
+absl::StatusOr<std::optional<std::string>> FindCompleted(const PromoteFlags& flags, const JoinSettings& settings) {
   LinkedTopics linked;
   const absl::StatusOr<TopicPatterns> patterns = TopicPatterns::Parse(flags.topics);
   if (!patterns.ok() || !linked.Read(SystemFileIo(), settings.logs.log_dirs).ok()) return std::nullopt;
   std::optional<std::string> completed = linked.DescribeCompleted(*patterns);
   if (!completed || !linked.topics().empty()) return completed;
+  if (!linked.lost().empty()) return std::nullopt;
   // A later link with this broker id may have had its log dir on another machine.
   asio::io_context io;
   LostLink target(io, settings.member, [](const std::string&) {});
   bool has_copies = false;
-  const bool is_known = RunMain(io, AskForCopies(target, has_copies)).ok();
-  if (has_copies || (!is_known && flags.without_source)) return std::nullopt;
-  return completed;
+  const absl::Status asked = RunMain(io, AskForCopies(target, has_copies));
+  if (!asked.ok()) return Annotate(asked, "the log dir notes an earlier promote, but a later link may have copies");
+  return has_copies ? std::nullopt : completed;
 }
 
-absl::Status NoteFinished(const std::vector<std::filesystem::path>& log_dirs, const PromotedTopics& topics) {
+absl::Status ChangeLinkFile(const std::vector<std::filesystem::path>& log_dirs,
+                            const std::function<absl::Status(LinkedTopics&)>& change) {
   std::error_code ignored;  // the write then fails too
   for (const std::filesystem::path& log_dir : log_dirs) std::filesystem::create_directories(log_dir, ignored);
   LinkedTopics linked;
   SLIP_RETURN_IF_ERROR(linked.Open(SystemFileIo(), log_dirs));
-  return linked.NoteFinished(topics);
+  return change(linked);
 }
 
 absl::Status PromoteLostLink(const JoinSettings& settings, bool dry_run) {
@@ -196,11 +211,24 @@ absl::Status PromoteLostLink(const JoinSettings& settings, bool dry_run) {
     PrintTo(stdout, "{}\n", line);
     std::fflush(stdout);
   });
-  SLIP_RETURN_IF_ERROR(RunMain(io, lost.Run(dry_run)));
-  if (dry_run) return absl::OkStatus();
-  if (const absl::Status noted = NoteFinished(settings.logs.log_dirs, lost.handed_over()); !noted.ok())
+  const std::vector<std::filesystem::path>& log_dirs = settings.logs.log_dirs;
+  LinkedTopics before;
+  before.Read(SystemFileIo(), log_dirs).IgnoreError();  // the failover must not depend on this disk
+  const LostLink::Note note = [&log_dirs](const LostPartitions& partitions) {
+    const absl::Status noted =
+        ChangeLinkFile(log_dirs, [&](LinkedTopics& linked) { return linked.SetLost(partitions); });
+    if (!noted.ok()) PrintTrouble(absl::StrCat("do not interrupt promote, since it cannot resume: ", noted.message()));
+  };
+  absl::Status result = RunMain(io, lost.Run(dry_run, before.lost(), note));
+  const bool are_deleted = absl::IsNotFound(result) && !before.lost().empty();
+  if (dry_run || (!result.ok() && !are_deleted)) return result;
+  const absl::Status noted = ChangeLinkFile(log_dirs, [&lost](LinkedTopics& linked) {
+    SLIP_RETURN_IF_ERROR(linked.NoteFinished(lost.handed_over()));
+    return linked.SetLost({});
+  });
+  if (!noted.ok())
     PrintTrouble(absl::StrCat("the cut-over is complete, but the log dir does not note that: ", noted.message()));
-  return absl::OkStatus();
+  return result;
 }
 
 }  // namespace
@@ -242,8 +270,10 @@ absl::Status RunPromote(const PromoteFlags& flags) {
     if (!absl::IsNotFound(called)) break;
   }
   if (absl::IsNotFound(called) || absl::IsUnavailable(called)) {  // no link runs, or it has just ended
-    if (const std::optional<std::string> completed = FindCompleted(flags, settings)) {
-      PrintTo(stdout, "{}\n", *completed);
+    const absl::StatusOr<std::optional<std::string>> completed = FindCompleted(flags, settings);
+    if (!completed.ok() && !flags.without_source) return WithExitCode(completed.status(), ExitCode::kCannotStart);
+    if (const std::optional<std::string> line = completed.value_or(std::nullopt)) {
+      PrintTo(stdout, "{}\n", *line);
       return absl::OkStatus();
     }
   }
@@ -254,8 +284,9 @@ absl::Status RunPromote(const PromoteFlags& flags) {
   if (!has_link && flags.without_source) {
     const absl::Status promoted = PromoteLostLink(settings, flags.dry_run);
     if (!absl::IsNotFound(promoted)) return promoted;
-    if (const std::optional<std::string> completed = FindCompleted(flags, settings)) {  // the controller was slow
-      PrintTo(stdout, "{}\n", *completed);
+    // The controller may have been slow.
+    if (const std::optional<std::string> line = FindCompleted(flags, settings).value_or(std::nullopt)) {
+      PrintTo(stdout, "{}\n", *line);
       return absl::OkStatus();
     }
     called = absl::NotFoundError(absl::StrCat(called.message(), "; ", promoted.message()));

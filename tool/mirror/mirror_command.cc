@@ -155,9 +155,7 @@ class MirrorRun {
   };
 
   void TellOfLongWaits() {
-    const auto now = std::chrono::steady_clock::now();
-    if (now - looked_for_waits_at_ < LongWaits::kLookInterval) return;
-    looked_for_waits_at_ = now;
+    if (!long_waits_.IsTimeToLook(std::chrono::steady_clock::now())) return;
     const auto responds = [](const NamedMirror& each) { return each.mirror->cluster_trouble().ok(); };
     const CopyCounts counts = status_.Summary().counts;
     std::vector<PartitionStatus> partitions;
@@ -271,7 +269,6 @@ class MirrorRun {
   MirrorStatus status_;
   std::unique_ptr<StatusServer> http_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
-  std::chrono::steady_clock::time_point looked_for_waits_at_ = began_;
   LongWaits long_waits_;
   bool interrupted_ = false;
 };

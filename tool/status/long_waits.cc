@@ -5,6 +5,8 @@
 namespace slipstream {
 namespace {
 
+constexpr std::chrono::seconds kLookForWaitsEvery{15};  // elections take less
+
 // An open transaction has a warning of its own.
 bool StandsStill(const PartitionStatus& partition) {
   return partition.awaits_leader == 1 && partition.reason_code != absl::StatusCode::kOk &&
@@ -12,6 +14,12 @@ bool StandsStill(const PartitionStatus& partition) {
 }
 
 }  // namespace
+
+bool LongWaits::IsTimeToLook(std::chrono::steady_clock::time_point now) {
+  if (now - looked_at_ < kLookForWaitsEvery) return false;
+  looked_at_ = now;
+  return true;
+}
 
 std::optional<FollowNotice> LongWaits::Look(const std::vector<PartitionStatus>& partitions) {
   const auto before = std::exchange(waits_, {});

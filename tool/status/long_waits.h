@@ -1,4 +1,5 @@
-// Decides when a mirror says that partitions stand still although both clusters respond, as with one silent broker.
+// Decides when a mirror or a link says that partitions stand still although both clusters respond, as with one silent
+// broker.
 #pragma once
 
 #include <chrono>
@@ -15,8 +16,8 @@ namespace slipstream {
 
 class LongWaits {
  public:
-  static constexpr std::chrono::seconds kLookInterval{15};  // elections take less
-
+  // Returns true every 15 seconds. The caller then has to call Look.
+  bool IsTimeToLook(std::chrono::steady_clock::time_point now);
   // Returns a warning for the partitions of one flow that have waited at the last look too, and for the same reason.
   // It names a partition once for each wait.
   std::optional<FollowNotice> Look(const std::vector<PartitionStatus>& partitions);
@@ -28,6 +29,7 @@ class LongWaits {
   };
 
   std::map<std::pair<std::string, TopicPartition>, Wait> waits_;  // by flow and partition
+  std::chrono::steady_clock::time_point looked_at_ = std::chrono::steady_clock::now();
 };
 
 }  // namespace slipstream

@@ -27,6 +27,15 @@ TEST(LongWaitsTest, EachOutageOfABrokerIsNamedOnceAfterTwoLooks) {
   }
 }
 
+TEST(LongWaitsTest, ItLooksEveryFifteenSeconds) {
+  LongWaits waits;
+  const auto start = std::chrono::steady_clock::now();
+  int looks = 0;
+  for (int second = 15; second < 75; ++second)
+    looks += waits.IsTimeToLook(start + std::chrono::seconds(second)) ? 1 : 0;
+  EXPECT_EQ(looks, 4);
+}
+
 TEST(LongWaitsTest, APartitionThatWaitsForGoodHidesNoOther) {
   std::vector<PartitionStatus> waiting;
   LongWaits waits;
