@@ -22,14 +22,19 @@ LeavingReplica LeavingReplica::Of(const ClusterImage& image, const AssignedParti
   const ClusterTopic& topic = *image.FindTopic(partition.topic_id);
   if (const auto added = topic.adding.find(partition.partition.partition); added != topic.adding.end())
     leaving.adding = added->second;
+  if (const auto removed = topic.removing.find(partition.partition.partition); removed != topic.removing.end())
+    leaving.removing = removed->second;
   return leaving;
 }
 
 std::optional<std::vector<BrokerId>> LeavingReplica::NextReassignment() const {
   if (wanted.empty()) return std::nullopt;
-  // With other replicas than these, somebody else has reassigned it since.
-  if (!absl::c_linear_search(replicas, self))
-    return AreAllAmong(replicas, wanted) ? std::optional(wanted) : std::nullopt;
+  if (!absl::c_linear_search(replicas, self)) {
+    if (!AreAllAmong(replicas, wanted)) return std::nullopt;  // somebody else has reassigned it since
+    if (removing.empty()) return wanted;
+    // An earlier request has arrived late. Only cancelling it keeps the brokers that it leaves out.
+    return AreAllAmong(isr, adding) ? std::nullopt : std::optional(std::vector<BrokerId>());
+  }
   // A broker that is down is added only after this one has left: the reassignment would wait for it.
   std::vector<BrokerId> for_now = wanted;
   std::erase_if(for_now, [this](BrokerId broker) {
@@ -45,7 +50,8 @@ std::optional<std::vector<BrokerId>> LeavingReplica::NextReassignment() const {
 }
 
 bool LeavingReplica::is_done() const {
-  return !absl::c_linear_search(replicas, self) && (AreAllAmong(wanted, replicas) || !AreAllAmong(replicas, wanted));
+  if (absl::c_linear_search(replicas, self)) return false;
+  return !AreAllAmong(replicas, wanted) || (AreAllAmong(wanted, replicas) && removing.empty());
 }
 
 }  // namespace slipstream

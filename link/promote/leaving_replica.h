@@ -16,9 +16,10 @@ namespace slipstream {
 struct LeavingReplica {
   BrokerId self;
   std::vector<BrokerId> replicas, isr;
-  std::vector<BrokerId> adding;  // by the reassignment that is under way
-  std::vector<BrokerId> wanted;  // the replicas in the end; without `self`
-  std::vector<BrokerId> alive;   // those of `wanted`, in its order
+  std::vector<BrokerId> adding;         // by the reassignment that is under way
+  std::vector<BrokerId> wanted;         // the replicas in the end; without `self`
+  std::vector<BrokerId> alive;          // those of `wanted`, in its order
+  std::vector<BrokerId> removing = {};  // by the reassignment that is under way
 
   // Drops the brokers from `wanted` that are not registered any more, since the controller refuses them.
   static LeavingReplica Of(const ClusterImage& image, const AssignedPartition& partition, BrokerId self,

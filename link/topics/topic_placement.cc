@@ -27,6 +27,7 @@ TopicPlacement::TopicPlacement(TaskGroup& tasks, const LinkConfig& config, Broke
       failback_(tasks_, config, source, target.metadata(), target_partitions_),
       empty_(tasks_, config, image, source, target_, target_partitions_) {
   tasks_.CloseOnCancel(target_);
+  if (!linked.wanted_replicas().empty()) unconfirmed_at_ = std::chrono::steady_clock::now();
 }
 
 void TopicPlacement::TellOnce(const std::string& topic, const std::string& trouble, NoticeSeverity severity) {

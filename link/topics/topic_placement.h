@@ -4,6 +4,7 @@
 
 #include <absl/status/statusor.h>
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <optional>
@@ -121,6 +122,8 @@ class TopicPlacement {
   PartitionReader source_partitions_, target_partitions_;
   FailbackChoice failback_;
   EmptyTopics empty_;
+  // When Leave last got no response, in this run or perhaps the one before. Such a request may still arrive.
+  std::optional<std::chrono::steady_clock::time_point> unconfirmed_at_;
 };
 
 }  // namespace slipstream

@@ -2,6 +2,7 @@
 #include <absl/algorithm/container.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,11 @@
 #include "log/status.h"
 
 namespace slipstream {
+namespace {
+
+constexpr std::chrono::seconds kLateReassignmentMax{10};
+
+}  // namespace
 
 std::vector<BrokerId> TopicPlacement::ReplicasAfterLeaving(const ReplicaPlacer& placer, const ClusterTopic& topic,
                                                            const AssignedPartition& partition) const {
@@ -55,9 +61,13 @@ asio::awaitable<absl::Status> TopicPlacement::Leave(LinkedTopics::WantedReplicas
   }
   // First: afterwards only this file knows the brokers that were left out.
   SLIP_CO_RETURN_IF_ERROR(linked_.SetWantedReplicas(noted));
-  SLIP_CO_ASSIGN_OR_RETURN(const std::set<std::string> refused, co_await Reassign(std::move(next)));
+  const absl::StatusOr<std::set<std::string>> refused = co_await Reassign(std::move(next));
+  const auto now = std::chrono::steady_clock::now();
+  if (!refused.ok()) unconfirmed_at_ = now;
+  // A late request would leave these brokers out again.
+  if (unconfirmed_at_ && now - *unconfirmed_at_ < kLateReassignmentMax) co_return refused.status();
   for (const TopicPartition& name : done)
-    if (!refused.contains(name.topic)) noted.erase(name);
+    if (!refused->contains(name.topic)) noted.erase(name);
   co_return linked_.SetWantedReplicas(std::move(noted));
 }
 

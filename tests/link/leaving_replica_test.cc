@@ -80,6 +80,23 @@ TEST(LeavingReplica, LeavesWhileBrokersAreDownAndKeepsTheirPlaces) {
   }
 }
 
+TEST(LeavingReplica, ALateRequestCostsNoReplica) {
+  const BrokerId one{1}, two{2}, three{3};
+  const BrokerList wanted{two, one, three};
+  ReassignedPartition partition{wanted, {three}, {one, two}};
+  partition.Reassign({one, three});
+  for (int round = 0;; ++round) {
+    ASSERT_LT(round, 10) << "it does not end";
+    const LeavingReplica leaving{kLeavingBroker, partition.replicas, partition.isr, partition.adding, wanted,
+                                 {three},        partition.removing};
+    if (leaving.is_done()) break;
+    partition.Reassign(leaving.NextReassignment().value());
+  }
+  partition.CatchUp({});
+  EXPECT_EQ(partition.replicas, wanted);
+  EXPECT_TRUE(partition.adding.empty() && partition.removing.empty());
+}
+
 TEST(LeavingReplica, KeepsTheReassignmentOfSomebodyElse) {
   const BrokerList theirs{BrokerId{1}, BrokerId{4}}, wanted{BrokerId{1}, BrokerId{3}};
   const LeavingReplica leaving{kLeavingBroker, theirs, theirs, {}, wanted, wanted};
