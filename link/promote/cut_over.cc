@@ -211,7 +211,7 @@ asio::awaitable<absl::Status> CutOver::End() {
 }
 
 PromotedTopics CutOver::DescribeFinished() const {
-  PromotedTopics finished = parts_.linked.promoted();
+  PromotedTopics finished = parts_.linked.HandedOver();  // an earlier run may have noted the ends already
   for (const auto& [name, link] : parts_.linked.topics()) {
     const ClusterTopic* const there = parts_.member.image().FindTopic(name);
     PromotedTopic topic{
@@ -231,6 +231,7 @@ asio::awaitable<absl::Status> CutOver::ForgetTopics() {
     const std::function<bool()> has_target = [this] { return link_.has_target(); };  // it may have just started
     absl::Status removed = co_await WaitUntil(has_target, "the target does not respond");
     if (removed.ok()) removed = co_await Persist(remove);
+    if (absl::IsCancelled(removed)) co_return removed;
     if (!removed.ok())
       tell_(absl::StrCat("group ", kPromotedGroup,
                          " still notes the promoted topics, so no link continues them: ", removed.message()));

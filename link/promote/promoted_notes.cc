@@ -127,7 +127,10 @@ absl::Status NoteKeeper::Adopt(const PromotedNotes& notes) {
     // Another link may copy other topics of the same source.
     const bool is_ours = note.topic.link.source_cluster == source_.cluster_id &&
                          (note.topic.broker == self_ || IsWanted(note.topic.link.source_topic, config_).value_or(true));
-    if (is_ours && !linked_.IsPromoted(name)) (note.is_complete ? complete : begun)[name] = note.topic;
+    // The link may have ended with the topic, and failed to remove its note.
+    const auto finished = linked_.finished().find(name);
+    const bool is_finished = finished != linked_.finished().end() && finished->second.topic_id == note.topic.topic_id;
+    if (is_ours && !linked_.IsPromoted(name)) (note.is_complete || is_finished ? complete : begun)[name] = note.topic;
   }
   return linked_.AddPromoted(complete, begun);
 }
