@@ -52,7 +52,7 @@ class DoctorTest(KafkaTestCase):
     def test_the_list_has_topics_and_groups_with_their_sizes(self):
         self.driver.commit_offset("free", "billing", 4)
         lines = self.check(EXIT_DONE, "doctor", "--list", "-b", self.cluster.bootstrap, "-t", "free", "--format", "json").stdout.splitlines()
-        size = sum(log.stat().st_size for log in self.cluster.log_dir(1).glob("free-0/*.log"))
+        size = sum(log.stat().st_size for log in self.cluster.data_dir(1).glob("free-0/*.log"))
         self.assertEqual(list(map(json.loads, lines)), [{"type": "topic", "topic": "free", "partitions": 1, "offsets": 10, "bytes": size},
                                                         {"type": "group", "group": "billing", "partitions": 1, "lag": 6}])
         self.assertRegex(self.check(EXIT_DONE, "doctor", "-L", "-b", self.cluster.bootstrap).stdout,
